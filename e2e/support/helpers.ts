@@ -111,7 +111,7 @@ export function pollNodes<T>(
 ): Promise<T> {
   return poll(check, {
     clock: systemClock,
-    what,
+    what: `waiting for ${what}`,
     timeoutMs,
     intervalMs: 200,
     intervalMaxMs: 1_000,

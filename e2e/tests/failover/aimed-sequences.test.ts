@@ -14,12 +14,11 @@ import type { Sequence } from 'corral/vitest';
 
 const test = failoverTest.extend('spec', { workers: 1 });
 const deposedLeaderTest = failoverTest.extend('spec', withTimeToStepDown({ workers: 1 }));
-const passed = { kind: 'passed' };
 
 deposedLeaderTest.concurrent(
   'a deposed leader does not serve a stale read',
   async ({ cluster, client }) => {
-    expect(await runSequence(readFromDeposedLeader, cluster, client)).toEqual(passed);
+    await expectPass(readFromDeposedLeader, cluster, client);
   },
 );
 
@@ -30,23 +29,31 @@ test.concurrent('an isolated leader acknowledges no write, steps down, and drops
   // The write of an attempt that came too late may take effect, so each attempt has its own key.
   let attempt = 0;
   const sequence: Sequence = () => writeToIsolatedLeader(cluster, client, `job-${++attempt}`);
-  expect(await runSequence(sequence, cluster, client)).toEqual(passed);
+  await expectPass(sequence, cluster, client);
 
   const { leader, followers } = await cluster.waitFor.roles();
   for (const member of [leader, ...followers])
-    expect(await client.via(member).get(`job-${attempt}`), member).toBeUndefined();
+    expect(
+      await client.via(member).get(`job-${attempt}`),
+      `${member} has a write that the isolated leader could not commit`,
+    ).toBeUndefined();
 });
 
 test.concurrent('a lagging follower catches up before it serves a linearizable read', async ({
   cluster,
   client,
 }) => {
-  expect(await runSequence(readFromLaggingFollower, cluster, client)).toEqual(passed);
+  await expectPass(readFromLaggingFollower, cluster, client);
 });
 
 test.concurrent('a worker does not repeat a write whose response was lost', async ({
   cluster,
   client,
 }) => {
-  expect(await runSequence(loseResponseToWorker, cluster, client)).toEqual(passed);
+  await expectPass(loseResponseToWorker, cluster, client);
 });
+
+async function expectPass(...args: Parameters<typeof runSequence>): Promise<void> {
+  const result = await runSequence(...args);
+  if (result.kind !== 'passed') expect.fail(`${result.kind}: ${result.reason}`);
+}

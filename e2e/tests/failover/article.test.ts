@@ -5,6 +5,7 @@ import { expect, failoverTest } from 'corral/vitest';
 import { describe } from 'vitest';
 import { readArticleConfig } from '../../support/article.js';
 import { findRuntimeSkipReason } from '../../support/runtimes.js';
+import { expectValue } from './support/assertions.js';
 
 const cloudConfigs = {
   central: readArticleConfig('central.yaml'),
@@ -38,10 +39,13 @@ describe.concurrent.for(['process', 'docker'] as const)(
         // Healing restarts the old leader, which must catch up.
         await cluster.heal();
         for (const node of ['n1', 'n2', 'n3', 'w1']) {
-          expect(await client.via(node).get('before')).toBe('first leader');
-          expect(await client.via(node).get('after')).toBe('next leader');
+          await expectValue(client, node, 'before', 'first leader');
+          await expectValue(client, node, 'after', 'next leader');
         }
-        expect((await cluster.resolve(oldLeader.name)).memberId).toBe(oldLeader.memberId);
+        expect(
+          (await cluster.resolve(oldLeader.name)).memberId,
+          `${oldLeader.name} returned as another member`,
+        ).toBe(oldLeader.memberId);
       },
     );
   },

@@ -10,9 +10,9 @@ import { describe } from 'vitest';
 import { createClient, pollNodes, readMemberLog } from '../../support/helpers.js';
 import {
   describeState,
+  expectState,
   machine,
   readStarts,
-  readState,
   renderCloudConfig,
   sshKey,
 } from './support/cloud-config.js';
@@ -24,6 +24,7 @@ import {
   waitForFile,
 } from './support/first-boot.js';
 import { canRunUnits, runScript, unitRuntime } from './support/machines.js';
+import { expectValue } from './support/assertions.js';
 
 const canRun = canRunUnits('cloud-configs across reboots');
 const baseSpec = { runtime: unitRuntime, store: 'corral' } as const;
@@ -48,11 +49,11 @@ describe.runIf(canRun).concurrent('a machine', () => {
     client,
   }) => {
     const { facts, starts } = describeState('original', cluster);
-    expect(await readState(cluster), 'after the first boot').toEqual({ facts, starts });
+    await expectState(cluster, { facts, starts }, 'after the first boot');
     await client.via(machine).put('color', 'red');
 
     await cluster.act(machine, 'reboot');
-    expect(await readState(cluster), 'after the reboot').toEqual({ facts, starts });
+    await expectState(cluster, { facts, starts }, 'after the reboot');
     await waitForFile(cluster, machine, '/run/backup-ran');
 
     // A power loss drops only etcd's unsynced writes, so the story damages the other files. It also adds
@@ -82,19 +83,26 @@ describe.runIf(canRun).concurrent('a machine', () => {
     const { nodes } = await cluster.heal();
 
     // The directory in place of a file is reported, and holds up nothing else.
-    expect(nodes[0]?.warnings).toEqual([expect.stringContaining('/etc/app/archive')]);
-    expect(await readState(cluster), 'after the power loss').toEqual({
-      starts,
-      facts: {
-        ...facts,
-        files: facts.files.replace(/^\/etc\/app\/archive .*\n/m, ''),
-        // Corral replaces the file of a container at each start.
-        environment: `${facts.environment}${unitRuntime === 'docker' ? '' : '\nEDITOR=vi'}`,
-        update: `${facts.update}\nMACHINE_ALIAS=mine`,
-        coreKeys: `${facts.coreKeys}\n${sshKey('operator')}`,
+    expect(
+      nodes[0]?.warnings,
+      `${machine} did not report exactly the file that it cannot write`,
+    ).toEqual([expect.stringContaining('/etc/app/archive')]);
+    await expectState(
+      cluster,
+      {
+        starts,
+        facts: {
+          ...facts,
+          files: facts.files.replace(/^\/etc\/app\/archive .*\n/m, ''),
+          // Corral replaces the file of a container at each start.
+          environment: `${facts.environment}${unitRuntime === 'docker' ? '' : '\nEDITOR=vi'}`,
+          update: `${facts.update}\nMACHINE_ALIAS=mine`,
+          coreKeys: `${facts.coreKeys}\n${sshKey('operator')}`,
+        },
       },
-    });
-    expect(await client.via(machine).get('color')).toBe('red');
+      'after the power loss',
+    );
+    await expectValue(client, machine, 'color', 'red');
   });
 
   test('applies a changed file at its next start, and keeps its data', async ({
@@ -108,20 +116,24 @@ describe.runIf(canRun).concurrent('a machine', () => {
 
     writeFileSync(path, edited.replace('reboot-strategy: reboot', 'reboot-strategy: off'));
     await cluster.act(machine, 'restart');
-    expect(await readState(cluster), 'with reboots off').toEqual({
-      starts: starts.filter(([unit]) => unit !== 'locksmithd'),
-      facts: {
-        ...facts,
-        update: facts.update.replace('=reboot', '=off'),
-        services: 'active active inactive active',
+    await expectState(
+      cluster,
+      {
+        starts: starts.filter(([unit]) => unit !== 'locksmithd'),
+        facts: {
+          ...facts,
+          update: facts.update.replace('=reboot', '=off'),
+          services: 'active active inactive active',
+        },
       },
-    });
+      'after an edit that turns reboots off',
+    );
 
     await cluster.kill(machine);
     writeFileSync(path, edited);
     await cluster.act(machine, 'start');
-    expect(await readState(cluster), 'with reboots on again').toEqual({ facts, starts });
-    expect(await client.via(machine).get('color')).toBe('red');
+    await expectState(cluster, { facts, starts }, 'after an edit that turns reboots on again');
+    await expectValue(client, machine, 'color', 'red');
   });
 
   firstBootTest(
@@ -135,14 +147,17 @@ describe.runIf(canRun).concurrent('a machine', () => {
       });
       const state = describeState('original', cluster);
       await waitAtGate(cluster, machine);
-      expect(await readStarts(cluster), 'at the gate').toEqual(state.starts.slice(0, 1));
+      expect(
+        await readStarts(cluster),
+        `${machine} did not start its units in the order of its file`,
+      ).toEqual(state.starts.slice(0, 1));
 
       // The failed boot ends the cluster's daemon, possibly before it has responded to the kill.
       const [, boot] = await Promise.allSettled([cluster.kill(machine), booted]);
-      expect(boot.status).toBe('rejected');
+      expect(boot.status, `the boot succeeded although ${machine} was killed`).toBe('rejected');
       await Promise.all([cluster.start(), openGate(cluster, machine)]);
 
-      expect(await readState(cluster)).toEqual(state);
+      await expectState(cluster, state, 'after an interrupted first boot');
     },
   );
 });
@@ -174,11 +189,15 @@ describe.runIf(canRun).concurrent('a cluster', () => {
       await using client = await createClient(cluster, ['w1']);
       const members = await client.members.list();
       const central = cluster.plan.nodes.filter(({ role }) => role === 'central');
-      expect(members.map(({ name }) => name).sort()).toEqual(
-        central.map(({ machineId }) => machineId).sort(),
-      );
+      expect(
+        members.map(({ name }) => name).sort(),
+        'the members that w1 lists are not n1, n2 and n3',
+      ).toEqual(central.map(({ machineId }) => machineId).sort());
       for (const { name } of cluster.plan.nodes)
-        expect(await readMemberLog(cluster, name), name).not.toContain('Main process exited');
+        expect(
+          await readMemberLog(cluster, name),
+          `etcd on ${name} exited while it waited for discovery`,
+        ).not.toContain('Main process exited');
     },
   );
 
@@ -195,9 +214,9 @@ describe.runIf(canRun).concurrent('a cluster', () => {
       await cluster.heal({ node: 'n2' });
 
       await waitForFile(cluster, 'w1', '/run/announced');
-      expect(await client.via('w1').get('color')).toBe('red');
+      await expectValue(client, 'w1', 'color', 'red');
       await cluster.heal({ node: 'n1' });
-      expect(await client.via('n1').get('color')).toBe('red');
+      await expectValue(client, 'n1', 'color', 'red');
     },
   );
 });

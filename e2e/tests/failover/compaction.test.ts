@@ -1,6 +1,7 @@
 // A compaction removes the same history on every member, and nothing else. A client that needs the
 // removed history gets an error instead of a gap.
 import { RecordedWatch, expect, failoverTest, healBySnapshot, saveSnapshots } from 'corral/vitest';
+import { expectRejection } from './support/assertions.js';
 
 const test = failoverTest
   .extend('spec', { set: { 'snapshot-count': 100 } })
@@ -25,19 +26,30 @@ test('a compaction survives a restart of all members', async ({ cluster, client 
   for (const node of [leader, ...followers]) {
     await client.via(node).get('ready');
     await using member = await cluster.etcd3({ node });
-    await expect(member.get('/watched/color', { revision: red.revision })).rejects.toThrow(
+    await expectRejection(
+      member.get('/watched/color', { revision: red.revision }),
       'required revision has been compacted',
+      `${node} forgot a compaction at its restart`,
     );
     const { kvs } = await member.list({ prefix: '/watched/' }, { revision: green.revision });
-    expect(kvs.map(({ value }) => value)).toEqual(['green', 'small']);
-    expect(await member.get('/watched/color')).toMatchObject({
+    expect(
+      kvs.map(({ value }) => value),
+      `${node} lost values that the compaction must keep`,
+    ).toEqual(['green', 'small']);
+    expect(
+      await member.get('/watched/color'),
+      `the compaction changed a key's revisions or version on ${node}`,
+    ).toMatchObject({
       createRevision: red.revision,
       modRevision: blue.revision,
       version: 3,
     });
     using tooOld = await RecordedWatch.open(cluster, node, { ...watched, from: red.revision });
-    expect(await tooOld.waitForEnd()).toBe(`compacted at ${green.revision}`);
-    expect(tooOld.events).toEqual([]);
+    expect(
+      await tooOld.waitForEnd(),
+      `${node} did not cancel a watch from a compacted revision`,
+    ).toBe(`compacted at ${green.revision}`);
+    expect(tooOld.events, `${node} sent events to a watch from a compacted revision`).toEqual([]);
   }
 });
 
@@ -63,7 +75,10 @@ test('a watch from the compacted revision gets the deletion at that revision', a
     await client.via(node).get('ready');
     using watch = await RecordedWatch.open(cluster, node, { ...watched, from: revision });
     await watch.waitForEvent('small');
-    expect(watch.events).toMatchObject([
+    expect(
+      watch.events,
+      `the watch at ${node} missed the deletion at the compacted revision`,
+    ).toMatchObject([
       { type: 'delete', key: 'color', revision },
       { type: 'put', key: 'size' },
     ]);
@@ -84,6 +99,9 @@ test('a watch is canceled if its member receives a snapshot without the missed e
   await v3.call('compact', { revision, physical: true });
   await healBySnapshot(cluster, lagging);
 
-  expect(await watch.waitForEnd()).toBe(`compacted at ${revision}`);
-  expect(watch.events).toEqual([]);
+  expect(
+    await watch.waitForEnd(),
+    `${lagging} did not cancel a watch whose events were compacted`,
+  ).toBe(`compacted at ${revision}`);
+  expect(watch.events, `the watch at ${lagging} continued after a gap`).toEqual([]);
 });

@@ -3,6 +3,7 @@ import { expect, failoverTest, getClientUrl, test as clusterTest } from 'corral/
 import type { Cluster } from 'corral/vitest';
 import { pollNodes, readMemberLog } from '../../support/helpers.js';
 import { runScript } from './support/machines.js';
+import { expectRejection, expectValue } from './support/assertions.js';
 
 const test = failoverTest.extend('spec', { store: 'corral', workers: 1 });
 
@@ -30,19 +31,25 @@ failoverTest
       await cluster.kill('w2');
       await cluster.heal();
       for (const worker of ['w1', 'w2']) {
-        expect(await client.via(worker).get('color'), worker).toBe('red');
+        await expectValue(client, worker, 'color', 'red');
         const response = await fetch(
           `${await getClientUrl(cluster, worker)}/v2/config/local/proxy`,
         );
         const { endpoints } = (await response.json()) as { readonly endpoints: readonly string[] };
-        expect(new Set(endpoints.map((url) => new URL(url).hostname)).size, worker).toBe(3);
+        expect(
+          new Set(endpoints.map((url) => new URL(url).hostname)).size,
+          `the proxy on ${worker} does not use all three members`,
+        ).toBe(3);
       }
 
       const v2 = await cluster.client({ node: 'n1' });
       const members = await v2.members.list().finally(() => v2.close());
-      expect(members).toHaveLength(3);
+      expect(members, 'n1 does not list exactly the three members of the token').toHaveLength(3);
       const registrations = await listRegistrations(`${await findService(cluster)}/three-members`);
-      expect(new Set(registrations)).toEqual(
+      expect(
+        new Set(registrations),
+        "the token's registrations differ from the members that n1 lists",
+      ).toEqual(
         new Set(members.map(({ id, name, peerUrls }) => `${id} ${name}=${peerUrls.join()}`)),
       );
     },
@@ -78,9 +85,15 @@ clusterTest.concurrent(
     await cluster.waitFor.roles({ within: '30s' });
     for (const node of nodes) {
       await using member = await cluster.client({ node });
-      expect((await member.keys.get('/color', { quorum: true })).node.value, node).toBe('red');
+      expect(
+        (await member.keys.get('/color', { quorum: true })).node.value,
+        `${node} lacks an acknowledged write`,
+      ).toBe('red');
     }
-    expect(new Set(await listRegistrations(url))).toEqual(new Set(registrations));
+    expect(
+      new Set(await listRegistrations(url)),
+      'n1, n2 and n3 did not register as the same members again',
+    ).toEqual(new Set(registrations));
   },
 );
 
@@ -99,9 +112,11 @@ for (const failover of ['etcd', 'quick'] as const) {
         await client.via('w1').put('color', 'red');
         const service = await findService(cluster);
         await cluster.inject({ kind: 'discovery' });
-        await expect(
+        await expectRejection(
           fetch(`${service}/health`, { signal: AbortSignal.timeout(2_000) }),
-        ).rejects.toThrow(/fetch failed|timeout/);
+          /fetch failed|timeout/,
+          'the discovery service responds during its outage',
+        );
 
         const [api] = client.histories.keys();
         const workload = await startWorkload({ api, through: ['n1', 'n2', 'n3', 'w1'], rate: 60 });
@@ -109,8 +124,11 @@ for (const failover of ['etcd', 'quick'] as const) {
         await cluster.kill('all');
         await workload.halt();
         await cluster.heal({ node: 'all' });
-        expect(await client.via('w1').get('color')).toBe('red');
-        expect(await listMemberIds()).toEqual(memberIds);
+        await expectValue(client, 'w1', 'color', 'red');
+        expect(
+          await listMemberIds(),
+          'n1, n2, n3 or w1 changed its identity at a restart without discovery',
+        ).toEqual(memberIds);
       },
     );
 }
@@ -127,12 +145,18 @@ test.concurrent('tokens and registrations survive a restart of the discovery ser
   await cluster.heal();
 
   const url = `${await findService(cluster)}/${token}`;
-  expect(await readSize(url)).toBe('5');
-  expect((await register(url, 'a2', 'second')).status).toBe(201);
-  expect(await listRegistrations(url)).toEqual([`a1 first=${peerUrl}`, `a2 second=${peerUrl}`]);
+  expect(await readSize(url), "the discovery service lost a token's size at its restart").toBe('5');
+  expect(
+    (await register(url, 'a2', 'second')).status,
+    'the discovery service rejects a registration after its restart',
+  ).toBe(201);
+  expect(
+    await listRegistrations(url),
+    'the discovery service lost a registration at its restart',
+  ).toEqual([`a1 first=${peerUrl}`, `a2 second=${peerUrl}`]);
   // A new worker finds the members under the cluster's own token.
   const worker = await cluster.addNode('worker');
-  expect(await client.via(worker).get('color')).toBe('red');
+  await expectValue(client, worker, 'color', 'red');
 });
 
 test.concurrent('each token has its own size and registrations, which no request overwrites', async ({
@@ -141,22 +165,61 @@ test.concurrent('each token has its own size and registrations, which no request
   const service = await findService(cluster);
   const url = `${service}/${await createToken(cluster, 1)}`;
   const otherUrl = `${service}/${await createToken(cluster)}`;
-  expect((await register(url, 'b2', 'first')).status).toBe(201);
+  expect(
+    (await register(url, 'b2', 'first')).status,
+    'the discovery service rejected a first registration',
+  ).toBe(201);
 
-  expect((await register(url, 'b2', 'duplicate')).status).toBe(412);
-  expect((await register(url, 'b2', 'unconditional', '')).status).toBe(412);
-  expect((await register(url, '_config/size', '7', '')).ok).toBe(false);
-  expect((await register(url, 'c3', 'not,valid')).status).toBe(400);
-  expect((await fetch(`${url}/_config`, { method: 'DELETE' })).ok).toBe(false);
-  expect((await register(`${service}/${'0'.repeat(32)}`, 'a1', 'lost')).status).toBe(404);
-  expect([await readSize(url), await readSize(otherUrl)]).toEqual(['1', '3']);
-  expect(await listRegistrations(otherUrl)).toEqual([]);
+  expect(
+    (await register(url, 'b2', 'duplicate')).status,
+    'the discovery service did not reject a duplicate registration',
+  ).toBe(412);
+  expect(
+    (await register(url, 'b2', 'unconditional', '')).status,
+    'the discovery service let a registration be overwritten',
+  ).toBe(412);
+  expect(
+    (await register(url, '_config/size', '7', '')).ok,
+    "the discovery service let a token's size be overwritten",
+  ).toBe(false);
+  expect(
+    (await register(url, 'c3', 'not,valid')).status,
+    'the discovery service did not reject an invalid registration',
+  ).toBe(400);
+  expect(
+    (await fetch(`${url}/_config`, { method: 'DELETE' })).ok,
+    "the discovery service let a token's settings be deleted",
+  ).toBe(false);
+  expect(
+    (await register(`${service}/${'0'.repeat(32)}`, 'a1', 'lost')).status,
+    'the discovery service did not reject an unknown token',
+  ).toBe(404);
+  expect(
+    [await readSize(url), await readSize(otherUrl)],
+    "the discovery service changed a token's size",
+  ).toEqual(['1', '3']);
+  expect(
+    await listRegistrations(otherUrl),
+    'the discovery service lists a registration under another token',
+  ).toEqual([]);
 
   // A late etcd registers, sees that it is not among the first, and withdraws.
-  expect((await register(url, 'a1', 'late')).status).toBe(201);
-  expect(await listRegistrations(url)).toEqual([`b2 first=${peerUrl}`, `a1 late=${peerUrl}`]);
-  expect((await fetch(`${url}/a1`, { method: 'DELETE' })).status).toBe(200);
-  expect(await listRegistrations(url)).toEqual([`b2 first=${peerUrl}`]);
+  expect(
+    (await register(url, 'a1', 'late')).status,
+    'the discovery service rejected a late registration',
+  ).toBe(201);
+  expect(
+    await listRegistrations(url),
+    'the discovery service lost or reordered registrations',
+  ).toEqual([`b2 first=${peerUrl}`, `a1 late=${peerUrl}`]);
+  expect(
+    (await fetch(`${url}/a1`, { method: 'DELETE' })).status,
+    'the discovery service rejected a withdrawal',
+  ).toBe(200);
+  expect(
+    await listRegistrations(url),
+    'the discovery service did not remove exactly the withdrawn registration',
+  ).toEqual([`b2 first=${peerUrl}`]);
 });
 
 test.concurrent('a waiting member learns of each registration, even one from before its watch', async ({
@@ -171,12 +234,14 @@ test.concurrent('a waiting member learns of each registration, even one from bef
   await register(url, 'a1', 'first');
 
   const first = await watchAfter(Number(listing.headers.get('X-Etcd-Index')));
-  expect(first.value).toBe(`first=${peerUrl}`);
+  expect(first.value, 'a discovery watch missed a registration from before its start').toBe(
+    `first=${peerUrl}`,
+  );
   const [second] = await Promise.all([
     watchAfter(first.createdIndex),
     register(url, 'a2', 'second'),
   ]);
-  expect(second.value).toBe(`second=${peerUrl}`);
+  expect(second.value, 'a discovery watch missed a new registration').toBe(`second=${peerUrl}`);
 });
 
 type RegistryNode = {
@@ -204,7 +269,10 @@ async function stopAndDeleteData(cluster: Cluster, node: string): Promise<void> 
 async function restartAndWaitForThird(cluster: Cluster, node: string): Promise<void> {
   const countReports = async (): Promise<number> => {
     const log = await readMemberLog(cluster, node, 1_000);
-    expect(log, `the log of ${node}`).not.toContain('previously registered');
+    expect(
+      log.includes('previously registered'),
+      `${node} took its own registration for another member's after a restart`,
+    ).toBe(false);
     return log.split('found 2 peer(s), waiting').length;
   };
   const before = await countReports();
@@ -245,6 +313,8 @@ async function listRegistrations(tokenUrl: string): Promise<readonly string[]> {
 
 async function readNode(response: Response): Promise<RegistryNode> {
   const body = await response.text();
-  expect(response.status, `${response.url}: ${body}`).toBe(200);
+  expect(response.status, `the discovery service failed ${response.url} with ${body.trim()}`).toBe(
+    200,
+  );
   return (JSON.parse(body) as { readonly node: RegistryNode }).node;
 }

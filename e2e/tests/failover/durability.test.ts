@@ -1,6 +1,7 @@
 // An acknowledged write is on the disks of a majority. Disk and power faults need Corral's etcd.
 import { compactLogs, expect, failoverTest, saveSnapshots } from 'corral/vitest';
 import { trackSentSnapshots } from './support/snapshots.js';
+import { expectValue } from './support/assertions.js';
 
 const test = failoverTest.extend('spec', { store: 'corral' });
 
@@ -23,8 +24,11 @@ test.concurrent('acknowledged writes and terms survive when all members lose pow
     await cluster.heal();
 
     const after = await cluster.waitFor.leader();
-    expect(await client.via(after.name).get('color')).toBe(color);
-    expect(after.raft?.term, 'the term').toBeGreaterThan(before.raft?.term ?? 0);
+    await expectValue(client, after.name, 'color', color);
+    expect(
+      after.raft?.term,
+      `${after.name} leads in a term from before the power loss`,
+    ).toBeGreaterThan(before.raft?.term ?? 0);
   }
 });
 
@@ -57,10 +61,13 @@ failoverTest
       await cluster.powerLoss('all', { seed });
       await cluster.heal();
       for (const node of [leader, ...followers]) {
-        expect(await client.via(node).get('color'), node).toBe('red');
+        await expectValue(client, node, 'color', 'red');
         await using member = await cluster.etcd3({ node });
         const { kvs } = await member.list({ prefix: 'large/' });
-        expect(kvs.filter(({ value }) => value === largeValue).length, node).toBe(largeCount);
+        expect(
+          kvs.filter(({ value }) => value === largeValue).length,
+          `${node} lost acknowledged writes in the power loss`,
+        ).toBe(largeCount);
       }
     },
   );
@@ -77,7 +84,7 @@ test.concurrent('a write is acknowledged only after a follower has synced it', a
 
   // The followers are a majority without the leader, whose disk has everything.
   await cluster.heal({ node: followers.join() });
-  expect(await client.via(followers[0]).get('color')).toBe('blue');
+  await expectValue(client, followers[0], 'color', 'blue');
 });
 
 test.concurrent('a leader counts toward the majority only after it has synced a write', async ({
@@ -94,7 +101,7 @@ test.concurrent('a leader counts toward the majority only after it has synced a 
 
   // In this majority, only the old leader can have the writes.
   await cluster.heal({ node: `${leader},${absent}` });
-  expect(await client.via(absent).get('color')).toBe('blue');
+  await expectValue(client, absent, 'color', 'blue');
 });
 
 test.concurrent('a write is not acknowledged if the followers fail to save it', async ({
@@ -109,9 +116,12 @@ test.concurrent('a write is not acknowledged if the followers fail to save it', 
   await cluster.failDisk(followers);
 
   const isAcknowledged = await client.via(leader, { timeoutMs: 1_500 }).tryPut('size', 'large');
-  expect(isAcknowledged, 'acknowledged with one working disk').toBe(false);
+  expect(
+    isAcknowledged,
+    `${leader} acknowledged a write that ${followers.join(' and ')} could not save`,
+  ).toBe(false);
   await cluster.heal();
-  expect(await client.via(followers[0]).get('color')).toBe('red');
+  await expectValue(client, followers[0], 'color', 'red');
 });
 
 failoverTest
@@ -124,7 +134,7 @@ failoverTest
       await cluster.powerLoss('n1', { seed });
 
       await cluster.heal();
-      expect(await client.via('n1').get('color')).toBe('green');
+      await expectValue(client, 'n1', 'color', 'green');
     },
   );
 
@@ -151,7 +161,10 @@ failoverTest
       // Each key was created once, so a higher version shows a write that was applied again.
       await using etcd = await cluster.etcd3();
       const { kvs } = await etcd.list({ prefix: '/fresh/' });
-      expect(new Set(kvs.map(({ version }) => version))).toEqual(new Set([1]));
+      expect(
+        new Set(kvs.map(({ version }) => version)),
+        'a write was applied twice across the restarts of n1, n2 and n3',
+      ).toEqual(new Set([1]));
     },
   );
 
@@ -167,6 +180,6 @@ failoverTest.concurrent(
     await cluster.heal();
 
     await member.put('count', 'restarted');
-    expect(await client.via(followers[1]).get('count')).toBe('restarted');
+    await expectValue(client, followers[1], 'count', 'restarted');
   },
 );

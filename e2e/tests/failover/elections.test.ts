@@ -9,6 +9,7 @@ import {
   waitForLocalValue,
   waitUntilLeaderless,
 } from 'corral/vitest';
+import { expectValue } from './support/assertions.js';
 
 test.concurrent('a follower that missed a write cannot become leader', async ({
   cluster,
@@ -26,7 +27,7 @@ test.concurrent('a follower that missed a write cannot become leader', async ({
     const values = await client.via(stale).tryLocalGet('color');
     return values.length > 0 ? values : undefined;
   });
-  expect(staleValues).not.toContain('red');
+  expect(staleValues, `${stale} received a write although it was cut off`).not.toContain('red');
 
   // The stale follower is already campaigning when the only other voter returns.
   await cluster.kill([leader, upToDate]);
@@ -37,7 +38,7 @@ test.concurrent('a follower that missed a write cannot become leader', async ({
     winner,
     `${stale} missed the acknowledged write color=red, so ${upToDate} must not vote for it. The new leader`,
   ).toBe(upToDate);
-  expect(await client.via(stale).get('color')).toBe('red');
+  await expectValue(client, stale, 'color', 'red');
 });
 
 test.concurrent('an isolated follower does not start a new term, which would depose the leader when it returns', async ({
@@ -55,11 +56,12 @@ test.concurrent('an isolated follower does not start a new term, which would dep
       `the term of ${node}`,
       ({ nodes }) => nodes.find(({ name }) => name === node)?.raft?.term,
     );
-  expect(await readTerm(isolated), `the term of ${isolated}`).toBeLessThanOrEqual(
-    await readTerm(leader),
-  );
+  expect(
+    await readTerm(isolated),
+    `${isolated} started a new term while it was isolated`,
+  ).toBeLessThanOrEqual(await readTerm(leader));
   await cluster.heal();
-  expect(await client.via(isolated).get('color')).toBe('red');
+  await expectValue(client, isolated, 'color', 'red');
 });
 
 test.concurrent('a follower that cannot reach the leader does not depose it while the others can', async ({
@@ -148,7 +150,7 @@ test.concurrent('a leader abandons a transfer to an unreachable member, and acce
 
   // The healed link may still deliver the request to campaign, now that the target lacks a write.
   await cluster.heal();
-  expect(await client.via(target).get('color')).toBe('red');
+  await expectValue(client, target, 'color', 'red');
   await cluster.moveLeader(target);
   await client.via(leader).put('color', 'green');
 });
@@ -164,7 +166,7 @@ test
       await cluster.act(leader, 'stop');
       await cluster.waitFor.leader({ not: leader, within: '4s' });
       await cluster.act(leader, 'start');
-      expect(await client.via(leader).get('color')).toBe('red');
+      await expectValue(client, leader, 'color', 'red');
     },
   );
 
@@ -178,7 +180,7 @@ test
       await cluster.kill([leader, followers[0]]);
       const { name: newLeader } = await cluster.waitFor.leader({ not: leader, within: '30s' });
       // A new leader serves reads before any client has written in its term.
-      expect(await client.via(newLeader).get('color')).toBe('red');
+      await expectValue(client, newLeader, 'color', 'red');
       await client.via(newLeader).put('color', 'green');
       const workload = await startWorkload({ through: followers.slice(1), rate: 30 });
       await workload.progress(20, 30_000);
@@ -187,13 +189,18 @@ test
       const [third = '', survivor = ''] = followers.slice(1).filter((name) => name !== newLeader);
       await cluster.kill(third);
       const isAcknowledged = await client.via(newLeader).tryPut('size', 'large');
-      expect(isAcknowledged, 'two of five members acknowledged a write').toBe(false);
+      expect(isAcknowledged, `${newLeader} acknowledged a write with two of five members`).toBe(
+        false,
+      );
       await waitUntilLeaderless(cluster, [newLeader, survivor]);
-      expect((await cluster.status({ units: false })).state).toBe('no-quorum');
+      expect(
+        (await cluster.status({ units: false })).state,
+        `the status misses that ${newLeader} and ${survivor} have no quorum`,
+      ).toBe('no-quorum');
       // A local read needs no quorum.
       await waitForLocalValue(monitor, survivor, 'color', 'green');
 
       await cluster.heal({ node: leader });
-      expect(await client.via(leader).get('color')).toBe('green');
+      await expectValue(client, leader, 'color', 'green');
     },
   );

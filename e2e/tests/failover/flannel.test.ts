@@ -54,7 +54,7 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
     );
     await cluster.heal();
     await cluster.waitFor.unit('flanneld', { nodes: 'w1' });
-    expect(await stopPing(), 'lost pings').toEqual([]);
+    expect(await stopPing(), 'packets from w1 to w2 were lost while etcd was down').toEqual([]);
 
     // Both leases expire while the store is unreachable. On w1, only subnet.env remembers the subnet.
     await cluster.refuse(workers, 'n1');
@@ -63,7 +63,10 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
     await waitForLeases(etcd, 0);
     await cluster.heal();
     const leases = await waitForLeases(etcd, 2);
-    expect(leases.map(({ key }) => key).sort()).toEqual(subnets.map(leaseKey).sort());
+    expect(
+      leases.map(({ key }) => key).sort(),
+      'w1 or w2 changed its subnet after its lease expired',
+    ).toEqual(subnets.map(leaseKey).sort());
     for (const lease of leases) expectFullTtl(lease);
     await waitForTraffic(cluster, 'after the leases expired');
 
@@ -75,7 +78,7 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
     await runScript(cluster, 'w1', `rm ${timeoutDropIn} && systemctl daemon-reload`);
     await cluster.heal();
     await waitForTraffic(cluster, 'after the reboot');
-    expect(await readSubnets(), 'the subnets after the reboot').toEqual(subnets);
+    expect(await readSubnets(), "w1 or w2 changed its subnet at w1's reboot").toEqual(subnets);
 
     // Another machine gets w1's subnet. w1 joins with a new one while w2's watch is broken.
     const [lostSubnet] = subnets;
@@ -88,7 +91,11 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
     await waitForLeases(etcd, 3);
     await cluster.heal();
     await vi.waitFor(
-      async () => expect(await readSubnet(cluster, 'w1')).not.toBe(lostSubnet),
+      async () =>
+        expect(
+          await readSubnet(cluster, 'w1'),
+          'w1 keeps a subnet that another machine holds',
+        ).not.toBe(lostSubnet),
       pollOptions,
     );
     await waitForTraffic(cluster, 'after w1 lost its subnet');
@@ -98,7 +105,10 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
     const [newSubnet] = await readSubnets();
     await vi.waitFor(
       async () =>
-        expect(await listRoutedSubnets(cluster, 'w2'), "w2's routes").toEqual([newSubnet]),
+        expect(
+          await listRoutedSubnets(cluster, 'w2'),
+          "w2's routes do not follow the leases",
+        ).toEqual([newSubnet]),
       pollOptions,
     );
   });
@@ -112,7 +122,7 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
     const locate = async (node: string): Promise<string> => {
       const address = await readContainerAddress(cluster, node);
       const subnet = address.replace(/\d+$/, '0/24');
-      expect(subnet, `the subnet of ${node}'s container ${when}`).toBe(
+      expect(subnet, `${node}'s container is outside the node's subnet ${when}`).toBe(
         await readSubnet(cluster, node),
       );
       return address;
@@ -122,7 +132,9 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
     return vi.waitFor(async () => {
       const [first, second] = await Promise.all([locate('w1'), locate('w2')]);
       const responses = await Promise.all([request('w2', first), request('w1', second)]);
-      expect(responses, `the responses ${when}`).toEqual(workers);
+      expect(responses, `the containers on w1 and w2 do not reach each other ${when}`).toEqual(
+        workers,
+      );
       return [first, second] as const;
     }, pollOptions);
   }
@@ -158,7 +170,10 @@ describe.runIf(canRun).concurrent('three nodes and two subnets with vxlan', () =
     );
     await Promise.all(nodes.map((node) => gates.release(node)));
     const outcomes = await Promise.all(nodes.map((node) => waitForOutcome(cluster, node)));
-    expect([...outcomes].sort(), 'the outcomes of the race').toEqual([first, second, outOfSubnets]);
+    expect(
+      [...outcomes].sort(),
+      `the subnets do not have one holder each (${nodes.map((node, i) => `${node}: ${outcomes[i]}`).join(', ')})`,
+    ).toEqual([first, second, outOfSubnets]);
     const [early = '', steady = '', late = ''] = [first, second, outOfSubnets].map(
       (outcome) => nodes[outcomes.indexOf(outcome)],
     );
@@ -179,16 +194,25 @@ describe.runIf(canRun).concurrent('three nodes and two subnets with vxlan', () =
     await shortenLease(etcd, first, 600);
     await gates.waitForHeldWrite(early);
     await shortenLease(etcd, first, 1);
-    await vi.waitFor(async () => expect(await readSubnet(cluster, late)).toBe(first), pollOptions);
-    const newLease = await readLease(etcd, first);
-    await gates.release(early);
-    await vi.waitUntil(
-      async () => (await isOutOfSubnets(cluster, early)) || isOutOfSubnets(cluster, late),
+    await vi.waitFor(
+      async () =>
+        expect(
+          await readSubnet(cluster, late),
+          `${late} did not take the expired subnet of ${early}`,
+        ).toBe(first),
       pollOptions,
     );
-    expect((await readLease(etcd, first)).modifiedIndex, 'the lease after the late renewal').toBe(
-      newLease.modifiedIndex,
-    );
+    const newLease = await readLease(etcd, first);
+    await gates.release(early);
+    await vi.waitFor(async () => {
+      const hasYielded =
+        (await isOutOfSubnets(cluster, early)) || (await isOutOfSubnets(cluster, late));
+      expect(hasYielded, `${early} and ${late} both hold ${first}`).toBe(true);
+    }, pollOptions);
+    expect(
+      (await readLease(etcd, first)).modifiedIndex,
+      `a late renewal by ${early} overwrote ${late}'s lease of ${first}`,
+    ).toBe(newLease.modifiedIndex);
     await overflowEventHistory(etcd);
     await gates.start(steady);
     await waitForTraffic(cluster, { [late]: first, [steady]: second });
@@ -198,8 +222,14 @@ describe.runIf(canRun).concurrent('three nodes and two subnets with vxlan', () =
     const holder = JSON.parse((await readLease(etcd, second)).value ?? '') as object;
     await etcd.keys.set(leaseKey(second), JSON.stringify({ ...holder, NodeID: 'dead' }));
     await runScript(cluster, steady, 'systemctl --no-block start flanneld');
-    expect(await waitForOutcome(cluster, steady), 'the subnet of the new machine').toBe(second);
-    expect((await readLease(etcd, second)).ttl, 'the TTL of the reservation').toBeUndefined();
+    expect(
+      await waitForOutcome(cluster, steady),
+      `the new machine at ${steady}'s address did not inherit its subnet`,
+    ).toBe(second);
+    expect(
+      (await readLease(etcd, second)).ttl,
+      `${steady} gave its reservation a TTL`,
+    ).toBeUndefined();
 
     // That machine leaves, and the node that lost its subnet gets this one.
     await runScript(cluster, steady, 'systemctl stop flanneld');
@@ -239,7 +269,9 @@ describe.runIf(canRun).concurrent('three nodes and two subnets with vxlan', () =
       const script = `${curl} ${subnet.replace('/24', '')} 2>&1 || true`;
       await vi.waitFor(async () => {
         const response = await runScript(cluster, from, script);
-        expect(response, `the response from ${subnet} to ${from}`).toBe(to);
+        expect(response, `packets from ${from} to ${subnet} do not reach its holder ${to}`).toBe(
+          to,
+        );
       }, pollOptions);
     }
   }
@@ -250,7 +282,7 @@ const curl = 'curl --silent --show-error --connect-timeout 1 --max-time 10';
 function waitForLeases(etcd: EtcdClient, count: number): Promise<readonly EtcdNode[]> {
   return vi.waitFor(async () => {
     const { node } = await etcd.keys.get('/coreos.com/network/subnets');
-    expect(node.nodes, 'the leases').toHaveLength(count);
+    expect(node.nodes, `n1 does not hold ${count} subnet leases`).toHaveLength(count);
     return node.nodes;
   }, pollOptions);
 }
@@ -277,7 +309,9 @@ async function startPing(
   const waitForReplies = (count: number): Promise<number[]> =>
     vi.waitFor(async () => {
       const replies = await readReplies();
-      expect(replies.length, `the replies from ${address}`).toBeGreaterThanOrEqual(count);
+      expect(replies.length, `${from} gets no ping replies from ${address}`).toBeGreaterThanOrEqual(
+        count,
+      );
       return replies;
     }, pollOptions);
   const start = `systemd-run --unit ping --property StandardOutput=file:${log} ping -n -i 0.05 ${address}`;

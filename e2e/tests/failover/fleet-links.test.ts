@@ -3,7 +3,9 @@ import { expect } from 'corral/vitest';
 import { pollNodes } from '../../support/helpers.js';
 import {
   agentTtlMs,
-  findOverlaps,
+  expectNoDoubleRun,
+  expectSameRuns,
+  expectUndisturbed,
   fleetTest,
   listHosts,
   markerUnit,
@@ -31,7 +33,7 @@ fleetTest('links', { central: 3, workers: 2 })(
     ): Promise<void> => {
       const before = await occupyMachines(cluster);
       await inject();
-      expect(findOverlaps(await waitForMove(cluster, before, lostNodes))).toEqual([]);
+      expectNoDoubleRun(await waitForMove(cluster, before, lostNodes));
       await cluster.heal();
     };
     const findFollower = async (): Promise<string> => (await cluster.waitFor.roles()).followers[0];
@@ -60,7 +62,7 @@ fleetTest('links', { central: 3, workers: 2 })(
       await cluster.resetConnections('w1', members);
     });
 
-    expect(findOverlaps(await waitForAgents(cluster))).toEqual([]);
+    expectNoDoubleRun(await waitForAgents(cluster));
   },
 );
 
@@ -73,7 +75,7 @@ fleetTest(
 
   await cluster.drop('w1', 'n1', { lossRatio: 0.95 });
 
-  expect(findOverlaps(await waitForMove(cluster, before, ['w1']))).toEqual([]);
+  expectNoDoubleRun(await waitForMove(cluster, before, ['w1']));
 });
 
 fleetTest('outages', { central: 3, workers: 2 })(
@@ -94,7 +96,7 @@ fleetTest('outages', { central: 3, workers: 2 })(
     await waitUntilHealed();
 
     const untouched = before.filter(({ node }) => !killed.includes(node));
-    expect(await readRuns(cluster)).toEqual(expect.arrayContaining(untouched));
+    expectUndisturbed(await readRuns(cluster), untouched, 'while etcd had no quorum');
     const afterOutage = await waitForRuns(
       cluster,
       'the units of the killed members to start again',
@@ -105,22 +107,29 @@ fleetTest('outages', { central: 3, workers: 2 })(
     await cluster.partition(side, listOthers(...side), { forMs });
     await waitUntilHealed();
 
-    expect(await waitForAgents(cluster)).toEqual(afterOutage);
+    expectSameRuns(
+      await waitForAgents(cluster),
+      afterOutage,
+      `while ${side.join(', ')} were cut off`,
+    );
 
     // The workers cannot tell this from being cut off, so they stop their movable units until etcd returns.
     await cluster.kill(members);
     const fenced = await waitForRuns(cluster, 'the workers to stop their units', (runs) =>
       before.every(({ unit }) => listHosts(runs, unit).length === 0),
     );
-    expect(listHosts(fenced, markerUnit)).toEqual(['w1', 'w2']);
+    expect(listHosts(fenced, markerUnit), 'w1 or w2 stopped a global unit without etcd').toEqual([
+      'w1',
+      'w2',
+    ]);
     await cluster.heal();
-    await waitForRuns(cluster, 'all units to run again', (runs) =>
+    await waitForRuns(cluster, 'all units to run again after etcd returned', (runs) =>
       before.every(({ unit }) => listHosts(runs, unit).length > 0),
     );
     // The marker runs already, so only another global unit proves that the agents have caught up.
     await waitForAgents(cluster, 'second-marker.service');
     const runs = await readRuns(cluster);
     const movable = runs.filter((run) => before.some(({ unit }) => unit === run.unit));
-    expect(findOverlaps(movable)).toEqual([]);
+    expectNoDoubleRun(movable);
   },
 );

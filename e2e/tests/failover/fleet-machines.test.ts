@@ -3,7 +3,10 @@ import { expect } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 import { pollNodes } from '../../support/helpers.js';
 import {
-  findOverlaps,
+  describeRuns,
+  expectNoDoubleRun,
+  expectSameRuns,
+  expectUndisturbed,
   fleetTest,
   isRunning,
   listHosts,
@@ -32,12 +35,15 @@ fleetTest('losses', { central: 3, workers: 2 })(
       const untouched = runs.filter(({ node }) => node !== lost);
       const unitCount = runs.length;
       runs = await waitForMove(cluster, runs, [lost]);
-      expect(runs, `after the loss of ${lost}`).toEqual(expect.arrayContaining(untouched));
-      expect(runs).toHaveLength(unitCount);
+      expectUndisturbed(runs, untouched, `after the loss of ${lost}`);
+      expect(
+        runs,
+        `a unit did not start exactly once after the loss of ${lost} (${describeRuns(runs)})`,
+      ).toHaveLength(unitCount);
     }
 
     await cluster.heal();
-    expect(await waitForAgents(cluster), 'after the machines returned').toEqual(runs);
+    expectSameRuns(await waitForAgents(cluster), runs, 'after the machines returned');
   },
 );
 
@@ -60,8 +66,9 @@ fleetTest('constraints', { central: 1, workers: 2 })(
     );
     const before = await waitForRuns(cluster, 'all units to start', (runs) => runs.length >= 7);
     await using v2 = await cluster.client();
-    await pollNodes('the job to be recorded as completed', () =>
-      v2.keys.get('/_coreos.com/fleet/job/migrate.service/completed').catch(() => undefined),
+    await pollNodes(
+      `${listHosts(before, 'db.service').join()} to record its job as completed`,
+      () => v2.keys.get('/_coreos.com/fleet/job/migrate.service/completed').catch(() => undefined),
     );
     const [lost = ''] = listHosts(before, 'db.service');
     const survivor = lost === 'w1' ? 'w2' : 'w1';
@@ -70,7 +77,9 @@ fleetTest('constraints', { central: 1, workers: 2 })(
         .filter(({ node }) => node === name)
         .map(({ unit }) => unit.replace(/(@\d)?\.service/, ''))
         .sort();
-    expect(listUnitsOn(before, lost)).toEqual(['backup', 'db', 'logs', 'migrate', 'web']);
+    expect(listUnitsOn(before, lost), `fleet broke a constraint (${describeRuns(before)})`).toEqual(
+      ['backup', 'db', 'logs', 'migrate', 'web'],
+    );
 
     await cluster.kill(lost);
     const movable = before.filter(({ unit }) => /^(db|backup)/.test(unit));
@@ -84,12 +93,14 @@ fleetTest('constraints', { central: 1, workers: 2 })(
         listUnitsOn(runs, lost).includes('web'),
       )
     ).filter(({ unit }) => unit !== markerUnit);
-    expect(['n1', lost, survivor].map((node) => listUnitsOn(after, node))).toEqual([
-      [],
-      ['logs', 'web'],
-      ['backup', 'db', 'logs', 'web'],
-    ]);
-    expect(after.filter((run) => !isRunning(run))).toEqual([]);
+    expect(
+      ['n1', lost, survivor].map((node) => listUnitsOn(after, node)),
+      `fleet broke a constraint or repeated a job after the loss of ${lost} (${describeRuns(after)})`,
+    ).toEqual([[], ['logs', 'web'], ['backup', 'db', 'logs', 'web']]);
+    expect(
+      after.filter((run) => !isRunning(run)),
+      `a unit stopped needlessly (${describeRuns(after)})`,
+    ).toEqual([]);
   },
 );
 
@@ -107,13 +118,22 @@ fleetTest('daemons', { central: 1, workers: 3 })(
 
     // Nothing can stop the unit of a fleetd that hangs, so the status must show both copies.
     const hosts = listHosts(await waitForMove(cluster, before, ['w2', 'w3']), hungUnit);
-    expect(hosts).toHaveLength(2);
-    const duplicates = await pollNodes('the status to show a duplicate', async () => {
-      const { units } = await cluster.fleet().status();
-      const matches = units.filter(({ duplicatedOn }) => duplicatedOn !== undefined);
-      return matches.length > 0 ? matches : undefined;
-    });
-    expect(duplicates).toMatchObject([{ name: hungUnit, duplicatedOn: hosts }]);
+    expect(
+      hosts,
+      `${hungUnit} does not run on both w3, whose fleetd hangs, and another machine`,
+    ).toHaveLength(2);
+    const duplicates = await pollNodes(
+      `the status to show ${hungUnit} on ${hosts.join(' and ')}`,
+      async () => {
+        const { units } = await cluster.fleet().status();
+        const matches = units.filter(({ duplicatedOn }) => duplicatedOn !== undefined);
+        return matches.length > 0 ? matches : undefined;
+      },
+    );
+    expect(
+      duplicates,
+      `the status does not show just ${hungUnit} as duplicated on ${hosts.join(' and ')}`,
+    ).toMatchObject([{ name: hungUnit, duplicatedOn: hosts }]);
 
     // The old copies must stop even if their machines cannot read the registry. The timeout allows
     // for a busy host, and fleet's fence.test.ts checks the exact deadline.
@@ -121,16 +141,16 @@ fleetTest('daemons', { central: 1, workers: 3 })(
     await Promise.all([cluster.heal({ id: pause?.id }), signalFleetd(cluster, 'w3', 'KILL')]);
     const afterPause = await waitForRuns(
       cluster,
-      'the old copies to stop',
+      'the old copies on w2 and w3 to stop',
       (runs) => runs.filter(isRunning).length === before.length,
       15_000,
     );
-    expect(afterPause).toEqual(expect.arrayContaining(untouched));
+    expectUndisturbed(afterPause, untouched, 'when fleetd reloaded or restarted');
     await cluster.heal();
 
     await runScript(cluster, 'w1', 'systemctl stop fleet.service');
     const afterStop = await waitForMove(cluster, afterPause, ['w1']);
-    expect(findOverlaps(afterStop).filter(([{ node }]) => node === 'w1')).toEqual([]);
+    expectNoDoubleRun(afterStop, 'w1');
     await runScript(cluster, 'w1', 'systemctl start fleet.service');
   },
 );

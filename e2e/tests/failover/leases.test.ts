@@ -9,6 +9,7 @@ import {
   saveSnapshots,
 } from 'corral/vitest';
 import { describe } from 'vitest';
+import { expectRejection } from './support/assertions.js';
 
 const set = { 'snapshot-count': 100 };
 const test = failoverTest.extend('spec', { set }).extend('apis', ['v3']);
@@ -33,7 +34,10 @@ describe.concurrent('a lease', () => {
     await cluster.kill(leader);
     await Promise.all([lease.keepAlive(v3, beyondTtlMs), abandoned.waitForExpiry(v3)]);
 
-    expect(await v3.get('renewed')).toMatchObject({ lease: lease.id });
+    expect(
+      await v3.get('renewed'),
+      `a lease that was renewed via ${followers[0]} lost its key when ${leader} died`,
+    ).toMatchObject({ lease: lease.id });
     await lease.waitForExpiry(v3);
   });
 
@@ -49,7 +53,10 @@ describe.concurrent('a lease', () => {
     await Promise.all([cluster.heal(), lease.keepAlive(v3, 2_000)]);
 
     await cluster.waitFor.roles();
-    expect(await v3.get('renewed')).toMatchObject({ lease: lease.id });
+    expect(
+      await v3.get('renewed'),
+      `the old leader ${leader} revoked a lease that was renewed via ${followers[0]}`,
+    ).toMatchObject({ lease: lease.id });
   });
 
   test('gets a full TTL after an outage in which nobody could renew it', async ({
@@ -60,12 +67,17 @@ describe.concurrent('a lease', () => {
     const lease = await TrackedLease.grant(v3, 'held', ttl);
 
     await cluster.loseLeader();
-    await expect.poll(() => lease.isOverdue).toBe(true);
+    await expect
+      .poll(() => lease.isOverdue, { message: 'the TTL did not pass during the outage' })
+      .toBe(true);
     const healedAt = performance.now();
     await cluster.heal();
 
     await lease.waitForExpiry(v3);
-    expect(performance.now() - healedAt).toBeGreaterThanOrEqual(lease.ttlMs);
+    expect(
+      performance.now() - healedAt,
+      'the new leader did not give a lease its full TTL after the outage',
+    ).toBeGreaterThanOrEqual(lease.ttlMs);
   });
 
   test('reaches a member by snapshot, with its TTL and its keys', async ({
@@ -78,7 +90,7 @@ describe.concurrent('a lease', () => {
     await using v3 = await cluster.etcd3({ node: leader });
     await using member = await cluster.etcd3({ node: lagging });
     const revoked = await TrackedLease.grant(v3, 'revoked', 600);
-    expect(await member.get('revoked')).toBeDefined();
+    expect(await member.get('revoked'), `${lagging} lacks a leased key`).toBeDefined();
 
     await cluster.isolate(lagging);
     await v3.call('leaseRevoke', { id: revoked.id });
@@ -87,11 +99,17 @@ describe.concurrent('a lease', () => {
     await client.via(lagging).get('ready');
 
     const status = await member.call('leaseTimeToLive', { id, keys: true });
-    expect(status).toMatchObject({ grantedTtl: 600, keys: ['held'] });
-    expect(status.ttl, 'the remaining seconds').toBeGreaterThan(400);
-    expect((await member.call('leaseLeases', {})).leases).toEqual([{ id }]);
+    expect(
+      status,
+      `${lagging} did not restore a lease's TTL and keys from the snapshot`,
+    ).toMatchObject({ grantedTtl: 600, keys: ['held'] });
+    expect(status.ttl, `${lagging} shortened a lease from the snapshot`).toBeGreaterThan(400);
+    expect(
+      (await member.call('leaseLeases', {})).leases,
+      `${lagging} has other leases than the snapshot`,
+    ).toEqual([{ id }]);
     await v3.call('leaseRevoke', { id });
-    expect(await member.get('held')).toBeUndefined();
+    expect(await member.get('held'), `${lagging} keeps the key of a revoked lease`).toBeUndefined();
   });
 });
 
@@ -107,15 +125,25 @@ describe.concurrent("a lease in Corral's etcd", () => {
       await lease.keepAlive(oldLeader, 0);
 
       await cluster.isolate(leader);
-      expect(await lease.tryRenew(oldLeader)).toBe(false);
+      expect(await lease.tryRenew(oldLeader), `the isolated leader ${leader} renewed a lease`).toBe(
+        false,
+      );
       await cluster.waitFor.leader({ not: leader });
       await client.via(followers[0]).get('ready');
       await v3.call('leaseRevoke', { id: lease.id });
-      await expect(oldLeader.call('leaseTimeToLive', { id: lease.id })).rejects.toThrow();
+      await expectRejection(
+        oldLeader.call('leaseTimeToLive', { id: lease.id }),
+        /./,
+        `the isolated leader ${leader} reported the TTL of a revoked lease`,
+      );
 
       await cluster.heal();
       await client.via(leader).get('ready');
-      await expect(lease.keepAlive(oldLeader, 0)).rejects.toThrow('the lease of held ended');
+      await expectRejection(
+        lease.keepAlive(oldLeader, 0),
+        'the lease of held ended',
+        `${leader} renewed a revoked lease`,
+      );
     },
   );
 
@@ -128,7 +156,10 @@ describe.concurrent("a lease in Corral's etcd", () => {
     await cluster.shiftClock('all', { offsetMs: 3_600_000 });
 
     await short.waitForExpiry(v3);
-    expect(await v3.get('long')).toBeDefined();
+    expect(
+      await v3.get('long'),
+      "a lease expired early when all members' clocks jumped",
+    ).toBeDefined();
   });
 });
 
@@ -163,7 +194,10 @@ describe.concurrent.for([
 
       await lease.waitForExpiry(v3);
       const { kvs } = await v3.list({ prefix: '/leased/' });
-      expect(kvs.map(({ key, lease: id }) => [key, id])).toEqual([
+      expect(
+        kvs.map(({ key, lease: id }) => [key, id]),
+        'a lease did not take exactly its own keys with it after all members restarted',
+      ).toEqual([
         ['/leased/detached', 0n],
         ['/leased/long', long.id],
         ['/leased/moved', long.id],
@@ -172,7 +206,9 @@ describe.concurrent.for([
       using watch = await RecordedWatch.open(cluster, 'n1', options);
       const first = await watch.waitForEvent({ type: 'delete', key: 'first' });
       const second = await watch.waitForEvent({ type: 'delete', key: 'second' });
-      expect(second.revision).toBe(first.revision);
+      expect(second.revision, 'n1 deleted the keys of one lease in separate revisions').toBe(
+        first.revision,
+      );
     },
   );
 });

@@ -5,6 +5,7 @@ import type { TestSpec } from 'corral/vitest';
 import { describe } from 'vitest';
 import { Machines, lockDir, lockIsFull, machineConfig } from './support/locksmith.js';
 import { canRunUnits, runScript, signalUnit, unitRuntime } from './support/machines.js';
+import { expectRejection } from './support/assertions.js';
 
 const cloudConfigs = { central: machineConfig(), worker: machineConfig() };
 const testWith = (spec: TestSpec) =>
@@ -43,7 +44,10 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
       await machines.waitForShutdown(node);
       await workload.progress(5, 60_000);
     }
-    expect((await machines.waitForTurns(nodes)).toSorted()).toEqual(nodes);
+    expect(
+      (await machines.waitForTurns(nodes)).toSorted(),
+      'the machines did not reboot one at a time (+ joins those that were down together)',
+    ).toEqual(nodes);
   });
 
   test('if the leader dies as the holder, nobody reboots until it returns', async ({
@@ -62,7 +66,7 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
     await cluster.waitFor.leader({ not: leader, within: '60s' });
     await cluster.shiftClock([...followers, 'w1'], { offsetMs: 24 * hourMs });
     await cluster.waitFor.until(
-      'a day to pass',
+      `${followers.join(' and ')} to expire a key after their clocks advanced a day`,
       async () => {
         const { node } = await machines.etcd.keys.get('/');
         return node.nodes.some(({ key }) => key === '/tomorrow') ? undefined : true;
@@ -71,15 +75,23 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
     );
 
     await machines.provoke(waiter, restartDaemon, lockIsFull);
-    await expect(runScript(cluster, bystander, 'locksmithctl reboot')).rejects.toThrow(
+    await expectRejection(
+      runScript(cluster, bystander, 'locksmithctl reboot'),
       'semaphore is at 0',
+      `${bystander} did not refuse to reboot while ${leader} held the lock`,
     );
     await workload.progress(10, 60_000);
-    expect(await machines.listReboots([...followers, 'w1'])).toEqual([]);
+    expect(
+      await machines.listReboots([...followers, 'w1']),
+      `machines rebooted while the dead ${leader} held the lock`,
+    ).toEqual([]);
 
     await cluster.heal({ node: leader });
     const [first, ...others] = await machines.waitForTurns([waiter, 'w1']);
-    expect([first, others.sort()]).toEqual([leader, [waiter, 'w1']]);
+    expect(
+      [first, others.sort()],
+      `${waiter} and w1 did not reboot one at a time after ${leader}`,
+    ).toEqual([leader, [waiter, 'w1']]);
   });
 
   test('a holder that returns while etcd is unavailable releases the lock later', async ({
@@ -94,10 +106,16 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
     await machines.queueForReboot(['n2'], 'Retrying in');
     // The holder's request has to time out, which gives n2 the time for another attempt.
     await machines.provoke('w1', () => cluster.heal({ node: 'w1' }), unlockFailed);
-    expect(await machines.listReboots()).toEqual(['w1']);
+    expect(
+      await machines.listReboots(),
+      'another machine than the holder w1 rebooted without etcd',
+    ).toEqual(['w1']);
 
     await cluster.heal();
-    expect((await machines.waitForTurns(['n1', 'n2'])).toSorted()).toEqual(['n1', 'n2', 'w1']);
+    expect(
+      (await machines.waitForTurns(['n1', 'n2'])).toSorted(),
+      'w1, n1 and n2 did not reboot one at a time',
+    ).toEqual(['n1', 'n2', 'w1']);
   });
 
   test('unlocking a dead holder lets the next machine reboot, and no other', async ({
@@ -110,7 +128,9 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
     await cluster.kill('w1');
     await machines.hangAtShutdown(next);
     await machines.queueForReboot([next]);
-    expect(await machines.listHolders()).toEqual(['w1']);
+    expect(await machines.listHolders(), 'the dead w1 is not the only holder of the lock').toEqual([
+      'w1',
+    ]);
 
     await runScript(cluster, leader, `locksmithctl unlock ${machines.idOf('w1')}`);
     await machines.waitForShutdown(next);
@@ -118,10 +138,16 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
     // The old holder returns after all, and must not release the slot a second time.
     await cluster.heal({ node: 'w1' });
     await machines.queueForReboot(['w1']);
-    expect(await machines.listHolders()).toEqual([next]);
+    expect(
+      await machines.listHolders(),
+      `${next} is not the only holder of the lock after w1 returned`,
+    ).toEqual([next]);
     await machines.provoke('w1', 'update_engine_client -reset_status', 'no longer needed');
     await machines.finishReboot(next);
-    expect(await machines.waitForTurns([next])).toEqual([`w1+${next}`]);
+    expect(
+      await machines.waitForTurns([next]),
+      `unlocking w1 did not let exactly ${next} reboot`,
+    ).toEqual([`w1+${next}`]);
   });
 
   test('a holder keeps the lock until its member has rejoined', async ({ cluster, machines }) => {
@@ -133,10 +159,16 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
     await machines.queueForReboot([waiter]);
 
     await machines.provoke(holder, crashDaemon, unlockFailed);
-    expect(await machines.listReboots()).toEqual([]);
+    expect(
+      await machines.listReboots(),
+      `machines rebooted before the holder ${holder} had rejoined`,
+    ).toEqual([]);
 
     await cluster.heal();
-    expect(await machines.waitForTurns([waiter])).toEqual([waiter]);
+    expect(
+      await machines.waitForTurns([waiter]),
+      `${waiter} was not the only machine to reboot after ${holder} rejoined`,
+    ).toEqual([waiter]);
   });
 
   test('a machine uses a slot that it already holds, unless an upgrade does', async ({
@@ -150,13 +182,16 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
 
     await machines.provoke('w1', restartDaemon, 'corral upgrade holds the lock');
     await machines.queueForReboot(['w1'], 'corral upgrade holds it');
-    expect(await machines.listHolders()).toEqual(['w1']);
+    expect(await machines.listHolders(), 'w1 released the slot of an upgrade').toEqual(['w1']);
 
     await machines.provoke('w1', 'update_engine_client -reset_status', 'no longer needed');
     await machines.etcd.keys.delete(metadataKey);
     await machines.beginReboot('w1');
     await machines.finishReboot('w1');
-    expect(await machines.waitForTurns(['w1'])).toEqual(['w1']);
+    expect(
+      await machines.waitForTurns(['w1']),
+      'w1 did not reboot exactly once with the slot that it held',
+    ).toEqual(['w1']);
   });
 
   const locksmith = { group: 'web' };
@@ -176,13 +211,19 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
     await runScript(cluster, 'n1', 'locksmithctl set-max 0');
 
     await Promise.all([machines.beginReboot('w1'), machines.beginReboot('w2')]);
-    expect(await machines.listHolders(webDir)).toEqual(['0', 'w1', 'w2', 'z']);
+    expect(
+      await machines.listHolders(webDir),
+      'w1 and w2 do not hold the two free slots of their group',
+    ).toEqual(['0', 'w1', 'w2', 'z']);
     await machines.queueForReboot(['w3', 'n1']);
 
     await machines.finishReboot('w1');
     await machines.waitForReboot('w3');
     await machines.waitForHolders(['0', 'w2', 'z'], webDir);
-    expect(await machines.listReboots(['n1', 'w1', 'w3'])).toEqual(['w1', 'w3']);
+    expect(
+      await machines.listReboots(['n1', 'w1', 'w3']),
+      "w3 did not wait for w1's slot, or n1 took a slot of another group",
+    ).toEqual(['w1', 'w3']);
     await machines.finishReboot('w2');
   });
 
@@ -212,7 +253,10 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
     };
     await machines.provoke('w3', freeSlotAfterWindow, 'Waiting for');
 
-    expect(await machines.waitForTurns(['w2'])).toEqual(['w1', 'w2']);
+    expect(
+      await machines.waitForTurns(['w2']),
+      'the strategies and windows allow only w1 and then w2 to reboot',
+    ).toEqual(['w1', 'w2']);
   });
 
   testWith({ central: 1 })(
@@ -233,7 +277,10 @@ describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
       await machines.provoke('w1', restartDaemon, 'Logins detected');
       await machines.queueForReboot(['n1']);
       await runScript(cluster, 'w1', 'systemctl stop locksmithd.service');
-      expect(await machines.waitForTurns(['n1'])).toEqual(['n1']);
+      expect(
+        await machines.waitForTurns(['n1']),
+        'n1 was not the only machine to reboot after w1 gave up its slot',
+      ).toEqual(['n1']);
       await runScript(cluster, 'w1', 'update_engine_client -reset_status');
       await runScript(cluster, 'w1', 'systemctl start locksmithd.service');
     },

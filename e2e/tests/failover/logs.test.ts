@@ -8,6 +8,7 @@ import {
   withTimeToStepDown,
 } from 'corral/vitest';
 import type { ClusterMonitor } from 'corral/vitest';
+import { expectValue } from './support/assertions.js';
 
 const lonelyLeaderTest = test.extend('spec', withTimeToStepDown());
 const uncommittedValue = 'uncommitted'.padEnd(1_000, '.');
@@ -21,7 +22,7 @@ test.concurrent('a new leader keeps an acknowledged write that it does not know 
   await cluster.slow(leader, followers, { delayMs: 500 });
   let count = 0;
   const key = await cluster.waitFor.until(
-    'a write that is acknowledged before the followers apply it',
+    `${leader} to acknowledge a write before its followers apply it`,
     async () => {
       const newKey = `key-${(count += 1)}`;
       await cluster.moveLeader(leader);
@@ -34,7 +35,7 @@ test.concurrent('a new leader keeps an acknowledged write that it does not know 
 
   await cluster.kill('all');
   await cluster.heal({ node: followers.join() });
-  expect(await client.via(followers[0]).get(key)).toBe('red');
+  await expectValue(client, followers[0], key, 'red');
 });
 
 lonelyLeaderTest.concurrent(
@@ -50,10 +51,13 @@ lonelyLeaderTest.concurrent(
 
     const expectLogOfMajority = async (): Promise<void> => {
       const oldLeader = client.via(leader);
-      expect(await oldLeader.get('color')).toBe('red');
-      expect(await oldLeader.get('size')).toBe('large');
+      await expectValue(client, leader, 'color', 'red');
+      await expectValue(client, leader, 'size', 'large');
       const values = await Promise.all(uncommittedKeys.map((key) => oldLeader.get(key)));
-      expect(uncommittedKeys.filter((_, i) => values[i] !== undefined)).toEqual([]);
+      expect(
+        uncommittedKeys.filter((_, i) => values[i] !== undefined),
+        `the old leader ${leader} applied writes that were never committed`,
+      ).toEqual([]);
     };
     await cluster.heal();
     await expectLogOfMajority();
@@ -80,7 +84,7 @@ lonelyLeaderTest.concurrent(
       winner,
       `${oldLeader} missed the acknowledged write color=red, so ${upToDate} must not vote for it. The new leader`,
     ).toBe(upToDate);
-    expect(await client.via(oldLeader).get('color')).toBe('red');
+    await expectValue(client, oldLeader, 'color', 'red');
   },
 );
 
@@ -130,7 +134,10 @@ async function killWithUncommittedWrites(
       await cluster.kill(followers);
       const lonelyLeader = client.via(leader, { timeoutMs: 500 });
       const writes = keys.map((key) => lonelyLeader.tryPut(key, uncommittedValue));
-      expect(await Promise.all(writes), 'acknowledged without a majority').not.toContain(true);
+      expect(
+        await Promise.all(writes),
+        `${leader} acknowledged a write without a majority`,
+      ).not.toContain(true);
       const savedBytes = (await readLogBytes()) - bytesBefore;
       return savedBytes >= keys.length * uncommittedValue.length ? keys : undefined;
     },

@@ -8,6 +8,7 @@ import {
   waitUntilLeaderless,
 } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
+import { expectRejection, expectValue } from './support/assertions.js';
 
 test.concurrent('an added member has all data and raises the majority, also after a restart', async ({
   cluster,
@@ -17,14 +18,14 @@ test.concurrent('an added member has all data and raises the majority, also afte
   await client.via('n1').put('color', 'red');
   const workload = await startWorkload({ rate: 30 });
   const added = await cluster.addNode('central');
-  expect(await client.via(added).get('color')).toBe('red');
+  await expectValue(client, added, 'color', 'red');
   await workload.halt();
 
   const expectMajorityOfThree = async (leader: string): Promise<void> => {
     await cluster.moveLeader(leader);
     await cluster.kill(['n2', 'n3']);
     const isAcknowledged = await client.via(leader, { timeoutMs: 1_000 }).tryPut('size', leader);
-    expect(isAcknowledged, 'two of four members acknowledged a write').toBe(false);
+    expect(isAcknowledged, `${leader} acknowledged a write with two of four members`).toBe(false);
     await waitUntilLeaderless(cluster, ['n1', added]);
   };
   await expectMajorityOfThree(added);
@@ -53,9 +54,12 @@ test
       await client.via(first).put('color', 'red');
       await cluster.kill([first, second]);
       await cluster.heal({ node: `${second},${third}` });
-      expect(await client.via(third).get('color')).toBe('red');
+      await expectValue(client, third, 'color', 'red');
       for (const node of [second, third])
-        expect(await listMemberIds(cluster, node), node).toHaveLength(3);
+        expect(
+          await listMemberIds(cluster, node),
+          `${node} does not list three members after the removal of ${leader}`,
+        ).toHaveLength(3);
     },
   );
 
@@ -77,13 +81,18 @@ test.concurrent('a member that was removed during a partition stops when it retu
       () => true,
       () => false,
     );
-  expect(await isServing(), `${removed} serves until it learns of its removal`).toBe(true);
+  expect(await isServing(), `${removed} stopped serving before it could learn of its removal`).toBe(
+    true,
+  );
   await cluster.heal();
   await cluster.waitFor.until(`${removed} to stop serving`, async () =>
     (await isServing()) ? undefined : true,
   );
-  expect(await client.via(remaining).get('color')).toBe('red');
-  expect(await listMemberIds(cluster, remaining)).toHaveLength(2);
+  await expectValue(client, remaining, 'color', 'red');
+  expect(
+    await listMemberIds(cluster, remaining),
+    `${remaining} does not list two members after the removal of ${removed}`,
+  ).toHaveLength(2);
 });
 
 test.concurrent('a change that would endanger the majority is rejected', async ({
@@ -97,11 +106,17 @@ test.concurrent('a change that would endanger the majority is rejected', async (
   await using etcd = await cluster.etcd3({ node: leader });
   const membersBefore = await listMemberIds(cluster, leader);
 
-  await expect(etcd.call('memberPromote', { id: learnerId })).rejects.toThrow('in sync');
+  await expectRejection(
+    etcd.call('memberPromote', { id: learnerId }),
+    'in sync',
+    `${leader} did not refuse to promote a learner that never started`,
+  );
   const { members } = await etcd.call('memberList', {});
   const takenUrls = members.find(({ isLearner }) => !isLearner)?.peerUrls;
-  await expect(etcd.call('memberUpdate', { id: learnerId, peerUrls: takenUrls })).rejects.toThrow(
+  await expectRejection(
+    etcd.call('memberUpdate', { id: learnerId, peerUrls: takenUrls }),
     'already exists',
+    `${leader} did not refuse a peer URL that is taken`,
   );
 
   await cluster.kill(down);
@@ -109,11 +124,20 @@ test.concurrent('a change that would endanger the majority is rejected', async (
     (await cluster.metric(leader, 'etcd_network_active_peers')) === 1 ? true : undefined,
   );
   const id = await findMemberId(cluster, healthy);
-  await expect(etcd.call('memberRemove', { id })).rejects.toThrow('unhealthy cluster');
-  await expect(etcd.call('memberAdd', { peerUrls: [`${peerUrl}1`] })).rejects.toThrow(
+  await expectRejection(
+    etcd.call('memberRemove', { id }),
     'unhealthy cluster',
+    `${leader} did not refuse to remove ${healthy} while ${down} was down`,
   );
-  expect(await listMemberIds(cluster, leader)).toEqual(membersBefore);
+  await expectRejection(
+    etcd.call('memberAdd', { peerUrls: [`${peerUrl}1`] }),
+    'unhealthy cluster',
+    `${leader} did not refuse a new member while ${down} was down`,
+  );
+  expect(
+    await listMemberIds(cluster, leader),
+    `a rejected change altered the members on ${leader}`,
+  ).toEqual(membersBefore);
   await client.via(healthy).put('color', 'red');
   await etcd.call('memberRemove', { id: learnerId });
 });
@@ -132,7 +156,9 @@ test.concurrent('a learner receives all writes, but counts toward the majority o
   await cluster.moveLeader(leader);
   await cluster.kill(voter);
   const isAcknowledged = await client.via(leader, { timeoutMs: 1_000 }).tryPut('size', 'large');
-  expect(isAcknowledged, 'one of two voters and a learner acknowledged a write').toBe(false);
+  expect(isAcknowledged, `${leader} counted the learner ${learner} toward the majority`).toBe(
+    false,
+  );
   await waitUntilLeaderless(cluster, [leader]);
   await cluster.heal();
 
@@ -181,7 +207,7 @@ async function replaceWithLearner(cluster: Cluster, name: string): Promise<bigin
   const { members } = await etcd.call('memberList', {});
   const run = async (script: string, input = ''): Promise<void> => {
     const { code, stderr } = await cluster.exec(name, ['sh', '-ec', script], { input });
-    expect(code, stderr).toBe(0);
+    expect(code, `"${script}" failed on ${name} with ${stderr.trim()}`).toBe(0);
   };
   await run('systemctl stop etcd2');
   await removeMember(cluster, name);

@@ -13,6 +13,7 @@ import {
 } from './support/flannel.js';
 import { canUseContainers } from './support/machines.js';
 import { Visitor } from './support/visitor.js';
+import { expectSameFields } from './support/assertions.js';
 
 /** A machine stops its units if etcd does not respond for this long, so an election on a busy host must fit. */
 const agentTtlSeconds = 15;
@@ -53,9 +54,22 @@ test.runIf(canUseContainers('the production cluster'))(
   'a web service stays reachable while a worker and the leader fail, and returns after all machines have failed',
   async ({ cluster }) => {
     const fleet = cluster.fleet();
-    const readSubnets = () =>
-      Promise.all([...centralNodes, ...workers].map((node) => readSubnet(cluster, node)));
-    await vi.waitFor(async () => expect((await fleet.status()).nodes).toHaveLength(5), pollOptions);
+    const readSubnets = async () =>
+      Object.fromEntries(
+        await Promise.all(
+          [...centralNodes, ...workers].map(
+            async (node) => [node, await readSubnet(cluster, node)] as const,
+          ),
+        ),
+      );
+    await vi.waitFor(
+      async () =>
+        expect(
+          (await fleet.status()).nodes,
+          'fleet lacks one of n1, n2, n3, w1 and w2',
+        ).toHaveLength(5),
+      pollOptions,
+    );
     await fleet.start('proxy', `${readExample('production/proxy.service')}Global=true\n`);
     for (const unit of ['web@1', 'web@2']) await fleet.start(unit, webUnit);
     const visitor = await Visitor.start(cluster, 'w1', centralNodes);
@@ -78,7 +92,7 @@ test.runIf(canUseContainers('the production cluster'))(
     const nextVisitor = await Visitor.start(cluster, 'w2', centralNodes);
     await nextVisitor.waitForPages(centralNodes, [/^web 1 /, /^web 2 /]);
     await vi.waitFor(
-      async () => expect(await readSubnets(), 'the subnets after the reboot').toEqual(subnets),
+      async () => expectSameFields(await readSubnets(), subnets, 'the reboot changed the subnets'),
       pollOptions,
     );
   },

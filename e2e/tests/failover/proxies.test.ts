@@ -1,7 +1,8 @@
 // A worker's proxy looks like a member to its clients. It hides the loss of a member wherever that is
 // safe, and follows the membership of the cluster.
 import { RecordedWatch, connectGrpc, failoverTest, getClientUrl, repeatSetUp } from 'corral/vitest';
-import { describe } from 'vitest';
+import { describe, vi } from 'vitest';
+import { expectValue } from './support/assertions.js';
 
 // The default intervals are 5 s and 30 s.
 const text = `#cloud-config
@@ -23,10 +24,7 @@ const test = failoverTest
   /** The URL of the worker w1, once its proxy uses all three members. */
   .extend('proxy', async ({ cluster }) => {
     const url = await getClientUrl(cluster, 'w1');
-    await cluster.waitFor.until(
-      'the proxy to use three members',
-      async () => (await listEndpoints(url)).length === 3 || undefined,
-    );
+    await waitForEndpoints(url, 3);
     return url;
   });
 const v2Test = test.extend('apis', ['v2']);
@@ -58,7 +56,7 @@ describe.concurrent('a proxy', () => {
         // On a slow host, the proxy may notice the cut and avoid the follower, or an election may drop a write.
         await repeatSetUp('three writes to be applied, and one to get a 502', async (attempt) => {
           await cluster.heal();
-          await expect.poll(() => listEndpoints(proxy)).toHaveLength(3);
+          await waitForEndpoints(proxy, 3);
           const directory = `/once-${attempt}`;
           const { leader, followers } = await cluster.waitFor.roles();
           // The writes need open connections, because a cut link accepts no new ones.
@@ -71,20 +69,33 @@ describe.concurrent('a proxy', () => {
           const statuses = Promise.all(
             sentKeys.map((key) => send(proxy, `${directory}/${key}`)),
           ).finally(() => (haveResponses = true));
-          await expect.poll(() => watch.events.length >= 3 || haveResponses).toBe(true);
+          await expect
+            .poll(() => watch.events.length >= 3 || haveResponses, {
+              message: 'writes through w1 were neither applied nor answered',
+            })
+            .toBe(true);
           // If the reset does not cross the cut, the proxy gives up after its own timeout.
           await cluster.resetConnections('w1', followers[0]);
 
           const results = await statuses;
           const errors = results.filter((status) => status >= 300);
           const leaderUrl = await getClientUrl(cluster, leader);
-          await expect.poll(() => send(leaderUrl, `${directory}/marker`)).toBeLessThan(300);
+          await expect
+            .poll(() => send(leaderUrl, `${directory}/marker`), {
+              message: `${leader} accepts no write after the cut`,
+            })
+            .toBeLessThan(300);
           const keys = (): string[] => watch.events.map(({ key }) => key.replace(/\/.*/, ''));
-          await expect.poll(keys).toContain('marker');
+          await expect
+            .poll(keys, { message: `the watch at ${leader} missed a write` })
+            .toContain('marker');
           const applied = keys().filter((key) => key !== 'marker');
-          expect(applied, 'a write was applied twice').toEqual([...new Set(applied)]);
+          expect(
+            applied,
+            `a write through w1 was applied twice when ${followers[0]}'s response was lost`,
+          ).toEqual([...new Set(applied)]);
           const acknowledged = sentKeys.filter((_, i) => (results[i] ?? 0) < 300);
-          expect(applied, 'an acknowledged write was lost').toEqual(
+          expect(applied, `${leader} lacks a write that w1 acknowledged`).toEqual(
             expect.arrayContaining(acknowledged),
           );
           return applied.length === 3 && errors.join() === '502';
@@ -93,12 +104,11 @@ describe.concurrent('a proxy', () => {
     );
   }
 
-  test('reads what any node wrote, and writes what any node reads', async ({ client, expect }) => {
+  test('reads what any node wrote, and writes what any node reads', async ({ client }) => {
     const nodes = ['n1', 'n2', 'n3', 'w1'];
     for (const writer of nodes) {
       await client.via(writer).put('writer', writer);
-      for (const reader of nodes)
-        expect(await client.via(reader).get('writer'), reader).toBe(writer);
+      for (const reader of nodes) await expectValue(client, reader, 'writer', writer);
     }
   });
 
@@ -112,20 +122,33 @@ describe.concurrent('a proxy', () => {
       });
 
     const created = await put('?prevExist=false');
-    expect(created.status).toBe(201);
+    expect(created.status, 'w1 changed the status of a write').toBe(201);
     const { node } = (await created.json()) as { node: { modifiedIndex: number } };
-    expect(node).toMatchObject({ key: '/a b', value });
-    expect(created.headers.get('x-etcd-index')).toBe(String(node.modifiedIndex));
-    expect(await describeResponse(await put('?prevExist=false'))).toMatchObject({ status: 412 });
+    expect(node, 'w1 changed the key or the value of a write').toMatchObject({
+      key: '/a b',
+      value,
+    });
+    expect(created.headers.get('x-etcd-index'), 'w1 did not pass X-Etcd-Index through').toBe(
+      String(node.modifiedIndex),
+    );
+    expect(
+      await describeResponse(await put('?prevExist=false')),
+      'w1 changed the status of a failed condition',
+    ).toMatchObject({ status: 412 });
     await cluster.waitFor.converged({ api: 'v2' });
 
     // Concurrent reads without a query share a connection, on which their responses must not be mixed up.
     const paths = ['a%20b', 'missing', '', 'a%20b?quorum=true', 'a%20b/child', '?recursive=bad'];
     const readAll = (url: string): Promise<unknown> =>
       Promise.all(paths.map((path) => fetch(`${url}/v2/keys/${path}`).then(describeResponse)));
-    expect(await readAll(proxy)).toEqual(await readAll(member));
+    expect(await readAll(proxy), 'w1 and n1 respond differently to the same reads').toEqual(
+      await readAll(member),
+    );
     const deleted = await fetch(`${proxy}/v2/keys/a%20b`, { method: 'DELETE' });
-    expect(await deleted.json()).toMatchObject({ action: 'delete', prevNode: { value } });
+    expect(await deleted.json(), 'w1 changed the response to a deletion').toMatchObject({
+      action: 'delete',
+      prevNode: { value },
+    });
   });
 
   v2Test(
@@ -140,7 +163,9 @@ describe.concurrent('a proxy', () => {
       await stream.waitForEvent({ type: 'expire' });
       await v2.keys.set('/idle/key', 'late');
 
-      expect(await longPoll.json()).toMatchObject({ node: { value: 'late' } });
+      expect(await longPoll.json(), 'an idle watch through w1 missed its event').toMatchObject({
+        node: { value: 'late' },
+      });
       await stream.waitForEvent('late');
     },
   );
@@ -155,15 +180,29 @@ describe.concurrent('a proxy', () => {
 
       await cluster.kill(dead);
       // A write that was not sent is safe to send to the next member.
-      expect(await repeat(() => sendForm('PUT', url))).toEqual([200]);
+      expect(
+        await repeat(() => sendForm('PUT', url)),
+        `w1 failed writes instead of skipping the dead ${dead}`,
+      ).toEqual([200]);
 
       await cluster.heal();
       await cluster.refuse('w1', [leader, other]);
-      await expect.poll(() => sendForm('PUT', url)).toBe(200);
+      await expect
+        .poll(() => sendForm('PUT', url), {
+          message: `w1 does not use ${dead} again after its return`,
+        })
+        .toBe(200);
       await cluster.refuse('w1', dead);
-      expect(await sendForm('PUT', url)).toBeGreaterThanOrEqual(502);
+      expect(
+        await sendForm('PUT', url),
+        'w1 reported no gateway error although it reaches no member',
+      ).toBeGreaterThanOrEqual(502);
       await cluster.heal();
-      await expect.poll(() => sendForm('PUT', url)).toBe(200);
+      await expect
+        .poll(() => sendForm('PUT', url), {
+          message: 'w1 fails writes after its links were healed',
+        })
+        .toBe(200);
     },
   );
 
@@ -177,7 +216,10 @@ describe.concurrent('a proxy', () => {
 
       await cluster.pause(followers[0]);
 
-      expect(await Promise.all([read(), read(), read()])).toEqual([200, 200, 200]);
+      expect(
+        await Promise.all([read(), read(), read()]),
+        `w1 did not retry a read that the frozen ${followers[0]} left unanswered`,
+      ).toEqual([200, 200, 200]);
     },
   );
 
@@ -188,12 +230,22 @@ describe.concurrent('a proxy', () => {
       return (await connection.call('range', { key: 'a', serializable: true })).header?.memberId;
     };
     // On a reused cluster, the proxy may still avoid a member after the previous test's fault.
-    await expect.poll(() => repeat(findMember)).toHaveLength(3);
+    await expect
+      .poll(() => repeat(findMember), {
+        message: 'w1 does not spread gRPC clients over all members',
+      })
+      .toHaveLength(3);
 
     await cluster.kill(followers[0]);
 
-    expect(await repeat(findMember)).toHaveLength(2);
-    expect(await repeat(() => sendJson(`${proxy}/v3/kv/range`, toMessage('a')))).toEqual([200]);
+    expect(
+      await repeat(findMember),
+      `w1 does not use both survivors of ${followers[0]} for gRPC`,
+    ).toHaveLength(2);
+    expect(
+      await repeat(() => sendJson(`${proxy}/v3/kv/range`, toMessage('a'))),
+      `w1 failed reads instead of skipping the dead ${followers[0]}`,
+    ).toEqual([200]);
   });
 
   for (const api of ['v2', 'v3'] as const) {
@@ -203,7 +255,7 @@ describe.concurrent('a proxy', () => {
         // The proxy rotates, so each member gets one of three watches, unless a slow one is skipped.
         await repeatSetUp("only the leader's watch to end", async (attempt) => {
           await cluster.heal();
-          await expect.poll(() => listEndpoints(proxy)).toHaveLength(3);
+          await waitForEndpoints(proxy, 3);
           const { leader } = await cluster.waitFor.roles();
           const options = { api, directory: client.directory };
           using first = await RecordedWatch.open(cluster, 'w1', options);
@@ -221,7 +273,7 @@ describe.concurrent('a proxy', () => {
           const value = `green-${attempt}`;
           await client.via('w1').put('color', value);
 
-          const message = 'the watches that ended or delivered the write';
+          const message = `a watch through w1 neither ended nor continued after ${leader} died`;
           await expect.poll(() => countWatches('ended') + countWatches(value), { message }).toBe(3);
           await workload.progress(20, 30_000);
           // Its requests would disturb the rotation in another attempt.
@@ -239,7 +291,9 @@ describe.concurrent('a proxy', () => {
     test.extend('apis', [api])(
       `keeps ${api} clients away from a ${role} with a full disk, until it has space`,
       async ({ cluster, client, proxy, expect }) => {
-        await expect.poll(() => listRespondingMembers(proxy)).toHaveLength(3);
+        await expect
+          .poll(() => listRespondingMembers(proxy), { message: 'w1 does not use all members' })
+          .toHaveLength(3);
         const { leader, followers } = await cluster.waitFor.roles();
         const [full, ...others] =
           role === 'leader' ? [leader, ...followers] : [...followers, leader];
@@ -252,19 +306,34 @@ describe.concurrent('a proxy', () => {
         // A member notices a full disk at its next write.
         await client.via(others[0], { timeoutMs: 1_000 }).put('color', 'red');
         await cluster.waitFor.leader({ not: full });
-        await expect.poll(() => listRespondingMembers(proxy)).toHaveLength(2);
+        await expect
+          .poll(() => listRespondingMembers(proxy), {
+            message: `w1 does not avoid just ${full}, whose disk is full`,
+          })
+          .toHaveLength(2);
         for (const node of others) await client.via(node).put('color', 'green');
 
         for (const [i, { name, send }] of writes.filter((write) => write.api === api).entries()) {
           const statuses = await repeat(() => send(proxy, `/full-${i}`));
-          expect(Math.max(...statuses), name).toBeLessThan(300);
+          expect(
+            Math.max(...statuses),
+            `w1 failed a ${name} while only the disk of ${full} was full`,
+          ).toBeLessThan(300);
         }
         const isStuck = (watch: RecordedWatch): boolean =>
           watch.endReason === undefined && !watch.values.includes('green');
-        await expect.poll(() => [first, second, third].filter(isStuck).length).toBe(0);
+        await expect
+          .poll(() => [first, second, third].filter(isStuck).length, {
+            message: `a watch through w1 is stuck at ${full}, whose disk is full`,
+          })
+          .toBe(0);
 
         await cluster.heal();
-        await expect.poll(() => listRespondingMembers(proxy)).toHaveLength(3);
+        await expect
+          .poll(() => listRespondingMembers(proxy), {
+            message: `w1 does not use ${full} again now that it has space`,
+          })
+          .toHaveLength(3);
       },
     );
   }
@@ -273,7 +342,11 @@ describe.concurrent('a proxy', () => {
     "passes on the members' error when every disk is full",
     async ({ cluster, proxy, expect }) => {
       const { leader, followers } = await cluster.waitFor.roles();
-      await expect.poll(() => sendJson(`${proxy}/v3/kv/put`, toMessage('a'))).toBe(200);
+      await expect
+        .poll(() => sendJson(`${proxy}/v3/kv/put`, toMessage('a')), {
+          message: 'w1 fails writes before any fault',
+        })
+        .toBe(200);
       await cluster.fillDisk([leader, ...followers]);
       const put = async (): Promise<string> => {
         const body = JSON.stringify(toMessage('a'));
@@ -283,10 +356,15 @@ describe.concurrent('a proxy', () => {
       };
       const error = { code: 14, message: 'etcdserver: the disk of this member is full' };
 
-      await expect.poll(() => repeat(put)).toEqual([expect.stringContaining(error.message)]);
+      await expect
+        .poll(() => repeat(put), { message: 'w1 hides that all disks are full from JSON clients' })
+        .toEqual([expect.stringContaining(error.message)]);
 
       using connection = await connectGrpc(cluster, 'w1');
-      await expect(connection.call('put', { key: 'a' })).rejects.toMatchObject(error);
+      expect(
+        await connection.call('put', { key: 'a' }).catch((reason: unknown) => reason),
+        'w1 hides that all disks are full from gRPC clients',
+      ).toMatchObject(error);
       await cluster.heal();
       await cluster.waitFor.healthy();
     },
@@ -297,25 +375,24 @@ describe.concurrent('a proxy', () => {
     client,
     startWorkload,
     proxy,
-    expect,
   }) => {
     const { leader, followers } = await cluster.waitFor.roles();
     const added = await cluster.addNode('central');
-    await expect.poll(() => listEndpoints(proxy)).toHaveLength(4);
+    await waitForEndpoints(proxy, 4);
 
     // The worker was configured with the original members, which are now out of its reach.
     await cluster.kill('w1');
     await cluster.refuse('w1', [leader, ...followers]);
     await cluster.act('w1', 'start');
     await client.via('w1').put('color', 'green');
-    expect(await client.via(added).get('color')).toBe('green');
+    await expectValue(client, added, 'color', 'green');
 
     await cluster.heal();
-    await expect.poll(() => listEndpoints(proxy)).toHaveLength(4);
+    await waitForEndpoints(proxy, 4);
     await cluster.removeNode(followers[0]);
     // No request has failed at the removed member, so only a new member list can shorten the list.
-    await expect.poll(() => listEndpoints(proxy)).toHaveLength(3);
-    expect(await client.via('w1').get('color')).toBe('green');
+    await waitForEndpoints(proxy, 3);
+    await expectValue(client, 'w1', 'color', 'green');
 
     const workload = await startWorkload({ through: ['w1'], rate: 30 });
     await workload.progress(10, 30_000);
@@ -324,10 +401,15 @@ describe.concurrent('a proxy', () => {
   });
 });
 
-/** The members that the proxy currently sends requests to. */
-async function listEndpoints(proxy: string): Promise<readonly string[]> {
-  const response = await fetch(`${proxy}/v2/config/local/proxy`);
-  return ((await response.json()) as { endpoints: string[] }).endpoints;
+/** Waits until the proxy sends requests to `count` members. */
+async function waitForEndpoints(proxy: string, count: number): Promise<void> {
+  const check = async (): Promise<void> => {
+    const response = await fetch(`${proxy}/v2/config/local/proxy`);
+    const { endpoints } = (await response.json()) as { endpoints: string[] };
+    if (endpoints.length !== count)
+      throw new Error(`the proxy on w1 uses [${endpoints.join(', ')}] instead of ${count} members`);
+  };
+  await vi.waitFor(check, { timeout: 30_000 });
 }
 
 /** The IDs of the members that respond to a series of requests through the proxy. */

@@ -12,6 +12,7 @@ import {
 } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 import { createData, deleteData, readState, trackSentSnapshots } from './support/snapshots.js';
+import { expectRejection, expectSameFields } from './support/assertions.js';
 
 const set = {
   'snapshot-count': 50,
@@ -46,7 +47,12 @@ test.concurrent('members restart from a snapshot and the log after it with the s
 
   await (cluster.plan.etcd === undefined ? cluster.powerLoss('all') : cluster.kill('all'));
   await cluster.heal();
-  for (const node of members) expect(await readState(cluster, node), node).toEqual(state);
+  for (const node of members)
+    expectSameFields(
+      await readState(cluster, node),
+      state,
+      `${node} restarted from its snapshot with another state`,
+    );
 
   await etcd.call('alarm', { ...alarm, action: deactivate });
   await deleteData(cluster, leader, 'in-snapshot');
@@ -78,8 +84,10 @@ corralTest.concurrent(
 
     await cluster.heal();
     await waitForSentSnapshot();
-    expect(await readState(cluster, behind), 'after the snapshot').toEqual(
+    expectSameFields(
+      await readState(cluster, behind),
       await readState(cluster, leader),
+      `${behind} differs from ${leader} after it received a snapshot`,
     );
 
     await cluster.shiftClock('all', { offsetMs: 2 * 3_600_000 });
@@ -92,13 +100,19 @@ corralTest.concurrent(
     await saveSnapshotsThroughV2(cluster, [behind]);
     await cluster.kill(behind);
     await cluster.heal();
-    expect(await readState(cluster, behind), 'after a restart').toEqual(
+    expectSameFields(
+      await readState(cluster, behind),
       await readState(cluster, leader),
+      `${behind} differs from ${leader} after a restart from its own snapshot`,
     );
 
     await etcd.call('alarm', { ...alarm, action: deactivate });
     await cluster.moveLeader(behind);
-    await expect(v2.members.remove(removedId.toString(16))).rejects.toThrow('permanently removed');
+    await expectRejection(
+      v2.members.remove(removedId.toString(16)),
+      'permanently removed',
+      `${behind} forgot that a member was removed`,
+    );
     // Two are a majority only if the learner has no vote.
     await cluster.kill(other);
     await client.via(behind).put('color', 'red');
@@ -137,12 +151,10 @@ corralTest.concurrent(
     await enableAuth();
 
     // The follower keeps running, so the snapshot must also replace the permissions and tokens that it has cached.
-    expect(await listAccess(cluster, behind, 'old')).toEqual([
-      'v2 read',
-      'v2 write',
-      'v3 read',
-      'v3 write',
-    ]);
+    expect(
+      await listAccess(cluster, behind, 'old'),
+      `${behind} denies a user's permissions`,
+    ).toEqual(['v2 read', 'v2 write', 'v3 read', 'v3 write']);
     using connection = await connectGrpc(cluster, behind);
     const { token } = await connection.call('authenticate', { name: 'app', password: 'old' });
     await cluster.refuse([leader, other], behind);
@@ -161,18 +173,26 @@ corralTest.concurrent(
     const waitForSentSnapshot = await trackSentSnapshots(cluster, [leader, other]);
 
     const expectNewRules = async (node: string): Promise<void> => {
-      expect(await listAccess(cluster, node), `${node} without a user`).toEqual([]);
-      expect(await listAccess(cluster, node, 'old'), `${node} with the old password`).toEqual([]);
-      expect(await listAccess(cluster, node, 'new'), `${node} with the new password`).toEqual([
-        'v2 read',
-        'v3 read',
-      ]);
+      expect(
+        await listAccess(cluster, node),
+        `${node} admits anonymous clients after a snapshot`,
+      ).toEqual([]);
+      expect(
+        await listAccess(cluster, node, 'old'),
+        `${node} accepts an old password after a snapshot`,
+      ).toEqual([]);
+      expect(
+        await listAccess(cluster, node, 'new'),
+        `${node} does not apply the new password and permissions after a snapshot`,
+      ).toEqual(['v2 read', 'v3 read']);
     };
     await cluster.heal();
     await waitForSentSnapshot();
     await expectNewRules(behind);
-    await expect(connection.call('range', { key: '/app' }, { token })).rejects.toThrow(
+    await expectRejection(
+      connection.call('range', { key: '/app' }, { token }),
       'invalid auth token',
+      `${behind} accepts the token of an old password after a snapshot`,
     );
 
     await cluster.kill('all');
@@ -228,7 +248,10 @@ async function listAccess(
     await send().then(
       () => allowed.push(name),
       (error: unknown) =>
-        expect(String(error), name).toMatch(
+        expect(
+          String(error),
+          `a ${name} at ${node} failed for another reason than authentication`,
+        ).toMatch(
           /requires user authentication|user name is empty|authentication failed|permission denied/,
         ),
     );

@@ -7,6 +7,7 @@ import {
   readState,
   trackSentSnapshots,
 } from './support/snapshots.js';
+import { expectSameFields, expectValue } from './support/assertions.js';
 
 // These tests are not about elections. A long timeout keeps a busy host from causing one.
 const set = { 'snapshot-count': 50, 'election-timeout': 3_000, 'bcrypt-cost': 4 };
@@ -31,20 +32,32 @@ test.concurrent('a follower that is behind the compacted log catches up from a s
 
   const workload = await startWorkload({ through: [leader, other], keys: 'queue', rate: 50 });
   await cluster.heal();
-  expect(await client.via(behind).get('color')).toBe('green');
+  await expectValue(client, behind, 'color', 'green');
   await waitForSentSnapshot();
   await workload.halt();
   const state = await readState(cluster, leader);
-  expect(await readState(cluster, behind), 'after the snapshot').toEqual(state);
+  expectSameFields(
+    await readState(cluster, behind),
+    state,
+    `${behind} differs from ${leader} after it received a snapshot`,
+  );
 
   await cluster.kill(behind);
   await cluster.heal();
-  expect(await readState(cluster, behind), 'after a restart').toEqual(state);
+  expectSameFields(
+    await readState(cluster, behind),
+    state,
+    `${behind} differs from ${leader} after a restart from the snapshot`,
+  );
 
   await cluster.moveLeader(behind);
   await cluster.kill(leader);
   await deleteData(cluster, behind, 'new');
-  expect(await readState(cluster, behind)).toEqual(await readState(cluster, other));
+  expectSameFields(
+    await readState(cluster, behind),
+    await readState(cluster, other),
+    `${behind} differs from ${other} after it became the leader`,
+  );
 });
 
 test.concurrent('a new member receives the data and the members from a snapshot', async ({
@@ -59,11 +72,15 @@ test.concurrent('a new member receives the data and the members from a snapshot'
   const added = await cluster.addNode('central');
   await waitForSentSnapshot();
   await cluster.moveLeader(added);
-  expect(await readState(cluster, added)).toEqual(await readState(cluster, leader));
+  expectSameFields(
+    await readState(cluster, added),
+    await readState(cluster, leader),
+    `the new member ${added} differs from ${leader}`,
+  );
 
   await cluster.kill(followers);
   const isAcknowledged = await client.via(added, { timeoutMs: 1_000 }).tryPut('color', 'red');
-  expect(isAcknowledged, 'two of four members acknowledged a write').toBe(false);
+  expect(isAcknowledged, `${added} acknowledged a write with two of four members`).toBe(false);
 });
 
 failoverTest
@@ -108,7 +125,7 @@ failoverTest
       await cluster.slow([leader, other], behind, { bytesPerSecond: 20_000 });
       for (const fault of faults) await cluster.heal({ id: fault?.id });
       await cluster.waitFor.until(
-        'the transfer of a snapshot to fail',
+        `the transfer of a snapshot to ${behind} to fail`,
         async () => {
           const sender = (await cluster.waitFor.leader()).name;
           if ((await countFailedSnapshots(cluster, [leader, other])) > failuresBefore) return true;
@@ -124,6 +141,6 @@ failoverTest
       // Data that is already queued would keep its slow rate.
       await cluster.resetConnections([leader, other], behind);
       // Only a snapshot has this write. The leader may not count it as sent, if the reset cuts off the response.
-      expect(await client.via(behind).get('color')).toBe('red');
+      await expectValue(client, behind, 'color', 'red');
     },
   );

@@ -24,7 +24,10 @@ describe.concurrent('at a lagging follower', () => {
       lagging.keys.set('/color', 'blue', { prevValue: 'green' }),
     ]);
 
-    expect(results).toMatchObject([
+    expect(
+      results,
+      `the lagging ${followers[0]} did not compare with the latest value`,
+    ).toMatchObject([
       ...[101, 101, 101, 101, 105].map((errorCode) => ({ reason: { errorCode } })),
       { value: { action: 'compareAndSwap', prevNode: { value: 'green' } } },
     ]);
@@ -51,8 +54,14 @@ describe.concurrent('at a lagging follower', () => {
         succeeded,
         results: [read],
       } of results)
-        expect([succeeded, read?.kvs[0]?.value]).toEqual([false, 'green']);
-      expect(await v3.get('seen')).toMatchObject({ value: 'green' });
+        expect(
+          [succeeded, read?.kvs[0]?.value],
+          `a transaction at the lagging ${followers[0]} saw a stale value`,
+        ).toEqual([false, 'green']);
+      expect(
+        await v3.get('seen'),
+        `${leader} lacks the write of a transaction at ${followers[0]}`,
+      ).toMatchObject({ value: 'green' });
     },
   );
 });
@@ -88,13 +97,22 @@ describe.concurrent.for([
           (await Promise.race([response, Promise.resolve('pending')])) === 'pending';
 
         // The follower finds its write in the new leader's log.
-        expect(await response).toMatchObject([{ status: 'fulfilled' }]);
+        expect(
+          await response,
+          `${forwarder} failed a write that committed before ${leader} died`,
+        ).toMatchObject([{ status: 'fulfilled' }]);
         await cluster.waitFor.leader({ not: leader });
         await client.via(forwarder).get('ready');
         await write(['marker']);
         await watch.waitForEvent({ key: 'marker' });
-        expect(watch.events.map(({ key }) => key).toSorted()).toEqual(['a', 'b', 'marker']);
-        if (api === 'v3') expect(watch.events[0]?.revision).toBe(watch.events[1]?.revision);
+        expect(
+          watch.events.map(({ key }) => key).toSorted(),
+          `a write via ${forwarder} was not applied exactly once on ${other}`,
+        ).toEqual(['a', 'b', 'marker']);
+        if (api === 'v3')
+          expect(watch.events[0]?.revision, `${other} split a transaction into two revisions`).toBe(
+            watch.events[1]?.revision,
+          );
         return isPending;
       });
     });
@@ -115,17 +133,27 @@ describe.concurrent('across a failover', () => {
       const waiting = Promise.allSettled([
         waiter.call('lock', { name: 'lock', lease: waiterLease.id }),
       ]);
-      await expect.poll(async () => (await v3.list({ prefix: 'lock/' })).count).toBe(2);
+      await expect
+        .poll(async () => (await v3.list({ prefix: 'lock/' })).count, {
+          message: `the client at ${followers[1]} did not queue for the lock`,
+        })
+        .toBe(2);
       await client.via(followers[1]).put('ready', 'before');
 
       await cluster.kill(leader);
       await cluster.waitFor.leader({ not: leader });
       await client.via(followers[1]).put('ready', 'after');
       await client.via(followers[0]).get('ready');
-      expect(await Promise.race([waiting, Promise.resolve('waiting')])).toBe('waiting');
+      expect(
+        await Promise.race([waiting, Promise.resolve('waiting')]),
+        `the client at ${followers[1]} stopped waiting for a held lock when ${leader} died`,
+      ).toBe('waiting');
 
       await holder.call('unlock', { key });
-      expect(await waiting).toMatchObject([{ status: 'fulfilled' }]);
+      expect(
+        await waiting,
+        `the client at ${followers[1]} did not get the released lock`,
+      ).toMatchObject([{ status: 'fulfilled' }]);
     },
   );
 });

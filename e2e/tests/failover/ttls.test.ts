@@ -23,12 +23,24 @@ test('a new leader expires the keys that are due, and no others', async ({ clust
   await cluster.kill(leader);
 
   const expiry = await watch.waitForEvent({ type: 'expire', key: 'key' });
-  expect(Date.now() - sentAt).toBeGreaterThanOrEqual(5_000);
-  expect(await otherWatch.waitForEvent({ type: 'expire', key: 'key' })).toEqual(expiry);
+  expect(
+    Date.now() - sentAt,
+    `a key expired early on ${followers[0]} after ${leader} died`,
+  ).toBeGreaterThanOrEqual(5_000);
+  expect(
+    await otherWatch.waitForEvent({ type: 'expire', key: 'key' }),
+    `${followers.join(' and ')} expired a key at different indexes`,
+  ).toEqual(expiry);
   const expiries = watch.events.filter(({ type }) => type === 'expire');
-  expect(expiries.map(({ key }) => key)).toEqual(['directory', 'key']);
+  expect(
+    expiries.map(({ key }) => key),
+    `${followers[0]} did not expire exactly the due keys, in order`,
+  ).toEqual(['directory', 'key']);
   const { node } = await v2.keys.get('/ttl', { quorum: true, recursive: true, sorted: true });
-  expect(node.nodes).toMatchObject([
+  expect(
+    node.nodes,
+    `${followers[0]} did not keep exactly the keys whose TTL was refreshed or removed`,
+  ).toMatchObject([
     { key: '/ttl/permanent', value: 'kept', expiration: undefined },
     { key: '/ttl/refreshed', value: 'kept' },
   ]);
@@ -51,7 +63,10 @@ test('a key keeps its expiration time across a restart of all members', async ({
     using watch = await RecordedWatch.open(cluster, node, { ...watched, from });
     await watch.waitForEvent({ type: 'expire', key: 'short-in-log' });
     await using member = await cluster.client({ node });
-    expect((await member.keys.get('/ttl', { sorted: true })).node.nodes).toMatchObject(
+    expect(
+      (await member.keys.get('/ttl', { sorted: true })).node.nodes,
+      `${node} changed expiration times at its restart`,
+    ).toMatchObject(
       [inLog, inSnapshot].map(({ node: { key, expiration } }) => ({ key, expiration })),
     );
   }
@@ -75,5 +90,8 @@ test('a follower whose clock is ahead does not expire keys', async ({ cluster })
     return name !== ahead && ahead;
   });
   await using member = await cluster.client({ node: follower });
-  expect((await member.keys.get('/ttl')).node.nodes).toMatchObject([{ key: '/ttl/long' }]);
+  expect(
+    (await member.keys.get('/ttl')).node.nodes,
+    `the follower ${follower} expired a key by its own clock`,
+  ).toMatchObject([{ key: '/ttl/long' }]);
 });

@@ -32,14 +32,25 @@ describe.concurrent.for(['v2', 'v3'] as const)('a %s watch', (api) => {
     await client.via(survivor).put('color', 'blue');
 
     await Promise.all([resumed.waitForEvent('blue'), uninterrupted.waitForEvent('blue')]);
-    expect(uninterrupted.values).toEqual(['red', 'green', 'blue']);
-    await expect.poll(() => [...first.events, ...resumed.events]).toEqual(uninterrupted.events);
+    expect(
+      uninterrupted.values,
+      `the watch at ${survivor} lost, repeated or reordered events`,
+    ).toEqual(['red', 'green', 'blue']);
+    await expect
+      .poll(() => [...first.events, ...resumed.events], {
+        message: `a watch that moved from ${leader} to ${survivor} has a gap or a duplicate`,
+      })
+      .toEqual(uninterrupted.events);
 
     // The old leader rebuilds the same history from its log.
     await cluster.heal();
     using replayed = await RecordedWatch.open(cluster, leader, { ...options, from: red.revision });
     await replayed.waitForEvent('blue');
-    await expect.poll(() => replayed.events).toEqual(uninterrupted.events);
+    await expect
+      .poll(() => replayed.events, {
+        message: `the restarted ${leader} has another history than ${survivor}`,
+      })
+      .toEqual(uninterrupted.events);
   });
 
   test('on a deposed leader shows only committed writes', async ({ cluster, client, expect }) => {
@@ -49,15 +60,25 @@ describe.concurrent.for(['v2', 'v3'] as const)('a %s watch', (api) => {
     using atFollower = await RecordedWatch.open(cluster, followers[0], options);
 
     await cluster.isolate(leader);
-    expect(await client.via(leader, { timeoutMs: 1_000 }).tryPut('color', 'lost')).toBe(false);
+    expect(
+      await client.via(leader, { timeoutMs: 1_000 }).tryPut('color', 'lost'),
+      `the isolated leader ${leader} acknowledged a write`,
+    ).toBe(false);
     await cluster.waitFor.leader({ not: leader });
     await client.via(followers[0]).put('color', 'green');
-    expect(atOldLeader.events).toEqual([]);
+    expect(
+      atOldLeader.events,
+      `the watch at the isolated ${leader} showed an uncommitted write`,
+    ).toEqual([]);
 
     await cluster.heal();
     await client.via(followers[0]).put('color', 'blue');
     await Promise.all([atOldLeader.waitForEvent('blue'), atFollower.waitForEvent('blue')]);
-    await expect.poll(() => atOldLeader.events).toEqual(atFollower.events);
+    await expect
+      .poll(() => atOldLeader.events, {
+        message: `the watches at ${leader} and ${followers[0]} show different histories`,
+      })
+      .toEqual(atFollower.events);
   });
 
   // etcd issue 20221: such a watch got a progress notification for an older revision. A client that
@@ -76,15 +97,23 @@ describe.concurrent.for(['v2', 'v3'] as const)('a %s watch', (api) => {
     await client.via(leader).put('color', 'green');
     await client.via(leader).put('color', 'blue');
     const { revision } = await first.waitForEvent('blue');
-    expect(await client.via(lagging).tryLocalGet('color')).toEqual([undefined]);
+    expect(
+      await client.via(lagging).tryLocalGet('color'),
+      `the isolated ${lagging} does not serve its old state`,
+    ).toEqual([undefined]);
 
     using resumed = await RecordedWatch.open(cluster, lagging, { ...options, from: revision });
     if (api === 'v3') resumed.requestProgress();
     await cluster.heal();
 
     await resumed.waitForEvent('blue');
-    expect(resumed.values).toEqual(['blue']);
-    expect(resumed.progress.filter((progress) => progress.revision < revision - 1)).toEqual([]);
+    expect(resumed.values, `the watch that resumed at ${lagging} repeated old events`).toEqual([
+      'blue',
+    ]);
+    expect(
+      resumed.progress.filter((progress) => progress.revision < revision - 1),
+      `${lagging} reported progress from before the start of a watch`,
+    ).toEqual([]);
   });
 
   // etcd issue 15271: after a snapshot, a member sent all events since the start of the watch again.
@@ -109,10 +138,15 @@ describe.concurrent.for(['v2', 'v3'] as const)('a %s watch', (api) => {
     await client.via(leader).put('color', 'white');
 
     await watch.waitForEvent('white');
-    expect(watch.values).toEqual(['red', 'green', 'blue', 'white']);
+    expect(
+      watch.values,
+      `the watch at ${lagging} lost or repeated events across a snapshot`,
+    ).toEqual(['red', 'green', 'blue', 'white']);
     using replayed = await RecordedWatch.open(cluster, lagging, { ...options, from: red.revision });
     await replayed.waitForEvent('white');
-    expect(replayed.values).toEqual(watch.values);
+    expect(replayed.values, `${lagging} replays another history after a snapshot`).toEqual(
+      watch.values,
+    );
   });
 
   test('under load survives a restart of each member', async ({
@@ -136,7 +170,10 @@ describe.concurrent.for(['v2', 'v3'] as const)('a %s watch', (api) => {
 
     await workload.stop();
     const { watchers = [] } = workload.history;
-    expect(watchers.filter(({ changes }) => changes.length > 0).length).toBeGreaterThanOrEqual(3);
+    expect(
+      watchers.filter(({ changes }) => changes.length > 0).length,
+      'a watcher received nothing while the members restarted in turn',
+    ).toBeGreaterThanOrEqual(3);
   });
 });
 
@@ -163,7 +200,10 @@ describe.concurrent('a v2 watch', () => {
     await watch.waitForEnd();
     const from = missed.node.modifiedIndex;
     using resumed = await RecordedWatch.open(cluster, lagging, { ...options, from });
-    expect(resumed.endReason).toContain('"errorCode":401');
+    expect(
+      resumed.endReason,
+      `${lagging} did not reject a watch whose events it no longer has`,
+    ).toContain('"errorCode":401');
   });
 });
 
@@ -181,8 +221,14 @@ describe.concurrent('a v3 watch', () => {
 
     await cluster.isolate(isolated);
 
-    expect(await strict.waitForEnd()).toBe('etcdserver: no leader');
-    expect([ordinary.endReason, connected.endReason]).toEqual([undefined, undefined]);
+    expect(
+      await strict.waitForEnd(),
+      `the isolated ${isolated} ended a watch for another reason than its lost leader`,
+    ).toBe('etcdserver: no leader');
+    expect(
+      [ordinary.endReason, connected.endReason],
+      `${isolated} ended an ordinary watch, or ${leader} one that has a leader`,
+    ).toEqual([undefined, undefined]);
   });
 
   // etcd issue 15220: a requested notification overtook the events, so a client that resumed from its
@@ -202,13 +248,22 @@ describe.concurrent('a v3 watch', () => {
     for (const member of [leader, ...followers]) {
       using watch = await RecordedWatch.open(cluster, member, { ...options, from });
       await expect
-        .poll(() => {
-          watch.requestProgress();
-          return watch.progress.length;
-        })
+        .poll(
+          () => {
+            watch.requestProgress();
+            return watch.progress.length;
+          },
+          { message: `${member} does not answer a progress request` },
+        )
         .toBeGreaterThan(0);
-      expect(watch.progress[0]).toEqual({ revision: from + 19, eventCount: 20 });
-      expect(watch.events.map(({ key }) => Number(key))).toEqual([...Array(20).keys()]);
+      expect(watch.progress[0], `${member} reported progress ahead of its events`).toEqual({
+        revision: from + 19,
+        eventCount: 20,
+      });
+      expect(
+        watch.events.map(({ key }) => Number(key)),
+        `the watch at ${member} lost, repeated or reordered events`,
+      ).toEqual([...Array(20).keys()]);
     }
   });
 });

@@ -4,6 +4,7 @@ import type { Cluster } from 'corral/vitest';
 import { gzipSync } from 'node:zlib';
 import { pollNodes } from '../../../support/helpers.js';
 import { runScript, unitRuntime } from './machines.js';
+import { expectSameFields } from './assertions.js';
 
 export type Version = 'original' | 'edited';
 
@@ -257,8 +258,22 @@ const variablePatterns: Readonly<Record<string, RegExp>> = {
   web: /^(COREOS_|COLOR$|SIZE$)/,
 };
 
+export async function expectState(
+  cluster: Cluster,
+  expected: MachineState,
+  when: string,
+): Promise<void> {
+  const toFields = ({ facts, starts }: MachineState): object => ({
+    ...facts,
+    'started units': starts.map(([unit]) => unit),
+    ...Object.fromEntries(starts.map(([unit, variables]) => [`${unit}'s environment`, variables])),
+  });
+  const message = `${machine} is not as its cloud-config describes ${when}`;
+  expectSameFields(toFields(await readState(cluster)), toFields(expected), message);
+}
+
 /** Waits until the node has started its units, which may outlast its boot on a busy host. */
-export async function readState(cluster: Cluster): Promise<MachineState> {
+async function readState(cluster: Cluster): Promise<MachineState> {
   await pollNodes(`the units of ${machine} to start`, async () => {
     const { units } = await cluster.resolve(machine);
     const isStarting = units.some(

@@ -63,7 +63,7 @@ export async function openGate(cluster: Cluster, node: string): Promise<void> {
 
 /** Also waits for the node itself to run. */
 export async function waitForFile(cluster: Cluster, node: string, path: string): Promise<void> {
-  await pollNodes(`${path} on ${node}`, () =>
+  await pollNodes(`a unit on ${node} to create ${path}`, () =>
     runScript(cluster, node, `ls ${path}`).catch(() => undefined),
   );
 }

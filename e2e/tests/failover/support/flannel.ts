@@ -79,8 +79,10 @@ export async function shortenLease(
 }
 
 /** Asserts that a lease expires, but not within half a day. */
-export function expectFullTtl({ key, ttl }: EtcdNode): void {
-  expect(ttl ?? 0, `the TTL of ${key}`).toBeGreaterThan(12 * 60 * 60);
+export function expectFullTtl({ key, value = '', ttl }: EtcdNode): void {
+  expect(ttl ?? 0, `the lease ${key} of ${value} was not renewed for a full TTL`).toBeGreaterThan(
+    12 * 60 * 60,
+  );
 }
 
 /** Returns the subnets that flanneld has routes to, sorted. */

@@ -1,5 +1,6 @@
 // Boots fleet clusters for the stories, and runs units that record their own starts and stops.
-import { poll, systemClock } from '@corral/kit';
+import { isDeepStrictEqual } from 'node:util';
+import { errorMessage, poll, systemClock } from '@corral/kit';
 import { expect, failoverTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 import { pollNodes } from '../../../support/helpers.js';
@@ -112,14 +113,49 @@ export function listHosts(runs: readonly Run[], unit: string): readonly string[]
   return runs.filter((run) => run.unit === unit && isRunning(run)).map(({ node }) => node);
 }
 
-/** Returns the pairs of runs in which one unit was on two nodes at the same time. */
-export function findOverlaps(runs: readonly Run[]): readonly (readonly [Run, Run])[] {
-  return runs.flatMap((first) =>
-    runs
-      .filter(({ unit, node }) => unit === first.unit && node !== first.node)
-      .filter(({ startMs }) => first.startMs <= startMs && startMs < (first.stopMs ?? Infinity))
-      .map((second) => [first, second] as const),
+export function describeRuns(runs: readonly Run[]): string {
+  const texts = runs.map(
+    (run) => `${run.unit} ${isRunning(run) ? 'runs' : 'stopped'} on ${run.node}`,
   );
+  return texts.join(', ') || 'no unit has started';
+}
+
+/** Asserts that no unit started on a node while it ran on another, or only on `oldNode`. */
+export function expectNoDoubleRun(runs: readonly Run[], oldNode?: string): void {
+  const overlaps = runs
+    .filter(({ node }) => node === (oldNode ?? node))
+    .flatMap((first) =>
+      runs
+        .filter(({ unit, node }) => unit === first.unit && node !== first.node)
+        .filter(({ startMs }) => first.startMs <= startMs && startMs < (first.stopMs ?? Infinity))
+        .map(({ unit, node }) => `${unit} ran on ${first.node} and ${node} at the same time`),
+    );
+  if (overlaps.length > 0) expect.fail(`${overlaps.join('; ')}\n${JSON.stringify(runs)}`);
+}
+
+/** Asserts that each of the `earlier` runs is unchanged in `runs`. */
+export function expectUndisturbed(
+  runs: readonly Run[],
+  earlier: readonly Run[],
+  when: string,
+): void {
+  const stopped = describeMissing(earlier, runs);
+  if (stopped !== '') expect.fail(`fleet needlessly stopped ${stopped} ${when}`);
+}
+
+/** Like `expectUndisturbed`, and no other run has started. */
+export function expectSameRuns(runs: readonly Run[], earlier: readonly Run[], when: string): void {
+  expectUndisturbed(runs, earlier, when);
+  const started = describeMissing(runs, earlier);
+  if (started !== '') expect.fail(`fleet needlessly started ${started} ${when}`);
+}
+
+/** Names those of `runs` that `others` lacks. */
+function describeMissing(runs: readonly Run[], others: readonly Run[]): string {
+  return runs
+    .filter((run) => !others.some((other) => isDeepStrictEqual(run, other)))
+    .map(({ unit, node }) => `${unit} on ${node}`)
+    .join(', ');
 }
 
 export function waitForRuns(
@@ -128,11 +164,14 @@ export function waitForRuns(
   condition: (runs: readonly Run[]) => boolean,
   timeoutMs = moveTimeoutMs(cluster),
 ): Promise<readonly Run[]> {
+  let runs: readonly Run[] = [];
   const check = async (): Promise<readonly Run[] | undefined> => {
-    const runs = await readRuns(cluster);
+    runs = await readRuns(cluster);
     return condition(runs) ? runs : undefined;
   };
-  return pollNodes(description, check, timeoutMs);
+  return pollNodes(description, check, timeoutMs).catch((error: unknown) => {
+    throw new Error(`${errorMessage(error)} (${describeRuns(runs)})`, { cause: error });
+  });
 }
 
 /** Waits until the units of `runs` have started on other nodes than `lostNodes`. */
@@ -144,8 +183,10 @@ export async function waitForMove(
   const units = runs.filter((run) => isRunning(run) && lostNodes.includes(run.node));
   const description = `the units of ${lostNodes.join(' and ')} to move`;
   const isElsewhere = (node: string): boolean => !lostNodes.includes(node);
-  for (const { unit } of units)
-    await waitUntilReported(cluster, unit, (nodes) => nodes.some(isElsewhere));
+  for (const { unit, node } of units)
+    await waitUntilReported(cluster, unit, `in place of the lost ${node}`, (nodes) =>
+      nodes.some(isElsewhere),
+    );
   return waitForRuns(cluster, description, (current) =>
     units.every(({ unit }) => listHosts(current, unit).some(isElsewhere)),
   );
@@ -154,12 +195,17 @@ export async function waitForMove(
 /** Waits until all machines have registered. */
 export async function waitForMachines(cluster: Cluster): Promise<void> {
   await using v2 = await cluster.client();
-  await pollRegistry(cluster, 'all machines to register', async () => {
+  await pollRegistry(cluster, 'not all machines registered with fleet', async () => {
     const { node } = await v2.keys.get('/_coreos.com/fleet/machines', {
       recursive: true,
       quorum: true,
     });
-    return node.nodes.filter(({ nodes }) => nodes.length > 0).length === cluster.plan.nodes.length;
+    const keys = node.nodes.filter(({ nodes }) => nodes.length > 0).map(({ key }) => key);
+    const missing = cluster.plan.nodes.filter(
+      ({ machineId }) => !keys.some((key) => key.endsWith(machineId)),
+    );
+    if (missing.length > 0)
+      throw new Error(`it lacks ${missing.map(({ name }) => name).join(', ')}`);
   });
 }
 
@@ -170,7 +216,10 @@ export async function occupyMachines(cluster: Cluster): Promise<readonly Run[]> 
   // to date. The others arrive in the order in which it places them, so that all views give one result.
   const runs = await startUnits(cluster, await readRuns(cluster), 1);
   const occupied = await startUnits(cluster, runs, listIdle(cluster, runs).length);
-  expect(listIdle(cluster, occupied), 'machines without a unit').toEqual([]);
+  expect(
+    listIdle(cluster, occupied),
+    `fleet left machines without a unit (${describeRuns(occupied)})`,
+  ).toEqual([]);
   return occupied;
 }
 
@@ -188,7 +237,8 @@ async function startUnits(
   if (listIdle(cluster, runs).length === 0) return runs;
   const names = Array.from({ length: count }, (_, i) => `app${runs.length + i}.service`).toSorted();
   for (const name of names) await cluster.fleet().start(name, unitText());
-  for (const name of names) await waitUntilReported(cluster, name, (nodes) => nodes.length > 0);
+  for (const name of names)
+    await waitUntilReported(cluster, name, 'on any machine', (nodes) => nodes.length > 0);
   return waitForRuns(cluster, 'the new units to run', (current) =>
     names.every((name) => listHosts(current, name).length > 0),
   );
@@ -204,7 +254,12 @@ export async function waitForAgents(
 ): Promise<readonly Run[]> {
   await waitForMachines(cluster);
   await cluster.fleet().start(marker, unitText(['Global=true']));
-  await waitUntilReported(cluster, marker, (nodes) => nodes.length === cluster.plan.nodes.length);
+  await waitUntilReported(
+    cluster,
+    marker,
+    'on every machine',
+    (nodes) => nodes.length === cluster.plan.nodes.length,
+  );
   const runs = await waitForRuns(
     cluster,
     'a global unit on each machine',
@@ -221,22 +276,31 @@ export async function signalFleetd(cluster: Cluster, node: string, signal: strin
 async function waitUntilReported(
   cluster: Cluster,
   unit: string,
+  where: string,
   condition: (nodes: readonly string[]) => boolean,
 ): Promise<void> {
-  await pollRegistry(cluster, `fleet to start ${unit} on a new machine`, async () => {
+  await pollRegistry(cluster, `fleet did not start ${unit} ${where}`, async () => {
     const { places = [] } = (await cluster.fleet().unit(unit)) ?? {};
-    return condition(places.filter(({ sub }) => sub === 'running').map(({ node }) => node));
+    const nodes = places.filter(({ sub }) => sub === 'running').map(({ node }) => node);
+    if (!condition(nodes)) throw new Error(`it is listed on ${nodes.join(', ') || 'no machine'}`);
   });
 }
 
-/** An election or a link fault makes single requests fail. */
-function pollRegistry(
+/** Repeats `check` until it resolves. An election or a link fault makes single requests fail. */
+async function pollRegistry(
   cluster: Cluster,
-  what: string,
-  condition: () => Promise<boolean>,
-): Promise<true> {
-  const check = async (): Promise<true | undefined> =>
-    (await condition().catch(() => false)) || undefined;
-  const intervals = { intervalMs: 100, intervalMaxMs: 500 };
-  return poll(check, { clock: systemClock, what, timeoutMs: moveTimeoutMs(cluster), ...intervals });
+  failure: string,
+  check: () => Promise<void>,
+): Promise<void> {
+  let reason = 'etcd did not respond';
+  const attempt = (): Promise<boolean | undefined> =>
+    check().then(
+      () => true,
+      (error: unknown) => void (reason = errorMessage(error)),
+    );
+  const timeoutMs = moveTimeoutMs(cluster);
+  const options = { clock: systemClock, timeoutMs, intervalMs: 100, intervalMaxMs: 500 };
+  await poll(attempt, { ...options, what: failure }).catch((error: unknown) => {
+    throw new Error(`${failure} within ${timeoutMs} ms: ${reason}`, { cause: error });
+  });
 }

@@ -140,12 +140,14 @@ export class Machines {
   ): Promise<void> {
     const earlierCount = (await this.#readLog(node, 'locksmithd.service')).length;
     await (typeof action === 'string' ? runScript(this.#cluster, node, action) : action());
-    const line = await waitFor(`locksmithd on ${node} to log "${message}"`, async () =>
+    const reaction = typeof action === 'string' ? `react to "${action}" and ` : '';
+    const line = await waitFor(`locksmithd on ${node} to ${reaction}log "${message}"`, async () =>
       (await this.#readLog(node, 'locksmithd.service'))
         .slice(earlierCount)
         .find((text) => text.includes(message) || text.includes('Reboot sent')),
     );
-    if (!line.includes(message)) throw new Error(`${node} rebooted, and did not log "${message}"`);
+    if (!line.includes(message))
+      throw new Error(`${node} rebooted out of turn, instead of logging "${message}"`);
   }
 
   /** Gives the nodes an update, and waits until each has logged why it does not reboot yet. */
@@ -182,7 +184,10 @@ export class Machines {
   }
 
   async waitForShutdown(node: string): Promise<void> {
-    await waitFor(`${node} to shut down`, async () => (await this.#readDowntimes(node))[0]);
+    await waitFor(
+      `${node} to get its turn to reboot`,
+      async () => (await this.#readDowntimes(node))[0],
+    );
   }
 
   async waitForReboot(node: string): Promise<void> {
@@ -218,7 +223,7 @@ export class Machines {
   }
 
   async waitForHolders(expected: readonly string[], dir = lockDir): Promise<void> {
-    await waitFor(`the holders to be [${expected.join()}]`, async () => {
+    await waitFor(`the holders of the reboot lock to be [${expected.join()}]`, async () => {
       const holders = (await this.listHolders(dir)).join();
       if (holders !== expected.join()) throw new Error(`they are [${holders}]`);
       return true;
@@ -259,7 +264,9 @@ async function waitFor<T>(what: string, check: () => Promise<T | undefined>): Pr
   let lastError = '';
   const attempt = (): Promise<T | undefined> =>
     check().catch((error: unknown) => void (lastError = `; last error: ${errorMessage(error)}`));
-  return poll(attempt, { clock: systemClock, what, ...pollOptions }).catch((error: unknown) => {
-    throw new Error(`${errorMessage(error)}${lastError}`, { cause: error });
-  });
+  return poll(attempt, { clock: systemClock, what: `waiting for ${what}`, ...pollOptions }).catch(
+    (error: unknown) => {
+      throw new Error(`${errorMessage(error)}${lastError}`, { cause: error });
+    },
+  );
 }

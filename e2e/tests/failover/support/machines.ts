@@ -24,7 +24,10 @@ export function canRunUnits(subject: string): boolean {
 /** Returns the trimmed output of a shell script. Rejects if the script fails. */
 export async function runScript(cluster: Cluster, node: string, script: string): Promise<string> {
   const { code, stdout, stderr } = await cluster.exec(node, script);
-  if (code !== 0) throw new Error(`${node}: ${script} exited with ${code}: ${stdout}${stderr}`);
+  if (code !== 0)
+    throw new Error(
+      `a script on ${node} exited with ${code}: ${`${stderr}${stdout}`.trim()}\n${script}`,
+    );
   return stdout.trim();
 }
 

@@ -35,7 +35,10 @@ export async function createData(cluster: Cluster, node: string, name: string): 
 export async function deleteData(cluster: Cluster, node: string, name: string): Promise<void> {
   await using etcd = await cluster.etcd3({ node });
   await etcd.call('leaseRevoke', { id: (await etcd.get(`${name}/leased`))?.lease });
-  expect(await etcd.get(`${name}/leased`), 'the key of a revoked lease').toBeUndefined();
+  expect(
+    await etcd.get(`${name}/leased`),
+    `${node} keeps the key of a revoked lease`,
+  ).toBeUndefined();
   await etcd.delete({ prefix: `${name}/` });
   await etcd.call('userDelete', { name });
   await etcd.call('roleDelete', { role: name });
@@ -124,7 +127,7 @@ export async function trackSentSnapshots(
   const before = await sumMetric(cluster, senders, name, labels);
   return () =>
     cluster.waitFor.until(
-      'the leader to have sent a snapshot',
+      `${senders.join(' or ')} to have sent a snapshot`,
       async () => (await sumMetric(cluster, senders, name, labels)) > before || undefined,
     );
 }

@@ -60,7 +60,7 @@ export class Visitor {
         proxies.every((name) => patterns.every((pattern) => hasPages(name, pattern))) || undefined
       );
     };
-    const description = `${patterns.join(' and ')} from ${proxies.join(', ')}`;
+    const description = `the web pages ${patterns.join(' and ')} from ${proxies.join(', ')}`;
     await pollNodes(description, check, 90_000).catch((error: unknown) => {
       const lastVisits = this.#visits.slice(-9).map(({ proxy, page }) => `\n  ${proxy}: ${page}`);
       throw new Error(`${errorMessage(error)}; the last pages:${lastVisits.join('')}`);
@@ -78,6 +78,8 @@ export class Visitor {
     const failures = visits.filter(
       ({ proxy, page }) => this.#reliableProxies.includes(proxy) && !page.startsWith('web '),
     );
-    if (failures.length > 0) throw new Error(`requests failed: ${JSON.stringify(failures)}`);
+    const reasons = new Set(failures.map(({ proxy, page }) => `${proxy} (${page})`));
+    if (reasons.size > 0)
+      throw new Error(`the web service was unreachable via ${[...reasons].join(', ')}`);
   }
 }

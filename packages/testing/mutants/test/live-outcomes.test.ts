@@ -72,13 +72,13 @@ describe('repeated runs', () => {
   });
 
   it('prints the failed test, its violated invariant and the times', () => {
-    const message = 'an invariant was violated\n  a write was lost\n  timeline   file';
+    const message = 'an invariant was violated: a write was lost\n  timeline   file';
     const run = { outcome: 'caught', found: 'a > b', message, ms: 12_300 } as const;
 
     const text = formatLiveVerdict(toLiveVerdict('bug', [run, run], { against: 'suite', runs: 3 }));
 
     expect(text.replace(/(?<=\S) +/g, ' ')).toBe(
-      'caught bug caught in 2 of 2 (12 s, 12 s)\n  a > b\n  an invariant was violated\n  a write was lost\n',
+      'caught bug caught in 2 of 2 (12 s, 12 s)\n  a > b\n  an invariant was violated: a write was lost\n',
     );
   });
 });

@@ -50,9 +50,13 @@ export async function restartAndWaitForLeader(
 ): Promise<string> {
   // `heal` waits until the members serve clients, which they may never do under the wrong leader.
   const restart = cluster.heal({ node: members.join() });
-  const election = cluster.waitFor.until('a leader', ({ leader }) => leader ?? undefined, {
-    within: '40s',
-  });
+  const election = cluster.waitFor.until(
+    `a leader after the restart of ${members.join(' and ')}`,
+    ({ leader }) => leader ?? undefined,
+    {
+      within: '40s',
+    },
+  );
   return Promise.race([election, restart.then(() => election)]);
 }
 

@@ -121,9 +121,9 @@ async function checkInvariants(
     .saveResults(dir, reproduceCommand)
     .catch((error: unknown) => [`cannot save the results: ${errorMessage(error)}`]);
   const lastRequests = testError === undefined ? [] : monitor.describeLastRequests();
-  const details = ['', ...violations, ...lastRequests, ...links].join('\n  ');
-  if (testError === undefined) return new Error(`an invariant was violated${details}`);
-  appendToError(testError, details);
+  const details = [...violations, ...lastRequests, ...links].join('\n  ');
+  if (testError === undefined) return new Error(`an invariant was violated: ${details}`);
+  appendToError(testError, `\n  ${details}`);
   return false;
 }
 

@@ -111,9 +111,7 @@ export function formatLiveVerdict(verdict: LiveVerdict): string {
   const count = `${name === controlName ? 'failed' : 'caught'} in ${countCaught(runs)} of ${runs.length}`;
   const times = runs.map(({ ms }) => formatSeconds(ms)).join(', ');
   const hasTestError = against === 'suite' && (outcome === 'caught' || outcome === 'false-alarm');
-  // If a test violates an invariant, the error names it only in its second line.
-  const lineCount = message.startsWith('an invariant was violated') ? 2 : 1;
-  const errorLines = hasTestError ? message.split('\n').slice(0, lineCount).map(firstLine) : [];
+  const errorLines = hasTestError ? [firstLine(message)] : [];
   const details = [found, ...errorLines].map((line) => `  ${line}\n`).join('');
   return `${outcome.padEnd(11)} ${name.padEnd(27)} ${count} (${times})\n${details}`;
 }
