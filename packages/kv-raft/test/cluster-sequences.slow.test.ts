@@ -12,7 +12,7 @@ import { ClusterPlayer } from './sequences/cluster-player.js';
 import { record, isRecording } from './sequences/record.js';
 import { differsFromEtcd, parseSequences, withResponses } from './sequences/sequence.js';
 import type { Sequence } from './sequences/sequence.js';
-import { createMemberConfigs } from './support/etcd2.js';
+import { createMemberConfigs, stableLeaderArgs } from './support/etcd2.js';
 import type { MemberConfig } from './support/etcd2.js';
 import { get, listMembers } from './support/api/exchange.js';
 import { sendAndSettle } from './support/api/membership.js';
@@ -34,7 +34,12 @@ type StartMembers = (
 const startCorral: StartMembers = async (members, strict) => {
   const started = await Promise.all(
     members.map(({ args }) =>
-      startMember(startOptions([...args, `-strict-reconfig-check=${strict}`], new RecordingLog())),
+      startMember(
+        startOptions(
+          [...args, ...stableLeaderArgs, `-strict-reconfig-check=${strict}`],
+          new RecordingLog(),
+        ),
+      ),
     ),
   );
   return async () => {

@@ -18,6 +18,7 @@ type Status = {
     readonly clientUrls: readonly string[];
     readonly faults: readonly string[];
     readonly memberId: string | null;
+    readonly pid: number | null;
   }[];
 };
 
@@ -72,7 +73,9 @@ describe('corral up', () => {
       /^Unchanged, \d\.\d s\. Healthy: can lose 1 of 3 central nodes\.\n/,
     );
     expect(sameOptions.stdout).toMatch(/^Unchanged/);
-    expect((await corralJson('status')).leader).toBe(before.leader);
+    expect((await corralJson('status')).nodes).toMatchObject(
+      before.nodes.map(({ memberId, pid }) => ({ memberId, pid })),
+    );
   });
 
   it('rejects options that differ from the running cluster, and shows the difference', async () => {

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { silentLogger, systemClock } from '@corral/kit';
 import { runBackup } from '../../src/backup/backup-command.js';
 import { acquirePidLock, openMember } from '../../src/disk/data-dir.js';
-import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2, stableLeaderArgs } from '../support/etcd2.js';
 import { sendForm, get, listMembers, parseV2Response } from '../support/api/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
 import { corralEtcdctl, run } from '../support/programs.js';
@@ -63,7 +63,11 @@ describe('a backup of one of three members', () => {
 
   beforeAll(async () => {
     directory = await temporaryDirectory();
-    const memberConfigs = await createMemberConfigs(directory.path, ['log', 'snapshot', 'third']);
+    const memberConfigs = await createMemberConfigs(
+      directory.path,
+      ['log', 'snapshot', 'third'],
+      stableLeaderArgs,
+    );
     const frequentSnapshotArgs = ['--snapshot-count', '5'];
     const members = memberConfigs.map(({ name, args }) =>
       spawnEtcd2([...args, ...(name === 'snapshot' ? frequentSnapshotArgs : [])]),

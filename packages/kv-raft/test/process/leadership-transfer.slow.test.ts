@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { EtcdClient } from '@corral/etcd-client';
 import { poll, systemClock } from '@corral/kit';
-import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2, stableLeaderArgs } from '../support/etcd2.js';
 import { get } from '../support/api/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
 
@@ -11,7 +11,11 @@ describe('SIGTERM to the leader', () => {
   it('transfers leadership without failing or losing any client request', async () => {
     await using directory = await temporaryDirectory();
     const quickFailoverEnv = { ETCD_FAILOVER: 'quick' };
-    const memberConfigs = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
+    const memberConfigs = await createMemberConfigs(
+      directory.path,
+      ['a', 'b', 'c'],
+      stableLeaderArgs,
+    );
     await using a = spawnEtcd2(memberConfigs[0]!.args, quickFailoverEnv);
     await using b = spawnEtcd2(memberConfigs[1]!.args, quickFailoverEnv);
     await using c = spawnEtcd2(memberConfigs[2]!.args, quickFailoverEnv);
@@ -37,6 +41,8 @@ describe('SIGTERM to the leader', () => {
     const clients = memberConfigs.map(
       (preferred) =>
         new EtcdClient({
+          // Outlasts a stall, but not an election timeout.
+          timeoutMs: 9_000,
           endpoints: [
             preferred.url,
             ...memberConfigs.map((member) => member.url).filter((url) => url !== preferred.url),

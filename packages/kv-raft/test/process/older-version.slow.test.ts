@@ -8,7 +8,7 @@ import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { encodeRequest } from '../../src/disk/request-codec.js';
 import { addCommand } from '../support/counter-machine.js';
 import { makeHardState, memberEntry } from '../support/disk/entries.js';
-import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2, stableLeaderArgs } from '../support/etcd2.js';
 import type { MemberConfig, Etcd2 } from '../support/etcd2.js';
 import { dataDirOptions } from '../support/disk/storage-helpers.js';
 import { createTestDir } from '../support/test-dir.js';
@@ -83,7 +83,7 @@ describe('compatibility of v3 data with an older release', () => {
       'c',
     ]);
     const servers = [firstConfig!, secondConfig!].map(({ args }) =>
-      spawnEtcd2([...args, '--enable-v3']),
+      spawnEtcd2([...args, ...stableLeaderArgs, '--enable-v3']),
     );
     for (const server of servers) onTestFinished(() => server[Symbol.asyncDispose]());
     for (const server of servers) await server.waitForLog('ready to serve client requests');

@@ -5,19 +5,25 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
-import { createMemberConfigs, sharedCluster, spawnEtcd2 } from '../support/etcd2.js';
+import {
+  createMemberConfigs,
+  sharedCluster,
+  spawnEtcd2,
+  stableLeaderArgs,
+} from '../support/etcd2.js';
 import { sendForm, get, parseV2Response } from '../support/api/exchange.js';
 import { cleanEnvironment, stopChild, hasEtcd, hasEtcdctl, run } from '../support/programs.js';
 import type { RunResult } from '../support/programs.js';
 
-const cluster = sharedCluster();
+const cluster = sharedCluster(...stableLeaderArgs);
 const { members } = cluster;
 
-/** Uses one member, because a plain read on another may miss the previous write. */
-function etcdctl(...args: string[]): Promise<RunResult> {
-  return run('etcdctl', ['--no-sync', '--endpoints', members[0]!.url, ...args], {
-    ETCDCTL_API: '2',
-  });
+async function etcdctl(...args: string[]): Promise<RunResult> {
+  // etcdctl picks any member, so each must have applied the previous write before a plain read.
+  await Promise.all(members.map(({ url }) => get(url, '/v2/keys?quorum=true')));
+  const endpoints = members.map(({ url }) => url).join(',');
+  const timeouts = ['--timeout=30s', '--total-timeout=30s'];
+  return run('etcdctl', ['--endpoints', endpoints, ...timeouts, ...args], { ETCDCTL_API: '2' });
 }
 
 describe.runIf(hasEtcdctl)('etcdctl', () => {

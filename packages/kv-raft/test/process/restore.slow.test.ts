@@ -19,7 +19,7 @@ import { exportForEtcd } from '../../src/etcd-data/export-to-etcd.js';
 import { runRestore } from '../../src/etcd-data/restore-command.js';
 import { writeV2Data, readV2State, startWithDataDir } from '../support/etcd-data/etcd-data.js';
 import type { V2State } from '../support/etcd-data/etcd-data.js';
-import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import { createMemberConfigs, spawnEtcd2, stableLeaderArgs } from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
 import { sendRawRequest, sendForm, get, parseV2Response } from '../support/api/exchange.js';
 import type { V2Node } from '../support/api/exchange.js';
@@ -132,7 +132,7 @@ describe('seeding a new cluster', () => {
       () => undefined,
     );
     await source.stop({ graceMs: 0 });
-    const members = await createMemberConfigs(directory.path, ['x', 'y', 'z']);
+    const members = await createMemberConfigs(directory.path, ['x', 'y', 'z'], stableLeaderArgs);
 
     // Restore the first member, and let the others load the backup through --initial-data. They
     // must still form one cluster.
@@ -209,7 +209,7 @@ describe('seeding a new cluster', () => {
     const path = join(directory.path, 'real.db');
     const saveResult = await etcdctlSnapshot('save', path, `--endpoints=${source.url}`);
     expect(saveResult.code, saveResult.stderr).toBe(0);
-    const members = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
+    const members = await createMemberConfigs(directory.path, ['a', 'b', 'c'], stableLeaderArgs);
 
     await restore(path, members);
     await using cluster = await startAll(members);

@@ -13,13 +13,16 @@ import { hasEtcd, reportLogOnFailure, spawnRealEtcd, stopChild } from '../suppor
 import { V3Client } from '../support/api/v3-client.js';
 
 const corralEtcd = join(import.meta.dirname, '../../bin/etcd.js');
+/** Outlasts a stall of a busy host, so that only the test's faults cause an election. */
+const electionMs = 4_000;
 /** How long a member stays paused. It is longer than the election timeout. */
-const pauseMs = 2_500;
+const pauseMs = electionMs + 1_500;
 const pollOptions = { timeoutMs: 30_000, clock: systemClock };
 
 type StartServer = (args: readonly string[]) => ChildProcess;
 
-const startCorral: StartServer = (args) => spawnEtcd2(args, {}, corralEtcd).child;
+const startCorral: StartServer = (args) =>
+  spawnEtcd2([...args, `--election-timeout=${electionMs}`], {}, corralEtcd).child;
 
 async function startCluster(start: StartServer) {
   const directory = await temporaryDirectory();

@@ -13,14 +13,19 @@ import { V3Client } from '../support/api/v3-client.js';
 
 const run = promisify(execFile);
 
-const cluster = sharedCluster('--enable-v3');
+// The timeout outlasts a stall of a busy host, but the last test has to wait for it.
+const cluster = sharedCluster('--enable-v3', '--election-timeout=4000');
 const { members: allMembers, processes } = cluster;
 
 /** Runs etcdctl with `members` as its endpoints, and returns its stdout. */
 async function etcdctl(members: readonly MemberConfig[], ...args: string[]): Promise<string> {
   const endpoints = members.map(({ url }) => url).join(',');
   const env = cleanEnvironment({ ETCDCTL_API: '3' });
-  const { stdout } = await run('etcdctl', ['--endpoints', endpoints, ...args], { env });
+  const { stdout } = await run(
+    'etcdctl',
+    ['--endpoints', endpoints, '--dial-timeout=60s', '--command-timeout=60s', ...args],
+    { env },
+  );
   return stdout;
 }
 
@@ -30,6 +35,11 @@ function waitForLeader(members: readonly MemberConfig[]): Promise<MemberConfig> 
     return members[states.findIndex(({ body }) => body.includes('StateLeader'))];
   };
   return poll(findLeader, { what: 'a leader', timeoutMs: 30_000, clock: systemClock });
+}
+
+async function countStartedReads({ url }: MemberConfig): Promise<number> {
+  const { body } = await get(url, '/metrics');
+  return Number(/^grpc_server_started_total\{grpc_method="Range".* (\d+)$/m.exec(body)?.[1] ?? 0);
 }
 
 describe.runIf(hasEtcdctl)('etcdctl 3.4', () => {
@@ -74,15 +84,22 @@ describe.runIf(hasEtcdctl)('etcdctl 3.4', () => {
     expect(files.some((bytes) => bytes.includes(password))).toBe(false);
   });
 
-  it('keeps acknowledged writes and stays available when the leader is killed', async () => {
+  it("completes a read that arrives between the leader's death and the next election", async () => {
     await etcdctl(allMembers, 'put', 'kept', 'before');
     const leader = await waitForLeader(allMembers);
-
-    await stopChild(processes[allMembers.indexOf(leader)]!.child, 'SIGKILL');
     const survivors = allMembers.filter((member) => member !== leader);
-    await waitForLeader(survivors);
+    const [reader, voter] = survivors as [MemberConfig, MemberConfig];
+    const voterProcess = processes[allMembers.indexOf(voter)]!.child;
+    const readsBefore = await countStartedReads(reader);
 
-    expect(await etcdctl(survivors, 'get', 'kept', '--print-value-only')).toBe('before\n');
+    // No election can end while the only other voter is paused.
+    voterProcess.kill('SIGSTOP');
+    await stopChild(processes[allMembers.indexOf(leader)]!.child, 'SIGKILL');
+    const read = etcdctl([reader], 'get', 'kept', '--print-value-only').catch(String);
+    await expect.poll(() => countStartedReads(reader)).toBeGreaterThan(readsBefore);
+    voterProcess.kill('SIGCONT');
+
+    expect(await read).toBe('before\n');
     expect(await etcdctl(survivors, 'put', 'kept', 'after')).toBe('OK\n');
     expect(await etcdctl(survivors, 'get', 'kept', '--print-value-only')).toBe('after\n');
   });

@@ -10,6 +10,12 @@ import { cleanEnvironment, stopChild } from './programs.js';
 
 export const etcd2Bin = join(import.meta.dirname, '../../bin/etcd2.js');
 
+/**
+ * For tests that an election would disturb: the leader outlasts a stall of a busy host. A new cluster
+ * starts no slower, because its first campaign does not wait for the timeout.
+ */
+export const stableLeaderArgs = ['-election-timeout', '10000'] as const;
+
 export type LogLine = { readonly level: string; readonly msg: string; readonly pkg?: string };
 
 export type Etcd2 = AsyncDisposable & {
@@ -117,6 +123,7 @@ export type MemberConfig = {
 export async function createMemberConfigs(
   directory: string,
   names: readonly string[],
+  extraArgs: readonly string[] = [],
 ): Promise<readonly MemberConfig[]> {
   const ports = await freePorts(2 * names.length);
   const members = names.map((name, i) => ({
@@ -140,6 +147,7 @@ export async function createMemberConfigs(
       member.peerUrl,
       '-initial-advertise-peer-urls',
       member.peerUrl,
+      ...extraArgs,
       '-initial-cluster',
       initialCluster,
     ],

@@ -144,6 +144,6 @@ export async function waitForStartup(url: string): Promise<void> {
       );
       return Number(response?.headers['x-etcd-index'] ?? 0) >= 3 ? true : undefined;
     },
-    { what: 'the startup writes', timeoutMs: 15_000, clock: systemClock },
+    { what: 'the startup writes', timeoutMs: 30_000, clock: systemClock },
   );
 }

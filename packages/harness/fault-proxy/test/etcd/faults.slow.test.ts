@@ -367,26 +367,6 @@ describe.each(stores)('the fault proxy in front of %s', (_, start) => {
     expect(renewals.responses.length).toBe(1);
   });
 
-  it('refuses connections for two seconds after the first attempt on a `late-start` fault', async () => {
-    proxy.begin({ failure: { name: '', count: 1, kind: 'late-start' } });
-    await directClient.call('put', { key: 'elsewhere' });
-    expect(proxy.outage).toBeUndefined();
-
-    const startedAt = systemClock.now();
-    const reset = await rawFetch(`${url}/version`).catch((error: unknown) => error);
-    const refused = await rawFetch(`${url}/version`).catch((error: unknown) => error);
-    const isUp = (): Promise<boolean> =>
-      rawFetch(`${url}/version`).then(
-        () => true,
-        () => false,
-      );
-    while (!(await isUp())) await systemClock.sleep(20);
-
-    expect([reset, refused]).toMatchObject([{ code: 'ECONNRESET' }, { code: 'ECONNREFUSED' }]);
-    expect(proxy.outage?.from).toBeGreaterThan(0);
-    expect(systemClock.now() - startedAt).toBeGreaterThan(1_990);
-  });
-
   it('restores the flow-control window after dropping large messages', async () => {
     const value = 'x'.repeat(100_000);
     const keys = Array.from({ length: 20 }, (_, index) => `large/${index}`);

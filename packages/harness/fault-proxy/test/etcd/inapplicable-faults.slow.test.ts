@@ -2,6 +2,8 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { systemClock } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import { ManualClock } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { InlineFaultProxy } from '../../src/index.js';
 import { GrpcClient, waitUntil } from '../support/grpc-client.js';
@@ -15,9 +17,11 @@ beforeAll(async () => {
 afterAll(() => store.stop());
 
 /** Starts a proxy that can neither reach the members itself nor kill the leader, and a client for it. */
-async function startProxyWithoutStoreAccess(): Promise<[InlineFaultProxy, GrpcClient]> {
+async function startProxyWithoutStoreAccess(
+  clock: Clock = systemClock,
+): Promise<[InlineFaultProxy, GrpcClient]> {
   const killLeader = (): Promise<void> => Promise.reject(new Error('there is no leader'));
-  const proxy = new InlineFaultProxy({ clock: systemClock, members: () => [], killLeader });
+  const proxy = new InlineFaultProxy({ clock, members: () => [], killLeader });
   const server = createServer((socket) => {
     const proxySocket = proxy.before(
       connect(Number(new URL(store.url).port), '127.0.0.1'),
@@ -89,7 +93,8 @@ it.each([
 );
 
 it('injects the `unavailable` fault without access to the store', async () => {
-  const [proxy, client] = await startProxyWithoutStoreAccess();
+  // The outage lasts for as long as this clock stands still.
+  const [proxy, client] = await startProxyWithoutStoreAccess(new ManualClock());
   const { came: triggered } = proxy.failNext('Put a', 'unavailable', 1);
 
   await expect(client.call('put', { key: 'a' })).rejects.toThrow('server stopped');

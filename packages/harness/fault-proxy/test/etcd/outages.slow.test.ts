@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Metadata } from '@grpc/grpc-js';
+import { systemErrorCode } from '@corral/kit';
 import { ManualClock, rawFetch } from '@corral/kit/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FaultProxy, outageMs } from '../../src/index.js';
@@ -231,4 +232,20 @@ describe('the `unavailable` fault', () => {
     expect(await triggered).toMatchObject({ failure: 'unavailable' });
     expect((await directClient.call('range', { key: 'a' })).count).toBe(0);
   });
+});
+
+it('refuses connections for two seconds after the first attempt on a `late-start` fault', async () => {
+  const tryRequest = (): Promise<unknown> =>
+    rawFetch(`${url}/version`).then(() => 'served', systemErrorCode);
+  proxy.begin({ failure: { name: '', count: 1, kind: 'late-start' } });
+  await clock.advance(5_000);
+  expect(proxy.outage).toBeUndefined();
+
+  expect(await tryRequest()).toBe('ECONNRESET');
+  await clock.advance(1_999);
+  expect(await tryRequest()).toBe('ECONNREFUSED');
+  await clock.advance(1);
+
+  await expect.poll(tryRequest).toBe('served');
+  expect(proxy.outage?.from).toBe(5_000);
 });
