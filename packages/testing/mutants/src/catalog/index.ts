@@ -1,5 +1,6 @@
 // The catalog of all planted bugs.
 import type { Mutant } from './mutant.js';
+import { cloudConfigMutants } from './cloud-config.js';
 import { dataDirMutants } from './data-dir.js';
 import { electionMutants } from './elections.js';
 import { walMutants } from './wal.js';
@@ -18,9 +19,10 @@ const unsorted = [
   walMutants,
   dataDirMutants,
   v3Mutants,
+  cloudConfigMutants,
 ].flat();
 
-/** Sorted by rule: R1, R2 and so on, then the S rules, then the V rules. */
+/** Sorted by rule: R1, R2 and so on, then the S, V and C rules. */
 export const mutants: readonly Mutant[] = unsorted.sort(
   (a, b) => ruleSortKey(a.rule) - ruleSortKey(b.rule),
 );
@@ -45,5 +47,5 @@ export const failoverSet: readonly string[] = [
 ];
 
 function ruleSortKey(rule: string): number {
-  return 1_000 * 'RSV'.indexOf(rule.charAt(0)) + Number(rule.slice(1));
+  return 1_000 * 'RSVC'.indexOf(rule.charAt(0)) + Number(rule.slice(1));
 }

@@ -35,8 +35,8 @@ export type SuiteBug = Bug & {
 /** A bug in the catalog. */
 export type Mutant = Bug & {
   /**
-   * The rule in RULES.md that the bug breaks: R1-R31 for Raft and the server, S1-S17 for storage,
-   * and V1-V5 for the v3 API.
+   * The rule in RULES.md that the bug breaks: R1-R32 for Raft and the server, S1-S17 for storage,
+   * V1-V5 for the v3 API, and C1 for cloud-configs.
    */
   readonly rule: string;
   /** What the buggy server does, as a phrase that completes "The server ...". */

@@ -1,4 +1,4 @@
-// Planted bugs in linearizable reads (R19-R22).
+// Planted bugs in linearizable reads (R19-R22, R32).
 import type { Mutant } from './mutant.js';
 
 export const readMutants: readonly Mutant[] = [
@@ -117,5 +117,16 @@ export const readMutants: readonly Mutant[] = [
     judge: 'tests',
     tests: 'kv-raft/test/member/raft/raft-host.test.ts',
     violates: /handles pending input before overdue ticks/,
+  },
+  {
+    name: 'leaderless-read-hangs',
+    rule: 'R32',
+    does: 'never times out a quorum read while it has no leader',
+    file: 'kv-raft/src/member/requests/read-barrier.ts',
+    from: '    this.#waiting = failExpired(this.#waiting);\n',
+    to: '',
+    judge: 'tests',
+    tests: 'kv-raft/test/api/leaderless.test.ts',
+    violates: /ends every request in time/,
   },
 ];
