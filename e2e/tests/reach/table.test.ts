@@ -26,13 +26,22 @@ it('is the table in docs/fault-reach.md', () => {
 
   expect(header?.slice(2)).toEqual(columns);
   expect(body).toEqual(
-    rows.map(({ title, effect, warning, columns: applicable = columns }) => {
-      const mark = warning ? 'warns' : 'yes';
-      return [
+    rows
+      .filter(({ warning }) => !warning)
+      .map(({ title, effect, columns: applicable = columns }) => [
         title,
         effect,
-        ...columns.map((column) => (applicable.includes(column) ? mark : '-')),
-      ];
-    }),
+        ...columns.map((column) => (applicable.includes(column) ? 'yes' : '-')),
+      ]),
   );
+});
+
+it('has its warnings listed in docs/faults-and-checks.md', () => {
+  const page = readFileSync(
+    join(import.meta.dirname, '../../../docs/faults-and-checks.md'),
+    'utf8',
+  );
+  const [table = ''] = /^\| `cause` .*\n(\|.*\n)+/m.exec(page) ?? [];
+
+  for (const { warning } of rows) if (warning) expect(table).toContain(`| \`${warning}\``);
 });
