@@ -24,7 +24,7 @@ jobs:
       # Ubuntu's AppArmor denies user namespaces to ordinary users, even in a privileged container.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: tools/ci/in-debian.sh .ci/run matrix --runtime ${{ matrix.runtime }} --api ${{ matrix.api }} --failover ${{ matrix.failover }} --workers ${{ matrix.workers }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ failure() }}
         with:
           name: test-results-${{ matrix.runtime }}-${{ matrix.api }}-${{ matrix.failover }}

@@ -20,7 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       # .ci/run installs Kubernetes and actionlint with micromamba.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       # Ubuntu's AppArmor denies user namespaces to ordinary users, even in a privileged container.
