@@ -7,30 +7,32 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 export type ReadmeMachine = {
-  /** The commands to leave out, without their comments. */
   readonly omittedCommands: readonly string[];
-  /** Text to append to some commands, which narrows down their tests to save minutes. */
-  readonly suffixes: Readonly<Record<string, string>>;
+  /** Text to replace in the commands, to suit the machine or to run fewer tests. */
+  readonly replacements: Readonly<Record<string, string>>;
   /** Runs a bash script in `clone`, whose parent is an otherwise empty directory. Returns all output. */
   readonly runScript: (script: string, clone: string) => Promise<string>;
 };
 
 const repoRoot = join(import.meta.dirname, '../..');
+/** Matches a shell block, or a sentence that asks the reader to edit a file. */
+const stepPattern = /```sh\n(.*?)\n```|In\s`(\S+)`,\schange\s`(\S+)`\sto\s`(\S+)`/gs;
+/** Removes the README's first cluster, and so fails if another section has removed it. */
+const lastCommand = 'npx corral down default';
 
 /**
  * Adds the tests that hold on every machine to the current suite. Returns a function that gives
  * further tests the output of the first command that contains `text`.
  */
 export function testReadmeCommands(machine: ReadmeMachine): (text: string) => string | undefined {
-  const commands = [
-    ...readFileSync(join(repoRoot, 'README.md'), 'utf8').matchAll(/```sh\n(.*?)\n```/gs),
-  ]
-    .flatMap(([, block = '']) => block.split('\n'))
-    .filter((command) => !machine.omittedCommands.includes(withoutComment(command)))
-    .map((command) => {
-      const suffix = machine.suffixes[withoutComment(command)];
-      return suffix === undefined ? command : withoutComment(command) + suffix;
-    });
+  const commands = [...readCommands(), lastCommand].filter(
+    (command) => !machine.omittedCommands.includes(command),
+  );
+  const adapt = (command: string): string =>
+    Object.entries(machine.replacements).reduce(
+      (text, [from, to]) => text.replace(from, to),
+      command,
+    );
   let dir: string;
   /** Each command's output, followed by its exit code. */
   let results: readonly string[] = [];
@@ -42,19 +44,25 @@ export function testReadmeCommands(machine: ReadmeMachine): (text: string) => st
     const clone = join(dir, 'clone');
     copyRepository(clone);
     // Run all commands in one shell, as a reader would.
-    const lines = commands.map((command) => `${command}\necho "[README command exited with $?]"`);
+    const lines = commands.map(
+      (command) => `${adapt(command)}\necho "[README command exited with $?]"`,
+    );
     const output = await machine.runScript(['set +e', 'exec 2>&1', ...lines].join('\n'), clone);
     results = output.split(/\[README command exited with (\d+)\]\n/);
   }, 0);
   afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-  it.for(commands.map((command, index) => [withoutComment(command), index] as const))(
+  it.for(commands.map((command, index) => [adapt(command), index] as const))(
     'runs `%s`',
     ([command, index]) => {
       const [output, code] = results.slice(2 * index);
       expect(code, output?.slice(-10_000)).toBe(findExpectedExitCode(command));
     },
   );
+
+  it('has no comments, which an interactive zsh would treat as arguments', () => {
+    expect(commands.filter((command) => /(^|\s)#/.test(command))).toEqual([]);
+  });
 
   it('reads the value after the leader was killed', () => {
     expect(outputOf('etcdctl get hello')).toMatch(/^world$/m);
@@ -76,13 +84,19 @@ export function testReadmeCommands(machine: ReadmeMachine): (text: string) => st
   return outputOf;
 }
 
+/** Lists the README's commands in order, with a command for each edit that it describes in words. */
+function readCommands(): readonly string[] {
+  const steps = readFileSync(join(repoRoot, 'README.md'), 'utf8').matchAll(stepPattern);
+  return [...steps].flatMap(([, block, file, from, to]) =>
+    block === undefined
+      ? [`perl -pi -e 's/\\Q${from}\\E/${to}/' ${file}`]
+      : block.replaceAll(/\\\n +/g, '').split('\n'),
+  );
+}
+
 function findExpectedExitCode(command: string): string {
   if (command.includes('corral try')) return '9';
   return command.includes('e2e -- elections') ? '1' : '0';
-}
-
-function withoutComment(command: string): string {
-  return command.replace(/ +# .*/, '');
 }
 
 /** Includes uncommitted changes. The index lets `git restore` work. */

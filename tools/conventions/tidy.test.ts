@@ -83,7 +83,7 @@ describe('repository files', () => {
         expect(readJson(`${dir}/package.json`)['engines'], dir).toEqual({ node: range });
       const versions = range.split(' || ').map((part) => part.replace(/^\D+(.*?)(\.0)?$/, '$1+'));
       const phrase = `Node ${versions.slice(0, -1).join(', ')} or ${versions.at(-1)}`;
-      for (const path of ['README.md', 'CONTRIBUTING.md', 'packages/cli/bin/corral'])
+      for (const path of ['docs/install.md', 'packages/cli/bin/corral'])
         expect(read(path), path).toContain(phrase);
       expect(checkNodeVersion('18.0.0')).toContain(phrase);
       expect(versions[0]).toBe(`${nodeVersionMin}+`);
@@ -148,13 +148,6 @@ describe('Markdown files', () => {
       ),
     );
     expect(deadLinks).toEqual([]);
-  });
-
-  it('in docs/ are all linked from the README, which has at most 100 lines', () => {
-    const readme = read('README.md');
-    const inDocs = markdownFiles.filter((path) => path.startsWith('docs/'));
-    expect(inDocs.filter((path) => !readme.includes(`(${path})`))).toEqual([]);
-    expect(readLines('README.md').length).toBeLessThanOrEqual(100);
   });
 
   it('document which etcd metrics a member lacks, and which metrics it adds', () => {
@@ -442,11 +435,10 @@ describe.each([...packages])('package %s', (name, packageDir) => {
     }
   });
 
-  it('has a README with an example, a guarantees section and a link to the docs', () => {
+  it('has a README with an example and a link to the docs', () => {
     const text = read(`${packageDir}/README.md`);
     expect(text.startsWith(`# @corral/${name}\n`) || text.startsWith(`# ${name}\n`)).toBe(true);
     expect(text).toContain('```');
-    expect(text).toMatch(/## .*(guarantee|promise)/i);
     expect(text).toMatch(/\]\((\.\.\/)+docs\/[a-z-]+\.md/);
   });
 

@@ -43,10 +43,12 @@ if (!canImitate) {
 }
 
 describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`, () => {
-  // The README says to skip the image without Docker. The other end-to-end tests run as root.
-  const omittedCommands = ['corral image build node', 'npx nx e2e'];
-  const suffixes = { 'npx nx e2e -- failover': '/article' };
-  const outputOf = testReadmeCommands({ omittedCommands, suffixes, runScript });
+  const outputOf = testReadmeCommands({
+    // The README says that the example and this flag need Docker.
+    omittedCommands: ['npx vitest run examples/app'],
+    replacements: { ' --runtime docker': '', '-- failover': '-- failover/article' },
+    runScript,
+  });
 
   it('runs without privileges or user namespaces, with umask 002 and that Node', () => {
     expect(outputOf('npm ci')).toContain(`newcomer 0002 ${nodeVersion}\nunshare: unshare failed`);
@@ -62,7 +64,7 @@ describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`,
   });
 });
 
-// This stands in for the README's `image build`, which the newcomer omits. It runs as the caller.
+// This stands in for the README's image build, which the newcomer omits. It runs as the caller.
 it.runIf(canBuildImages)(
   "builds a working image with a distribution's Node",
   async () => {

@@ -11,21 +11,21 @@ const runsAllE2e = process.env['CORRAL_TEST_MACOS'] === 'all';
 if (!runsAllE2e)
   reportNotTested(`\`${allE2eCommand}\` runs on the imitated Mac only with CORRAL_TEST_MACOS=all`);
 
-const suffixes = {
+const fewerTests = {
   // The tests that depend on the operating system. The macOS workflow runs all quick tests. The
   // README's own commands and run-and-try.test.ts cover what depends on it in the smoke tests.
   'npm test':
-    ' -- tools/ kv-raft/test/{disk,etcd-data,process}/' +
+    'npm test -- tools/ kv-raft/test/{disk,etcd-data,process}/' +
     ' packages/{cli,cloudinit,etcd/etcd-client,harness/{check,cluster,fault-proxy,images},kit,try}/',
-  'npx nx e2e -- failover': '/article',
+  '-- failover': '-- failover/article',
 };
 
 describe.skipIf(imitationSkipReason ?? baseImageSkipReason)('the README on macOS', () => {
   useBaseImage();
-  const omittedCommands = runsAllE2e ? [] : [allE2eCommand];
   const outputOf = testReadmeCommands({
-    omittedCommands,
-    suffixes: runsAllE2e ? {} : suffixes,
+    // app.test.ts runs this command on the imitated Mac.
+    omittedCommands: ['npx vitest run examples/app'],
+    replacements: runsAllE2e ? { 'npx nx e2e -- failover': allE2eCommand } : fewerTests,
     runScript,
   });
 
