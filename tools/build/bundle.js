@@ -65,9 +65,12 @@ if (values.out === undefined) {
   await bundleIntoDist('coreos-cloudinit', 'cloudinit', 'main.js');
   await bundleIntoDist('etcdctl', 'etcd/etcd-client', 'etcdctl/main.js');
   await bundleIntoDist('daemon', 'harness/cluster', 'daemon/main.js');
-  // etcdutl needs no bundle, but shares etcdctl's directory of CommonJS bin scripts.
-  const etcdutlLauncher = join(packagesDir, 'etcd/etcd-client/dist/etcdutl/launch-main');
-  await bundleModule(`${etcdutlLauncher}.js`, `${etcdutlLauncher}.cjs`, { external: './main.js' });
+  await bundleIntoDist('fleetd', 'coreos/fleet', 'fleetd/main.js');
+  // These need no bundle, but share a directory of CommonJS bin scripts with a program that does.
+  for (const dir of ['etcd/etcd-client/dist/etcdutl', 'coreos/fleet/dist/fleetctl']) {
+    const launcher = join(packagesDir, dir, 'launch-main');
+    await bundleModule(`${launcher}.js`, `${launcher}.cjs`, { external: './main.js' });
+  }
   await writeEntryPoints();
 } else for (const name of positionals) await bundleProgram(name, values.out);
 

@@ -12,6 +12,7 @@ import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import v8 from 'node:v8';
+import { controlSocketEnvVar } from '../../packages/coreos/units/dist/index.js';
 import { poll, systemClock } from '../../packages/kit/dist/index.js';
 import { freePorts } from '../../packages/kit/dist/testing/free-port.js';
 import { ClusterState } from '../../packages/harness/cluster/dist/model/state/cluster-state.js';
@@ -30,6 +31,7 @@ const workloads = {
   'coreos-cloudinit': applyConfig,
   'discovery-service': runDiscoveryService,
   etcdctl: runKeyCommands,
+  fleetd: runFleetd,
   corral: listClusters,
   daemon: runDaemon,
 };
@@ -154,6 +156,39 @@ async function runKeyCommands() {
     await poll(() => process.exitCode, { clock: systemClock, what: line, timeoutMs: 10_000 });
     assert.equal(process.exitCode, 0, `etcdctl ${line} failed`);
   }
+  process.exit();
+}
+
+/** Registers with a stub of an empty etcd. A missing control socket keeps fleetd away from the host's systemd. */
+async function runFleetd() {
+  const server = createServer(({ method, url = '' }, response) => {
+    if (url.includes('wait=true')) return;
+    const node = { key: '/a', value: '{}', modifiedIndex: 1, createdIndex: 1 };
+    const isMissing = method === 'GET' && url.startsWith('/v2/keys');
+    const body = isMissing
+      ? { errorCode: 100, message: 'Key not found', index: 1 }
+      : { action: 'set', node, members: [] };
+    response.writeHead(isMissing ? 404 : 200, {
+      'Content-Type': 'application/json',
+      'X-Etcd-Index': 1,
+    });
+    response.end(JSON.stringify(body));
+  });
+  const [port] = await freePorts(1);
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  writeFileSync(join(dataDir, 'machine-id'), 'a'.repeat(32));
+  writeFileSync(join(dataDir, 'fleet.conf'), '');
+  Object.assign(process.env, {
+    [controlSocketEnvVar]: join(dataDir, 'none'),
+    FLEET_ETCD_SERVERS: `http://127.0.0.1:${port}`,
+    FLEET_PUBLIC_IP: '127.0.0.1',
+    FLEET_MACHINE_ID_FILE: join(dataDir, 'machine-id'),
+    FLEET_FENCE_FILE: join(dataDir, 'fence'),
+  });
+  run([`--config=${join(dataDir, 'fleet.conf')}`]);
+  await once(server, 'request');
+  // Whatever has not run by then is only missing from the cache.
+  await systemClock.sleep(300);
   process.exit();
 }
 

@@ -1,4 +1,2 @@
 #!/usr/bin/env node
-import { requireNode } from '@corral/kit/needed-node';
-requireNode();
-await import('../dist/fleetctl/main.js');
+require('../dist/fleetctl/launch-main.cjs');

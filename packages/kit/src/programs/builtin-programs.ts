@@ -164,6 +164,7 @@ export const builtinPrograms = [
     package: 'coreos/fleet',
     main: 'fleetd/main',
     place: 'everywhere',
+    isCompiled: true,
     dev: {
       name: 'fleetd',
       renewal: { by: 'unit', unit: 'fleet.service', end: 'kill' },
