@@ -82,7 +82,7 @@ function writeBaseSystem(options: ProcessNodeOptions): void {
     '/etc/hostname': `${node.hostname}\n`,
   });
   writeSettings(options);
-  writeInRoot(root, fleetDropInPath, fleetDropIn);
+  writeInRoot(root, fleetDropInPath, fleetDropIn());
   for (const [path, text] of Object.entries(flannelFiles(node.address))) {
     writeInRoot(root, path, text);
   }

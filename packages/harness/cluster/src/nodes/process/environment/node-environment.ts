@@ -1,4 +1,5 @@
 // The environment of a node's programs, for both its units and `corral exec`.
+import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { dialVariable, withMarkerVariables } from '@corral/kit';
@@ -56,13 +57,19 @@ export const fleetDropInPath = '/usr/lib/systemd/system/fleet.service.d/10-corra
 
 /**
  * A drop-in that keeps fleet.service activating until its socket exists, so that fleetctl works
- * once the unit has started.
+ * once the unit has started. Polling for the socket costs more CPU than fleetd's own start, so it is
+ * only used on a host without Perl, which Type=notify needs.
  */
-export const fleetDropIn = `[Service]
+export function fleetDropIn(): string {
+  const readiness = existsSync('/usr/bin/perl')
+    ? 'Type=notify'
+    : `ExecStartPost=/bin/sh -c 'until [ -S ${fleetSocket} ] || ! kill -0 \${MAINPID}; do sleep 0.02; done'`;
+  return `[Service]
 Environment=FLEET_LISTEN=unix://${fleetSocket}
 Environment=FLEET_REPORTS_PORT=${fleetReportsPort}
-ExecStartPost=/bin/sh -c 'until [ -S ${fleetSocket} ] || ! kill -0 \${MAINPID}; do sleep 0.02; done'
+${readiness}
 `;
+}
 
 /** Points fleetctl at a node's fleetd. `root` is the node's root directory, as fleetctl sees it. */
 export function fleetEnvironment(root: string): Readonly<Record<string, string>> {

@@ -134,9 +134,7 @@ export class ProcessLinks {
   }
 
   #relaysTo(endpoint: string): LinkRelay[] {
-    return [...this.#relays]
-      .filter(([key]) => key.endsWith(`>${endpoint}`))
-      .map(([, relay]) => relay);
+    return this.#plan.nodes.flatMap(({ name }) => this.#relays.get(`${name}>${endpoint}`) ?? []);
   }
 
   async #openRelaysTo(endpoint: string): Promise<void> {
