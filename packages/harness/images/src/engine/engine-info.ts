@@ -9,6 +9,8 @@ export type EngineInfo = {
   readonly CgroupDriver?: string;
   readonly CgroupVersion?: string;
   readonly KernelVersion?: string;
+  readonly NCPU?: number;
+  readonly MemTotal?: number;
   readonly OperatingSystem?: string;
   readonly SecurityOptions?: readonly string[] | null;
 };

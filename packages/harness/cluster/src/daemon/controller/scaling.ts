@@ -15,6 +15,7 @@ import { currentRole, isCentral, isElecting, membersOf } from '../../model/statu
 import type { Warn } from '../../model/runtime/stop-node.js';
 import { requireMounts } from '../../model/mounts/check-mounts.js';
 import type { ControllerParts } from './parts.js';
+import { listCapacityWarnings } from '../../model/runtime/capacity.js';
 
 /** Long enough for several election timeouts. */
 const electionWaitMs = 10_000;
@@ -47,6 +48,11 @@ export function addNode(
     requirePossibleQuorum(status);
     if (role === 'worker') checkNewWorker(node, nodes.plan, status);
     for (const text of warnings) warn?.(text);
+    const capacity = await runtime.readCapacity?.();
+    if (capacity !== undefined) {
+      const grownPlan = { ...nodes.plan, nodes: [...nodes.plan.nodes, node] };
+      for (const { text } of listCapacityWarnings(grownPlan, capacity)) warn?.(text);
+    }
     const placedNode = await runtime.allocate(node);
     const environment =
       role === 'central'

@@ -14,6 +14,7 @@ import type {
 } from '../plan/cluster-plan.js';
 import type { UnitFaultControl } from './unit-faults.js';
 import type { ApplicationControl } from './application.js';
+import type { Capacity } from './capacity.js';
 
 export type NodeState = 'running' | 'killed' | 'paused' | 'stopped';
 
@@ -265,6 +266,8 @@ export interface NodeRuntime {
   readonly clients?: ClientListeners;
   /** Returns notes for the user about node features that the host is known not to support. */
   notes?(): readonly string[];
+  /** Describes the machine that runs the nodes. */
+  readCapacity?(): Promise<Capacity>;
   /**
    * Completes the plan of a node that is being added, with values that the runtime chooses, such as
    * published ports.

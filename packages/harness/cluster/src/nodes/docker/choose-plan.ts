@@ -15,6 +15,8 @@ import { reservedPorts, publishPorts } from './published-ports.js';
 import { checkNewMounts } from '../../model/mounts/check-mounts.js';
 import { requireSharedSources } from './container/shared-sources.js';
 import { checkDisks } from './disks/check-disks.js';
+import { listCapacityWarnings } from '../../model/runtime/capacity.js';
+import { readEngineCapacity } from './engine/capacity.js';
 
 const freeBytesMin = 512 * 1024 * 1024;
 
@@ -60,7 +62,12 @@ export async function chooseDockerPlan(
   });
   return {
     plan: fullPlan,
-    warnings: [...warnings, ...diskWarnings, ...checkNewMounts(fullPlan, home)],
+    warnings: [
+      ...warnings,
+      ...diskWarnings,
+      ...checkNewMounts(fullPlan, home),
+      ...listCapacityWarnings(fullPlan, await readEngineCapacity(engine)),
+    ],
   };
 }
 

@@ -43,6 +43,8 @@ import { DockerNode } from './node.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
 import { ensureSshKey } from './ssh-key.js';
 import { selectRules } from '../../model/plan/node-rules.js';
+import type { Capacity } from '../../model/runtime/capacity.js';
+import { readEngineCapacity } from './engine/capacity.js';
 
 export type DockerRuntimeOptions = {
   readonly engine: Engine;
@@ -122,6 +124,10 @@ export class DockerRuntime implements NodeRuntime {
 
   get requests(): RequestFaultInjector {
     return this.#clientProxies;
+  }
+
+  readCapacity(): Promise<Capacity> {
+    return readEngineCapacity(this.#options.engine);
   }
 
   async allocate(node: NodePlan): Promise<NodePlan> {

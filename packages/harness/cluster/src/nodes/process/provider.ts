@@ -19,6 +19,8 @@ import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
 import { loopbackWarnings } from '../../model/planner/loopback-warnings.js';
 import { checkNewMounts } from '../../model/mounts/check-mounts.js';
 import { requireMountNamespaces, sessionMountWarnings } from './host-mounts.js';
+import { listCapacityWarnings } from '../../model/runtime/capacity.js';
+import { readHostCapacity } from '../host/capacity.js';
 
 export class ProcessProvider implements ClusterProvider {
   protected readonly environment: Environment;
@@ -52,6 +54,7 @@ export class ProcessProvider implements ClusterProvider {
         ...[...loopbackTexts].map((text) => ({ text })),
         ...checkNewMounts(candidate.plan, home),
         ...sessionMountWarnings(candidate.plan),
+        ...listCapacityWarnings(candidate.plan, readHostCapacity()),
       ];
       return { ...candidate, warnings };
     }

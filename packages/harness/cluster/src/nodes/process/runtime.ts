@@ -28,6 +28,8 @@ import { ProcessLinks } from './links/links.js';
 import type { ProgramPaths } from '../../model/installation/installation.js';
 import { ProcessNode } from './node.js';
 import type { ProcessNodeOptions } from './node-options.js';
+import type { Capacity } from '../../model/runtime/capacity.js';
+import { readHostCapacity } from '../host/capacity.js';
 
 export type ProcessRuntimeOptions = {
   readonly state: ClusterState;
@@ -79,6 +81,10 @@ export class ProcessRuntime implements NodeRuntime {
 
   get requests(): RequestFaultInjector {
     return this.#clientProxies;
+  }
+
+  readCapacity(): Promise<Capacity> {
+    return Promise.resolve(readHostCapacity());
   }
 
   notes(): readonly string[] {

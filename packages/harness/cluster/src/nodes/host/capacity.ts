@@ -1,0 +1,45 @@
+// Reads the cores, the memory and the limits that this process and its children may use.
+import { readFileSync } from 'node:fs';
+import { availableParallelism, totalmem } from 'node:os';
+import { tryOrUndefined } from '@corral/kit';
+import type { Capacity } from '../../model/runtime/capacity.js';
+
+/** `read` returns an empty string for a missing file. */
+export function readHostCapacity(read = readKernelFile): Capacity {
+  const cgroups = read('/proc/self/cgroup');
+  const quotas = [
+    ...listCgroupDirs(cgroups, '').map((dir) => read(`${dir}/cpu.max`).split(' ')),
+    ...listCgroupDirs(cgroups, 'cpu').map((dir) => [
+      read(`${dir}/cpu.cfs_quota_us`),
+      read(`${dir}/cpu.cfs_period_us`),
+    ]),
+  ].map(([quota, period]) => Number(quota) / Number(period));
+  const memoryLimits = [
+    ...listCgroupDirs(cgroups, '').map((dir) => read(`${dir}/memory.max`)),
+    ...listCgroupDirs(cgroups, 'memory').map((dir) => read(`${dir}/memory.limit_in_bytes`)),
+  ].map(Number);
+  // Node raises its soft limit to the hard one.
+  const openFiles = /^Max open files +\S+ +(\d+)/m.exec(read('/proc/self/limits'))?.[1];
+  return {
+    cores: Math.min(availableParallelism(), ...quotas.filter((quota) => quota > 0)),
+    memoryBytes: Math.min(totalmem(), ...memoryLimits.filter((limit) => limit > 0)),
+    openFiles: openFiles === undefined ? undefined : Number(openFiles),
+  };
+}
+
+export function readSysctl(name: string): number | undefined {
+  const text = readKernelFile(`/proc/sys/${name.replaceAll('.', '/')}`);
+  return text === '' ? undefined : Number(text);
+}
+
+/** Includes the ancestors, whose limits apply too. The `controller` of cgroup v2 is empty. See cgroups(7). */
+function listCgroupDirs(cgroups: string, controller: string): readonly string[] {
+  const entries = cgroups.split('\n').map((line) => line.split(':'));
+  const path = entries.find(([, names]) => names?.split(',').includes(controller) === true)?.[2];
+  const parts = ['/sys/fs/cgroup', controller, ...(path?.split('/') ?? [])].filter(Boolean);
+  return parts.map((_, index) => parts.slice(0, index + 1).join('/'));
+}
+
+function readKernelFile(path: string): string {
+  return tryOrUndefined(() => readFileSync(path, 'utf8')) ?? '';
+}
