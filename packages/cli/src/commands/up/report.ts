@@ -4,6 +4,7 @@ import type { Remedy } from '@corral/kit';
 import {
   describeData,
   describeWriteProblems,
+  hasConnectedLeader,
   membersOf,
   enableV3Command,
   nameFlag,
@@ -58,7 +59,8 @@ export async function printResult(
 ): Promise<void> {
   const { action, texts } = summarizeChanges(changes);
   const headline = {
-    boot: 'Ready in',
+    // The quorum of members that cannot be queried is unknown.
+    boot: hasConnectedLeader(status) ? 'Ready in' : 'Booted in',
     start: 'Started in',
     reconfigure: 'Reconfigured in',
     leave: 'Unchanged,',

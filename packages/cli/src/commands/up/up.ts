@@ -1,6 +1,6 @@
 // Implements `corral up` and `corral start`, which return once the cluster is running and has
 // committed a test write.
-import { hasErrorCode } from '@corral/kit';
+import { hasErrorCode, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import { Cluster, chooseRuntime, formatUpCommand } from '@corral/cluster';
 import {
@@ -30,6 +30,7 @@ import { createProgress } from '../../options/options.js';
 import { attachIfExists, confirm, openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
 import { buildDevCode } from './dev-code.js';
+import { lacksQuorum, waitForQuorum } from './quorum.js';
 import { selectUpTarget } from './select-file.js';
 import { readCloudConfigs } from '../../options/cloud-configs.js';
 import {
@@ -167,7 +168,14 @@ async function bringUp(
   ).finally(() => progress.close());
   const hasBooted = changes.was !== 'running';
   // Nodes report their units as they boot, so right after a boot the unit status costs nothing.
-  const status = await cluster.status({ asTold: hasBooted });
+  let status = await cluster.status({ asTold: hasBooted });
+  if (hasBooted && lacksQuorum(status)) {
+    const elapsedMs = performance.now() - startedAt;
+    status = await withTimeout(
+      { ...timeout, cleanupMessage: 'The cluster keeps running', elapsedMs },
+      (signal) => progress.during('quorum', waitForQuorum(cluster, systemClock, signal)),
+    );
+  }
   const denial =
     spec.runtime === 'process' && hasBooted && !quiet ? await findNamespaceLimits() : undefined;
   if (denial !== undefined) printWarnings([`${denial.limits}; ${denial.reason}`], context);
