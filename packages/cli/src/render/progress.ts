@@ -27,6 +27,7 @@ export type ProgressOptions = {
 export class ProgressReporter {
   readonly #options: ProgressOptions;
   #step: { readonly name: string; readonly startedAt: number; readonly timer: Timer } | undefined;
+  #stepProgress: string | undefined;
   #frame = 0;
   #isGroupOpen = false;
 
@@ -39,7 +40,8 @@ export class ProgressReporter {
     if (progress.kind === 'warning') {
       this.#printLine(`  ${this.#colors.yellow('warning')}  ${progress.text}`);
     } else if (progress.state === 'started') {
-      this.#startStep(progress.name);
+      if (progress.progress === undefined) this.#startStep(progress.name);
+      else this.#stepProgress = progress.progress;
     } else {
       this.#clearStep();
       this.#printOutcome('ok', progress.name, progress.text, progress.ms);
@@ -63,7 +65,12 @@ export class ProgressReporter {
     this.#clearStep();
     if (step !== undefined) {
       const outcome = this.#options.context.signal.aborted ? 'interrupted' : 'failed';
-      this.#printOutcome(outcome, step.name, '', this.#options.clock.now() - step.startedAt);
+      this.#printOutcome(
+        outcome,
+        step.name,
+        this.#stepProgress ?? '',
+        this.#options.clock.now() - step.startedAt,
+      );
     }
     if (this.#isGroupOpen) printErr(this.#options.context, '::endgroup::\n');
     this.#isGroupOpen = false;
@@ -83,6 +90,7 @@ export class ProgressReporter {
     const intervalMs = this.#isLive ? redrawMs : heartbeatMs;
     const timer = clock.every(intervalMs, () => this.#tick(), { background: true });
     this.#step = { name, startedAt: clock.now(), timer };
+    this.#stepProgress = undefined;
     if (this.#isLive && !quiet) this.#draw();
   }
 
@@ -99,7 +107,8 @@ export class ProgressReporter {
 
   #stepLabel({ name }: { readonly name: string }): string {
     const { context, interruptedLabel = 'undoing' } = this.#options;
-    return context.signal.aborted ? `${interruptedLabel} ${name}` : name;
+    if (context.signal.aborted) return `${interruptedLabel} ${name}`;
+    return this.#stepProgress === undefined ? name : `${name} ${this.#stepProgress}`;
   }
 
   #draw(): void {

@@ -56,6 +56,17 @@ describe('progress output without a terminal', () => {
     );
   });
 
+  it("shows a step's progress without restarting its clock", async () => {
+    const { clock, progress, text } = createFixture({});
+
+    progress.on(started);
+    await clock.advance(3_000);
+    progress.on({ ...started, progress: '12 of 50' });
+    await clock.advance(3_000);
+
+    expect(text()).toBe('2026-01-01T00:00:05.000Z .. proof 12 of 50  5 s so far\n');
+  });
+
   it('reports an unfinished step as failed and closes the GitHub log group', async () => {
     const { clock, progress, text } = createFixture(
       {},

@@ -1,19 +1,21 @@
 // Starts the nodes for a boot or a reset, and tracks those that it must not wait for: nodes that were
 // removed from the member list, are damaged, or cannot be queried.
-import { hasErrorCode } from '@corral/kit';
-import type { Clock, ClusterError } from '@corral/kit';
+import { ClusterError, hasErrorCode } from '@corral/kit';
+import type { Clock } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
-import { withBootTimeout } from '../../model/runtime/boot-timeout.js';
-import type { NodeHandle } from '../../model/runtime/runtime.js';
+import { withProgressTimeout } from '../../model/runtime/boot-timeout.js';
+import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 import { explainTimeout } from '../../model/status/boot-errors.js';
 import { canFormQuorum } from '../../model/status/damage.js';
 import { isCentral } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import type { StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { isStartFailure, requirePossibleQuorum } from './node-damage.js';
+import { StartPacer, slotsMin } from './start-pacer.js';
 
 export type RosterContext = {
   readonly plan: ClusterPlan;
+  readonly runtime?: Pick<NodeRuntime, 'readCapacity'>;
   readonly store: StoreAdapter;
   readonly clock: Clock;
   /** False until the cluster has booted successfully. Until then, a node that cannot start fails the boot. */
@@ -27,6 +29,7 @@ export type RosterContext = {
   readonly detectRemoval: (name: string) => Promise<boolean>;
   /** Whether the member list is known to have a member that was added, but has never started. */
   readonly hasUnstartedMember?: boolean;
+  readonly isShuttingDown?: () => boolean;
   readonly signal: AbortSignal;
 };
 
@@ -44,6 +47,7 @@ export async function demandsCertificate(
 
 export class BootRoster {
   readonly #context: RosterContext;
+  readonly #pacer: StartPacer;
   readonly #starts = new Map<string, Promise<void>>();
   readonly #started = new Set<string>();
   /**
@@ -58,6 +62,9 @@ export class BootRoster {
 
   constructor(context: RosterContext) {
     this.#context = context;
+    const countCores = async (): Promise<number> =>
+      (await context.runtime?.readCapacity?.())?.cores ?? 1;
+    this.#pacer = new StartPacer(context.clock, countCores);
     this.#leftOut = new Set(context.plan.nodes.map(({ name }) => name).filter(context.isRemoved));
   }
 
@@ -92,8 +99,13 @@ export class BootRoster {
   }
 
   /** Starts each node at most once. Rejects if the boot cannot go on without the node. */
-  start({ name }: NodePlan): Promise<void> {
-    const starting = this.#starts.get(name) ?? this.#startOrLeaveOut(name);
+  start(node: NodePlan): Promise<void> {
+    const { name } = node;
+    const start = (): Promise<void> => this.#startOrLeaveOut(name);
+    // Members never wait for a slot, because none is ready without the others.
+    const starting =
+      this.#starts.get(name) ??
+      (isCentral(node) ? this.#pacer.runNow(start) : this.#pacer.run(start));
     this.#starts.set(name, starting);
     starting.catch(() => undefined);
     return starting;
@@ -101,18 +113,28 @@ export class BootRoster {
 
   /**
    * Does not wait for a start that can never finish: a real etcd only reports that it is ready once
-   * it has a quorum. Throws ClusterError.
+   * it has a quorum. `onProgress` gets texts such as "12 of 50", unless the nodes are few. Throws
+   * ClusterError.
    */
-  async waitForStarts(nodes: readonly NodePlan[], description: string): Promise<void> {
+  async waitForStarts(
+    nodes: readonly NodePlan[],
+    description: string,
+    onProgress?: (progress: string) => void,
+  ): Promise<void> {
     const { clock, signal, hasBooted, hasUnstartedMember } = this.#context;
+    let finishedCount = 0;
+    let reportsProgress = nodes.length > slotsMin;
     const starts = nodes.map(async (node) => {
       await this.start(node);
+      finishedCount += 1;
+      if (reportsProgress) onProgress?.(`${finishedCount} of ${nodes.length}`);
       if (this.#startErrors.has(node.name) && isCentral(node)) await this.#checkQuorum();
     });
     if (hasUnstartedMember === true) starts.push(this.#checkQuorum());
     try {
-      await withBootTimeout(clock, Promise.all(starts), description, signal);
+      await withProgressTimeout(clock, starts, description, signal);
     } catch (error) {
+      reportsProgress = false;
       const isPending = ({ name }: Pick<NodePlan, 'name'>): boolean =>
         this.includes(name) && !this.#started.has(name);
       const canGoOn =
@@ -179,7 +201,11 @@ export class BootRoster {
   }
 
   async #startOrLeaveOut(name: string): Promise<void> {
-    const { start, detectRemoval, signal, hasBooted } = this.#context;
+    const { start, detectRemoval, signal, hasBooted, isShuttingDown } = this.#context;
+    // The node may have waited for its slot, and nothing would stop it again.
+    signal.throwIfAborted();
+    if (isShuttingDown?.() === true)
+      throw new ClusterError('E_FAILED', `the cluster was shut down before ${name} started`);
     try {
       if (!this.includes(name)) return;
       await start(name);
@@ -200,6 +226,8 @@ export class BootRoster {
     const isLost = ({ name, damage, disk }: NodeStatus): boolean =>
       damage !== undefined || (disk !== undefined && this.#startErrors.has(name));
     if (canFormQuorum(knownStatus ?? (await getStatus()), isLost)) return;
+    // Without a quorum, starts may never finish and free their slots.
+    this.#pacer.removeLimit();
     const workers = plan.nodes.filter((node) => !isCentral(node));
     for (const nodes of [plan.nodes.filter(isCentral), workers]) {
       const graceEnded = new AbortController();

@@ -30,6 +30,7 @@ export type VerifyContext = Pick<BootContext, 'store' | 'clock' | 'prng' | 'hasB
 
 /** How long a node gets to pass the verification, if the boot can go on without it. */
 const optionalNodeTimeoutMs = 10_000;
+const listedNamesMax = 9;
 
 /**
  * Resolves with the boot's duration in milliseconds. A cluster that has booted before only needs a
@@ -72,8 +73,8 @@ export async function bootCluster(context: BootContext): Promise<number> {
   if (workers.length > 0) {
     const lateWorkers = workers.filter((node) => !earlyWorkers.includes(node));
     await waitForImages(context, roster, lateWorkers);
-    await runStep(context, 'worker nodes', async () => {
-      await roster.waitForStarts(workers, 'the workers to start');
+    await runStep(context, 'worker nodes', async (onProgress) => {
+      await roster.waitForStarts(workers, 'the workers to start', onProgress);
       return joinRemaining(workers);
     });
   }
@@ -85,13 +86,13 @@ export async function bootCluster(context: BootContext): Promise<number> {
 async function runStep(
   context: BootContext,
   name: string,
-  run: () => Promise<string>,
+  run: (onProgress: (progress: string) => void) => Promise<string>,
 ): Promise<void> {
   const { clock, emit, signal, steps } = context;
   signal.throwIfAborted();
   const startedAt = clock.now();
   emit({ kind: 'step', name, state: 'started' });
-  const text = await run();
+  const text = await run((progress) => emit({ kind: 'step', name, state: 'started', progress }));
   const ms = Math.round(clock.now() - startedAt);
   steps.push({ name, ms });
   emit({ kind: 'step', name, state: 'done', ms, text });
@@ -244,8 +245,18 @@ async function hasPublishedName(
   return member?.name !== '';
 }
 
-export function joinNames(nodes: readonly NodePlan[]): string {
-  return nodes.map((node) => node.name).join(' ');
+/** Shortens a long run of consecutive names, as in "n1 n2 n3 w1..w50". */
+export function joinNames(nodes: readonly Pick<NodePlan, 'name'>[]): string {
+  const runs: string[][] = [];
+  for (const { name } of nodes) {
+    const run = runs.at(-1) ?? [];
+    const nextName = run.at(-1)?.replace(/\d+$/, (number) => String(Number(number) + 1));
+    if (name === nextName) run.push(name);
+    else runs.push([name]);
+  }
+  return runs
+    .flatMap((run) => (run.length > listedNamesMax ? `${run[0]}..${run.at(-1)}` : run))
+    .join(' ');
 }
 
 type PollOptions = Omit<Parameters<typeof poll>[1], 'what'>;

@@ -185,6 +185,7 @@ export class Controller implements ControllerParts {
     await roster.waitForStarts(
       roster.handles.map(({ plan }) => plan),
       'the nodes to start',
+      (progress) => emit({ ...step, state: 'started', progress }),
     );
     signal.throwIfAborted();
     const ms = Math.round(clock.now() - startedAt);
@@ -216,6 +217,7 @@ export class Controller implements ControllerParts {
     options: { readonly orderly: boolean; readonly remove: boolean },
     warn: Warn = () => undefined,
   ): Promise<void> {
+    this.lifecycle.isShuttingDown = true;
     this.faults.close();
     this.inspectors.close();
     const handles = this.nodes.list();

@@ -27,6 +27,8 @@ import { requireMounts } from '../../model/mounts/check-mounts.js';
 export class NodeLifecycle {
   /** How often each node has been started or stopped deliberately, by node name. */
   readonly actionCounts = new Map<string, number>();
+  /** Once set, nodes that are still waiting for their turn do not start. */
+  isShuttingDown = false;
   readonly #options: NodeSetOptions;
   readonly #nodes: NodeSet;
   readonly #faults: FaultManager;
@@ -158,6 +160,7 @@ export class NodeLifecycle {
       hasUnstartedMember: this.#nodes.membership.current.others.some(({ name }) => name === ''),
       isRemoved: (name) => this.#nodes.membership.isUnlisted(name),
       detectRemoval: (name) => this.#nodes.detectRemoval(name),
+      isShuttingDown: () => this.isShuttingDown,
       signal,
     };
   }

@@ -2,7 +2,7 @@
 // empty. With `--disk`, the user's units also start again on empty disks. Damaged nodes stay damaged.
 import { ClusterError, errorMessage, poll } from '@corral/kit';
 import { clearStore } from '../../model/store-adapters/contents.js';
-import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/boot-timeout.js';
+import { bootTimeoutMs, withProgressTimeout } from '../../model/runtime/boot-timeout.js';
 import { assessHealth, leaderOf, votersOf } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { BootRoster } from './boot-roster.js';
@@ -64,7 +64,8 @@ async function resetApplication(
     const results = controls.map((control) => control[step]());
     // Only the last step can be abandoned, because it must not overlap with the others.
     const stepSignal = step === 'start' ? signal : new AbortController().signal;
-    await withBootTimeout(clock, Promise.allSettled(results), what, stepSignal);
+    const settled = results.map((result) => result.catch(() => undefined));
+    await withProgressTimeout(clock, settled, what, stepSignal);
     await Promise.all(results);
   };
   try {

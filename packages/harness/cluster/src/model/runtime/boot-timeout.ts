@@ -28,3 +28,18 @@ export async function withBootTimeout<T>(
     stop.abort(new Error('done'));
   }
 }
+
+/** Like `withBootTimeout` for all of `tasks`, but the timeout starts over whenever one of them finishes. */
+export async function withProgressTimeout(
+  clock: Clock,
+  tasks: readonly Promise<unknown>[],
+  description: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const pending = new Set<Promise<unknown>>();
+  for (const task of tasks) {
+    const finished: Promise<unknown> = task.then(() => pending.delete(finished));
+    pending.add(finished);
+  }
+  while (pending.size > 0) await withBootTimeout(clock, Promise.race(pending), description, signal);
+}
