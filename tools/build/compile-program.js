@@ -26,7 +26,7 @@ import { encodeCodeCache, readBundle } from '../../packages/kit/dist/programs/bu
  * @type {Record<string, () => unknown>}
  */
 const workloads = {
-  etcd2: () => runMember(sendV2Requests),
+  etcd2: () => runMember(sendV2RequestsAndRunProxy),
   etcd: () => runMember(sendV3Requests),
   'coreos-cloudinit': applyConfig,
   'discovery-service': runDiscoveryService,
@@ -74,7 +74,7 @@ process.on('exit', () => {
 });
 await (workloads[name] ?? (() => run(['--help'])))();
 
-/** @param {(clientUrl: string) => Promise<void>} sendRequests */
+/** @param {(clientUrl: string, peerUrl: string) => Promise<void>} sendRequests */
 async function runMember(sendRequests) {
   const [clientUrl = '', peerUrl = ''] = (await freePorts(2)).map(
     (port) => `http://127.0.0.1:${port}`,
@@ -95,8 +95,26 @@ async function runMember(sendRequests) {
     '--initial-cluster',
     `compile=${peerUrl}`,
   ]);
-  await sendRequests(clientUrl);
+  await sendRequests(clientUrl, peerUrl);
   process.exit();
+}
+
+/**
+ * Most nodes of a large cluster run etcd2 as a proxy.
+ *
+ * @param {string} clientUrl @param {string} peerUrl
+ */
+async function sendV2RequestsAndRunProxy(clientUrl, peerUrl) {
+  await sendV2Requests(clientUrl);
+  const [port] = await freePorts(1);
+  const proxyUrl = `http://127.0.0.1:${port}`;
+  run([
+    '--proxy=on',
+    `--data-dir=${join(dataDir, 'worker')}`,
+    `--listen-client-urls=${proxyUrl}`,
+    `--initial-cluster=compile=${peerUrl}`,
+  ]);
+  await sendV2Requests(proxyUrl);
 }
 
 /** @param {string} clientUrl */

@@ -125,6 +125,8 @@ function findClone(from: string): Installation {
     if (root !== undefined) programs[name] = join(root, file);
   }
   const cloneRoot = findAncestorDirWith(from, join(bins, 'etcd2'));
+  // Each node needs the list when it boots. A new package only matters once a listed one imports it.
+  let buildInfoFiles: readonly string[] | undefined;
   return {
     folder: cloneRoot,
     programs,
@@ -137,7 +139,8 @@ function findClone(from: string): Installation {
     machineFaults: join(packages, 'harness/cluster/dist/nodes/machine/machine-faults.cjs'),
     delayProgram: join(packages, 'harness/cluster/dist/nodes/docker/links/delay-program.cjs'),
     etcd: join(packages, 'kv-raft/bin/etcd.js'),
-    marks: () => (cloneRoot === undefined ? [] : listBuildInfoFiles(cloneRoot)),
+    marks: () =>
+      cloneRoot === undefined ? [] : (buildInfoFiles ??= listBuildInfoFiles(cloneRoot)),
   };
 }
 
