@@ -9,7 +9,7 @@ import { createTempHome, launcher, runInProcess, subprocessEnv } from '../run-cl
 async function bootWithFault(...fault: readonly string[]) {
   const home = createTempHome(onTestFinished);
   const cluster = new Cluster(home, 'quorum');
-  onTestFinished(async () => void (await cluster.down()));
+  onTestFinished(() => cluster.down());
   const up = await runInProcess(['up', 'quorum', '--central', '1', '--workers', '0'], {
     home,
     // The synchronous call holds `up` between the boot and its last look at the status.

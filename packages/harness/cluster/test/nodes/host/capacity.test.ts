@@ -44,6 +44,7 @@ it.each([
       ...limit,
     });
 
-  expect(listWarnings(140)).toEqual([{ text: expect.stringContaining(text) }]);
+  expect(listWarnings(140)).toHaveLength(1);
+  expect(listWarnings(140)[0]?.text).toContain(text);
   expect(listWarnings(2)).toEqual([]);
 });
