@@ -242,6 +242,7 @@ describe('the source code', () => {
       // These also work without /proc.
       'cli/src/commands/try/default-jobs.ts',
       'try/test-environment/src/protocols/etcd/shim/server-process.ts',
+      'harness/cluster/src/nodes/host/capacity.ts',
       'harness/cluster/src/nodes/machine/preload/node-disk.ts',
       'kit/src/files/mount-table.ts',
       'kit/src/machine/identity.ts',
