@@ -37,7 +37,7 @@ export async function runStatus(
     printErr(context, `warning: ${escapeControls(text)}\n`);
   if (flags.watch !== true) {
     const view = await loadStatusView(cluster, await cluster.status({ fresh: true }));
-    await printStatus(await withFleet(cluster, view), format, flags, context);
+    await printStatus(await withFleet(cluster, view, view.status), format, flags, context);
     const outdated = flags.quiet === true ? [] : await listOutdatedCode(context.home, view.status);
     for (const text of outdated) printErr(context, `warning: ${escapeControls(text)}\n`);
     return;
@@ -62,7 +62,11 @@ export async function runStatus(
   exit(130);
 }
 
-async function withFleet(cluster: Cluster, view: StatusView): Promise<StatusView> {
+async function withFleet(
+  cluster: Cluster,
+  view: StatusView,
+  freshStatus?: ClusterStatus,
+): Promise<StatusView> {
   const runsFleet = view.status.nodes.some(({ units }) =>
     units.some(({ name, state }) => name === 'fleet.service' && state === 'active'),
   );
@@ -71,7 +75,7 @@ async function withFleet(cluster: Cluster, view: StatusView): Promise<StatusView
   if (view.status.state === 'no-quorum') return { ...view, fleet: null };
   const fleet = await cluster
     .fleet()
-    .status()
+    .status(freshStatus)
     .catch(() => null);
   return { ...view, fleet };
 }

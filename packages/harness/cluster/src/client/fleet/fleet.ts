@@ -52,9 +52,10 @@ export class Fleet {
     this.#cluster = cluster;
   }
 
-  /** Also queries the nodes, to find units that run twice. */
-  status(): Promise<FleetStatus> {
-    return this.#withRegistry((registry) => this.#readStatus(registry, { units: true }));
+  /** Also queries the nodes, to find units that run twice, unless the caller passes their current status. */
+  async status(clusterStatus?: ClusterStatus): Promise<FleetStatus> {
+    const status = clusterStatus ?? (await this.#cluster.status({ units: true }));
+    return this.#withRegistry((registry) => this.#readStatus(registry, status), status);
   }
 
   /** Returns undefined if fleet has no such unit. */
@@ -160,10 +161,10 @@ export class Fleet {
     });
   }
 
-  async #readStatus(registry: Registry, options = { units: false }): Promise<FleetStatus> {
+  async #readStatus(registry: Registry, knownStatus?: ClusterStatus): Promise<FleetStatus> {
     const [snapshot, status] = await Promise.all([
       registry.snapshot(),
-      this.#cluster.status(options),
+      knownStatus ?? this.#cluster.status({ units: false }),
     ]);
     const ids = new Map(this.#cluster.plan.nodes.map(({ name, machineId }) => [name, machineId]));
     const nodes = status.nodes.map(({ name, state, units }) => {
@@ -172,8 +173,11 @@ export class Fleet {
     return toFleetStatus(snapshot, nodes);
   }
 
-  async #withRegistry<T>(work: (registry: Registry) => Promise<T>): Promise<T> {
-    const { name, nodes, leader } = await this.#cluster.status({ units: false });
+  async #withRegistry<T>(
+    work: (registry: Registry) => Promise<T>,
+    knownStatus?: ClusterStatus,
+  ): Promise<T> {
+    const { name, nodes, leader } = knownStatus ?? (await this.#cluster.status({ units: false }));
     // Prefer the leader, because another member may be cut off. Then prefer running members that
     // reported their Raft status, then other running nodes.
     const rank = ({ name: node, state, raft }: NodeStatus): number =>

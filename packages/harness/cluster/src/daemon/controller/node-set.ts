@@ -19,6 +19,7 @@ import type {
   NodeHandle,
   NodeRuntime,
 } from '../../model/runtime/runtime.js';
+import { SharedQuery } from '../../model/runtime/shared-query.js';
 import { isCentral } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { getStoreAdapter } from '../../model/store-adapters/adapters.js';
@@ -39,6 +40,9 @@ export type NodeSetOptions = {
   readonly logger: Logger;
 };
 
+/** More than one, so that a status that waits for a hung node does not delay the next caller. */
+const concurrentStatusesMax = 2;
+
 export class NodeSet {
   readonly handles = new Map<string, NodeHandle>();
   readonly store: StoreAdapter;
@@ -53,6 +57,8 @@ export class NodeSet {
   timings: ClusterStatus['timings'] = { total: 0, steps: [] };
   readonly #options: NodeSetOptions;
   readonly #faults: FaultManager;
+  /** Keyed by the options of the status. */
+  readonly #statusQueries = new Map<string, SharedQuery<ClusterStatus>>();
   #plan: ClusterPlan;
 
   constructor(options: NodeSetOptions, faults: FaultManager) {
@@ -116,7 +122,12 @@ export class NodeSet {
 
   /** Pass `units: false` for a status that is cheap enough to poll. */
   status(options?: InspectOptions): Promise<ClusterStatus> {
-    return this.collectStatus((handle) => handle.inspect(options), options?.units !== false);
+    const { units = true, fresh = false, asTold = false, pidOf } = options ?? {};
+    const key = [units, fresh, asTold, pidOf].join();
+    const collect = () => this.collectStatus((handle) => handle.inspect(options), units);
+    const query = this.#statusQueries.get(key) ?? new SharedQuery(collect, concurrentStatusesMax);
+    this.#statusQueries.set(key, query);
+    return query.run();
   }
 
   async collectStatus(

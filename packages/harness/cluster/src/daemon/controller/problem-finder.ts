@@ -4,6 +4,7 @@
 import type { Clock } from '@corral/kit';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeInfo } from '../../model/runtime/runtime.js';
+import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 import type { PollResult } from '../../model/status/member-poller.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
 import { findServiceProblems, startUnitCommand, unitLogsCommand } from './service-problems.js';
@@ -42,6 +43,8 @@ type Survey = {
 /** Covers the five seconds for which a proxy avoids a failed member, and the services' next retry. */
 const recoveryMs = 10_000;
 const probeTimeoutMs = 2_000;
+/** A proxy that forwards a request within this time needs no second probe. */
+const promptResponseMs = 250;
 const resampleIntervalMs = 20;
 
 export class ProblemFinder {
@@ -203,13 +206,19 @@ export class ProblemFinder {
     const { name: cluster, etcd } = getPlan();
     const get = (path: string) =>
       httpProbeWithReason(`${url}${path}`, { clock, timeoutMs: probeTimeoutMs });
+    const forwarded = get('/version');
+    const prompt = { hasResponse: false };
+    await waitAtMost(clock, promptResponseMs, async () => {
+      prompt.hasResponse = typeof (await forwarded) !== 'string';
+    });
     // Corral's proxy serves this path itself. The gateway of a real etcd has no such path.
-    const localResponse = etcd === undefined ? await get('/v2/config/local/proxy') : undefined;
+    const localResponse =
+      etcd === undefined && !prompt.hasResponse ? await get('/v2/config/local/proxy') : undefined;
     if (localResponse === 'late' || localResponse === 'none') {
       const remedy = startUnitCommand(cluster, node.name, storeUnit);
       return { service: storeUnit, cause: `is running, but does not respond at ${url}`, remedy };
     }
-    const response = await get('/version');
+    const response = await forwarded;
     if (response === 'rejected' || (typeof response !== 'string' && response.status < 500))
       return undefined;
     const reason = typeof response === 'string' ? 'no response' : parseErrorMessage(response.body);

@@ -5,6 +5,7 @@ import type { Clock, Logger } from '@corral/kit';
 import type { FaultRecord } from '@corral/check';
 import { takesDown } from '@corral/check/internal/faults';
 import type { InspectOptions } from '../../model/runtime/runtime.js';
+import { SharedQuery } from '../../model/runtime/shared-query.js';
 import { isCentral, isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { findElections, findOutageStart, parseElectionLog } from './elections.js';
@@ -34,6 +35,8 @@ export type MonitorSource = {
 };
 
 const pollIntervalMs = { idle: 1_000, fast: 50 };
+/** A poll queries every node, so fast polling would overload a large cluster just when it has to recover. */
+const fastIntervalPerNodeMs = 5;
 const ratesIntervalMs = 2_000;
 /** Unit states are refreshed on every tenth poll. The other polls may use cached states. */
 const pollsPerUnitRefresh = 10;
@@ -58,7 +61,7 @@ export class ClusterMonitor {
   #wasChanging = false;
   /** The wall time of the last poll, which may be long ago. */
   #lastPollAt = 0;
-  #lastPoll: Promise<void> = Promise.resolve();
+  readonly #polls = new SharedQuery(() => this.#pollNow());
   #isRunning = false;
   #wake: () => void = () => undefined;
   /** Monotonic time. */
@@ -145,7 +148,9 @@ export class ClusterMonitor {
         this.#clock.now() < this.#fastPollingUntil ||
         this.#awaitingElectionLogSince !== undefined ||
         (this.#lastStatus !== undefined && isElecting(this.#lastStatus.status));
-      await this.#sleep(pollsFast ? pollIntervalMs.fast : pollIntervalMs.idle);
+      const nodeCount = this.#lastStatus?.status.nodes.length ?? 0;
+      const fastIntervalMs = Math.max(pollIntervalMs.fast, nodeCount * fastIntervalPerNodeMs);
+      await this.#sleep(pollsFast ? fastIntervalMs : pollIntervalMs.idle);
       if (this.#watchers.size === 0) break;
       await this.#poll().catch((error: unknown) => {
         this.#logger.warn('failed to poll the cluster status', errorFields(error));
@@ -169,9 +174,7 @@ export class ClusterMonitor {
    * a stale status.
    */
   #poll(): Promise<void> {
-    const result = this.#lastPoll.then(() => this.#pollNow());
-    this.#lastPoll = result.catch(() => undefined);
-    return result;
+    return this.#polls.run();
   }
 
   async #pollNow(): Promise<void> {

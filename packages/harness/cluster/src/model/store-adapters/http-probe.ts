@@ -4,7 +4,7 @@ import { Agent, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { systemClock } from '@corral/kit';
 import { createHttpsAgent, runAfterIo } from '@corral/kit/internal';
-import type { Clock } from '@corral/kit';
+import type { Clock, Timer } from '@corral/kit';
 
 export type HttpResponse = {
   readonly status: number;
@@ -28,6 +28,7 @@ type RequestOptions = {
 };
 
 const defaultTimeoutMs = 1_000;
+const timeoutStepMs = 100;
 
 /** Reuse connections, because members are polled often and a new connection costs more than the request itself. */
 const keepAliveOptions = { keepAlive: true, maxFreeSockets: 2, timeout: 5_000 };
@@ -108,7 +109,7 @@ function send(
     // Node runs timers before it polls sockets. Defer the timeout, so that a response that arrived
     // while this process was busy still counts.
     const onTimeout = (): void => void runAfterIo(() => finish('late'));
-    const timer = clock.setTimer(timeoutMs, onTimeout, { background: true });
+    const timer = setSteppedTimer(clock, timeoutMs, onTimeout);
     // With TLS 1.3, a server checks the client's certificate only after the client has finished its handshake.
     let hasShakenHands = false;
     outgoing.on('socket', (socket) => {
@@ -121,6 +122,20 @@ function send(
     });
     outgoing.end(body);
   });
+}
+
+/**
+ * Counts at most `timeoutStepMs` for each event-loop iteration. A request takes several iterations, so
+ * an overloaded process could otherwise time out before it has even sent the request.
+ */
+function setSteppedTimer(clock: Clock, delayMs: number, callback: () => void): Timer {
+  let timer: Timer;
+  const arm = (remainingMs: number): void => {
+    const onStep = remainingMs > timeoutStepMs ? () => arm(remainingMs - timeoutStepMs) : callback;
+    timer = clock.setTimer(Math.min(remainingMs, timeoutStepMs), onStep, { background: true });
+  };
+  arm(delayMs);
+  return { cancel: () => timer.cancel() };
 }
 
 export async function isResponding(clientUrl: string): Promise<boolean> {

@@ -38,6 +38,15 @@ it('retries a read on a closed keep-alive connection, but sends a write only onc
   expect(methods).toEqual(['PUT']);
 });
 
+it('does not count the time for which its own process is blocked', async () => {
+  const { url } = await serve((_request, response) => response.end('ok'));
+
+  const response = httpProbe(url, { timeoutMs: 1_000 });
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_001);
+
+  expect((await response)?.body).toBe('ok');
+});
+
 it('returns "none" when nothing is listening', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
