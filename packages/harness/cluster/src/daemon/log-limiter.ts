@@ -9,6 +9,7 @@ import type { Clock, Logger, Timer } from '@corral/kit';
 import { RotatedLog, rotateLog, toLogFiles } from '@corral/kit/internal';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { listEntries } from '../model/state/state-files.js';
+import { DirChanges } from './dir-changes.js';
 
 export type LogLimits = {
   /** A log that exceeds this limit is cut to half of it. */
@@ -43,6 +44,7 @@ export class LogLimiter {
   readonly #options: LogLimiterOptions;
   readonly #limits: LogLimits;
   readonly #nextRemovalAt = new Map<string, number>();
+  readonly #changes = new DirChanges();
   #timer: Timer;
   #hasRotated = false;
   /** The files and directories that failed in the last check. An error is logged only the first time. */
@@ -58,24 +60,26 @@ export class LogLimiter {
   /** Checks once more, because the logs of a stopped cluster stay as they are. */
   close(): void {
     this.#timer.cancel();
-    this.#check();
+    this.#changes.close();
+    this.#check(() => true);
   }
 
   #schedule(): Timer {
     return this.#options.clock.setTimer(this.#hasRotated ? busyIntervalMs : idleIntervalMs, () => {
-      this.#check();
+      this.#check((dir) => this.#changes.take(dir) || this.#previouslyFailedPaths.size > 0);
       this.#timer = this.#schedule();
     });
   }
 
-  #check(): void {
+  #check(needsCheck: (dir: string) => boolean): void {
     const { state } = this.#options;
     this.#hasRotated = false;
     this.#previouslyFailedPaths = this.#failedPaths;
     this.#failedPaths = new Set();
     this.#attempt(state.dir, () => {
       this.#limitBytes(measureLog(state.daemonLog));
-      for (const dir of state.listNodeLogDirs()) this.#attempt(dir, () => this.#limitNode(dir));
+      for (const dir of state.listNodeLogDirs().filter(needsCheck))
+        this.#attempt(dir, () => this.#limitNode(dir));
     });
   }
 
@@ -84,8 +88,10 @@ export class LogLimiter {
     const logs = names.flatMap((name) => measureLog(join(dir, name)));
     this.#limitBytes(logs);
     const now = this.#options.clock.now();
-    if (logs.length <= this.#limits.logsPerNode || now < (this.#nextRemovalAt.get(dir) ?? now))
-      return;
+    if (logs.length <= this.#limits.logsPerNode) return;
+    // A log can be removed once its program has exited, which causes no event.
+    this.#changes.markChanged(dir);
+    if (now < (this.#nextRemovalAt.get(dir) ?? now)) return;
     this.#nextRemovalAt.set(dir, now + removalIntervalMs);
     removeOldestUnused(logs, logs.length - this.#limits.logsPerNode);
   }

@@ -11,6 +11,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { formatDropNotice, toLogFiles } from '@corral/kit/internal';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
@@ -34,7 +35,12 @@ function startLimiter(overrides: Partial<typeof limits> = {}) {
     logger,
     limiter,
     logPath: (unit: string) => join(dir, `${unit}.service.log`),
-    check: () => clock.advance(200),
+    async check() {
+      // The event loop polls for file events between two immediates.
+      await setImmediate();
+      await setImmediate();
+      await clock.advance(200);
+    },
     measure: () => readdirSync(dir).reduce((sum, name) => sum + statSync(join(dir, name)).size, 0),
   };
 }

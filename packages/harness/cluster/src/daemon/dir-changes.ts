@@ -1,0 +1,40 @@
+// Tells which directories may have changed, so that a periodic check can skip the others.
+import { existsSync, watch } from 'node:fs';
+import type { FSWatcher } from 'node:fs';
+import { dirname } from 'node:path';
+import { tryOrUndefined } from '@corral/kit';
+
+export class DirChanges {
+  /** The unchanged directories. A watcher closes at its first event, so a noisy writer costs nothing more. */
+  readonly #watchers = new Map<string, FSWatcher>();
+
+  /**
+   * Whether a file in `dir` may have changed since the last call. Always true if `dir` cannot be watched,
+   * as when inotify's limits are reached.
+   */
+  take(dir: string): boolean {
+    if (this.#watchers.has(dir)) return false;
+    // On other systems, a new watcher misses the first changes.
+    if (process.platform !== 'linux') return true;
+    const onChange = (): void => this.markChanged(dir);
+    const target = findExistingDir(dir);
+    const watcher = tryOrUndefined(() => watch(target, { persistent: false }, onChange));
+    if (watcher !== undefined) this.#watchers.set(dir, watcher.on('error', onChange));
+    // The directory may have been created before the watch on its parent began.
+    if (target !== dir && findExistingDir(dir) !== target) onChange();
+    return true;
+  }
+
+  markChanged(dir: string): void {
+    this.#watchers.get(dir)?.close();
+    this.#watchers.delete(dir);
+  }
+
+  close(): void {
+    for (const dir of this.#watchers.keys()) this.markChanged(dir);
+  }
+}
+
+function findExistingDir(dir: string): string {
+  return existsSync(dir) ? dir : findExistingDir(dirname(dir));
+}
