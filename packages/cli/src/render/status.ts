@@ -15,9 +15,14 @@ import {
 } from '@corral/cluster';
 import { hasProblem, isCentral, addNodesCommand } from '@corral/cluster/internal';
 import {
+  foldUserUnits,
+  formatNodeList,
+  formatNodeRanges,
   formatUserUnitState,
   groupUserUnits,
+  labelInstances,
   summarizeUserUnits,
+  unfoldedRowsMax,
 } from '@corral/cluster/internal/status';
 import type {
   ClusterStatus,
@@ -47,10 +52,13 @@ export type StatusView = QuorumView & {
 
 export function renderStatus(view: StatusView, context: Context, wide = false): string {
   const { status } = view;
-  const rows = nodeRows(status, wide);
+  const foldedWorkers = wide ? [] : listFoldedWorkers(status);
+  const nodes = status.nodes.filter(({ name }) => !foldedWorkers.includes(name));
+  const rows = nodeRows({ ...status, nodes }, wide);
   const parts = [
     `${healthLine(view, context)}${storeSuffix(status)}${userUnitSuffix(status, context)}`,
     nodeTable(rows, context, wide),
+    ...foldedWorkerLines(foldedWorkers),
     ...otherMemberLines(status, wide),
     ...applicationLines(status, wide),
     ...publishedPortLines(status),
@@ -73,6 +81,22 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
     parts.push(`next: corral wait --for ready${nameFlag(status.name)}` satisfies Hint);
   }
   return `${parts.join('\n')}\n`;
+}
+
+/** In a large cluster, only the workers that need attention get a row. */
+function listFoldedWorkers({ nodes }: ClusterStatus): readonly string[] {
+  const healthyWorkers = nodes.filter(
+    (node) =>
+      formatRole(node) === 'worker' && formatState(node) === 'up' && node.faults.length === 0,
+  );
+  return healthyWorkers.length > unfoldedRowsMax ? healthyWorkers.map(({ name }) => name) : [];
+}
+
+function foldedWorkerLines(names: readonly string[]): readonly string[] {
+  if (names.length === 0) return [];
+  return [
+    `and ${names.length} healthy workers: ${formatNodeRanges(names)}; use -o wide to show all`,
+  ];
 }
 
 /** Empty if the members run Corral's own etcd. */
@@ -311,7 +335,8 @@ function formatDevCell({ dev, code }: NodeStatus, hasMixedCode: boolean): string
 const listedUnitsMax = 20;
 
 function applicationLines({ nodes }: ClusterStatus, wide: boolean): readonly string[] {
-  const rows = groupUserUnits(nodes).map((group) => [
+  const groups = wide ? groupUserUnits(nodes) : foldUserUnits(nodes);
+  const rows = groups.map((group) => [
     `  ${group.name}`,
     formatUserUnitState(group),
     group.restarts === undefined
@@ -355,8 +380,30 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
       ({ duplicatedOn, wanted }) => duplicatedOn === undefined && wanted !== 'inactive',
     ),
   ];
-  const rows = activeUnits.map((unit) => [`  ${unit.name}`, formatPlacement(unit)]);
+  const isFolded = !wide && activeUnits.length > unfoldedRowsMax;
+  const rows = (isFolded ? foldFleetUnits(activeUnits) : activeUnits).map((unit) => [
+    `  ${unit.name}`,
+    formatPlacement(unit),
+  ]);
   return unitSection('fleet', rows, wide);
+}
+
+/** Merges the running instances of each template. All other units come before the running ones. */
+function foldFleetUnits(units: readonly FleetUnit[]): readonly FleetUnit[] {
+  const isRunning = ({ places, duplicatedOn }: FleetUnit): boolean =>
+    duplicatedOn === undefined && places.length > 0 && places.every(({ sub }) => sub === 'running');
+  const runningUnits = units.filter(isRunning);
+  const labels = labelInstances(runningUnits.map(({ name }) => name));
+  const { compare } = new Intl.Collator('en', { numeric: true });
+  const merged = new Map<string, FleetUnit>();
+  for (const unit of runningUnits) {
+    const name = labels.get(unit.name) ?? unit.name;
+    const places = [...(merged.get(name)?.places ?? []), ...unit.places]
+      .sort((a, b) => compare(a.node, b.node))
+      .filter(({ node }, i, sorted) => node !== sorted[i - 1]?.node);
+    merged.set(name, { ...unit, name, places });
+  }
+  return [...units.filter((unit) => !isRunning(unit)), ...merged.values()];
 }
 
 /** For example "running on n1 w1, failed on w2". */
@@ -367,5 +414,5 @@ function formatPlacement({ places: placements, why: reason, duplicatedOn }: Flee
   const nodes = new Map<string, string[]>();
   for (const { node, sub: subState } of placements)
     nodes.set(subState, [...(nodes.get(subState) ?? []), node]);
-  return [...nodes].map(([state, names]) => `${state} on ${names.join(' ')}`).join(', ');
+  return [...nodes].map(([state, names]) => `${state} on ${formatNodeList(names)}`).join(', ');
 }

@@ -2,6 +2,7 @@
 // with its reason. A problem that several nodes share is listed once.
 import { storeUnit } from '@corral/cluster';
 import { reportProblems } from '@corral/cluster/internal';
+import { formatNodeList } from '@corral/cluster/internal/status';
 import type { ClusterStatus } from '@corral/cluster';
 
 type Unit = ClusterStatus['nodes'][number]['units'][number];
@@ -61,7 +62,7 @@ export function formatUnitProblems(
     for (const text of warnings) add(name, `warning: ${text}`);
   }
   return [
-    ...[...nodesByProblem].map(([text, names]) => `  ${names.join(' ')}  ${text}`),
+    ...[...nodesByProblem].map(([text, names]) => `  ${formatNodeList(names)}  ${text}`),
     ...notes.map((note) => `  note: ${note}`),
   ];
 }

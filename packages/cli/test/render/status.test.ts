@@ -93,6 +93,46 @@ it('groups the units of 50 workers, and names a restart loop beside the headline
 `);
 });
 
+it('folds healthy workers and instances unless it is wide, and lists the exceptions', () => {
+  const workers = Array.from({ length: 50 }, (_, index): NodeStatus => ({
+    ...node(`w${index + 1}`, 'running'),
+    role: 'worker',
+    faults: index === 9 ? ['cut:w10>n1'] : [],
+    userUnits: [index, index + 50].map((instance) => ({
+      name: `web@${instance}.service`,
+      state: instance === 99 ? 'failed' : 'running',
+    })),
+  }));
+  const units = workers.flatMap(({ name: worker, userUnits = [] }) =>
+    userUnits.map(({ name, state }) => {
+      const places = [{ node: worker, active: 'active', sub: state }];
+      return { name, wanted: 'launched', places } as const;
+    }),
+  );
+  const nodes = [...status.nodes, ...workers];
+  const view = {
+    status: { ...status, nodes },
+    faults: [],
+    wallTime: 0,
+    fleet: { nodes: [], units },
+  };
+
+  const text = renderStatus(view, context);
+
+  expect(text.match(/^w\d+/gm)).toEqual(['w10']);
+  expect(text).toContain(`and 49 healthy workers: w1..w9 w11..w50; use -o wide to show all
+application
+  web@99.service            failed   -  w50
+  web@*.service (99 units)  running  -  w1..w50
+`);
+  expect(text).toContain(`  n1 w1..w50  bad.service  failed: exited with 1
+fleet
+  web@99.service            failed on w50
+  web@*.service (99 units)  running on w1..w50
+`);
+  expect(renderStatus(view, context, true).match(/^(w| {2}web@)\d+/gm)).toHaveLength(250);
+});
+
 it('lists a stopped worker as missing, with the command that starts it', () => {
   const worker = { ...node('w1', 'stopped'), role: 'worker' as const };
   const running = { ...node('n1', 'running'), raft: leaderRaft };

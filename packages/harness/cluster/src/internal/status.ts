@@ -2,7 +2,12 @@
 export { reportProblems, summarizeProblems } from '../model/status/problems.js';
 export { currentRole, hasProblem, isCentral } from '../model/status/status.js';
 export {
+  foldUserUnits,
+  formatNodeList,
+  formatNodeRanges,
   formatUserUnitState,
   groupUserUnits,
+  labelInstances,
   summarizeUserUnits,
+  unfoldedRowsMax,
 } from '../model/status/user-units.js';

@@ -2,6 +2,7 @@
 // it also runs in a browser.
 import type { Remedy } from '@corral/kit/page';
 import type { ClusterStatus, NodeProblem, NodeStatus } from './status.js';
+import { formatNodeList } from './user-units.js';
 
 export type ProblemReport = {
   readonly nodes: readonly string[];
@@ -32,7 +33,7 @@ export function reportProblems(nodes: readonly NodeFields[]): readonly ProblemRe
   const reports = [...groups.values()].map(({ problem, names }): ProblemReport => {
     const { service, cause, remedy, isLimit = false } = problem;
     const separator = cause.startsWith('waiting') ? ' is ' : ' ';
-    const summary = `${service} on ${names.join(' ')}${separator}${cause}`;
+    const summary = `${service} on ${formatNodeList(names)}${separator}${cause}`;
     return { nodes: names, service, summary, remedy, isLimit };
   });
   return [
@@ -55,7 +56,7 @@ export function summarizeProblems({ nodes }: Pick<ClusterStatus, 'nodes'>): read
   }
   return [...namesByService].map(
     ([service, names]) =>
-      `${service.replace('.service', '')} does not work on ${[...names].join(' ')}`,
+      `${service.replace('.service', '')} does not work on ${formatNodeList([...names])}`,
   );
 }
 

@@ -8,6 +8,8 @@ type UnitGroup = UserUnit & { readonly nodes: string };
 
 const headlineUnitsMax = 3;
 const rangeLengthMin = 4;
+/** Lists of workers or units up to this length are shown in full. */
+export const unfoldedRowsMax = 12;
 const problemTexts = {
   failed: 'failed on',
   'restart-loop': 'keeps restarting on',
@@ -24,6 +26,45 @@ export function groupUserUnits(nodes: Nodes): readonly UnitGroup[] {
   return groupBy(nodes, ({ name, state, restarts, problem }) =>
     [name, state, restarts, problem].join(' '),
   );
+}
+
+/** Like `groupUserUnits`, but in a long list, the healthy instances of a template share a group. */
+export function foldUserUnits(nodes: Nodes): readonly UnitGroup[] {
+  const groups = groupUserUnits(nodes);
+  if (groups.length <= unfoldedRowsMax) return groups;
+  const isHealthy = ({ state, problem, restarts = 0 }: UserUnit): boolean =>
+    state === 'running' && problem === undefined && restarts === 0;
+  const labels = labelInstances(groups.filter(isHealthy).map(({ name }) => name));
+  const foldedGroups = groupUserUnits(
+    nodes.map(({ name, userUnits = [] }) => ({
+      name,
+      userUnits: userUnits
+        .filter(isHealthy)
+        .map((unit) => ({ ...unit, name: labels.get(unit.name) ?? unit.name })),
+    })),
+  );
+  return [...groups.filter((group) => !isHealthy(group)), ...foldedGroups];
+}
+
+/** Maps the units that share their template with another one to a label such as "web@*.service (98 units)". */
+export function labelInstances(names: readonly string[]): ReadonlyMap<string, string> {
+  const instances = new Map<string, Set<string>>();
+  for (const name of names) {
+    const pattern = name.replace(/@.+\./, '@*.');
+    instances.set(pattern, (instances.get(pattern) ?? new Set<string>()).add(name));
+  }
+  return new Map(
+    [...instances]
+      .filter(([, units]) => units.size > 1)
+      .flatMap(([pattern, units]) =>
+        [...units].map((name) => [name, `${pattern} (${units.size} units)`] as const),
+      ),
+  );
+}
+
+/** Uses ranges such as "w1..w50" only in a long list. */
+export function formatNodeList(names: readonly string[]): string {
+  return names.length > unfoldedRowsMax ? formatNodeRanges(names) : names.join(' ');
 }
 
 /** Returns texts for the headline, such as "db.service keeps restarting on w1". */
@@ -47,7 +88,7 @@ function groupBy(nodes: Nodes, getKey: (unit: UserUnit) => string): readonly Uni
   for (const { name, userUnits = [] } of nodes) {
     for (const unit of userUnits) {
       const group = groups.get(getKey(unit)) ?? { unit, names: [] };
-      group.names.push(name);
+      if (group.names.at(-1) !== name) group.names.push(name);
       groups.set(getKey(unit), group);
     }
   }
@@ -60,7 +101,7 @@ function groupBy(nodes: Nodes, getKey: (unit: UserUnit) => string): readonly Uni
     );
 }
 
-function formatNodeRanges(names: readonly string[]): string {
+export function formatNodeRanges(names: readonly string[]): string {
   const ranges: string[][] = [];
   for (const name of names) {
     const range = ranges.at(-1) ?? [];

@@ -1,10 +1,10 @@
 // The user's units and the published ports, with or without fleet.
-import { formatUserUnitState, groupUserUnits } from '@corral/cluster/internal/status';
+import { foldUserUnits, formatUserUnitState } from '@corral/cluster/internal/status';
 import { clusterState } from '../common/state.js';
 
 export function Application() {
   const { nodes = [], publishedPorts = [] } = clusterState.value?.status ?? {};
-  const groups = groupUserUnits(nodes);
+  const groups = foldUserUnits(nodes);
   if (groups.length + publishedPorts.length === 0) return null;
   return (
     <section class="card application" aria-label="Application" tabIndex={0}>

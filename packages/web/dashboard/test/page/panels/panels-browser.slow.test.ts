@@ -112,6 +112,28 @@ describe.skipIf(!hasBrowserFor('the dashboard'))('panels in a browser', () => {
     );
   });
 
+  it('shows the units of many machines in one column, failures first', async () => {
+    const nodes = Array.from({ length: 50 }, (_, index) => `w${index + 1}`);
+    const failed = { active: 'failed', sub: 'failed' };
+    const places = nodes.map((node) => ({ node, ...(node === 'w50' ? failed : running) }));
+    source.fleetStatus = {
+      nodes,
+      units: [
+        { name: 'db.service', wanted: 'launched', places: places.slice(0, 1) },
+        { name: 'log.service', wanted: 'launched', places },
+      ],
+    };
+
+    await openView('Units');
+    await page.getByRole('heading', { name: '2 units' }).waitFor();
+
+    expect(await page.locator('.units td .state').allTextContents()).toEqual([
+      '✕ failed (failed) on w50',
+      '● active (running) on w1..w49',
+      '● active (running) on w1',
+    ]);
+  });
+
   it('shows units by machine, or a hint if no node runs fleet', async () => {
     await openView('Units');
     await page.getByText('No node runs fleet').waitFor();

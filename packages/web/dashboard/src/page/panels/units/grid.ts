@@ -1,6 +1,7 @@
 // Builds the table of fleet units by machine, and compares each unit's desired state with its
 // actual state. Does no I/O.
 import type { FleetStatus, FleetUnit } from '@corral/cluster';
+import { formatNodeRanges } from '@corral/cluster/internal/status';
 
 /**
  * A unit's health, which is also its CSS class. `good` is running as desired, `off` is not meant to
@@ -47,6 +48,21 @@ export function buildUnitGrid({ nodes, units }: FleetStatus): readonly UnitRow[]
       duplicatedOn,
       cells,
     };
+  });
+}
+
+export function sortBySeverity<T extends Pick<Cell, 'health'>>(items: readonly T[]): readonly T[] {
+  return items.toSorted(
+    (a, b) => healthBySeverity.indexOf(a.health) - healthBySeverity.indexOf(b.health),
+  );
+}
+
+/** Returns one cell for each state of a unit, with a label such as `active (running) on w1..w50`. */
+export function mergeCells(cells: UnitRow['cells'], machines: readonly string[]): readonly Cell[] {
+  const states = new Map(cells.flatMap((cell) => (cell ? [[cell.label, cell] as const] : [])));
+  return sortBySeverity([...states.values()]).map(({ label, health }) => {
+    const names = machines.filter((_, index) => cells[index]?.label === label);
+    return { label: `${label} on ${formatNodeRanges(names)}`, health };
   });
 }
 

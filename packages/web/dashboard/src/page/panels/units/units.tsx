@@ -5,8 +5,11 @@ import { Fragment } from 'preact';
 import { EmptyState, ErrorMessage, Loading } from '../../common/components.js';
 import { formatCorralCommand } from '../corral-command.js';
 import { usePolling } from '../use-polling.js';
-import { buildUnitGrid, summarizeUnits } from './grid.js';
+import { buildUnitGrid, mergeCells, sortBySeverity, summarizeUnits } from './grid.js';
 import type { Cell, UnitHealth, UnitRow } from './grid.js';
+
+/** With more machines, they share one column, and the units that need attention come first. */
+const machineColumnsMax = 12;
 
 const healthIcons: Readonly<Record<UnitHealth, string>> = {
   good: '●',
@@ -51,6 +54,9 @@ function NoFleet() {
 type GridProps = { readonly machines: readonly string[]; readonly rows: readonly UnitRow[] };
 
 function Grid({ machines, rows }: GridProps) {
+  const isMerged = machines.length > machineColumnsMax;
+  const columns = isMerged ? ['State'] : machines;
+  const sortedRows = isMerged ? sortBySeverity(rows) : rows;
   return (
     <div class="scroller card" role="region" aria-label="Units by machine" tabIndex={0}>
       <table>
@@ -58,26 +64,36 @@ function Grid({ machines, rows }: GridProps) {
           <tr>
             <th scope="col">Unit</th>
             <th scope="col">Desired state</th>
-            {machines.map((machine) => (
-              <th scope="col" key={machine}>
-                {machine}
+            {columns.map((column) => (
+              <th scope="col" key={column}>
+                {column}
               </th>
             ))}
           </tr>
         </thead>
         <tbody>
-          {rows.map(({ name, desiredState, health, reason, duplicatedOn, cells }) => (
+          {sortedRows.map(({ name, desiredState, health, reason, duplicatedOn, cells }) => (
             <Fragment key={name}>
               <tr class={(reason ?? duplicatedOn) === undefined ? undefined : 'explained'}>
                 <th scope="row">{name}</th>
                 <td class="aside">{desiredState}</td>
-                {cells.map((cell, index) => (
-                  <td key={machines[index]}>{cell !== undefined && <UnitState {...cell} />}</td>
-                ))}
+                {isMerged ? (
+                  <td>
+                    {mergeCells(cells, machines).map((cell) => (
+                      <div key={cell.label}>
+                        <UnitState {...cell} />
+                      </div>
+                    ))}
+                  </td>
+                ) : (
+                  cells.map((cell, index) => (
+                    <td key={machines[index]}>{cell !== undefined && <UnitState {...cell} />}</td>
+                  ))
+                )}
               </tr>
               {duplicatedOn !== undefined && (
                 <tr>
-                  <td colSpan={machines.length + 2}>
+                  <td colSpan={columns.length + 2}>
                     <p class="why">
                       <UnitState health={health} label="duplicated" />: running on{' '}
                       {duplicatedOn.join(', ')}, but should run on only one node.
@@ -87,7 +103,7 @@ function Grid({ machines, rows }: GridProps) {
               )}
               {reason !== undefined && (
                 <tr>
-                  <td colSpan={machines.length + 2}>
+                  <td colSpan={columns.length + 2}>
                     <p class="why">
                       <UnitState health={health} label="not running" />: {reason}.{' '}
                       <code>{formatCorralCommand('fleetctl', `explain ${shellQuote(name)}`)}</code>
