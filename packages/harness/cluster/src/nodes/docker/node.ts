@@ -33,6 +33,7 @@ import { clientProxyUrls } from '../client-proxy/proxy-plan.js';
 import { StartCoordinator } from '../lifecycle/start-coordinator.js';
 import { attachBootReport } from './exec/boot-report.js';
 import type { BootReport } from './exec/boot-report.js';
+import { CommandSession, connectExec } from './exec/command-session.js';
 import { execInContainer } from './exec/exec.js';
 import type { ExecResult } from './exec/exec.js';
 import { containerInspectorAccess } from './exec/inspector-access.js';
@@ -79,6 +80,10 @@ type Boot = {
 
 const exitTimeoutMs = 10_000;
 const logTimeoutMs = 5_000;
+/** For `asTold`, which relies on Docker's events to learn of an exit or a pause. */
+const reportedStateAgeMaxMs = 10_000;
+/** In a larger cluster, the first status would be slow if it had to open every node's session. */
+const lazySessionsMax = 10;
 
 export class DockerNode implements NodeHandle {
   readonly cluster: string;
@@ -95,6 +100,7 @@ export class DockerNode implements NodeHandle {
   #onImagesLoaded = (): void => undefined;
   readonly #factory: NodeContainerFactory;
   readonly #options: DockerNodeOptions;
+  readonly #unitSession: CommandSession;
   readonly #unitCache: UnitCache;
   readonly #mountProbe: MountProbe;
   readonly #disks: NodeDisks;
@@ -107,7 +113,12 @@ export class DockerNode implements NodeHandle {
 
   constructor(options: DockerNodeOptions) {
     this.#options = options;
-    this.#unitCache = new UnitCache(options.clock, () => this.exec(['/usr/lib/corral/units']));
+    this.#unitSession = new CommandSession({
+      command: '/usr/lib/corral/units',
+      connect: (args) => connectExec(options.engine, this.containerName, [leafWrapper, ...args]),
+      clock: options.clock,
+    });
+    this.#unitCache = new UnitCache(options.clock, () => this.#unitSession.run());
     this.#mountProbe = new MountProbe({
       mounts: selectRules(options.plan.mount, options.node),
       isEngineInVm: options.plan.isEngineInVm === true,
@@ -298,8 +309,12 @@ export class DockerNode implements NodeHandle {
   }
 
   async inspect(options?: InspectOptions): Promise<NodeInfo> {
-    const isQuick = options?.units === false && options.fresh !== true;
-    const { state, ...info } = await (isQuick ? this.stateCache.read() : this.stateCache.refresh());
+    const isQuick =
+      (options?.units === false || options?.asTold === true) && options.fresh !== true;
+    const ageMaxMs = options?.asTold === true ? reportedStateAgeMaxMs : undefined;
+    const { state, ...info } = await (isQuick
+      ? this.stateCache.read(ageMaxMs)
+      : this.stateCache.refresh());
     if (options?.units === false) return { state, ...info, pid: null, root: null, units: [] };
     if (options?.fresh === true) this.#unitCache.invalidate();
     // A paused node cannot be queried, so report the units' last known state.
@@ -611,6 +626,8 @@ export class DockerNode implements NodeHandle {
     const isStoreDown = store !== undefined && /^(failed|.*activating)$/.test(store.state);
     if (!(readiness instanceof Error) && result.code === 0 && !isStoreDown) {
       this.#unitCache.set(result.stdout);
+      if (this.#options.nodes().length > lazySessionsMax)
+        this.#unitSession.run().catch(() => undefined);
       return;
     }
     if (store !== undefined && store.state !== 'active') {

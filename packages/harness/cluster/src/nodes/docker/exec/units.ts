@@ -119,7 +119,7 @@ const cacheTtlMs = 1_000;
 const queryTimeoutMs = 2_000;
 
 /**
- * Caches a node's unit list. Each query starts a process on both the host and the node, so calls in
+ * Caches a node's unit list. Each query starts a process on the node, so calls in
  * quick succession share one result.
  */
 export class UnitCache {
