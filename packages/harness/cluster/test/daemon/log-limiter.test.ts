@@ -35,7 +35,7 @@ function startLimiter(overrides: Partial<typeof limits> = {}) {
     logger,
     limiter,
     logPath: (unit: string) => join(dir, `${unit}.service.log`),
-    async check() {
+    check: async () => {
       // The event loop polls for file events between two immediates.
       await setImmediate();
       await setImmediate();

@@ -16,8 +16,11 @@ export type CommandSessionOptions = {
   readonly clock: Clock;
 };
 
-/** The shell exits when its input ends, so it does not outlive the daemon. */
-const loopScript = String.raw`while read -r _; do "$0" </dev/null 2>/dev/null; printf '\0%s\n' $?; done`;
+/**
+ * The shell exits when its input ends, so it does not outlive the daemon. A command that knows
+ * CORRAL_SESSION may keep running, and serve the following requests in the same format.
+ */
+const loopScript = String.raw`while read -r _; do CORRAL_SESSION=1 "$0" 2>/dev/null; printf '\0%s\n' $?; done`;
 /** A connection can break without a close, for example while the engine's virtual machine is suspended. */
 const responseTimeoutMs = 30_000;
 

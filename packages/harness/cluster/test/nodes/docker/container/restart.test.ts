@@ -130,7 +130,9 @@ it('reports the new PID after a unit restart even if Docker is slow', async () =
       return response === undefined ? new Promise(() => undefined) : Promise.resolve(response);
     }
   }
-  const node = new SlowNode(createNodeOptions({ Running: true }, {}, clock));
+  const exec = () => new Promise(() => undefined);
+  const node = new SlowNode(createNodeOptions({ Running: true }, { exec }, clock));
+  await node.restartUnit('etcd2.service');
   const before = await node.inspect();
 
   await node.restartUnit('etcd2.service');
