@@ -71,9 +71,12 @@ export class StatusCollector {
     const views = this.#members.toViews(
       new Map(observations.map(({ handle, result }) => [handle.plan.name, result])),
     );
+    const installationCache = {};
+    const predatesBuild = (handle: NodeHandle): boolean =>
+      isThorough && handle.runsInstalledCode?.(installationCache) === false;
     const queriedNodes = await Promise.all(
       observations.map(({ handle, info }) =>
-        this.#nodeStatus(handle, info, isThorough, views.get(handle.plan.name)),
+        this.#nodeStatus(handle, info, predatesBuild(handle), views.get(handle.plan.name)),
       ),
     );
     // Use the current plan, because a node may have been added or deleted during the queries.
@@ -164,7 +167,7 @@ export class StatusCollector {
   async #nodeStatus(
     handle: NodeHandle,
     info: NodeInfo,
-    isThorough: boolean,
+    predatesBuild: boolean,
     view: MemberView = emptyView,
   ): Promise<NodeStatus> {
     const { plan, clientUrls, peerUrls, doorUrls, devDir } = handle;
@@ -203,9 +206,7 @@ export class StatusCollector {
       faults: this.#options.listFaults(plan.name),
       dev: listCode(devDir),
       ...(info.code === undefined ? {} : { code: info.code }),
-      ...(isThorough &&
-        info.state === 'running' &&
-        handle.runsInstalledCode?.() === false && { predatesBuild: true }),
+      ...(predatesBuild && info.state === 'running' && { predatesBuild }),
     };
   }
 }

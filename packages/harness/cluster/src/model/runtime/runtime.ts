@@ -170,8 +170,9 @@ export interface NodeHandle {
   /**
    * Whether the node has booted since Corral's programs were last installed or built. Absent if the
    * programs come from the node's image.
+   * Calls that share a `cache` read the installation only once.
    */
-  runsInstalledCode?(): boolean;
+  runsInstalledCode?(cache?: { fingerprint?: string }): boolean;
   /**
    * Changes `plan`. Each unit gets the new settings at its next start. The node must not be paused.
    * Absent if the node has no units.

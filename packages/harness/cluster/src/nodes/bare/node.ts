@@ -128,8 +128,8 @@ export class BareNode implements NodeHandle {
     });
   }
 
-  runsInstalledCode(): boolean {
-    return this.#bootFingerprint === this.#options.programsFingerprint();
+  runsInstalledCode(cache: { fingerprint?: string } = {}): boolean {
+    return this.#bootFingerprint === (cache.fingerprint ??= this.#options.programsFingerprint());
   }
 
   replaceFile(path: string, text: string): Promise<void> {

@@ -244,8 +244,8 @@ export class ProcessNode implements NodeHandle {
     throw await unitFailedError(this, unit, `failed to start (${reason})`);
   }
 
-  runsInstalledCode(): boolean {
-    return this.#bootFingerprint === this.#options.programsFingerprint();
+  runsInstalledCode(cache: { fingerprint?: string } = {}): boolean {
+    return this.#bootFingerprint === (cache.fingerprint ??= this.#options.programsFingerprint());
   }
 
   async applySettings(settings: NodeSettings): Promise<void> {
