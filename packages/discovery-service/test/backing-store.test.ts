@@ -21,7 +21,8 @@ const token = 'a'.repeat(32);
  */
 const startCheckedStore = (handle: RequestListener): Promise<FakeStore> =>
   startFakeStore((request, response) => {
-    if (request.url === '/v2/keys') response.end('{}');
+    // An idle connection would stay in `sockets` for six seconds.
+    if (request.url === '/v2/keys') response.setHeader('Connection', 'close').end('{}');
     else handle(request, response);
   });
 

@@ -75,7 +75,7 @@ describe('MembersApi', () => {
     }).members.leader();
 
     expect(leader?.name).toBe('n1');
-    expect(await createClient([electing.url]).members.leader()).toBeUndefined();
+    expect(await createClient([electing.url], { rounds: 2 }).members.leader()).toBeUndefined();
   });
 });
 
@@ -103,11 +103,13 @@ describe('the member list on the peer port', () => {
   });
 
   it('round-trips any ID and name', () => {
+    // `fc.webUrl()` takes seconds to set up, and generates no characters that JSON must escape.
+    const url = fc.string({ size: 'medium' }).map((rest) => `http://${rest}`);
     const member = fc.record({
       id: fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }).map((id) => id.toString(16)),
       name: fc.string(),
-      peerUrls: fc.array(fc.webUrl()).map((urls) => urls.sort()),
-      clientUrls: fc.array(fc.webUrl()),
+      peerUrls: fc.array(url).map((urls) => urls.sort()),
+      clientUrls: fc.array(url),
     });
     fc.assert(
       fc.property(fc.array(member), (members) => {

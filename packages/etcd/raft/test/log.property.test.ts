@@ -1,5 +1,6 @@
 // Compares `Log` with a naive model, an array that keeps every entry. fast-check prints the seed on
 // failure.
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Log } from '../src/log.js';
@@ -109,9 +110,10 @@ function expectMatchesModel(log: Log, model: Model): void {
     model.submitted,
   ]);
   for (let index = 0; index <= model.last + 2; index += 1) {
-    expect(log.term(index), `term of ${index}`).toBe(model.term(index));
+    // `expect` would take most of the test's time here.
+    assert.equal(log.term(index), model.term(index), `term of ${index}`);
     const expectedEntry = index >= model.first ? model.entries[index - 1] : undefined;
-    expect(log.at(index), `entry ${index}`).toBe(expectedEntry);
+    assert.equal(log.at(index), expectedEntry, `entry ${index}`);
   }
   const heldEntries = model.entries.slice(model.first - 1);
   expect(log.slice(model.first, Infinity)).toEqual(heldEntries);

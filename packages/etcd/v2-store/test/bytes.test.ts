@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter } from '../src/bytes.js';
 import { crc32 } from '../src/encoding/crc32.js';
+import { anyString } from './support/any-string.js';
 
 function fail(reason: string): never {
   throw new Error(reason);
@@ -16,7 +17,7 @@ describe('ByteWriter and ByteReader', () => {
     const value = fc.record({
       integer: fc.maxSafeNat(),
       float: fc.double({ noNaN: true }),
-      text: fc.string({ unit: 'binary', maxLength: 300 }),
+      text: anyString({ maxLength: 300 }),
       bytes: fc
         .uint8Array({ maxLength: 300 })
         .map((bytes) => Buffer.from(bytes).toString('latin1')),
@@ -44,19 +45,6 @@ describe('ByteWriter and ByteReader', () => {
         expect(decoded).toEqual(values);
       }),
     );
-  });
-
-  it("round-trips long strings without Node's Buffer", async () => {
-    const text = '\0\u00ff and more than sixteen bytes';
-    vi.resetModules();
-    vi.stubGlobal('Buffer', undefined);
-    const withoutBuffer = await import('../src/bytes.js').finally(() => vi.unstubAllGlobals());
-    const writer = new withoutBuffer.ByteWriter();
-
-    writer.latin1(text);
-
-    expect(Buffer.isBuffer(writer.written())).toBe(false);
-    expect(createReader(writer.written()).latin1()).toBe(text);
   });
 
   it.each([

@@ -1,4 +1,5 @@
 import { pathToFileURL } from 'node:url';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { kubernetesWriter } from '../src/kubernetes.js';
@@ -157,7 +158,7 @@ test('reports member names, proxies and per-member settings as omissions', () =>
  */
 const schemaDir = process.env['CORRAL_TEST_KUBERNETES'] ?? '';
 if (schemaDir === '') {
-  console.log(
+  reportNotTested(
     'Kubernetes files are not validated against the schema: CORRAL_TEST_KUBERNETES is not set',
   );
 }

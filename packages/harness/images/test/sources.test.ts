@@ -25,13 +25,15 @@ const targetsWithStore = [
   'cluster',
 ] as const;
 
+let unchangedHashes: readonly string[] | undefined;
+
 function findAffectedTargets(
   change: (writeFile: (path: string, text: string) => void, dir: string) => void,
 ): {
   readonly targets: readonly ImageTarget[];
 } {
   using installation = createTestInstallation();
-  const before = hashAllTargets(installation.dir);
+  const before = (unchangedHashes ??= hashAllTargets(installation.dir));
   change(installation.writeFile, installation.dir);
   const after = hashAllTargets(installation.dir);
   return { targets: imageTargets.filter((_target, i) => before[i] !== after[i]) };

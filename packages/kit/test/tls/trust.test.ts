@@ -6,12 +6,13 @@ import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { trustedCertificates } from '../../src/tls/trust.js';
+import { reportNotTested } from '../../src/testing/not-tested.js';
 
 const fakeCert = (name: string): string =>
   `-----BEGIN CERTIFICATE-----\n${name}\n-----END CERTIFICATE-----\n`;
 const systemBundle = '/etc/ssl/certs/ca-certificates.crt';
 const hasBundle = existsSync(systemBundle);
-if (!hasBundle) console.log(`trust: no ${systemBundle}, so its tests are skipped`);
+if (!hasBundle) reportNotTested(`trust: no ${systemBundle}, so its tests are skipped`);
 
 function createDirWith(files: Readonly<Record<string, string>>): string {
   const path = mkdtempSync(join(tmpdir(), 'corral-trust-'));

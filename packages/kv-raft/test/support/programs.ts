@@ -4,6 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { onTestFailed } from 'vitest';
+import { reportNotTested } from '@corral/kit/testing';
 import { waitForStartup, temporaryDirectory } from './member.js';
 import { loopbackPrefix } from './loopback.js';
 
@@ -23,7 +24,7 @@ export function cleanEnvironment(
 
 function isInstalled(program: string): boolean {
   if (readVersion(program).startsWith('3.4.')) return true;
-  console.log(`${program} 3.4 is not installed: skipping the tests that need it`);
+  reportNotTested(`${program} 3.4 is not installed: skipping the tests that need it`);
   return false;
 }
 

@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
-import { freePorts } from '@corral/kit/testing';
+import { freePorts, reportNotTested } from '@corral/kit/testing';
 import { HttpTransport } from '../../src/http-transport.js';
 
 export const realEtcd = '/usr/bin/etcd';
@@ -18,7 +18,8 @@ export const corralEtcd3 = join(corralEtcd2, '../etcd');
 /** Whether all `programs` exist. Logs the missing ones in one line. */
 export function areInstalled(...programs: readonly string[]): boolean {
   const missing = programs.filter((program) => !existsSync(program));
-  if (missing.length > 0) console.log(`etcd-client: no ${missing.join(', ')} here, not compared`);
+  if (missing.length > 0)
+    reportNotTested(`etcd-client: no ${missing.join(', ')} here, not compared`);
   return missing.length === 0;
 }
 

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readUtf8, utf8LengthMax, writeUtf8 } from '../../src/encoding/utf8.js';
+import { anyString } from '../support/any-string.js';
 
 function encode(text: string): Uint8Array {
   const target = new Uint8Array(utf8LengthMax(text) + 2);
@@ -14,7 +15,7 @@ function decode(bytes: readonly number[]): string | undefined {
 describe('UTF-8', () => {
   it("matches Node's encoding for every well-formed string", () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => {
+      fc.property(anyString({ maxLength: 200 }), (text) => {
         expect(Buffer.from(encode(text))).toEqual(Buffer.from(text, 'utf8'));
         const bytes = encode(text);
         expect(readUtf8(bytes, 0, bytes.length)).toBe(text);

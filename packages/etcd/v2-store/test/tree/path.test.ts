@@ -10,6 +10,7 @@ import {
   parentPath,
   splitPath,
 } from '../../src/tree/path.js';
+import { anyString } from '../support/any-string.js';
 
 describe('cleanPath', () => {
   it.each([
@@ -67,7 +68,7 @@ describe('path helpers', () => {
 describe('compareNames', () => {
   it('orders names by their UTF-8 bytes', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (left, right) => {
+      fc.property(anyString(), anyString(), (left, right) => {
         const byBytes = Buffer.compare(Buffer.from(left), Buffer.from(right));
         expect(Math.sign(compareNames(left, right))).toBe(byBytes);
       }),

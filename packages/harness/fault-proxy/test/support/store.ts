@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { poll, randomPrng, silentLogger, systemClock } from '@corral/kit';
-import { rawFetch, freePorts } from '@corral/kit/testing';
+import { rawFetch, freePorts, reportNotTested } from '@corral/kit/testing';
 import { startEmbeddedStore } from '@corral/kv-raft';
 
 export type TestStore = { readonly url: string; stop(): Promise<void> };
@@ -18,7 +18,7 @@ export const stores: readonly (readonly [name: string, start: () => Promise<Test
 
 function isEtcdInstalled(): boolean {
   const exists = existsSync(etcdPath);
-  if (!exists) console.log(`skipping the comparison with etcd, because ${etcdPath} is missing`);
+  if (!exists) reportNotTested(`skipping the comparison with etcd, because ${etcdPath} is missing`);
   return exists;
 }
 

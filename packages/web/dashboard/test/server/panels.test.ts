@@ -124,14 +124,12 @@ describe('logs route', () => {
     const verboseSource = new FakeSource();
     verboseSource.logLines.push(...Array.from({ length: 50_000 }, () => line('n3', 6)));
     const otherServer = await startDashboard({ source: verboseSource, token: 'secret' });
-    let count = 0;
-    for await (const { type } of readEvents(`${otherServer.url}api/v1/logs`)) {
-      expect(type).toBe('message');
-      count += 1;
-    }
+    const countByType: Record<string, number> = {};
+    for await (const { type } of readEvents(`${otherServer.url}api/v1/logs`))
+      countByType[type] = (countByType[type] ?? 0) + 1;
     await otherServer.close();
 
-    expect(count).toBe(50_000);
+    expect(countByType).toEqual({ message: 50_000 });
   });
 
   it.each([

@@ -2,7 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toGoJson, toGoJsonString } from '../../../../src/api/v2/encoding/json.js';
 
-const text = fc.string({ unit: 'binary', maxLength: 40 });
+// Any code point but a surrogate. `unit: 'binary'` would take seconds to set up.
+const unit = fc
+  .nat(0x10f7ff)
+  .map((code) => String.fromCodePoint(code < 0xd800 ? code : code + 0x800));
+const text = fc.string({ unit, maxLength: 40 });
 
 describe('Go-compatible JSON encoding', () => {
   it('round-trips any string through JSON.parse', () => {
