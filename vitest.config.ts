@@ -1,6 +1,6 @@
 // The vitest configuration for the whole repository. tools/testing/test-plan.js says which tests run
 // when. Packages resolve to their sources through the "@corral/source" export condition, so unit tests
-// need no build.
+// need no build. `npm test` builds first, and then uses the compiled modules, which is faster.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -9,6 +9,7 @@ import { defaultServerConditions } from 'vite';
 import { defineConfig } from 'vitest/config';
 import type { TestProjectInlineConfiguration } from 'vitest/config';
 import { findPackages } from './packages/kit/src/programs/workspace-packages.js';
+import { builtModulePattern, builtModulesPlugin } from './tools/testing/built-modules.js';
 import { excludedTestGlobs } from './tools/testing/linux-only-tests.js';
 import { DurationSequencer } from './tools/testing/sequencer.js';
 import { selectGroups } from './tools/testing/test-plan.js';
@@ -23,6 +24,12 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 // nx sets this variable, which would make the programs under test color the output that tests compare.
 delete process.env['FORCE_COLOR'];
 
+const selection = process.env['CORRAL_TESTS'];
+/** tools/testing/test.js sets this variable after its build. */
+const hasCurrentBuild = process.env['CORRAL_TEST_MODULES'] === 'built';
+// A vitest run that a test starts may have changed the sources.
+delete process.env['CORRAL_TEST_MODULES'];
+
 /** Cached modules contain resolved import paths, so a change to any package.json must invalidate them. */
 const manifestsHash = createHash('sha256');
 for (const dir of findPackages(root).values())
@@ -32,10 +39,16 @@ const moduleCache = `.cache/modules/${manifestsHash.digest('hex').slice(0, 16)}`
 /** Projects do not extend the root config, because vitest would then load this file again for each. */
 function toProject(group: TestGroup): TestProjectInlineConfiguration {
   const { name, files, except = [], phase = 0, workers, options } = group;
+  const usesBuild = hasCurrentBuild && group.canUseBuild === true;
+  // The harness imports the bundles of `corral dev`, which would take seconds to transform.
+  const external = [/\/(dev|programs|corral-dev-\w+)\/[\w-]+\.mjs/];
+  if (usesBuild) external.push(builtModulePattern);
   return {
     // Tests import the `corral` package by its published name, as users do.
     resolve: { alias: { 'corral/vitest': '@corral/cluster/vitest' } },
-    ssr: { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } },
+    ...(usesBuild
+      ? { plugins: [builtModulesPlugin] }
+      : { ssr: { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } } }),
     test: {
       name,
       include: [...files],
@@ -47,8 +60,7 @@ function toProject(group: TestGroup): TestProjectInlineConfiguration {
       isolate: false,
       unstubEnvs: true,
       retry: 0,
-      // The harness imports the bundles of `corral dev`, which would take seconds to transform.
-      server: { deps: { external: [/\/(dev|programs|corral-dev-\w+)\/[\w-]+\.mjs/] } },
+      server: { deps: { external } },
       // These timeouts only stop hung tests. A test that boots nodes takes about 30 seconds, and
       // several times as long on a busy machine.
       testTimeout: 180_000,
@@ -63,13 +75,16 @@ function toProject(group: TestGroup): TestProjectInlineConfiguration {
 
 export default defineConfig({
   test: {
-    reporters: ['default', './tools/testing/summary-reporter.js'],
+    reporters: [
+      selection === 'quick' ? './tools/testing/progress-reporter.js' : 'default',
+      './tools/testing/summary-reporter.js',
+    ],
     // Cache compiled modules on disk, so that a module is compiled once even if many projects load
     // it. The projects can share the cache because they have the same root.
     experimental: { fsModuleCache: true, fsModuleCachePath: moduleCache },
     // Use more workers than cores, because most tests wait for other processes or for timers.
     maxWorkers: availableParallelism() + 2,
     sequence: { sequencer: DurationSequencer },
-    projects: selectGroups(process.env['CORRAL_TESTS'], process.argv).map(toProject),
+    projects: selectGroups(selection, process.argv).map(toProject),
   },
 });

@@ -11,6 +11,7 @@ import { availableParallelism } from 'node:os';
  * @property {readonly string[]} [except] globs
  * @property {number} [phase] phases run one after another, and the groups of one phase side by side
  * @property {number} [workers] how many files run at once, by default two more than there are cores
+ * @property {boolean} [canUseBuild] whether its tests may import compiled modules, which `vi.mock` cannot reach
  * @property {import('vitest/config').TestProjectInlineConfiguration['test']} [options]
  */
 
@@ -20,6 +21,46 @@ const slow = '**/*.slow.test.ts';
 /** Tests that change the state of their process or mock modules. */
 const isolated = '**/*.isolated.test.ts';
 const slowIsolated = '**/*.isolated.slow.test.ts';
+/** Tests that follow the rules of quick tests, but take several seconds each. The gate runs them all. */
+const costly = [
+  'coreos/fleet/test/agent/agent',
+  'coreos/fleet/test/engine/placement.property',
+  'coreos/fleet/test/fleetctl/commands/start-stop',
+  'coreos/fleet/test/fleetctl/recorded',
+  'coreos/fleet/test/fleetd/daemon',
+  'coreos/fleet/test/registry/cluster-view',
+  'etcd/etcd-client/test/v3/watch',
+  'etcd/mvcc/test/store.model.property',
+  'etcd/raft/test/simulation/simulation',
+  'etcd/v2-store/test/store.model.property',
+  'etcd/v3-protocol/test/json',
+  'harness/check/test/workload',
+  'harness/cluster/test/model/state/ownership',
+  'harness/cluster/test/nodes/client-proxy/client-proxy',
+  'harness/fault-proxy/test/etcd/limits',
+  'harness/fault-proxy/test/kubernetes/faults',
+  'harness/history-checker/test/checkers/planted-anomalies',
+  'harness/images/test/sources',
+  'kv-raft/test/api/v2/http/fast-path',
+  'kv-raft/test/api/v2/keys/watches',
+  'kv-raft/test/api/v3/large-responses',
+  'kv-raft/test/disk/crash-points',
+  'kv-raft/test/disk/damaged-files',
+  'kv-raft/test/etcd-data/import-data',
+  'kv-raft/test/member/etcd-server',
+  'kv-raft/test/peer/failure-detection',
+  'testing/sim/test/command/planted-bugs',
+  'testing/sim/test/machine/slow-disk',
+  'testing/sim/test/runs/disk-checks',
+  'try/fault-search/test/kubernetes/suites',
+].map((path) => `packages/${path}.test.ts`);
+/** Each of these loads hundreds of source files into a new process. */
+const costlyIsolated = [
+  'cli/test/cluster/option-precedence',
+  'cloudinit/test/apply/killed-run',
+  'harness/cluster/test/client/garbage-collection',
+  'harness/cluster/test/testing/test-cluster',
+].map((path) => `packages/${path}.isolated.test.ts`);
 
 /** @param {readonly string[]} globs */
 const e2e = (...globs) => globs.map((glob) => `e2e/tests/${glob}.test.ts`);
@@ -61,21 +102,24 @@ export const testGroups = [
     name: 'quick',
     tier: 'quick',
     files: [`${unitTestDirs}/**/*.test.ts`, ...tables],
-    except: [slow, isolated],
+    except: [slow, isolated, ...costly],
+    canUseBuild: true,
     options: quickOptions,
   },
   {
     name: 'quick-isolated',
     tier: 'quick',
     files: [`packages/${isolated}`],
+    except: costlyIsolated,
     options: { ...quickOptions, isolate: true },
   },
-  { name: 'smoke', tier: 'quick', files: smoke },
+  { name: 'smoke', tier: 'quick', files: smoke, canUseBuild: true },
+  { name: 'costly', tier: 'slow', files: costly, canUseBuild: true, options: quickOptions },
   { name: 'slow', tier: 'slow', files: [`${unitTestDirs}/${slow}`], except: [slowIsolated] },
   {
     name: 'slow-isolated',
     tier: 'slow',
-    files: [`packages/${slowIsolated}`],
+    files: [`packages/${slowIsolated}`, ...costlyIsolated],
     options: { isolate: true },
   },
   // Isolated, as for users. Otherwise `test.override` would leak into the worker's next file.
@@ -165,6 +209,8 @@ export const testGroups = [
  * If it needs a program, add that to `gate_packages` in .ci/run.
  */
 export const gateTests = [
+  ...costly,
+  ...costlyIsolated,
   'e2e/tests/failover/',
   // What releases have promised.
   'tools/released/',
@@ -192,6 +238,7 @@ export const gateTests = [
   'e2e/tests/harness/client-faults',
   'e2e/tests/harness/own-application',
   'e2e/tests/reach/sample',
+  'e2e/tests/try/jobs-example',
   'examples/app/',
   'packages/harness/cluster/test/daemon/',
   'packages/harness/cluster/test/nodes/machine/power-loss',

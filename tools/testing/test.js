@@ -15,6 +15,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isPackageCurrent } from './current-package.js';
 import { writeDurations } from './durations.js';
 import { parseMatrixFlags } from './matrix-flags.js';
 import { gateTests } from './test-plan.js';
@@ -50,6 +51,7 @@ async function run(program, args) {
     ...process.env,
     ...variables,
     CORRAL_TESTS: testGroup,
+    CORRAL_TEST_MODULES: 'built',
     CORRAL_TEST_RESULTS: resultPath(testGroup),
   };
   const child = spawn(program, args, { cwd: root, env, stdio: 'inherit' });
@@ -84,9 +86,10 @@ else if (mode === 'durations') writeDurations(readBothTiers().durations);
 else {
   rmSync(resultPath(testGroup), { force: true });
   // Build first, because some tests run the built programs, which must match the current sources.
+  const buildStep = mode === 'quick' && isPackageCurrent(root) ? 'bundle' : 'package';
   const isBuilt =
     process.env['CORRAL_IS_BUILT'] === 'yes' ||
-    (await run('sh', ['tools/build/build.sh', 'package'])) === 0;
+    (await run('sh', ['tools/build/build.sh', buildStep])) === 0;
   const filters = mode === 'gate' ? gateTests : [];
   const skipNotes =
     mode === 'gate' ? ['the gate omits most slow tests: `.ci/run all` runs them'] : [];

@@ -1,45 +1,11 @@
 // Smoke tests for Corral's two main use cases, using the commands that `npm ci` installed. A
-// cluster must survive the loss of its leader, and `corral try` must find the fault that breaks an
-// application.
-import { execFile } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+// cluster must survive the loss of its leader, and `corral try` must show that a fault breaks an
+// application. try/jobs-example.test.ts runs the whole search for that fault.
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { defaultRuntime } from '@corral/cluster';
 import { describe, expect, it } from 'vitest';
+import { createHome, run, tryJobsExample } from '../../support/installed-commands.js';
 import { findRuntimeSkipReason } from '../../support/runtimes.js';
-
-const repoRoot = join(import.meta.dirname, '../../..');
-const binDir = join(repoRoot, 'node_modules/.bin');
-type RunResult = { readonly code: number; readonly stdout: string; readonly stderr: string };
-
-function createHome(onTestFinished: (cleanup: () => void) => void): string {
-  const home = mkdtempSync(join(tmpdir(), 'corral-smoke-'));
-  onTestFinished(() => rmSync(home, { recursive: true, force: true }));
-  return home;
-}
-
-function run(home: string, program: string, ...args: readonly string[]): Promise<RunResult> {
-  const env = {
-    ...process.env,
-    CORRAL_HOME: home,
-    CORRAL_RUNTIME: defaultRuntime(),
-    PATH: `${binDir}${delimiter}${process.env['PATH'] ?? ''}`,
-  };
-  return new Promise((resolve) => {
-    execFile(program, args, { cwd: home, env }, (error, stdout, stderr) =>
-      resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr }),
-    );
-  });
-}
 
 type Status = {
   readonly state: string;
@@ -95,47 +61,25 @@ describe.concurrent('the default cluster', () => {
 });
 
 describe.concurrent('`corral try`', () => {
-  async function tryJobsExample(home: string, shouldApplyFix: boolean): Promise<RunResult> {
-    cpSync(join(repoRoot, 'examples/jobs/node'), home, { recursive: true });
-    writeFileSync(join(home, 'package.json'), '{ "type": "module" }');
-    symlinkSync(join(repoRoot, 'node_modules'), join(home, 'node_modules'));
-    if (shouldApplyFix) {
-      const original = readFileSync(join(home, 'jobs.js'));
-      await run(home, 'git', 'apply', '-p0', 'fix.diff');
-      expect(readFileSync(join(home, 'jobs.js'))).not.toEqual(original);
-    }
-    return run(
-      home,
-      'corral',
-      'try',
-      '-o',
-      'json',
-      '--time',
-      '5m',
-      '--',
-      'node',
-      '--test',
-      'jobs.test.js',
-    );
-  }
-
-  it('finds that the example service drops a job when a response is lost', async ({
+  it('shows that the example service drops a job when a response is lost', async ({
     onTestFinished,
   }) => {
-    const { code, stdout, stderr } = await tryJobsExample(createHome(onTestFinished), false);
+    const id = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
+    const home = createHome(onTestFinished);
+
+    const { code, stdout, stderr } = await tryJobsExample(home, false, '--central=1', '--only', id);
 
     expect(code, stderr).toBe(9);
-    const { findings } = JSON.parse(stdout) as { readonly findings: readonly { id: string }[] };
-    expect(findings.map(({ id }) => id)).toEqual([
-      'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost',
-    ]);
+    expect(JSON.parse(stdout)).toMatchObject({ findings: [{ id }] });
   });
 
-  it('reports no findings once the example service is fixed', async ({ onTestFinished }) => {
-    const { code, stdout, stderr } = await tryJobsExample(createHome(onTestFinished), true);
+  it('shows that the fixed service survives the lost response', async ({ onTestFinished }) => {
+    const id = 'Txn: if claims/jobs/0 does not exist: put claims/jobs/0#1=answer-lost';
+    const home = createHome(onTestFinished);
+
+    const { code, stdout, stderr } = await tryJobsExample(home, true, '--central=1', '--only', id);
 
     expect(code, stderr).toBe(0);
-    const { survived } = JSON.parse(stdout) as { readonly survived: readonly unknown[] };
-    expect(survived.length).toBeGreaterThan(5);
+    expect(JSON.parse(stdout)).toMatchObject({ findings: [], survived: [{ id }] });
   });
 });
