@@ -36,6 +36,10 @@ const retryIntervalMs = 1_000;
  * pause, a stream of changes would keep every machine busy reading.
  */
 const readPauseFactor = 9;
+/** The events of one ordinary change: a unit's start, or a machine's arrival. */
+const burstEventCounts = { job: 5, machines: 1 };
+/** From this size on, machines poll during a burst. Outage votes rely on a recent list of machines. */
+const [pollingMachinesMin, burstPollMs] = [9, 1_000];
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
@@ -123,16 +127,21 @@ export class ClusterView {
 
   async close(): Promise<void> {
     await this.#updateTask.close();
-    for (const mirror of this.#mirrors) mirror.stopWatch();
+    for (const mirror of this.#mirrors) mirror.stop();
   }
 
   #createMirror(
-    name: string,
+    name: 'job' | 'machines',
     isLocal: (node: EtcdNode, entry: EtcdNode) => boolean,
   ): DirectoryMirror {
     return new DirectoryMirror({
       ...this.#options,
       name,
+      burstEventCount: burstEventCounts[name],
+      getPollMs: () =>
+        this.#isLeading || (this.#latest?.machines.size ?? 0) < pollingMachinesMin
+          ? 0
+          : burstPollMs,
       classify: (node, entry) => {
         // No scheduling decision depends on a unit's launched marker.
         if (node.key === `${entry.key}/job-state`) return 'ignore';

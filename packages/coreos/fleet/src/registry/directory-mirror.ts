@@ -1,8 +1,9 @@
 // A local copy of one registry directory, which a watch keeps up to date. Applying an event costs the
-// same in any cluster, whereas a read grows with the cluster.
+// same in any cluster, whereas a read grows with the cluster. But each event takes a request, so
+// during a burst of changes it is cheaper to poll.
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient, EtcdNode, KeyResponse } from '@corral/etcd-client';
-import type { Clock, Logger } from '@corral/kit';
+import type { Clock, Logger, Timer } from '@corral/kit';
 import { errorFields } from '@corral/kit/internal';
 import { RegistryKeys } from './keys.js';
 import type { ReadResult } from './keys.js';
@@ -14,6 +15,10 @@ export type DirectoryMirrorOptions = {
   readonly enableWatches: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** More events than this in one second are a burst. */
+  readonly burstEventCount: number;
+  /** The interval of the reads that replace the watch during a burst. With 0, there is a single read. */
+  readonly getPollMs: () => number;
   /** Decides how to handle a change. `entry` is the child directory that contains it, before the change. */
   readonly classify: (node: EtcdNode, entry: EtcdNode) => 'ignore' | 'apply' | 'read';
   /** Called when the content has changed or become stale. */
@@ -26,12 +31,9 @@ export type DirectoryMirrorOptions = {
 const eventIndexClearedCode = 401;
 /** How far back a resumed watch starts. etcd keeps 1,000 events. */
 export const replayedEventsMax = 500;
-/**
- * Each event takes a request, so one read is cheaper than following a burst. A burst is more than
- * `burstEventsMin` events in `burstWindowMs`, plus one for every `entriesPerEvent` entries. A
- * backlog that outlasts the window counts too, because a slow machine never reaches that rate.
- */
-const [burstWindowMs, burstEventsMin, entriesPerEvent] = [1_000, 5, 50];
+const burstWindowMs = 1_000;
+/** Reading this many entries costs about as much as one event, so large directories tolerate more events. */
+const entriesPerEvent = 100;
 const removalActions = new Set(['delete', 'compareAndDelete', 'expire']);
 
 export class DirectoryMirror {
@@ -41,6 +43,7 @@ export class DirectoryMirror {
   #isStale = true;
   #readAtMs = -Infinity;
   #watchController: AbortController | undefined;
+  #pollTimer: Timer | undefined;
   #burst = { startMs: -Infinity, eventCount: 0 };
 
   constructor(options: DirectoryMirrorOptions) {
@@ -64,7 +67,8 @@ export class DirectoryMirror {
   async readIfStale(): Promise<void> {
     if (!this.#isStale) return;
     this.#isStale = false;
-    this.stopWatch();
+    const polledContent = this.#pollTimer && this.#content;
+    this.stop();
     const startMs = this.#options.clock.now();
     try {
       this.#content = await this.#keys.read([this.#options.name], { recursive: true });
@@ -73,7 +77,12 @@ export class DirectoryMirror {
       throw error;
     }
     this.#readAtMs = startMs;
-    this.#startWatch(this.#content.index + 1);
+    const pollMs = this.#options.getPollMs();
+    const isChanging =
+      polledContent !== undefined &&
+      sumIndexes(polledContent.node) !== sumIndexes(this.#content.node);
+    if (isChanging && pollMs > 0) this.#pollAfter(pollMs);
+    else this.#startWatch(this.#content.index + 1);
   }
 
   /** Replaces the watch, which may be hanging. Call this if the content was current shortly before `storeIndex`. */
@@ -81,17 +90,29 @@ export class DirectoryMirror {
     const { index } = this.#content;
     // The index goes back when the store is restored from a backup.
     if (storeIndex < index) this.invalidate();
-    if (!this.#isStale) this.#startWatch(Math.max(index, storeIndex - replayedEventsMax) + 1);
+    if (!this.#isStale && this.#pollTimer === undefined)
+      this.#startWatch(Math.max(index, storeIndex - replayedEventsMax) + 1);
   }
 
-  stopWatch(): void {
+  stop(): void {
     this.#watchController?.abort();
     this.#watchController = undefined;
+    this.#pollTimer?.cancel();
+    this.#pollTimer = undefined;
+  }
+
+  #pollAfter(delayMs: number): void {
+    this.#pollTimer = this.#options.clock.setTimer(delayMs, () => this.#requestRead());
+  }
+
+  #requestRead(): void {
+    this.invalidate();
+    this.#options.onChange();
   }
 
   #startWatch(waitIndex: number): void {
-    const { enableWatches, clock, logger, onChange, onWatchLost } = this.#options;
-    this.stopWatch();
+    const { enableWatches, clock, logger, onWatchLost } = this.#options;
+    this.stop();
     if (!enableWatches) return;
     const { signal } = (this.#watchController = new AbortController());
     const startMs = clock.now();
@@ -102,14 +123,13 @@ export class DirectoryMirror {
         logger.warn('cannot watch the registry; polling instead', errorFields(error));
       } else if (clock.now() - startMs < burstWindowMs) {
         // The store is so busy that another resumed watch would fail too.
-        this.invalidate();
-        onChange();
+        this.#requestRead();
       } else onWatchLost();
     });
   }
 
   async #follow(waitIndex: number, signal: AbortSignal): Promise<void> {
-    const { etcd, name, onChange } = this.#options;
+    const { etcd, name, clock, getPollMs } = this.#options;
     const key = this.#keys.path([name]);
     let isFirst = true;
     for await (const event of etcd.watch(key, { recursive: true, waitIndex, signal })) {
@@ -117,9 +137,10 @@ export class DirectoryMirror {
       // The event is older than the request for it.
       const isBacklog = !isFirst && event.node.modifiedIndex <= event.etcdIndex;
       isFirst = false;
-      if (this.#apply(event, isBacklog)) continue;
-      this.invalidate();
-      onChange();
+      const next = this.#apply(event, isBacklog);
+      if (next === 'follow') continue;
+      if (next === 'read') this.#requestRead();
+      else this.#pollAfter(Math.max(0, this.#burst.startMs + getPollMs() - clock.now()));
       return;
     }
   }
@@ -128,32 +149,41 @@ export class DirectoryMirror {
   #countBurst(weight: number, isBacklog: boolean): boolean {
     const nowMs = this.#options.clock.now();
     if (nowMs - this.#burst.startMs >= burstWindowMs) {
+      // A slow machine never reaches the rate of a burst.
       if (isBacklog) return true;
       this.#burst = { startMs: nowMs, eventCount: 0 };
     }
     this.#burst.eventCount += weight;
     const entryCount = this.#content.node?.nodes.length ?? 0;
-    return weight > 0 && this.#burst.eventCount > burstEventsMin + entryCount / entriesPerEvent;
+    return (
+      weight > 0 &&
+      this.#burst.eventCount > this.#options.burstEventCount + entryCount / entriesPerEvent
+    );
   }
 
-  /** Returns false if the directory must be read instead. */
-  #apply({ action, node }: KeyResponse, isBacklog: boolean): boolean {
+  /** Returns how to continue. */
+  #apply({ action, node }: KeyResponse, isBacklog: boolean): 'follow' | 'read' | 'poll' {
     const { classify, onChange } = this.#options;
     const root = this.#content.node;
     const isRemoval = removalActions.has(action);
     // An event omits the children of a directory.
     if (root === undefined || !node.key.startsWith(`${root.key}/`) || (node.dir && !isRemoval))
-      return false;
+      return 'read';
     const handling = classify(node, childToward(root, node.key));
     // fleet 1.0 rewrites ignored keys all the time, which must not cause reads while the watch keeps up.
     const weight = handling === 'ignore' && !isBacklog ? 0 : 1;
-    if (handling === 'read' || this.#countBurst(weight, isBacklog)) return false;
+    if (handling === 'read') return 'read';
     const changed =
       handling === 'apply' ? replaceKey(root, node.key, isRemoval ? [] : [node]) : root;
     this.#content = { node: changed, index: node.modifiedIndex };
     if (changed !== root) onChange();
-    return true;
+    return this.#countBurst(weight, isBacklog) ? 'poll' : 'follow';
   }
+}
+
+/** Changes when a key is set or removed, but not when its TTL is refreshed. */
+function sumIndexes(node: EtcdNode | undefined): number {
+  return node?.nodes.reduce((sum, child) => sum + sumIndexes(child), node.createdIndex) ?? 0;
 }
 
 /** Returns the child of `directory` on the path to `key`, or an empty directory in its place. */

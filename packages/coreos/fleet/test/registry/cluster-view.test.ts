@@ -154,12 +154,32 @@ it('reads instead of following a burst of changes', async () => {
   expect(await catchUp()).toEqual(['machines']);
 });
 
-it('reads instead of slowly working off a backlog', async () => {
-  const joins = Promise.all(Array.from({ length: 8 }, (_, i) => cluster.addMachine(`new${i}`)));
-  connection.beforeEvent = () => joins.then(() => clock.sleep(400));
-  await joins;
+it('polls once per second while machines keep joining a large cluster, and then watches again', async () => {
+  const countReads = async (step: (i: number) => Promise<void>): Promise<number> => {
+    for (let i = 0; i < 20; i += 1) {
+      await step(i);
+      await clock.advance(250);
+      await connection.waitUntilIdle();
+    }
+    return connection.requestedKeys.splice(0).length;
+  };
+  await countReads((i) => cluster.addMachine(`early${i}`));
+  const onEvent = (connection.beforeEvent = vi.fn(() => Promise.resolve()));
 
-  expect(await catchUp()).toEqual(['machines']);
+  expect(await countReads((i) => cluster.addMachine(`late${i}`))).toBeLessThanOrEqual(5);
+  expect(onEvent).not.toHaveBeenCalled();
+
+  await countReads(() => Promise.resolve());
+  await cluster.addMachine('last');
+  expect(await catchUp()).toEqual([]);
+});
+
+it('reads instead of slowly working off a backlog', async () => {
+  const writes = Promise.all(['a', 'b', 'c', 'd'].map((name) => cluster.submit(`${name}.service`)));
+  connection.beforeEvent = () => writes.then(() => clock.sleep(400));
+  await writes;
+
+  expect(await catchUp()).toEqual(['job']);
 });
 
 it.each([
