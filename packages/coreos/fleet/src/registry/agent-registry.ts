@@ -38,7 +38,10 @@ export class AgentRegistry {
       ...condition,
       ttlMs: this.#ttlMs,
     });
-    return written !== undefined;
+    // The key expired in between, or an earlier attempt that had timed out was applied.
+    if (written === undefined) return this.announce(machine);
+    this.#written.set(parts.join('/'), encodeMachine(machine));
+    return true;
   }
 
   renew(machine: Machine): Promise<void> {
