@@ -45,6 +45,7 @@ import type { NodeRuntime } from '../model/runtime/runtime.js';
 import { listenForDashboard } from './dashboard-listener.js';
 import { httpProbe } from '../model/store-adapters/http-probe.js';
 import { SharedBoot } from './rpc/shared-boot.js';
+import { DirChanges } from './dir-changes.js';
 
 const [stateDir = '', mode = 'up', bootRequestTimeoutMs = '10000'] = process.argv.slice(2);
 const logger = jsonLogger({ clock: systemClock, write: streamLogWriter(process.stderr) });
@@ -357,11 +358,14 @@ function shutDownUnattended(reason: string, remove: boolean, orderly: boolean): 
  * proves neither, and is logged once.
  */
 function watchStateDir(secret: string): void {
+  const changes = new DirChanges();
   let isFailing = false;
   systemClock.every(500, () => {
     if (shutdownPromise !== undefined) return;
     try {
-      if (!state.matchesSecret(secret) || !state.matchesPlan(plan))
+      // The plan of a large cluster is costly to parse.
+      const mayPlanDiffer = changes.take(state.dir) || isFailing;
+      if (!state.matchesSecret(secret) || (mayPlanDiffer && !state.matchesPlan(plan)))
         exitDaemon(`its directory ${state.dir} was deleted or replaced`, false);
       else if (isFailing) logger.info("the cluster's directory is readable again");
       isFailing = false;
