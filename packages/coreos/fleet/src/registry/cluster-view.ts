@@ -142,11 +142,7 @@ export class ClusterView {
         this.#isLeading || (this.#latest?.machines.size ?? 0) < pollingMachinesMin
           ? 0
           : burstPollMs,
-      classify: (node, entry) => {
-        // No scheduling decision depends on a unit's launched marker.
-        if (node.key === `${entry.key}/job-state`) return 'ignore';
-        return this.#isLeading || isLocal(node, entry) ? 'read' : 'apply';
-      },
+      needsRead: (node, entry) => this.#isLeading || isLocal(node, entry),
       onChange: () => this.#updateTask.wake(),
       onWatchLost: () => {
         this.#isWatchLost = true;

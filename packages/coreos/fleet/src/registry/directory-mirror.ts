@@ -19,8 +19,8 @@ export type DirectoryMirrorOptions = {
   readonly burstEventCount: number;
   /** The interval of the reads that replace the watch during a burst. With 0, there is a single read. */
   readonly getPollMs: () => number;
-  /** Decides how to handle a change. `entry` is the child directory that contains it, before the change. */
-  readonly classify: (node: EtcdNode, entry: EtcdNode) => 'ignore' | 'apply' | 'read';
+  /** Whether a change needs a quorum read. `entry` is the child directory that contains it, before the change. */
+  readonly needsRead: (node: EtcdNode, entry: EtcdNode) => boolean;
   /** Called when the content has changed or become stale. */
   readonly onChange: () => void;
   /** Called when the watch ends because the store no longer has its index. It may have missed nothing. */
@@ -163,27 +163,32 @@ export class DirectoryMirror {
 
   /** Returns how to continue. */
   #apply({ action, node }: KeyResponse, isBacklog: boolean): 'follow' | 'read' | 'poll' {
-    const { classify, onChange } = this.#options;
+    const { needsRead, onChange } = this.#options;
     const root = this.#content.node;
     const isRemoval = removalActions.has(action);
     // An event omits the children of a directory.
     if (root === undefined || !node.key.startsWith(`${root.key}/`) || (node.dir && !isRemoval))
       return 'read';
-    const handling = classify(node, childToward(root, node.key));
-    // fleet 1.0 rewrites ignored keys all the time, which must not cause reads while the watch keeps up.
-    const weight = handling === 'ignore' && !isBacklog ? 0 : 1;
-    if (handling === 'read') return 'read';
-    const changed =
-      handling === 'apply' ? replaceKey(root, node.key, isRemoval ? [] : [node]) : root;
+    const isIgnored = isLaunchedMarker(node);
+    if (!isIgnored && needsRead(node, childToward(root, node.key))) return 'read';
+    // fleet 1.0 rewrites its markers all the time, which must not cause reads while the watch keeps up.
+    const weight = isIgnored && !isBacklog ? 0 : 1;
+    const changed = isIgnored ? root : replaceKey(root, node.key, isRemoval ? [] : [node]);
     this.#content = { node: changed, index: node.modifiedIndex };
     if (changed !== root) onChange();
     return this.#countBurst(weight, isBacklog) ? 'poll' : 'follow';
   }
 }
 
+/** No scheduling decision depends on these keys. */
+function isLaunchedMarker({ key }: EtcdNode): boolean {
+  return /\/job\/[^/]+\/job-state$/.test(key);
+}
+
 /** Changes when a key is set or removed, but not when its TTL is refreshed. */
 function sumIndexes(node: EtcdNode | undefined): number {
-  return node?.nodes.reduce((sum, child) => sum + sumIndexes(child), node.createdIndex) ?? 0;
+  if (node === undefined || isLaunchedMarker(node)) return 0;
+  return node.nodes.reduce((sum, child) => sum + sumIndexes(child), node.createdIndex);
 }
 
 /** Returns the child of `directory` on the path to `key`, or an empty directory in its place. */
