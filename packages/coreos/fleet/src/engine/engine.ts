@@ -8,7 +8,7 @@ import { isLongOutage } from '../model/outage.js';
 import type { SchedulingState } from '../model/snapshot.js';
 import type { PeerQuorum } from '../peers/peer-quorum.js';
 import { planScheduling } from './scheduler.js';
-import type { SchedulingDecision, SchedulingOptions, SchedulingTask } from './scheduler.js';
+import type { SchedulingDecision, SchedulingOptions } from './scheduler.js';
 import type { LeaderElection } from './leader-election.js';
 import {
   findHoldReason,
@@ -18,6 +18,7 @@ import {
 } from './liveness.js';
 import type { MachineLiveness } from './liveness.js';
 import { EngineMetrics } from './metrics.js';
+import { TaskRunner } from './task-runner.js';
 
 export type EngineOptions = {
   readonly machineId: string;
@@ -32,7 +33,6 @@ export type EngineOptions = {
   readonly movesInMinority: boolean;
 };
 
-const concurrentTasksMax = 16;
 /**
  * How many engines check the lease in every round, to take over soon after the leader resigns. The
  * others check it only when it would expire.
@@ -42,6 +42,7 @@ const standbyCount = 2;
 export class Engine {
   readonly metrics = new EngineMetrics();
   readonly #options: EngineOptions;
+  readonly #taskRunner: TaskRunner;
   readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
   #liveness: MachineLiveness = { storeAvailableSinceMs: 0, lastSeenMs: new Map() };
@@ -61,6 +62,7 @@ export class Engine {
   constructor(options: EngineOptions) {
     this.#options = options;
     const { clock, intervalMs, agentTtlMs, leadership, view, logger } = options;
+    this.#taskRunner = new TaskRunner({ ...options, metrics: this.metrics });
     this.#reconcileTask = new PeriodicTask({
       clock,
       // Cap the period, because a longer gap between rounds would look like a store outage.
@@ -145,7 +147,7 @@ export class Engine {
     // The watch may be hanging, and the wait must not end with a view that lacks a returned machine.
     if (decision.holdReason !== undefined && clock.now() - view.readAtMs >= intervalMs)
       view.refresh();
-    const isDone = await this.#carryOut(decision.tasks, cluster);
+    const isDone = await this.#taskRunner.run(decision.tasks, cluster);
     // Keep scheduling while units are left on missing machines. The wait for those machines can end
     // without any change to the cluster state.
     this.#scheduledCluster = isDone && decision.holdReason === undefined ? cluster : undefined;
@@ -163,53 +165,6 @@ export class Engine {
     });
     // A machine may have returned during the poll.
     return isConfirmed && !missing.some((id) => view.latest?.machines.has(id) === true);
-  }
-
-  /** Returns false if the lease ended first. */
-  async #carryOut(tasks: readonly SchedulingTask[], cluster: SchedulingState): Promise<boolean> {
-    const { placements } = this.#options;
-    // Remove first, because a unit must leave its machine before it can be placed on another.
-    const removals = tasks.filter(({ kind }) => kind === 'remove');
-    if (!(await this.#runTasks(removals))) return false;
-    // A lost machine that registers after this check sees the removals. One that registered before it
-    // may have started its units again, so it gets them back.
-    const lostIds = [...new Set(removals.map(({ machineId }) => machineId))].filter(
-      (id) => !cluster.machines.has(id),
-    );
-    const areBack = await Promise.all(lostIds.map((id) => placements.isRegistered(id)));
-    const reversals = removals
-      .filter(({ machineId }) => areBack[lostIds.indexOf(machineId)] === true)
-      .map(({ unit, machineId }) => ({ kind: 'place', unit, machineId }) as const);
-    if (reversals.length === 0) return this.#runTasks(tasks.filter(({ kind }) => kind === 'place'));
-    // This view is outdated, and the next one starts another round.
-    this.#options.view.refresh();
-    return this.#runTasks(reversals);
-  }
-
-  async #runTasks(tasks: readonly SchedulingTask[]): Promise<boolean> {
-    for (let offset = 0; offset < tasks.length; offset += concurrentTasksMax) {
-      if (!this.#options.leadership.isLeading) return false;
-      await Promise.all(
-        tasks
-          .slice(offset, offset + concurrentTasksMax)
-          .map((task) => this.metrics.measureTask(task.kind, () => this.#runTask(task))),
-      );
-    }
-    return true;
-  }
-
-  async #runTask(task: SchedulingTask): Promise<void> {
-    const { placements, view, logger } = this.#options;
-    const { unit, machineId } = task;
-    if (task.kind === 'place') {
-      if (!(await placements.place(unit, machineId))) return;
-      logger.info('placed a unit', { unit, machineId });
-    } else {
-      if (!(await placements.remove(unit, machineId))) return;
-      logger.info('removed a unit from its machine', { unit, machineId, why: task.reason });
-    }
-    // The digest must show the change even if the watch hangs.
-    view.refresh();
   }
 
   #recordStoreResponse(): void {

@@ -1,0 +1,35 @@
+import { silentLogger } from '@corral/kit';
+import { expect, it } from 'vitest';
+import { EngineMetrics } from '../../src/engine/metrics.js';
+import { TaskRunner } from '../../src/engine/task-runner.js';
+import { Placements } from '../../src/registry/placements.js';
+import { TestCluster } from '../support/cluster.js';
+import { StoreConnection } from '../support/store-connection.js';
+import { useStore } from '../support/store.js';
+
+const client = useStore();
+const unit = 'a.service';
+
+it('gives a unit back to its machine even if the first check of that machine fails', async () => {
+  const cluster = new TestCluster(client());
+  await cluster.run(unit, 'm2');
+  const connection = new StoreConnection(client());
+  const runner = new TaskRunner({
+    placements: new Placements({ etcd: connection.etcd, prefix: cluster.prefix }),
+    view: { refresh: () => undefined },
+    leadership: { isLeading: true },
+    metrics: new EngineMetrics(),
+    logger: silentLogger,
+  });
+  const outdatedView = await cluster.registry.assignments();
+  const removal = { kind: 'remove', unit, machineId: 'm2', reason: '' } as const;
+  const addition = { kind: 'place', unit, machineId: 'm1' } as const;
+  await cluster.addMachine('m2');
+  connection.cutKeys = /machines/;
+  await expect(runner.run([removal, addition], outdatedView)).rejects.toThrow('cut');
+  connection.cutKeys = undefined;
+
+  await runner.run([addition], await cluster.registry.assignments());
+
+  expect((await cluster.registry.assignments()).jobs.get(unit)?.target).toBe('m2');
+});
