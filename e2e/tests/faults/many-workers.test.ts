@@ -21,6 +21,11 @@ const recoveryTimeoutMs = 180_000;
 const rateWindowMs = 20_000;
 /** Allows for periodic requests that fall into one window and not into another. */
 const rateTolerance = 1.25;
+/**
+ * Requests per second. In each TTL, a machine sends six heartbeats, two lease reads and two watches, and a
+ * unit's three keys are refreshed 2.4 times. The leading and standby engines add a constant.
+ */
+const idleRateMax = 1.2 * (workers + 3) + 0.75 * units.length + 5;
 
 const test = sharedTest
   .extend('unitNames', { scope: 'file' }, () => units)
@@ -49,6 +54,7 @@ const test = sharedTest
       'machines that expired without a fault',
     ).toEqual([]);
     expect(rate, 'requests per second of the idle cluster').toBeGreaterThan(0);
+    expect(rate, 'requests per second of the idle cluster').toBeLessThan(idleRateMax);
     return rate;
   })
   .extend('cluster', async ({ booted, task }, { onCleanup }) => {
