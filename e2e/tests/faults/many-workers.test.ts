@@ -1,6 +1,6 @@
 // Tests the production preset with 50 workers and 100 units. `--workers N` sets another size, and 0
 // skips the tests. They share one cluster, without a reset in between.
-import type { Cluster } from '@corral/cluster';
+import type { Cluster, NodePlan } from '@corral/cluster';
 import { describeProblems, saveTestLogs } from '@corral/cluster/internal';
 import { errorMessage, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
@@ -81,8 +81,17 @@ describe.runIf(workers > 0)(`${workers} workers with ${units.length} units`, () 
       ({ name, role }) => role === 'worker' && histories.some(({ hosts }) => hosts.includes(name)),
     );
     expect(busyWorkers.length, 'workers with a unit').toBeGreaterThanOrEqual(lostWorkerCount);
-    const leader = await cluster.waitFor.leader();
-    const lostNodes = [leader, ...busyWorkers.slice(0, lostWorkerCount)].map(({ name }) => name);
+    // fleet's leading engine is lost too, as etcd's leader or as one of the workers.
+    const engine = await findEngineNode(cluster);
+    if (engine.role === 'central' && engine.name !== (await cluster.waitFor.leader()).name)
+      await cluster.moveLeader(engine.name);
+    const candidates = [await cluster.waitFor.leader(), engine, ...busyWorkers].filter(
+      (node, i) => i === 0 || node.role === 'worker',
+    );
+    const lostNodes = [...new Set(candidates.map(({ name }) => name))].slice(
+      0,
+      1 + lostWorkerCount,
+    );
     const lostUnits = histories
       .filter(({ hosts }) => hosts.some((host) => lostNodes.includes(host)))
       .map(({ unit }) => unit);
@@ -201,6 +210,18 @@ async function findUnitProblems(cluster: Cluster, unitLog: UnitLog): Promise<rea
     if (report === `running on ${hosts.join()}`) return [];
     return `${description}, but fleet reports it ${report || 'nowhere'}`;
   });
+}
+
+async function findEngineNode(cluster: Cluster): Promise<NodePlan> {
+  await using client = await cluster.client();
+  const { node } = await client.keys.get('/_coreos.com/fleet/lease/engine-leader', {
+    quorum: true,
+  });
+  const holder = cluster.plan.nodes.find(
+    ({ machineId }) => node.value?.includes(machineId) === true,
+  );
+  if (holder === undefined) throw new Error(`no node holds the engine lease ${node.value}`);
+  return holder;
 }
 
 /** Returns the index at which each node's key in fleet was created. Heartbeats do not change it. */
