@@ -126,7 +126,9 @@ describe.runIf(workers > 0)(`${workers} workers with ${units.length} units`, () 
 
     await whileStarved(cluster, () => systemClock.sleep(starvationMs));
 
+    const endedAt = systemClock.now();
     await waitUntilSettled('after the starvation', cluster, unitLog);
+    process.stdout.write(`recovered in ${Math.round((systemClock.now() - endedAt) / 1_000)} s\n`);
     const expired = await listExpired(cluster, registrations);
     const message = `the fault was too weak: it expired only the machines [${expired.join(', ')}]`;
     expect(expired.length, message).toBeGreaterThan(registrations.size / 2);

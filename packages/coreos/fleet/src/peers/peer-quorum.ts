@@ -2,9 +2,6 @@
 // from one that only it cannot reach. An agent keeps its units without the store if more than half
 // of the machines vote for an outage. An engine reschedules units if at least half have not voted.
 // Those two groups would share a machine, so both cannot happen at once.
-//
-// If every machine polled every other, an outage would overload a large cluster. So there, a few
-// coordinators poll, and the other machines ask them for the result.
 import type { Transport } from '@corral/etcd-client';
 import type { Clock } from '@corral/kit';
 import type { Machine } from '../model/snapshot.js';
@@ -12,6 +9,7 @@ import type { ClusterView } from '../registry/cluster-view.js';
 import { decodeVote, outageVotePath } from './outage-voter.js';
 import type { Majority, OutageVote, OutageVoter } from './outage-voter.js';
 import { peerUrl } from './peer-url.js';
+import { VoteStrategy } from './vote-strategy.js';
 
 export type PeerQuorumOptions = {
   readonly machineId: string;
@@ -31,17 +29,6 @@ type Peer = Pick<Machine, 'id' | 'publicIp' | 'isEngineDisabled' | 'canVote'>;
 
 /** How long a machine that is gone still counts, because it may return on the other side of a partition. */
 const peerMemoryMs = 3_600_000;
-/** Up to this many machines all poll for themselves. */
-const directPollMachinesMax = 8;
-/** The number of coordinators. As many are added whenever none of them casts a vote. */
-const coordinatorStep = 3;
-/**
- * Fractions of the TTL since a machine's last heartbeat or majority. After the first, it asks the
- * coordinators. After the second, it also polls for itself, because they may reach fewer machines.
- */
-const [askFraction, fallbackFraction] = [1 / 4, 2 / 3];
-/** How many times per TTL a machine may fall back to its own poll. */
-const fallbacksPerTtl = 8;
 
 export class PeerQuorum {
   readonly #options: PeerQuorumOptions;
@@ -49,12 +36,12 @@ export class PeerQuorum {
   /** The machines whose last response to this engine admitted a vote. */
   readonly #knownVoters = new Set<string>();
   readonly #unsubscribeView: () => void;
-  #coordinatorCount = coordinatorStep;
-  #lastFallbackMs = -Infinity;
+  readonly #strategy: VoteStrategy;
 
   /** `previous` is the instance that this one replaces on a reload. */
   constructor(options: PeerQuorumOptions, previous?: PeerQuorum) {
     this.#options = options;
+    this.#strategy = new VoteStrategy(options);
     if (previous !== undefined && options.port !== 0) {
       for (const [id, peer] of previous.#peers) this.#peers.set(id, peer);
       for (const id of previous.#knownVoters) this.#knownVoters.add(id);
@@ -74,26 +61,20 @@ export class PeerQuorum {
   /** Records a successful heartbeat, which ends this machine's part in an outage. */
   recordHeartbeat(atMs: number): void {
     this.#options.voter.recordHeartbeat(atMs);
-    this.#coordinatorCount = coordinatorStep;
+    this.#strategy.recordHeartbeat(atMs);
   }
 
   /** Returns the start of a poll that was won. No engine reschedules units within one TTL from then. */
   async confirmOutage(): Promise<number | undefined> {
     if (!this.hasPeers) return undefined;
-    const { voter, clock, ttlMs } = this.#options;
-    const nowMs = clock.now();
-    const { isolatedMs } = voter.cast();
+    const { isolatedMs } = this.#options.voter.cast();
     if (isolatedMs === undefined) return undefined;
-    const coordinators = this.#selectCoordinators();
-    if (coordinators === undefined) return this.#poll(isolatedMs);
-    if (isolatedMs < ttlMs * askFraction) return undefined;
-    if (
-      isolatedMs < ttlMs * fallbackFraction ||
-      nowMs - this.#lastFallbackMs < ttlMs / fallbacksPerTtl
-    )
-      return this.#adoptMajority(coordinators, isolatedMs);
-    this.#lastFallbackMs = nowMs;
-    return this.#poll(isolatedMs);
+    const attempt = this.#strategy.plan(this.#listCandidates(), this.#peers.size + 1, isolatedMs);
+    if (attempt === undefined) return undefined;
+    const { coordinators, timeoutMs } = attempt;
+    return coordinators === undefined
+      ? this.#poll(isolatedMs, timeoutMs)
+      : this.#adoptMajority(coordinators, isolatedMs, timeoutMs);
   }
 
   /**
@@ -127,30 +108,26 @@ export class PeerQuorum {
     this.#options.transport.close();
   }
 
-  /** Returns the registered voters with the lowest IDs, or undefined if this machine polls for itself. */
-  #selectCoordinators(): readonly Peer[] | undefined {
-    if (this.#peers.size < directPollMachinesMax) return undefined;
+  /** Returns the registered voters with a lower ID than this machine's, in order. */
+  #listCandidates(): readonly Peer[] {
     const peers = [...this.#peers.values()];
     const updatedMs = Math.max(...peers.map(({ lastSeenMs }) => lastSeenMs));
-    const coordinators = peers
+    return peers
       .filter(
         ({ id, canVote, lastSeenMs }) =>
           id < this.#options.machineId && canVote === true && lastSeenMs === updatedMs,
       )
       .sort((a, b) => (a.id < b.id ? -1 : 1));
-    return coordinators.length < this.#coordinatorCount
-      ? undefined
-      : coordinators.slice(0, this.#coordinatorCount);
   }
 
-  async #poll(isolatedMs: number): Promise<number | undefined> {
+  async #poll(isolatedMs: number, timeoutMs?: number): Promise<number | undefined> {
     const { voter, clock } = this.#options;
     const startMs = clock.now();
     const majority = { voteCount: 1, isolatedMaxMs: isolatedMs };
     const isOutage = await reachesCount(
       this.#outageQuorum(this.#peers.size + 1) - 1,
       [...this.#peers.values()].map(async (peer) => {
-        const vote = await this.#request('POST', peer);
+        const vote = await this.#request('POST', peer, timeoutMs);
         if (vote?.isolatedMs === undefined || !this.#isBinding(vote.isolatedMs, isolatedMs))
           return false;
         majority.voteCount += 1;
@@ -168,6 +145,7 @@ export class PeerQuorum {
   async #adoptMajority(
     coordinators: readonly Peer[],
     isolatedMs: number,
+    timeoutMs?: number,
   ): Promise<number | undefined> {
     const { voter, clock } = this.#options;
     // The age was measured later than this, so the poll is taken to be older than it is.
@@ -177,7 +155,7 @@ export class PeerQuorum {
     await reachesCount(
       1,
       coordinators.map(async (peer) => {
-        const { majority, hasVoted } = (await this.#request('POST', peer)) ?? {};
+        const { majority, hasVoted } = (await this.#request('POST', peer, timeoutMs)) ?? {};
         if (hasVoted === true) voterCount += 1;
         if (majority === undefined) return false;
         const { ageMs, voteCount, isolatedMaxMs } = majority;
@@ -189,7 +167,7 @@ export class PeerQuorum {
         return isAccepted;
       }),
     );
-    if (voterCount === 0) this.#coordinatorCount += coordinatorStep;
+    if (voterCount === 0) this.#strategy.recordUselessCoordinators();
     const [majority] = accepted;
     if (majority === undefined) return undefined;
     voter.recordMajority(startMs - majority.ageMs, majority);
@@ -219,12 +197,16 @@ export class PeerQuorum {
     return this.#options.movesInMinority ? machineCount : Math.floor(machineCount / 2) + 1;
   }
 
-  async #request(method: 'GET' | 'POST', { id, publicIp }: Peer): Promise<OutageVote | undefined> {
+  async #request(
+    method: 'GET' | 'POST',
+    { id, publicIp }: Peer,
+    timeoutMs?: number,
+  ): Promise<OutageVote | undefined> {
     const { transport, port, ttlMs, leaseMs } = this.#options;
     // The timeout leaves an agent time for several polls before its countdown expires.
     // An engine must also have time to act before its lease expires.
-    const timeoutMs = Math.min(1_000, ttlMs / 8, method === 'GET' ? leaseMs / 3 : Infinity);
-    const request = { method, path: outageVotePath, timeoutMs };
+    const usualTimeoutMs = Math.min(1_000, ttlMs / 8, method === 'GET' ? leaseMs / 3 : Infinity);
+    const request = { method, path: outageVotePath, timeoutMs: timeoutMs ?? usualTimeoutMs };
     const url = peerUrl(publicIp, port);
     if (url === undefined) return undefined;
     const result = await transport.exchange(url.origin, request);

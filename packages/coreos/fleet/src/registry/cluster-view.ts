@@ -38,7 +38,7 @@ const retryIntervalMs = 1_000;
 const readPauseFactor = 9;
 /** The events of one ordinary change: a unit's start, or a machine's arrival. */
 const burstEventCounts = { job: 5, machines: 1 };
-/** From this size on, machines poll during a burst. Outage votes rely on a recent list of machines. */
+/** From this size on, machines poll during a burst. */
 const [pollingMachinesMin, burstPollMs] = [9, 1_000];
 
 export class ClusterView {
@@ -138,10 +138,7 @@ export class ClusterView {
       ...this.#options,
       name,
       burstEventCount: burstEventCounts[name],
-      getPollMs: () =>
-        this.#isLeading || (this.#latest?.machines.size ?? 0) < pollingMachinesMin
-          ? 0
-          : burstPollMs,
+      getPollMs: (lastReadMs) => this.#getPollMs(name, lastReadMs),
       needsRead: (node, entry) => this.#isLeading || isLocal(node, entry),
       onChange: () => this.#updateTask.wake(),
       onWatchLost: () => {
@@ -149,6 +146,13 @@ export class ClusterView {
         this.#updateTask.wake();
       },
     });
+  }
+
+  #getPollMs(name: 'job' | 'machines', lastReadMs: number): number {
+    if (this.#isLeading || (this.#latest?.machines.size ?? 0) < pollingMachinesMin) return 0;
+    // Outage votes rely on a recent list of machines, but the units can wait for a slow store.
+    const pauseMs = name === 'job' ? readPauseFactor * lastReadMs : 0;
+    return Math.max(burstPollMs, Math.min(pauseMs, this.#options.verifyIntervalMs / 3));
   }
 
   async #update(): Promise<void> {

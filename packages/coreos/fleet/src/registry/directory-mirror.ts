@@ -18,7 +18,7 @@ export type DirectoryMirrorOptions = {
   /** More events than this in one second are a burst. */
   readonly burstEventCount: number;
   /** The interval of the reads that replace the watch during a burst. With 0, there is a single read. */
-  readonly getPollMs: () => number;
+  readonly getPollMs: (lastReadMs: number) => number;
   /** Whether a change needs a quorum read. `entry` is the child directory that contains it, before the change. */
   readonly needsRead: (node: EtcdNode, entry: EtcdNode) => boolean;
   /** Called when the content has changed or become stale. */
@@ -77,7 +77,7 @@ export class DirectoryMirror {
       throw error;
     }
     this.#readAtMs = startMs;
-    const pollMs = this.#options.getPollMs();
+    const pollMs = this.#options.getPollMs(this.#options.clock.now() - startMs);
     const isChanging =
       polledContent !== undefined &&
       sumIndexes(polledContent.node) !== sumIndexes(this.#content.node);
@@ -140,7 +140,7 @@ export class DirectoryMirror {
       const next = this.#apply(event, isBacklog);
       if (next === 'follow') continue;
       if (next === 'read') this.#requestRead();
-      else this.#pollAfter(Math.max(0, this.#burst.startMs + getPollMs() - clock.now()));
+      else this.#pollAfter(Math.max(0, this.#burst.startMs + getPollMs(0) - clock.now()));
       return;
     }
   }

@@ -234,6 +234,21 @@ describe('in a large cluster', () => {
     for (const id of ids.slice(3)) expect(await machines.keepsUnits(id), id).toBe(true);
   });
 
+  it('machines do not escalate again soon after an outage, but still share a majority', async () => {
+    const machines = new Machines(count);
+    await machines.advance(ttlMs, ids);
+    machines.unreachable = ids;
+    for (let check = 0; check < 22; check += 1) {
+      await machines.advance(ttlMs / 24, []);
+      for (const id of ids) await machines.keepsUnits(id);
+    }
+    expect(machines.timeoutsMs.length).toBeLessThan(20 * count);
+
+    machines.unreachable = [];
+    await machines.advance(ttlMs / 5, []);
+    for (const id of ids) expect(await machines.keepsUnits(id), id).toBe(true);
+  });
+
   it('a machine polls for itself in time if the coordinators still reach the store', async () => {
     const machines = new Machines(count);
     await machines.advance((ttlMs * 2) / 3, coordinators);
