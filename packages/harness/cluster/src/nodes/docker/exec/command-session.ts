@@ -42,14 +42,27 @@ export class CommandSession {
     // The shell may have ended with the container's previous boot, which the engine can report late.
     const reusedResult = this.#connection && (await this.#request(this.#connection));
     if (reusedResult !== undefined) return reusedResult;
-    const { command, connect } = this.#options;
-    this.#connection = await connect(['sh', '-c', loopScript, command]);
+    const { command } = this.#options;
+    this.#connection = await this.#connect();
     const { socket, stdout } = this.#connection;
     stdout.setEncoding('utf8');
     socket.on('error', () => undefined).on('end', () => socket.destroy());
     const result = await this.#request(this.#connection);
     if (result === undefined) throw new Error(`the shell that runs ${command} has exited`);
     return result;
+  }
+
+  #connect(): Promise<Connection> {
+    const { command, connect, clock } = this.#options;
+    const connecting = connect(['sh', '-c', loopScript, command]);
+    return new Promise((resolve, reject) => {
+      const onTimeout = (): void => {
+        reject(new Error(`the shell that runs ${command} did not start in time`));
+        connecting.then(({ socket }) => socket.destroy()).catch(() => undefined);
+      };
+      const timer = clock.setTimer(responseTimeoutMs, onTimeout, { background: true });
+      connecting.finally(() => timer.cancel()).then(resolve, reject);
+    });
   }
 
   /** Returns undefined if the connection closes first. */

@@ -47,3 +47,19 @@ it('rejects if a new shell exits, and recovers at the next run', async () => {
   await expect(session.run()).rejects.toThrow('the shell that runs units has exited');
   expect((await session.run()).stdout).toBe('shell № 2\n');
 });
+
+it('gives up on a shell that does not start, and closes it if it starts late', async () => {
+  const clock = new ManualClock();
+  const socket = new PassThrough();
+  const connect = () => clock.sleep(40_000).then(() => ({ socket, stdout: new PassThrough() }));
+  let failure = '';
+  new CommandSession({ command: 'units', connect, clock })
+    .run()
+    .catch((error: unknown) => (failure = String(error)));
+
+  await clock.advance(31_000);
+  expect(failure).toContain('did not start in time');
+  await clock.advance(10_000);
+
+  expect(socket.destroyed).toBe(true);
+});
