@@ -29,7 +29,7 @@ async function runInContainer(
 /** Prints a unit's state and status text, as one session of `units` reports them after each change. */
 const unitSessionScript = String.raw`mkfifo /run/go /run/done
 systemd-run -q -u probe -p NotifyAccess=all sh -c 'cat /run/go; systemd-notify --status=busy; : >/run/done; exec sleep 999'
-coproc CORRAL_SESSION=1 /usr/lib/corral/units probe.service
+coproc CORRAL_SESSION=1 "$0" probe.service
 exec 3<&$COPROC 4>&${'$'}{COPROC[1]}
 show() { read -rd '' report <&3; echo "$report" | awk -F '\t' '$1 == "probe.service" { print $2 ":" $8 }'; }
 query() { echo >&4; show; }
@@ -37,7 +37,11 @@ show; query
 : >/run/go; cat /run/done; query
 systemctl daemon-reexec; until systemctl -q is-active probe 2>/dev/null; do :; done; query
 systemctl kill --kill-whom=main -s KILL probe; until systemctl -q is-failed probe; do :; done; query
-systemctl reset-failed probe`;
+systemctl reset-failed probe; rm /run/go /run/done`;
+
+/** Writes a copy of `units` that ignores systemd's signals, as if they were deferred. */
+const ignoreSignalsScript = `sed "/cache_key = '';/d" /usr/lib/corral/units >/root/units
+chmod +x /root/units; ! cmp -s /usr/lib/corral/units /root/units`;
 
 describe.runIf(containers !== undefined)('the node image', () => {
   let containerId = '';
@@ -202,9 +206,11 @@ describe.runIf(containers !== undefined)('a container of the node image', () => 
       const units = await node.exec('/usr/lib/corral/wait-ready');
 
       expect(units).toMatch(/^etcd2\.service\tinactive\tdead\tsuccess\t-\t0\tnotify\t.*$/m);
-      expect(await node.exec('bash', '-c', unitSessionScript)).toBe(
-        'active:\nactive:\nactive:busy\nactive:busy\nfailed:busy\n',
-      );
+      await node.exec('sh', '-c', ignoreSignalsScript);
+      for (const program of ['/usr/lib/corral/units', '/root/units'])
+        expect(await node.exec('bash', '-c', unitSessionScript, program)).toBe(
+          'active:\nactive:\nactive:busy\nactive:busy\nfailed:busy\n',
+        );
       expect(await node.exec('cat', '/etc/hosts')).toBe('127.0.0.1 core-01\n');
       expect(await node.exec('getent', 'hosts', 'localhost')).toMatch(
         /^::1 +localhost|^127\.0\.0\.1 /,
