@@ -1,9 +1,9 @@
 // The environment of a node's programs, for both its units and `corral exec`.
-import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { dialVariable, withMarkerVariables } from '@corral/kit';
 import { defaultControlSocketPath } from '@corral/units';
+import { notifyUnavailableReason } from '@corral/units/internal';
 import { locksmithVariables } from '../../../model/store-settings/fleet-and-locksmith.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
@@ -61,9 +61,10 @@ export const fleetDropInPath = '/usr/lib/systemd/system/fleet.service.d/10-corra
  * only used on a host without Perl, which Type=notify needs.
  */
 export function fleetDropIn(): string {
-  const readiness = existsSync('/usr/bin/perl')
-    ? 'Type=notify'
-    : `ExecStartPost=/bin/sh -c 'until [ -S ${fleetSocket} ] || ! kill -0 \${MAINPID}; do sleep 0.02; done'`;
+  const readiness =
+    notifyUnavailableReason === undefined
+      ? 'Type=notify'
+      : `ExecStartPost=/bin/sh -c 'until [ -S ${fleetSocket} ] || ! kill -0 \${MAINPID}; do sleep 0.02; done'`;
   return `[Service]
 Environment=FLEET_LISTEN=unix://${fleetSocket}
 Environment=FLEET_REPORTS_PORT=${fleetReportsPort}
