@@ -1,6 +1,7 @@
 // Benchmarks the production preset as workers are added: its boot, its idle cost, and `corral status`.
 // etcd has no counterpart, so these rows have a second side only with --against.
 import { spawnSync } from 'node:child_process';
+import { cpus } from 'node:os';
 import type { ClusterStatus, RuntimeKind } from '@corral/cluster';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { runRounds, toMetric } from '../harness/benchmark.js';
@@ -23,6 +24,7 @@ const emptyResult = {
   workerPercent: Infinity,
   workerMebibytes: Infinity,
   statusSeconds: Infinity,
+  statusRatio: Infinity,
 };
 type RoundResult = Readonly<typeof emptyResult>;
 
@@ -31,6 +33,8 @@ const registrationTimeoutMs = 120_000;
 const settleMs = 30_000;
 const cpuWindowMs = 20_000;
 const statusRuns = 5;
+/** 15% of two cores, for 20 containers. */
+const idleCoresMax = 0.3;
 
 export const productionBenchmarks: readonly Benchmark[] = (['process', 'docker'] as const).flatMap(
   (runtime) =>
@@ -57,9 +61,13 @@ async function runProductionBenchmark(
     if (tree === undefined) return [];
     const logSide = (text: string): void => log(`${name}: ${text}`);
     if (round === 0) await warmUp(tree, size, logSide);
-    return [await measureRound(tree, size, logSide)];
+    const result = await measureRound(tree, size, logSide);
+    if (size.workers !== 50) return [result];
+    const { statusSeconds } = await measureRound(tree, { ...size, workers: 2 }, logSide);
+    if (statusSeconds === Infinity) return [result];
+    return [{ ...result, statusRatio: result.statusSeconds / statusSeconds }];
   });
-  return toMetrics([ours.flat(), theirs.flat()]);
+  return toMetrics(size, [ours.flat(), theirs.flat()]);
 }
 
 /** The first boot of a build may have to build the node image, and fills the caches. */
@@ -147,7 +155,10 @@ async function measureIdleCluster(cluster: CliCluster): Promise<Partial<RoundRes
   };
 }
 
-function toMetrics(results: PerSide<readonly RoundResult[]>): readonly Metric[] {
+function toMetrics(
+  { runtime, workers }: Size,
+  results: PerSide<readonly RoundResult[]>,
+): readonly Metric[] {
   const figure = (name: string, unit: string, field: keyof RoundResult): Metric =>
     toMetric(results, name, unit, (result) => result[field]);
   // A median would hide a failure in a minority of the rounds.
@@ -157,15 +168,20 @@ function toMetrics(results: PerSide<readonly RoundResult[]>): readonly Metric[] 
       rounds.length === 0 ? [] : [sum(rounds, (result) => result[field])];
     return [{ what, unit: '', values: [total(results[0]), total(results[1])], goal: { most: 0 } }];
   };
+  const hasIdleGoal = runtime === 'docker' && workers === 20;
+  const idleGoal = hasIdleGoal ? { most: (100 * idleCoresMax) / cpus().length } : undefined;
   return [
     figure('boot without the preset', 's', 'plainSeconds'),
     figure('boot with the preset', 's', 'presetSeconds'),
     { ...figure('boot with / without', '', 'bootRatio'), goal: { most: 1.5 } },
     figure('booted and all machines in fleet', 's', 'registeredSeconds'),
-    figure('idle CPU of the host, of all cores', '%', 'hostPercent'),
+    { ...figure('idle CPU of the host, of all cores', '%', 'hostPercent'), goal: idleGoal },
     figure('idle CPU of a worker, of one core', '%', 'workerPercent'),
     figure('memory of a worker (PSS)', 'MiB', 'workerMebibytes'),
     figure('corral status', 's', 'statusSeconds'),
+    ...(workers === 50
+      ? [{ ...figure('corral status, 50 / 2 workers', '', 'statusRatio'), goal: { most: 3 } }]
+      : []),
     ...failures('failed boots in all rounds', 'failedBoots'),
     ...failures('clusters that failed after the boot', 'failedIdleClusters'),
   ];
