@@ -2,7 +2,7 @@
 // it also runs in a browser.
 import type { Remedy } from '@corral/kit/page';
 import type { ClusterStatus, NodeProblem, NodeStatus } from './status.js';
-import { formatNodeList } from './user-units.js';
+import { formatNodeList } from './node-names.js';
 
 export type ProblemReport = {
   readonly nodes: readonly string[];

@@ -1,4 +1,5 @@
 // Summarizes the user's units for `corral status` and the dashboard. Pure, so it also runs in a browser.
+import { formatNodeRanges, unfoldedRowsMax } from './node-names.js';
 import type { NodeStatus, UserUnit } from './status.js';
 
 type Nodes = readonly Pick<NodeStatus, 'name' | 'userUnits'>[];
@@ -7,9 +8,6 @@ type Nodes = readonly Pick<NodeStatus, 'name' | 'userUnits'>[];
 type UnitGroup = UserUnit & { readonly nodes: string };
 
 const headlineUnitsMax = 3;
-const rangeLengthMin = 4;
-/** Lists of workers or units up to this length are shown in full. */
-export const unfoldedRowsMax = 12;
 const problemTexts = {
   failed: 'failed on',
   'restart-loop': 'keeps restarting on',
@@ -62,11 +60,6 @@ export function labelInstances(names: readonly string[]): ReadonlyMap<string, st
   );
 }
 
-/** Uses ranges such as "w1..w50" only in a long list. */
-export function formatNodeList(names: readonly string[]): string {
-  return names.length > unfoldedRowsMax ? formatNodeRanges(names) : names.join(' ');
-}
-
 /** Returns texts for the headline, such as "db.service keeps restarting on w1". */
 export function summarizeUserUnits(nodes: Nodes): readonly string[] {
   const texts = groupBy(nodes, ({ name, problem }) => [name, problem].join(' ')).flatMap((group) =>
@@ -99,17 +92,4 @@ function groupBy(nodes: Nodes, getKey: (unit: UserUnit) => string): readonly Uni
         Number(a.problem === undefined) - Number(b.problem === undefined) ||
         a.name.localeCompare(b.name, 'en', { numeric: true }),
     );
-}
-
-export function formatNodeRanges(names: readonly string[]): string {
-  const ranges: string[][] = [];
-  for (const name of names) {
-    const range = ranges.at(-1) ?? [];
-    const successor = range.at(-1)?.replace(/\d+$/, (number) => String(Number(number) + 1));
-    if (name === successor) range.push(name);
-    else ranges.push([name]);
-  }
-  return ranges
-    .flatMap((range) => (range.length < rangeLengthMin ? range : `${range[0]}..${range.at(-1)}`))
-    .join(' ');
 }
