@@ -33,3 +33,4 @@ export type { ClusterFile } from './model/cluster-file/cluster-file.js';
 export { explainSource, resolveSpec } from './client/resolve-spec.js';
 export type { ResolvedSpec } from './client/resolve-spec.js';
 export { findClusterFile, readClusterFile } from './model/cluster-file/read.js';
+export { concurrentStartsMin } from './model/runtime/capacity.js';

@@ -4,18 +4,19 @@ import { ClusterError, hasErrorCode } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { withProgressTimeout } from '../../model/runtime/boot-timeout.js';
-import type { NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
+import { concurrentStartsMin } from '../../model/runtime/capacity.js';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { explainTimeout } from '../../model/status/boot-errors.js';
 import { canFormQuorum } from '../../model/status/damage.js';
 import { isCentral } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import type { StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { isStartFailure, requirePossibleQuorum } from './node-damage.js';
-import { StartPacer, slotsMin } from './start-pacer.js';
+import type { StartPacer } from './start-pacer.js';
 
 export type RosterContext = {
   readonly plan: ClusterPlan;
-  readonly runtime?: Pick<NodeRuntime, 'readCapacity'>;
+  readonly pacer: StartPacer;
   readonly store: StoreAdapter;
   readonly clock: Clock;
   /** False until the cluster has booted successfully. Until then, a node that cannot start fails the boot. */
@@ -47,7 +48,6 @@ export async function demandsCertificate(
 
 export class BootRoster {
   readonly #context: RosterContext;
-  readonly #pacer: StartPacer;
   readonly #starts = new Map<string, Promise<void>>();
   readonly #started = new Set<string>();
   /**
@@ -59,12 +59,10 @@ export class BootRoster {
   readonly #unverified = new Map<string, string>();
   readonly #unreachable = new Set<string>();
   readonly #startErrors = new Map<string, ClusterError>();
+  #isPaced = true;
 
   constructor(context: RosterContext) {
     this.#context = context;
-    const countCores = async (): Promise<number> =>
-      (await context.runtime?.readCapacity?.())?.cores ?? 1;
-    this.#pacer = new StartPacer(context.clock, countCores);
     this.#leftOut = new Set(context.plan.nodes.map(({ name }) => name).filter(context.isRemoved));
   }
 
@@ -101,11 +99,12 @@ export class BootRoster {
   /** Starts each node at most once. Rejects if the boot cannot go on without the node. */
   start(node: NodePlan): Promise<void> {
     const { name } = node;
+    const { pacer } = this.#context;
     const start = (): Promise<void> => this.#startOrLeaveOut(name);
     // Members never wait for a slot, because none is ready without the others.
     const starting =
       this.#starts.get(name) ??
-      (isCentral(node) ? this.#pacer.runNow(start) : this.#pacer.run(start));
+      (isCentral(node) || !this.#isPaced ? pacer.runNow(start) : pacer.run(start));
     this.#starts.set(name, starting);
     starting.catch(() => undefined);
     return starting;
@@ -123,7 +122,7 @@ export class BootRoster {
   ): Promise<void> {
     const { clock, signal, hasBooted, hasUnstartedMember } = this.#context;
     let finishedCount = 0;
-    let reportsProgress = nodes.length > slotsMin;
+    let reportsProgress = nodes.length > concurrentStartsMin;
     const starts = nodes.map(async (node) => {
       await this.start(node);
       finishedCount += 1;
@@ -227,7 +226,8 @@ export class BootRoster {
       damage !== undefined || (disk !== undefined && this.#startErrors.has(name));
     if (canFormQuorum(knownStatus ?? (await getStatus()), isLost)) return;
     // Without a quorum, starts may never finish and free their slots.
-    this.#pacer.removeLimit();
+    this.#isPaced = false;
+    this.#context.pacer.flush();
     const workers = plan.nodes.filter((node) => !isCentral(node));
     for (const nodes of [plan.nodes.filter(isCentral), workers]) {
       const graceEnded = new AbortController();

@@ -5,6 +5,8 @@ import { ClusterError, errorMessage, poll } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { explainTimeout } from '../../model/status/boot-errors.js';
 import { findMemberOfNode } from '../../model/status/membership.js';
+import { formatNodeList } from '../../model/status/node-names.js';
+import { concurrentStartsMin } from '../../model/runtime/capacity.js';
 import { isProxy } from '../../model/store-settings/store-urls.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
@@ -30,7 +32,6 @@ export type VerifyContext = Pick<BootContext, 'store' | 'clock' | 'prng' | 'hasB
 
 /** How long a node gets to pass the verification, if the boot can go on without it. */
 const optionalNodeTimeoutMs = 10_000;
-const listedNamesMax = 9;
 
 /**
  * Resolves with the boot's duration in milliseconds. A cluster that has booted before only needs a
@@ -109,12 +110,18 @@ async function waitForImages(
     selectRules(plan.loadImage, node).map(({ image }) => image);
   const receivers = nodes.filter((node) => listImages(node).length > 0);
   if (receivers.length === 0) return;
-  await runStep(context, 'load images', async () => {
-    const loads = receivers.map((node) => {
+  await runStep(context, 'load images', async (onProgress) => {
+    let loadedCount = 0;
+    let reportsProgress = receivers.length > concurrentStartsMin;
+    const loads = receivers.map(async (node) => {
       const started = roster.start(node);
-      return Promise.race([started, getHandle(node.name).imagesLoaded ?? started]);
+      await Promise.race([started, getHandle(node.name).imagesLoaded ?? started]);
+      loadedCount += 1;
+      if (reportsProgress) onProgress(`${loadedCount} of ${receivers.length}`);
     });
-    await Promise.race([Promise.all(loads), once(signal, 'abort')]);
+    await Promise.race([Promise.all(loads), once(signal, 'abort')]).finally(() => {
+      reportsProgress = false;
+    });
     signal.throwIfAborted();
     const images = new Set(receivers.flatMap(listImages));
     return `${[...images].join(' ')} · ${joinNames(receivers)}`;
@@ -245,18 +252,8 @@ async function hasPublishedName(
   return member?.name !== '';
 }
 
-/** Shortens a long run of consecutive names, as in "n1 n2 n3 w1..w50". */
 export function joinNames(nodes: readonly Pick<NodePlan, 'name'>[]): string {
-  const runs: string[][] = [];
-  for (const { name } of nodes) {
-    const run = runs.at(-1) ?? [];
-    const nextName = run.at(-1)?.replace(/\d+$/, (number) => String(Number(number) + 1));
-    if (name === nextName) run.push(name);
-    else runs.push([name]);
-  }
-  return runs
-    .flatMap((run) => (run.length > listedNamesMax ? `${run[0]}..${run.at(-1)}` : run))
-    .join(' ');
+  return formatNodeList(nodes.map(({ name }) => name));
 }
 
 type PollOptions = Omit<Parameters<typeof poll>[1], 'what'>;

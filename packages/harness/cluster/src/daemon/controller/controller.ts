@@ -56,11 +56,7 @@ export class Controller implements ControllerParts {
       clock,
       logger,
       getHandle: (name) => this.nodes.getHandle(name),
-      start: async (name) => {
-        await this.lifecycle.startUnlessRemoved(name, () =>
-          this.lifecycle.start(name, { isHealing: true }),
-        );
-      },
+      start: (name) => this.lifecycle.heal(name),
       getPlan: () => this.nodes.plan,
       hasRecovered: async (name) => hasWorkingDisk(await this.nodes.status({ units: false }), name),
       chooseSeed: () => options.prng.below(2 ** 31),
@@ -218,16 +214,22 @@ export class Controller implements ControllerParts {
     warn: Warn = () => undefined,
   ): Promise<void> {
     this.lifecycle.isShuttingDown = true;
-    this.faults.close();
-    this.inspectors.close();
-    const handles = this.nodes.list();
-    if (!options.remove)
-      await Promise.all(handles.map(({ plan }) => this.faults.releaseMachine(plan.name)));
-    if (options.orderly) await this.#stopAll(warn);
-    const { runtime } = this.options;
-    const runtimeKillsNodes = options.remove && runtime.canRemoveRunningNodes === true;
-    if (!runtimeKillsNodes) await Promise.all(handles.map((handle) => handle.kill()));
-    await Promise.all([this.nodes.publisher.close(), runtime.close(options.remove)]);
+    try {
+      this.faults.close();
+      this.inspectors.close();
+      const handles = this.nodes.list();
+      if (!options.remove)
+        await Promise.all(handles.map(({ plan }) => this.faults.releaseMachine(plan.name)));
+      if (options.orderly) await this.#stopAll(warn);
+      const { runtime } = this.options;
+      const runtimeKillsNodes = options.remove && runtime.canRemoveRunningNodes === true;
+      if (!runtimeKillsNodes) await Promise.all(handles.map((handle) => handle.kill()));
+      await Promise.all([this.nodes.publisher.close(), runtime.close(options.remove)]);
+    } catch (error) {
+      // The daemon keeps running, and must be able to start nodes again.
+      this.lifecycle.isShuttingDown = false;
+      throw error;
+    }
   }
 
   /**

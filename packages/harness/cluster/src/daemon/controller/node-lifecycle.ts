@@ -1,4 +1,6 @@
 // Starts, stops and reboots single nodes.
+import { ClusterError } from '@corral/kit';
+import { takesDown } from '@corral/check/internal/faults';
 import { explainTimeout, removedNodeError } from '../../model/status/boot-errors.js';
 import type { BootContext } from './boot.js';
 import type { InspectorRelays } from '../dev/inspector-relays.js';
@@ -15,7 +17,7 @@ import type {
   NodeHandle,
 } from '../../model/runtime/runtime.js';
 import { reloadNodeConfig } from '../../model/planner/reload.js';
-import { withoutProblems } from '../../model/status/status.js';
+import { isCentral, withoutProblems } from '../../model/status/status.js';
 import { stopWithProgress } from '../../model/runtime/stop-node.js';
 import type { Warn } from '../../model/runtime/stop-node.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
@@ -23,16 +25,21 @@ import { withBootTimeout } from '../../model/runtime/boot-timeout.js';
 import type { NodeSet } from './node-set.js';
 import type { NodeSetOptions } from './node-set.js';
 import { requireMounts } from '../../model/mounts/check-mounts.js';
+import { readBusyCpuMs } from '../../nodes/host/capacity.js';
+import { StartPacer } from './start-pacer.js';
 
 export class NodeLifecycle {
   /** How often each node has been started or stopped deliberately, by node name. */
   readonly actionCounts = new Map<string, number>();
-  /** Once set, nodes that are still waiting for their turn do not start. */
+  /** While set, nodes that are still waiting for their turn do not start. */
   isShuttingDown = false;
   readonly #options: NodeSetOptions;
   readonly #nodes: NodeSet;
   readonly #faults: FaultManager;
   readonly #inspectors: InspectorRelays;
+  readonly #pacer: StartPacer;
+  /** The nodes that have not been stopped on request since they were last queued for healing. */
+  readonly #healableNodes = new Set<string>();
 
   constructor(
     options: NodeSetOptions,
@@ -44,7 +51,17 @@ export class NodeLifecycle {
     this.#nodes = nodes;
     this.#faults = faults;
     this.#inspectors = inspectors;
-    options.runtime.watchPowerActions?.((name) => this.countAction(name));
+    const { runtime, clock } = options;
+    this.#pacer = new StartPacer({
+      clock,
+      countCores: async () => (await runtime.readCapacity?.())?.cores ?? 1,
+      readBusyCpuMs: () => readBusyCpuMs(clock),
+      isLoadingImages: () => nodes.list().some(({ isLoadingImages }) => isLoadingImages === true),
+    });
+    runtime.paceRestarts?.((node, start) =>
+      isCentral(node) ? this.#pacer.runNow(start) : this.#pacer.run(start),
+    );
+    runtime.watchPowerActions?.((name) => this.countAction(name));
   }
 
   /**
@@ -116,7 +133,27 @@ export class NodeLifecycle {
     await this.#waitForBoot(name, booted, 'start', signal);
   }
 
+  /** Starts or resumes a node whose fault has ended, unless it is taken down again while it waits for its turn. */
+  async heal(name: string): Promise<void> {
+    const start = async (): Promise<void> => {
+      await this.startUnlessRemoved(name, () => this.start(name, { isHealing: true }));
+    };
+    const handle = this.#nodes.getHandle(name);
+    if (isCentral(handle.plan) || this.#pacer.hasFreeSlot) return this.#pacer.runNow(start);
+    this.#healableNodes.add(name);
+    // Resuming is cheap, and a wait would prolong the pause.
+    if ((await handle.inspect({ units: false })).state === 'paused') return start();
+    return this.#pacer.run(async () => {
+      if (this.isShuttingDown)
+        throw new ClusterError('E_FAILED', `the cluster was shut down before ${name} started`);
+      const hasNewFault = this.#faults.list().some(({ spec }) => takesDown(spec, name));
+      if (!hasNewFault && this.#healableNodes.has(name) && this.#nodes.handles.has(name))
+        await start();
+    });
+  }
+
   async stop(handle: NodeHandle, warn: Warn): Promise<void> {
+    this.#healableNodes.delete(handle.plan.name);
     const stop = (): Promise<NodeStopResult> =>
       this.#inspectors.whileDetached(handle.plan.name, () => handle.stop());
     await stopWithProgress(handle, stop, { clock: this.#options.clock, warn });
@@ -153,6 +190,7 @@ export class NodeLifecycle {
     return {
       ...this.#options,
       plan: this.#nodes.plan,
+      pacer: this.#pacer,
       store: this.#nodes.store,
       getHandle: (name) => this.#nodes.getHandle(name),
       start: (name) => this.#recordStart(name, this.#nodes.getHandle(name).start()),

@@ -1,29 +1,48 @@
 // Limits how many nodes start at once. Starting more than the cores can serve is no faster, and starves
 // the members until they lose their leader.
-import type { Clock } from '@corral/kit';
+import type { Clock, Timer } from '@corral/kit';
+import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
+import { concurrentStartsMin } from '../../model/runtime/capacity.js';
 
-/** The default cluster starts all at once on any machine. */
-export const slotsMin = 5;
+export type StartPacerOptions = {
+  readonly clock: Clock;
+  /** Only called once a node has to wait. */
+  readonly countCores: () => Promise<number>;
+  /** A counter of the CPU time that the host has used. */
+  readonly readBusyCpuMs: () => number;
+  readonly isLoadingImages: () => boolean;
+};
+
 /** More than one, because a starting node also waits for the disk and for etcd. */
 const slotsPerCore = 2;
-/** A node that takes longer probably hangs or waits for another node, and gives up its slot. */
+/** A node that takes longer on a host with spare CPU hangs or waits for another node, and gives up its slot. */
 const slotTimeoutMs = 15_000;
+const checkIntervalMs = 5_000;
+const saturatedLoad = 0.85;
+/**
+ * After this long without progress, slots are freed even on a saturated host. The nodes may be waiting
+ * for a queued one, which needs time to start before the boot times out.
+ */
+const stallTimeoutMs = bootTimeoutMs - 45_000;
 
 export class StartPacer {
-  readonly #clock: Clock;
-  readonly #countCores: () => Promise<number>;
+  readonly #options: StartPacerOptions;
   readonly #queue: (() => void)[] = [];
-  #hasCountedCores = false;
-  #slots = slotsMin;
+  readonly #usedSlots = new Set<{ readonly takenAt: number }>();
+  #cores = 1;
   /** Grows while no start finishes, because the nodes may all be waiting for the last one. */
   #extraSlots = 0;
-  #usedSlots = 0;
-  #finishedCount = 0;
+  #lastProgressAt = 0;
+  /** Set while starts are queued. */
+  #checkTimer: Timer | undefined;
 
-  /** `countCores` is only called once a node has to wait. */
-  constructor(clock: Clock, countCores: () => Promise<number>) {
-    this.#clock = clock;
-    this.#countCores = countCores;
+  constructor(options: StartPacerOptions) {
+    this.#options = options;
+  }
+
+  get hasFreeSlot(): boolean {
+    const slots = Math.max(concurrentStartsMin, this.#cores * slotsPerCore);
+    return this.#usedSlots.size < slots + this.#extraSlots;
   }
 
   /** Runs `start` once a slot is free, in the order of the calls. */
@@ -32,49 +51,67 @@ export class StartPacer {
       this.#queue.push(() => resolve(this.runNow(start)));
     });
     this.#admit();
-    if (this.#queue.length > 0 && !this.#hasCountedCores) void this.#fitToCores();
+    if (this.#queue.length > 0 && this.#checkTimer === undefined) {
+      this.#lastProgressAt = this.#options.clock.now();
+      this.#scheduleCheck();
+      void this.#fitToCores();
+    }
     return finished;
   }
 
   /** Takes a slot even if none is free. */
   async runNow(start: () => Promise<void>): Promise<void> {
-    const finishedBefore = this.#finishedCount;
-    let holdsSlot = true;
-    const release = (): void => {
-      if (holdsSlot) this.#usedSlots -= 1;
-      holdsSlot = false;
-      this.#admit();
-    };
-    this.#usedSlots += 1;
-    const timer = this.#clock.setTimer(slotTimeoutMs, () => {
-      if (this.#finishedCount === finishedBefore) this.#extraSlots += 1;
-      release();
-    });
+    const { clock } = this.#options;
+    const slot = { takenAt: clock.now() };
+    this.#usedSlots.add(slot);
     try {
       await start();
     } finally {
-      timer.cancel();
-      this.#finishedCount += 1;
+      this.#usedSlots.delete(slot);
+      this.#lastProgressAt = clock.now();
       this.#extraSlots = 0;
-      release();
+      this.#admit();
     }
   }
 
-  /** Runs all waiting and later starts at once. */
-  removeLimit(): void {
-    this.#slots = Infinity;
+  /** Runs all queued starts at once. */
+  flush(): void {
+    for (const start of this.#queue.splice(0)) start();
     this.#admit();
   }
 
   async #fitToCores(): Promise<void> {
-    this.#hasCountedCores = true;
-    const cores = await this.#countCores().catch(() => 1);
-    this.#slots = Math.max(this.#slots, cores * slotsPerCore);
+    this.#cores = await this.#options.countCores().catch(() => 1);
     this.#admit();
   }
 
+  #scheduleCheck(): void {
+    const { clock, readBusyCpuMs, isLoadingImages } = this.#options;
+    const [scheduledAt, busyMsBefore] = [clock.now(), readBusyCpuMs()];
+    this.#checkTimer = clock.setTimer(checkIntervalMs, () => {
+      const now = clock.now();
+      const load = (readBusyCpuMs() - busyMsBefore) / (now - scheduledAt) / this.#cores;
+      if (isLoadingImages()) this.#lastProgressAt = now;
+      else if (now - this.#lastProgressAt >= stallTimeoutMs) this.#freeSlots(now);
+      else if (load < saturatedLoad) this.#freeSlots(now - slotTimeoutMs);
+      this.#scheduleCheck();
+      this.#admit();
+    });
+  }
+
+  #freeSlots(takenAtMax: number): void {
+    for (const slot of this.#usedSlots) {
+      if (slot.takenAt > takenAtMax) continue;
+      this.#usedSlots.delete(slot);
+      if (this.#lastProgressAt <= takenAtMax) this.#extraSlots += 1;
+    }
+  }
+
   #admit(): void {
-    while (this.#queue.length > 0 && this.#usedSlots < this.#slots + this.#extraSlots)
-      this.#queue.shift()?.();
+    while (this.#queue.length > 0 && this.hasFreeSlot) this.#queue.shift()?.();
+    if (this.#queue.length > 0) return;
+    this.#checkTimer?.cancel();
+    this.#checkTimer = undefined;
+    this.#extraSlots = 0;
   }
 }

@@ -11,6 +11,9 @@ export type Capacity = {
   readonly neighborEntries?: number | undefined;
 };
 
+/** Up to this many nodes, as in the default cluster, start at once on any machine. */
+export const concurrentStartsMin = 5;
+
 /** What one idle node uses. `fleet` comes on top of its runtime's row. */
 const nodeCosts = {
   process: { memoryMiB: 20, cores: 0.003, openFiles: 25 },

@@ -69,7 +69,7 @@ export type InspectOptions = {
   readonly fresh?: boolean;
   /** The unit whose main process is reported as `pid`. */
   readonly pidOf?: string;
-  /** Accepts the unit states that the node last reported, however old they are. */
+  /** Accepts the unit states that the node last reported, however old, and a node state that is up to 1 s old. */
   readonly asTold?: boolean;
 };
 
@@ -138,6 +138,7 @@ export interface NodeHandle {
   readonly inspectorAccess?: InspectorAccess;
   /** Resolves once a start has loaded the images of `plan.loadImage`. Absent if nodes have no Docker. */
   readonly imagesLoaded?: Promise<void>;
+  readonly isLoadingImages?: boolean;
   /** Makes a change in `devDir` visible to the node. Absent if the node always reads that directory itself. */
   syncDevDir?(): Promise<void>;
   /** Runs a shell script as root. Only container nodes have it. */
@@ -259,6 +260,9 @@ export interface DiscoveryHandle {
   stop(): Promise<void>;
 }
 
+/** Runs `start` when it is the node's turn. */
+export type PaceStart = (node: NodePlan, start: () => Promise<void>) => Promise<void>;
+
 /** The nodes of one cluster and the links between them. */
 export interface NodeRuntime {
   readonly kind: RuntimeKind;
@@ -292,6 +296,8 @@ export interface NodeRuntime {
    * silent or refuses the connection.
    */
   probeLink(link: DirectedLink): Promise<LinkProbe>;
+  /** From now on, the nodes that the runtime restarts by itself go through `pace`. */
+  paceRestarts?(pace: PaceStart): void;
   /** Calls `onAction` with a node's name when a program on that node reboots it or powers it off. */
   watchPowerActions?(onAction: (node: string) => void): void;
   /**

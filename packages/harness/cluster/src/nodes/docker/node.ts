@@ -80,8 +80,6 @@ type Boot = {
 
 const exitTimeoutMs = 10_000;
 const logTimeoutMs = 5_000;
-/** For `asTold`, which relies on Docker's events to learn of an exit or a pause. */
-const reportedStateAgeMaxMs = 10_000;
 /** In a larger cluster, the first status would be slow if it had to open every node's session. */
 const lazySessionsMax = 10;
 
@@ -96,6 +94,7 @@ export class DockerNode implements NodeHandle {
   readonly stateCache: RunningStateCache;
   readonly imagesLoaded: Promise<void>;
   plan: NodePlan;
+  isLoadingImages = false;
   #imageWarnings: readonly string[] = [];
   #onImagesLoaded = (): void => undefined;
   readonly #factory: NodeContainerFactory;
@@ -311,10 +310,7 @@ export class DockerNode implements NodeHandle {
   async inspect(options?: InspectOptions): Promise<NodeInfo> {
     const isQuick =
       (options?.units === false || options?.asTold === true) && options.fresh !== true;
-    const ageMaxMs = options?.asTold === true ? reportedStateAgeMaxMs : undefined;
-    const { state, ...info } = await (isQuick
-      ? this.stateCache.read(ageMaxMs)
-      : this.stateCache.refresh());
+    const { state, ...info } = await (isQuick ? this.stateCache.read() : this.stateCache.refresh());
     if (options?.units === false) return { state, ...info, pid: null, root: null, units: [] };
     if (options?.fresh === true) this.#unitCache.invalidate();
     // A paused node cannot be queried, so report the units' last known state.
@@ -467,7 +463,9 @@ export class DockerNode implements NodeHandle {
       const { engine } = this.#options;
       const destination = { engine, node: this.plan.name, container: this.containerName };
       this.#imageWarnings = [];
+      this.isLoadingImages = true;
       await loadBootImages({ ...destination, keepsExisting: isHealing }, images)
+        .finally(() => (this.isLoadingImages = false))
         .catch((error: unknown) => {
           if (isFirst) throw error;
           // A missing image must not keep the user from the node's data.

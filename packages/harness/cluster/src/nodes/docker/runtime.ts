@@ -19,6 +19,7 @@ import type {
   LinkRule,
   NodeHandle,
   NodeRuntime,
+  PaceStart,
   PublishedRelays,
 } from '../../model/runtime/runtime.js';
 import { isPublishedLink } from '../../model/runtime/runtime.js';
@@ -81,6 +82,7 @@ export class DockerRuntime implements NodeRuntime {
   #image: Promise<string> | undefined;
   #network: Promise<void> | undefined;
   #isDiscoveryUp = false;
+  #pace: PaceStart = (_node, start) => start();
   #onShutdown: (node: string) => void = () => undefined;
   #onStoreChange: (node: NodePlan) => Promise<void> = () => Promise.resolve();
 
@@ -225,6 +227,10 @@ export class DockerRuntime implements NodeRuntime {
     return this.#linkController(link).probe(link);
   }
 
+  paceRestarts(pace: PaceStart): void {
+    this.#pace = pace;
+  }
+
   watchPowerActions(onShutdown: (node: string) => void): void {
     this.#onShutdown = onShutdown;
   }
@@ -310,10 +316,11 @@ export class DockerRuntime implements NodeRuntime {
         });
       });
     };
-    // Start all nodes concurrently, because etcd members wait for each other.
     const onReconnect = (): void => {
       for (const [node, handle] of this.#nodes) {
-        handle.restartIfLeftDown().catch((error: unknown) => {
+        // The node may be replaced or removed before its turn.
+        const restart = async (): Promise<void> => this.#nodes.get(node)?.restartIfLeftDown();
+        this.#pace(handle.plan, restart).catch((error: unknown) => {
           logger.warn('cannot restart a node that stopped with the Docker daemon', {
             node,
             error: errorMessage(error),

@@ -1,7 +1,8 @@
 // Reads the cores, the memory and the limits that this process and its children may use.
 import { readFileSync } from 'node:fs';
-import { availableParallelism, totalmem } from 'node:os';
+import { availableParallelism, cpus, totalmem } from 'node:os';
 import { tryOrUndefined } from '@corral/kit';
+import type { Clock } from '@corral/kit';
 import type { Capacity } from '../../model/runtime/capacity.js';
 
 /** `read` returns an empty string for a missing file. */
@@ -25,6 +26,11 @@ export function readHostCapacity(read = readKernelFile): Capacity {
     memoryBytes: Math.min(totalmem(), ...memoryLimits.filter((limit) => limit > 0)),
     openFiles: openFiles === undefined ? undefined : Number(openFiles),
   };
+}
+
+/** The time that the host's cores have not been idle. Only the difference between two calls has a meaning. */
+export function readBusyCpuMs(clock: Clock): number {
+  return cpus().reduce((total, { times }) => total + clock.now() - times.idle, 0);
 }
 
 export function readSysctl(name: string): number | undefined {

@@ -3,6 +3,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { joinNames } from '../../../src/daemon/controller/boot.js';
 import { BootRoster } from '../../../src/daemon/controller/boot-roster.js';
+import { StartPacer } from '../../../src/daemon/controller/start-pacer.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
@@ -12,19 +13,27 @@ function startNodes({
   central = 3,
   workers = 50,
   cores = 2,
+  busyCores = 0,
+  imageLoadMs = 0,
   startMs = (_name: string): number => 10_000,
 }) {
   const plan = testPlan({ central, workers });
   const runtime = new MemoryRuntime();
   for (const node of plan.nodes) runtime.create(node);
   const clock = new ManualClock();
+  const imagesLoadedAt = clock.now() + imageLoadMs;
   const [caller, daemon] = [new AbortController(), new AbortController()];
   const started: string[] = [];
   const progress: string[] = [];
   const roster = new BootRoster({
     plan,
     clock,
-    runtime: { readCapacity: () => Promise.resolve({ cores, memoryBytes: Infinity }) },
+    pacer: new StartPacer({
+      clock,
+      countCores: () => Promise.resolve(cores),
+      readBusyCpuMs: () => busyCores * clock.now(),
+      isLoadingImages: () => clock.now() < imagesLoadedAt,
+    }),
     store: v2Adapter,
     getHandle: (name) => runtime.nodes.get(name)!,
     start: (name) => {
@@ -82,6 +91,26 @@ it("starts nodes that all wait for the last one within systemd's start timeout",
   await clock.advance(89_000);
 
   expect(started).toHaveLength(143);
+});
+
+it('adds no starts on a saturated host until the boot is about to time out', async () => {
+  const { clock, started } = startNodes({ workers: 140, busyCores: 2, startMs: () => 1e9 });
+
+  await clock.advance(70_000);
+  expect(started).toHaveLength(5);
+  await clock.advance(25_000);
+
+  expect(started).toHaveLength(143);
+});
+
+it('adds no starts while images are loading', async () => {
+  const { clock, started } = startNodes({ imageLoadMs: 100_000, startMs: () => 1e9 });
+
+  await clock.advance(99_000);
+  expect(started).toHaveLength(5);
+  await clock.advance(5_000);
+
+  expect(started).toHaveLength(10);
 });
 
 it.each(['caller', 'daemon'] as const)('starts no more nodes once the %s gives up', async (who) => {

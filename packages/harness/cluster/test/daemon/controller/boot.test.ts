@@ -6,11 +6,19 @@ import { bootCluster, verifyCluster } from '../../../src/daemon/controller/boot.
 import type { VerifyContext } from '../../../src/daemon/controller/boot.js';
 import { BootRoster } from '../../../src/daemon/controller/boot-roster.js';
 import type { RosterContext } from '../../../src/daemon/controller/boot-roster.js';
+import { StartPacer } from '../../../src/daemon/controller/start-pacer.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
 import { nodeStatus } from '../../support/node-status.js';
 import { testPlan } from '../../support/plan.js';
+
+const pacer = new StartPacer({
+  clock: systemClock,
+  countCores: () => Promise.resolve(1),
+  readBusyCpuMs: () => 0,
+  isLoadingImages: () => false,
+});
 
 it.each([
   ['before the boot', true],
@@ -38,6 +46,7 @@ it.each([
       },
       clock: systemClock,
       prng: seededPrng(1),
+      pacer,
       getHandle: (name) => runtime.nodes.get(name)!,
       start: (name) => runtime.nodes.get(name)!.start(),
       status: () => {
@@ -84,6 +93,7 @@ it.each([
     },
     clock: systemClock,
     prng: seededPrng(1),
+    pacer,
     getHandle: (name) => runtime.nodes.get(name)!,
     status: () => Promise.resolve(stoppedStatus(plan)),
     isRemoved: () => false,
@@ -107,6 +117,7 @@ it('fails the verification of an existing cluster if no member accepts a write',
     hasBooted: true,
     store: { ...v2Adapter, writeTestKey: () => Promise.reject(new Error('not a file')) },
     prng: seededPrng(1),
+    pacer,
     getHandle: (name) => runtime.nodes.get(name)!,
     start: () => Promise.resolve(),
     status: () => Promise.resolve(stoppedStatus(plan)),

@@ -9,7 +9,7 @@ export type ContainerState = Pick<NodeInfo, 'state' | 'container' | 'isGone' | '
 };
 
 /** Limits how long a change goes unnoticed if Docker's event about it is lost. */
-const defaultAgeMaxMs = 1_000;
+const ageMaxMs = 1_000;
 
 /** Other states are never cached, so only an exit or a pause can make the cache stale. */
 export class RunningStateCache {
@@ -24,7 +24,7 @@ export class RunningStateCache {
     this.#query = query;
   }
 
-  async read(ageMaxMs = defaultAgeMaxMs): Promise<ContainerState> {
+  async read(): Promise<ContainerState> {
     const entry = this.#entry;
     const isValid = entry !== undefined && this.#clock.now() - entry.queriedAt < ageMaxMs;
     return isValid ? entry.state : this.refresh();

@@ -142,3 +142,13 @@ it('reports a start before its event arrives', async () => {
 
   expect(await readState()).toBe('running');
 });
+
+it('notices an exit without an event after a second, also with `asTold`', async () => {
+  const { node, container, clock, readState } = await createNode();
+  await readState();
+
+  container.state = 'killed';
+  await clock.advance(1_000);
+
+  expect((await node.inspect({ units: true, asTold: true })).state).toBe('killed');
+});

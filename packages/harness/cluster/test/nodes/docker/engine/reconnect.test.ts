@@ -6,6 +6,7 @@ import type { Engine } from '@corral/images/engine';
 import { silentLogger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import type { PaceStart } from '../../../../src/model/runtime/runtime.js';
 import { nodeLabels } from '../../../../src/nodes/docker/engine/labels.js';
 import type { DockerNode } from '../../../../src/nodes/docker/node.js';
 import { DockerRuntime } from '../../../../src/nodes/docker/runtime.js';
@@ -22,6 +23,7 @@ type ContainerState = { readonly policy: string; readonly status: string; readon
 async function isRestartedAfterReconnect(
   { policy, status, code }: ContainerState,
   duringInspect: (node: DockerNode) => unknown = () => undefined,
+  pace: PaceStart = (_node, start) => start(),
 ): Promise<boolean> {
   const clusterDir = createTempDir();
   const plan = testPlan({ runtime: 'docker' });
@@ -43,6 +45,7 @@ async function isRestartedAfterReconnect(
   const clock = new ManualClock();
   const options = { engine, key, plan, clusterDir, clock, isNew: false, logger: silentLogger };
   const runtime = new DockerRuntime(options);
+  runtime.paceRestarts(pace);
   // Ignore errors, because the rest of `close` needs a real Docker daemon.
   onTestFinished(() => runtime.close(false).catch(() => undefined));
   const node = runtime.create(plan.nodes[0]!);
@@ -89,3 +92,9 @@ it.each(['stop', 'kill', 'abortStart'] as const)(
     expect(await isRestartedAfterReconnect(halted, (node) => node[method]())).toBe(false);
   },
 );
+
+it('does not restart a node before its turn', async () => {
+  const waitForever = () => new Promise<void>(() => undefined);
+
+  expect(await isRestartedAfterReconnect(halted, undefined, waitForever)).toBe(false);
+});
