@@ -85,17 +85,17 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
 
 /** In a large cluster, only the workers that need attention get a row. */
 function listFoldedWorkers({ nodes }: ClusterStatus): readonly string[] {
-  const healthyWorkers = nodes.filter(
+  const upWorkers = nodes.filter(
     (node) =>
       formatRole(node) === 'worker' && formatState(node) === 'up' && node.faults.length === 0,
   );
-  return healthyWorkers.length > unfoldedRowsMax ? healthyWorkers.map(({ name }) => name) : [];
+  return upWorkers.length > unfoldedRowsMax ? upWorkers.map(({ name }) => name) : [];
 }
 
 function foldedWorkerLines(names: readonly string[]): readonly string[] {
   if (names.length === 0) return [];
   return [
-    `and ${names.length} healthy workers: ${formatNodeRanges(names)}; use -o wide to show all`,
+    `and ${names.length} workers that are up: ${formatNodeRanges(names)}; use -o wide to show all`,
   ];
 }
 

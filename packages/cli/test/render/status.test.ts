@@ -93,7 +93,7 @@ it('groups the units of 50 workers, and names a restart loop beside the headline
 `);
 });
 
-it('folds healthy workers and instances unless it is wide, and lists the exceptions', () => {
+it('folds workers that are up and instances unless it is wide, and lists the exceptions', () => {
   const workers = Array.from({ length: 50 }, (_, index): NodeStatus => ({
     ...node(`w${index + 1}`, 'running'),
     role: 'worker',
@@ -120,7 +120,7 @@ it('folds healthy workers and instances unless it is wide, and lists the excepti
   const text = renderStatus(view, context);
 
   expect(text.match(/^w\d+/gm)).toEqual(['w10']);
-  expect(text).toContain(`and 49 healthy workers: w1..w9 w11..w50; use -o wide to show all
+  expect(text).toContain(`and 49 workers that are up: w1..w9 w11..w50; use -o wide to show all
 application
   web@99.service            failed   -  w50
   web@*.service (99 units)  running  -  w1..w50

@@ -2,17 +2,25 @@
 // boot's test write, and lose its leader right afterwards.
 import { hasConnectedLeader, listSlowNodes, nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
+import { concurrentStartsMin, isCentral } from '@corral/cluster/internal';
 import { ClusterError } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 const quorumTimeoutMs = 60_000;
 const pollIntervalMs = 500;
 
+/** Nodes report their units as they boot. Those reports cost nothing, but are old if starts were queued. */
+export function readStatusAfterBoot(
+  cluster: Pick<Cluster, 'plan' | 'status'>,
+): Promise<ClusterStatus> {
+  return cluster.status({ asTold: cluster.plan.nodes.length <= concurrentStartsMin });
+}
+
 /** False if members cannot be queried, because no amount of waiting would show their quorum. */
 export function lacksQuorum(status: ClusterStatus): boolean {
   return (
     !hasConnectedLeader(status) &&
-    status.nodes.every(({ unreachable }) => unreachable === undefined)
+    status.nodes.filter(isCentral).every(({ unreachable }) => unreachable === undefined)
   );
 }
 

@@ -14,23 +14,25 @@ import {
   planMove,
 } from '@corral/cluster/internal';
 import type { ResolvedSpec, UpChanges } from '@corral/cluster/internal';
-import type { ChosenRuntime, ClusterSpec, UpOptions } from '@corral/cluster';
+import type { ChosenRuntime, ClusterSpec, ClusterStatus, UpOptions } from '@corral/cluster';
 import { parseOptions, pickOptions } from '@corral/cluster/internal/options';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
 import { diskUsage } from '../../context/disk-usage.js';
 import { printObject } from '../../render/objects.js';
+import type { ProgressReporter } from '../../render/progress.js';
 import { renderStatus } from '../../render/status.js';
 import { pluralize, formatBytes } from '../../render/table.js';
 import { version } from '../../context/version.js';
 import { withTimeout } from '../../options/timeout.js';
+import type { TimeoutOptions } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
 import { createProgress } from '../../options/options.js';
 import { attachIfExists, confirm, openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
 import { buildDevCode } from './dev-code.js';
-import { lacksQuorum, waitForQuorum } from './quorum.js';
+import { lacksQuorum, readStatusAfterBoot, waitForQuorum } from './quorum.js';
 import { selectUpTarget } from './select-file.js';
 import { readCloudConfigs } from '../../options/cloud-configs.js';
 import {
@@ -167,15 +169,9 @@ async function bringUp(
     (signal) => applyUp(cluster, { ...options, onProgress: progress.on, signal }, planned),
   ).finally(() => progress.close());
   const hasBooted = changes.was !== 'running';
-  // Nodes report their units as they boot, so right after a boot the unit status costs nothing.
-  let status = await cluster.status({ asTold: hasBooted });
-  if (hasBooted && lacksQuorum(status)) {
-    const elapsedMs = performance.now() - startedAt;
-    status = await withTimeout(
-      { ...timeout, cleanupMessage: 'The cluster keeps running', elapsedMs },
-      (signal) => progress.during('quorum', waitForQuorum(cluster, systemClock, signal)),
-    );
-  }
+  const status = await (hasBooted
+    ? confirmQuorum(cluster, progress, timeout, startedAt)
+    : cluster.status());
   const denial =
     spec.runtime === 'process' && hasBooted && !quiet ? await findNamespaceLimits() : undefined;
   if (denial !== undefined) printWarnings([`${denial.limits}; ${denial.reason}`], context);
@@ -204,23 +200,43 @@ export async function runStart(
   const progress = createProgress(flags, context, `corral start ${cluster.name}`);
   const hint: Hint = `to retry: corral start ${cluster.name}`;
   context.onLeave({ undoing: stoppedAgainMessage, hint });
-  await withTimeout(
-    {
-      context,
-      timeout: flags.timeout,
-      commandName: 'corral start',
-      cleanupMessage: stoppedAgainMessage,
-      cluster: () => cluster,
-    },
-    (signal) => cluster.start(progress.on, signal),
+  const startedAt = performance.now();
+  const wasRunning = await cluster.isRunning();
+  const timeout = {
+    context,
+    timeout: flags.timeout,
+    commandName: 'corral start',
+    cluster: () => cluster,
+  };
+  await withTimeout({ ...timeout, cleanupMessage: stoppedAgainMessage }, (signal) =>
+    cluster.start(progress.on, signal),
   ).finally(() => progress.close());
-  const view = await loadStatusView(cluster, await cluster.status({ asTold: true }));
+  const status = await (wasRunning
+    ? cluster.status()
+    : confirmQuorum(cluster, progress, timeout, startedAt));
+  const view = await loadStatusView(cluster, status);
   if (format !== 'table') return printObject(context, format, view.status);
   printOut(
     context,
     flags.quiet === true ? `started ${cluster.name}\n` : renderStatus(view, context),
   );
   if (flags.verbose === true) printOut(context, formatDetails(cluster, view.status, context));
+}
+
+/** Returns the status of a cluster that has just booted, once it shows a quorum. */
+async function confirmQuorum(
+  cluster: Cluster,
+  progress: ProgressReporter,
+  timeout: Omit<TimeoutOptions, 'cleanupMessage'>,
+  startedAt: number,
+): Promise<ClusterStatus> {
+  const status = await readStatusAfterBoot(cluster);
+  if (!lacksQuorum(status)) return status;
+  const elapsedMs = performance.now() - startedAt;
+  return withTimeout(
+    { ...timeout, cleanupMessage: 'The cluster keeps running', elapsedMs },
+    (signal) => progress.during('quorum', waitForQuorum(cluster, systemClock, signal)),
+  );
 }
 
 function printWarnings(texts: readonly string[], context: Context): void {
