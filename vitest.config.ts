@@ -25,7 +25,7 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 delete process.env['FORCE_COLOR'];
 
 const selection = process.env['CORRAL_TESTS'];
-/** tools/testing/test.js sets this variable after its build. */
+/** tools/testing/test.js sets this variable if the compiled modules match the sources. */
 const hasCurrentBuild = process.env['CORRAL_TEST_MODULES'] === 'built';
 // A vitest run that a test starts may have changed the sources.
 delete process.env['CORRAL_TEST_MODULES'];

@@ -7,6 +7,7 @@
 set -eu
 cd "$(dirname "$0")/../.."
 
+node tools/build/clean-stale.js
 node node_modules/typescript/bin/tsc -b --checkers 1
 node tools/build/bundle-page.js
 case $1 in

@@ -17,7 +17,7 @@ export const builtModulesPlugin: Plugin = {
     if (importer === undefined || !specifier.startsWith('.')) return undefined;
     const path = relative(root, join(dirname(importer), specifier));
     if (!sourceDirPattern.test(path)) return undefined;
-    // tsc leaves the output of a deleted source file behind.
+    // Let vite report a missing source. A cached import of it fails too, because the build removes its output.
     const hasSource = ['ts', 'tsx'].some((end) => existsSync(join(root, path.replace(/js$/, end))));
     return hasSource ? join(root, path.replace(sourceDirPattern, '$1dist/')) : undefined;
   },

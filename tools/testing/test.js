@@ -1,6 +1,6 @@
 // Runs the tests, and prints a summary at the end.
 //
-//   npm test                     the quick tests, which need no build, and the smoke tests
+//   npm test                     the quick tests except the costly ones, and the smoke tests
 //   npm run test:all             all tests, but only a sample of the fault matrix
 //   npm run matrix               the fault matrix, which also accepts the flags of tools/testing/matrix-flags.js
 //   node tools/testing/test.js slow       the tests of `npm run test:all` that `npm test` leaves out
@@ -9,12 +9,15 @@
 //   node tools/testing/test.js durations  writes their durations to durations.json; run it after `.ci/run all`
 //   npm test -- packages/etcd/raft    passes further arguments to vitest
 //
-// Set CORRAL_IS_BUILT=yes to skip the build.
+// It builds first, and most quick tests import the compiled modules. CORRAL_IS_BUILT=yes skips the build.
+// If a source has changed since the last one, tests then import the sources, but programs stay outdated.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { listPackageDirs } from '../build/package-dirs.js';
+import { hasCurrentOutput } from '../build/stale-output.js';
 import { isPackageCurrent } from './current-package.js';
 import { writeDurations } from './durations.js';
 import { parseMatrixFlags } from './matrix-flags.js';
@@ -30,6 +33,9 @@ const { variables, vitestArgs } =
 const testGroup = mode === 'gate' ? 'slow' : mode;
 /** @param {string} name */
 const resultPath = (name) => join(root, `.cache/tests/${name}.json`);
+const skipsBuild = process.env['CORRAL_IS_BUILT'] === 'yes';
+const canUseBuild =
+  !skipsBuild || listPackageDirs().every((dir) => hasCurrentOutput(join(root, dir)));
 
 // nx sets this variable, which would put color codes into logs.
 delete process.env['FORCE_COLOR'];
@@ -51,7 +57,7 @@ async function run(program, args) {
     ...process.env,
     ...variables,
     CORRAL_TESTS: testGroup,
-    CORRAL_TEST_MODULES: 'built',
+    CORRAL_TEST_MODULES: canUseBuild ? 'built' : 'source',
     CORRAL_TEST_RESULTS: resultPath(testGroup),
   };
   const child = spawn(program, args, { cwd: root, env, stdio: 'inherit' });
@@ -87,9 +93,7 @@ else {
   rmSync(resultPath(testGroup), { force: true });
   // Build first, because some tests run the built programs, which must match the current sources.
   const buildStep = mode === 'quick' && isPackageCurrent(root) ? 'bundle' : 'package';
-  const isBuilt =
-    process.env['CORRAL_IS_BUILT'] === 'yes' ||
-    (await run('sh', ['tools/build/build.sh', buildStep])) === 0;
+  const isBuilt = skipsBuild || (await run('sh', ['tools/build/build.sh', buildStep])) === 0;
   const filters = mode === 'gate' ? gateTests : [];
   const skipNotes =
     mode === 'gate' ? ['the gate omits most slow tests: `.ci/run all` runs them'] : [];
