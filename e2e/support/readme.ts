@@ -1,5 +1,5 @@
-// Runs the README's commands word for word in a fresh copy of the repository, and checks their
-// results. The caller provides the kind of machine that they run on.
+// Runs the README's commands and edits in a fresh copy of the repository, and checks their results.
+// The caller provides the kind of machine, and may omit or adapt commands for it.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

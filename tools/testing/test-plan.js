@@ -115,11 +115,17 @@ export const testGroups = [
   },
   { name: 'smoke', tier: 'quick', files: smoke, canUseBuild: true },
   { name: 'costly', tier: 'slow', files: costly, canUseBuild: true, options: quickOptions },
+  {
+    name: 'costly-isolated',
+    tier: 'slow',
+    files: costlyIsolated,
+    options: { ...quickOptions, isolate: true },
+  },
   { name: 'slow', tier: 'slow', files: [`${unitTestDirs}/${slow}`], except: [slowIsolated] },
   {
     name: 'slow-isolated',
     tier: 'slow',
-    files: [`packages/${slowIsolated}`, ...costlyIsolated],
+    files: [`packages/${slowIsolated}`],
     options: { isolate: true },
   },
   // Isolated, as for users. Otherwise `test.override` would leak into the worker's next file.
@@ -258,14 +264,16 @@ export const gateTests = [
 ];
 
 /**
- * @param {string | undefined} selection CORRAL_TESTS: a tier, `e2e`, or `all` for the quick and slow tiers
+ * @param {string | undefined} selection CORRAL_TESTS: a tier, `e2e`, `all` for the quick and slow tiers, or
+ * `unit` for the quick tier and the costly tests
  * @param {readonly string[]} args vitest's command line
  */
 export function selectGroups(selection, args) {
   // A failed test prints a plain vitest command with its path, which must find the test.
   const namesMatrixFile = args.some((arg) => /e2e\/tests\/faults\b/.test(arg));
   const wanted = selection ?? (namesMatrixFile ? 'matrix' : 'all');
-  return testGroups.filter(({ tier, files }) => {
+  return testGroups.filter(({ name, tier, files }) => {
+    if (wanted === 'unit') return tier === 'quick' || name.startsWith('costly');
     if (wanted === 'all') return tier !== 'matrix';
     if (wanted === 'e2e') return tier !== 'matrix' && files[0]?.startsWith('e2e/');
     return tier === wanted;

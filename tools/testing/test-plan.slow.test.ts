@@ -5,7 +5,12 @@ import { beforeAll, expect, it } from 'vitest';
 import { gateTests, selectGroups } from './test-plan.js';
 
 const root = join(import.meta.dirname, '../..');
-const filesByTier = { quick: [] as string[], slow: [] as string[], matrix: [] as string[] };
+const filesByTier = {
+  quick: [] as string[],
+  slow: [] as string[],
+  matrix: [] as string[],
+  unit: [] as string[],
+};
 
 beforeAll(() => {
   for (const [tier, files] of Object.entries(filesByTier)) {
@@ -25,6 +30,13 @@ it('runs every test file once, except that the slow tier repeats a sample of the
   const planned = [...quick, ...slow, ...matrix.filter((file) => !slow.includes(file))];
 
   expect(planned.sort()).toEqual(testFiles.sort());
+});
+
+it("gives `nx test` all of a package's tests that are not named slow", () => {
+  const { quick, slow, unit } = filesByTier;
+  const costly = slow.filter((file) => file.startsWith('packages/') && !file.includes('.slow.'));
+
+  expect(unit.toSorted()).toEqual([...quick, ...costly].sort());
 });
 
 it('has a slow test for each entry of the gate', () => {

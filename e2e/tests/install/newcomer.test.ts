@@ -1,6 +1,6 @@
-// Runs the README's commands word for word as a newcomer has them: as an unprivileged user with umask
-// 002, without user namespaces or Docker, and with a distribution's Node or else the newest one. The
-// other tests usually run as root, with a standard Node.
+// Runs the README's commands as a newcomer: an unprivileged user with umask 002, without user namespaces
+// or Docker, and with a distribution's Node or else the newest one. It omits what needs Docker, and most
+// of the failover suite. The other tests usually run as root, with a standard Node.
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';

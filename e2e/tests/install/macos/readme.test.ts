@@ -1,4 +1,5 @@
-// Runs the README's commands word for word on an imitated Mac.
+// Runs the README's commands on an imitated Mac, except the example app's. Its test commands run other
+// selections of tests.
 import { execFileSync } from 'node:child_process';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
@@ -11,12 +12,18 @@ const runsAllE2e = process.env['CORRAL_TEST_MACOS'] === 'all';
 if (!runsAllE2e)
   reportNotTested(`\`${allE2eCommand}\` runs on the imitated Mac only with CORRAL_TEST_MACOS=all`);
 
+const costlyCommand = 'node tools/testing/test.js slow --project=costly --project=costly-isolated';
+// The tests that depend on the operating system. The macOS workflow runs all quick tests. The
+// README's own commands and run-and-try.test.ts cover what depends on it in the smoke tests.
+const systemTests =
+  'tools/ kv-raft/test/{disk,etcd-data,process}/' +
+  ' packages/{cli,cloudinit,etcd/etcd-client,harness/{check,cluster,fault-proxy,images},kit,try}/';
+const allTests = {
+  'npm test': `npm test && ${costlyCommand}`,
+  'npx nx e2e -- failover': allE2eCommand,
+};
 const fewerTests = {
-  // The tests that depend on the operating system. The macOS workflow runs all quick tests. The
-  // README's own commands and run-and-try.test.ts cover what depends on it in the smoke tests.
-  'npm test':
-    'npm test -- tools/ kv-raft/test/{disk,etcd-data,process}/' +
-    ' packages/{cli,cloudinit,etcd/etcd-client,harness/{check,cluster,fault-proxy,images},kit,try}/',
+  'npm test': `npm test -- ${systemTests} && ${costlyCommand} ${systemTests}`,
   '-- failover': '-- failover/article',
 };
 
@@ -25,7 +32,7 @@ describe.skipIf(imitationSkipReason ?? baseImageSkipReason)('the README on macOS
   const outputOf = testReadmeCommands({
     // app.test.ts runs this command on the imitated Mac.
     omittedCommands: ['npx vitest run examples/app'],
-    replacements: runsAllE2e ? { 'npx nx e2e -- failover': allE2eCommand } : fewerTests,
+    replacements: runsAllE2e ? allTests : fewerTests,
     runScript,
   });
 
