@@ -2,6 +2,7 @@
 // complete result, damaged files, another version of the config, or the traces of an outage.
 import { lstatSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import {
   etcd2Options,
@@ -37,7 +38,17 @@ const keyServer = await startLocalService(() =>
 );
 afterAll(() => keyServer[Symbol.asyncDispose]());
 
+const isRoot = process.getuid?.() === 0;
+if (!isRoot) reportNotTested('file owners at a second boot are not tested here: chown needs root');
+
+const ownerRows: Readonly<Record<string, Row>> = {
+  "a file's new owner": (v) => [file(v === 1 ? {} : { owner: 'core' }), 'same'],
+  "a file's former owner": (v) => [file(v === 1 ? { owner: 'core' } : {}), 'same'],
+  "a file's former group": (v) => [file(v === 1 ? { owner: 'root:docker' } : {}), 'same'],
+};
+
 const rows: Readonly<Record<string, Row>> = {
+  ...ownerRows,
   'the host name': (v) => [{ hostname: `v${v}`, manage_etc_hosts: 'localhost' }, `127.0.0.1 v${v}`],
   "core's keys": (v) => [{ ssh_authorized_keys: [sshKey(v)] }, sshKey(v)],
   'a user': (v) => [
@@ -59,9 +70,6 @@ const rows: Readonly<Record<string, Row>> = {
   'keys from a URL': (v) => [user({ coreos_ssh_import_url: keyServer.baseUrl }), sshKey(v)],
   "a file's content": (v) => [file({ encoding: 'b64', content: btoa(`v${v}`) }), `a 644\nv${v}`],
   "a file's mode": (v) => [file({ permissions: `060${v}` }), `a 60${v}\n`],
-  "a file's new owner": (v) => [file(v === 1 ? {} : { owner: 'core' }), 'same'],
-  "a file's former owner": (v) => [file(v === 1 ? { owner: 'core' } : {}), 'same'],
-  "a file's former group": (v) => [file(v === 1 ? { owner: 'root:docker' } : {}), 'same'],
   'an address': (v) => [file({ content: '$private_ipv4' }), `COREOS_PRIVATE_IPV4=10.0.0.${v}`],
   'an enabled unit': (v) => [
     unit({ content: unitText(v), enable: true, command: 'start' }),
@@ -115,8 +123,10 @@ it('has a row for every key of a cloud-config', () => {
   expect(listUnusedKeys(cloudConfigSchema, configs), 'keys without a row').toEqual([]);
 });
 
-describe.each(Object.entries(rows))('%s', (_name, row) => {
-  it('stays the same at a second boot, at a rerun, and after a power loss has zeroed files', async () => {
+describe.each(Object.entries(rows))('%s', (name, row) => {
+  const test = it.skipIf(!isRoot && name in ownerRows);
+
+  test('stays the same at a second boot, at a rerun, and after a power loss has zeroed files', async () => {
     const machine = new Machine(row, 'directory');
     const first = await machine.boot(1);
     expect(first).toMatchObject({ code: 0, failures: [] });
@@ -128,7 +138,7 @@ describe.each(Object.entries(rows))('%s', (_name, row) => {
     expect(await machine.boot(1), 'the boot after the power loss').toEqual(first);
   });
 
-  it('is as on a new machine after an edit', async () => {
+  test('is as on a new machine after an edit', async () => {
     const expected = await new Machine(row, 'directory').boot(2);
     const machine = new Machine(row, 'directory');
     await machine.boot(1);
@@ -138,7 +148,7 @@ describe.each(Object.entries(rows))('%s', (_name, row) => {
     expect(await machine.boot(2), 'the next boot').toEqual(expected);
   });
 
-  it('is completed after an outage of systemd and the key server, and outlasts the next one', async () => {
+  test('is completed after an outage of systemd and the key server, and outlasts the next one', async () => {
     const expected = await new Machine(row, 'systemd').boot(1);
     const machine = new Machine(row, 'systemd');
     await machine.boot(1, { isOutage: true });
