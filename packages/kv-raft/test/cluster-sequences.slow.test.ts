@@ -12,7 +12,7 @@ import { ClusterPlayer } from './sequences/cluster-player.js';
 import { record, isRecording } from './sequences/record.js';
 import { differsFromEtcd, parseSequences, withResponses } from './sequences/sequence.js';
 import type { Sequence } from './sequences/sequence.js';
-import { createMemberConfigs, stableLeaderArgs } from './support/etcd2.js';
+import { createMemberConfigs, slowElectionArgs, stableLeaderArgs } from './support/etcd2.js';
 import type { MemberConfig } from './support/etcd2.js';
 import { get, listMembers } from './support/api/exchange.js';
 import { sendAndSettle } from './support/api/membership.js';
@@ -53,7 +53,10 @@ const startRealEtcd: StartMembers = (members, strict) => {
   const children = members.map(({ args }) => {
     const flags = args.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
     const extraArgs = ['--enable-v2', '--unsafe-no-fsync', `--strict-reconfig-check=${strict}`];
-    return spawn('etcd', [...flags, ...extraArgs], { stdio: 'ignore', env: cleanEnvironment() });
+    return spawn('etcd', [...flags, ...slowElectionArgs, ...extraArgs], {
+      stdio: 'ignore',
+      env: cleanEnvironment(),
+    });
   });
   return Promise.resolve(async () => {
     await Promise.all(children.map((child) => stopChild(child, 'SIGKILL')));
@@ -69,7 +72,7 @@ async function startCluster(start: StartMembers, strict: boolean): Promise<Clust
   const stops = [await start(members.slice(0, -1), strict)];
   await poll(() => findLeaderUrl(urls[0]!), {
     what: 'a leader',
-    timeoutMs: 20_000,
+    timeoutMs: 40_000,
     clock: systemClock,
   });
   stops.push(await start(members.slice(-1), strict));

@@ -5,8 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { etcd2Bin, createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
-import type { Etcd2 } from '../support/etcd2.js';
+import { etcd2Bin, createMemberConfigs, spawnEtcd2, stableLeaderArgs } from '../support/etcd2.js';
+import type { Etcd2, MemberConfig } from '../support/etcd2.js';
 import {
   sendRawRequest,
   sendForm,
@@ -176,18 +176,24 @@ describe('etcd2 shutdown', () => {
 
   describe('after removal from the cluster', () => {
     let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
-    let memberConfigs: Awaited<ReturnType<typeof createMemberConfigs>>;
+    let leader: MemberConfig;
+    let followers: readonly MemberConfig[];
     const members = new Map<string, Etcd2>();
 
     beforeAll(async () => {
       directory = await temporaryDirectory();
-      memberConfigs = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
-      for (const { name, args } of memberConfigs) {
-        const extraArgs = name === 'c' ? ['-removed-exit-code=3'] : [];
-        members.set(name, spawnEtcd2([...args, ...extraArgs]));
-      }
-      await waitForStartup(memberConfigs[0]!.url);
-      await Promise.all([...members.values()].map((member) => member.waitForLog('published')));
+      const configs = await createMemberConfigs(directory.path, ['a', 'b', 'c'], stableLeaderArgs);
+      const [a, b, c] = configs as [MemberConfig, MemberConfig, MemberConfig];
+      const start = async ({ name, args }: MemberConfig, ...extraArgs: string[]): Promise<void> => {
+        const member = spawnEtcd2([...args, ...extraArgs]);
+        members.set(name, member);
+        await member.waitForLog('published');
+      };
+      // Removing the leader would cause an election, so `c` starts after the others have elected one.
+      await Promise.all([start(a), start(b)]);
+      await start(c, '-removed-exit-code=3');
+      leader = (await get(a.url, '/v2/stats/self')).body.includes('StateLeader') ? a : b;
+      followers = configs.filter((config) => config !== leader);
     });
     afterAll(async () => {
       for (const member of members.values()) await member[Symbol.asyncDispose]();
@@ -195,19 +201,19 @@ describe('etcd2 shutdown', () => {
     });
 
     it.each([
-      [0, 'b'],
-      [3, 'c'],
-    ])('exits with %d and logs that its data directory must be removed', async (code, name) => {
-      const { url } = memberConfigs.find((member) => member.name === name)!;
+      [0, 0],
+      [3, 1],
+    ])('exits with %d and logs that its data directory must be removed', async (code, index) => {
+      const { name, url } = followers[index]!;
       const removedMember = members.get(name)!;
       // Look up the ID on the member itself, because the other members may not know its name yet.
       const memberList = await listMembers(url);
       const id = memberList.find((member) => member.name === name)!.id;
 
       const removeRequest = { method: 'DELETE', path: `/v2/members/${id}` };
-      const response = await sendRawRequest(memberConfigs[0]!.url, removeRequest);
+      const response = await sendRawRequest(leader.url, removeRequest);
       const exitCode = await removedMember.waitForExit();
-      const secondResponse = await sendRawRequest(memberConfigs[0]!.url, removeRequest);
+      const secondResponse = await sendRawRequest(leader.url, removeRequest);
 
       expect(response.status).toBe(204);
       expect(exitCode).toBe(code);
@@ -221,7 +227,7 @@ describe('etcd2 shutdown', () => {
         410,
         `{"message":"Member permanently removed: ${id}"}`,
       ]);
-      expect(members.get('a')!.child.exitCode).toBeNull();
+      expect(members.get(leader.name)!.child.exitCode).toBeNull();
     });
   });
 });

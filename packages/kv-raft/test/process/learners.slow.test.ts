@@ -3,7 +3,12 @@
 import type { ChildProcess } from 'node:child_process';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { createMemberConfigs, spawnEtcd2 } from '../support/etcd2.js';
+import {
+  createMemberConfigs,
+  slowElectionArgs,
+  spawnEtcd2,
+  stableLeaderArgs,
+} from '../support/etcd2.js';
 import type { MemberConfig } from '../support/etcd2.js';
 import { get, listMembers } from '../support/api/exchange.js';
 import { changeMembership } from '../support/api/membership.js';
@@ -14,8 +19,10 @@ import type { CallFailure } from '../support/api/v3-client.js';
 
 type StartServer = (args: readonly string[]) => ChildProcess;
 
-const startCorral: StartServer = (args) => spawnEtcd2([...args, '--enable-v3']).child;
-const startRealEtcd: StartServer = (args) => spawnRealEtcd([...args, '--enable-v2']);
+const startCorral: StartServer = (args) =>
+  spawnEtcd2([...args, ...stableLeaderArgs, '--enable-v3']).child;
+const startRealEtcd: StartServer = (args) =>
+  spawnRealEtcd([...args, ...slowElectionArgs, '--enable-v2']);
 
 const notInSync = 'can only promote a learner member which is in sync with leader';
 

@@ -17,12 +17,11 @@ const corralEtcd = join(import.meta.dirname, '../../bin/etcd.js');
 const electionMs = 4_000;
 /** How long a member stays paused. It is longer than the election timeout. */
 const pauseMs = electionMs + 1_500;
-const pollOptions = { timeoutMs: 30_000, clock: systemClock };
+const pollOptions = { timeoutMs: 60_000, clock: systemClock };
 
 type StartServer = (args: readonly string[]) => ChildProcess;
 
-const startCorral: StartServer = (args) =>
-  spawnEtcd2([...args, `--election-timeout=${electionMs}`], {}, corralEtcd).child;
+const startCorral: StartServer = (args) => spawnEtcd2(args, {}, corralEtcd).child;
 
 async function startCluster(start: StartServer) {
   const directory = await temporaryDirectory();
@@ -30,6 +29,7 @@ async function startCluster(start: StartServer) {
   const toEtcdArgs = (args: readonly string[]): string[] => [
     ...args.map((arg) => arg.replace(/^-(?=[a-z])/, '--')),
     '--enable-v2',
+    `--election-timeout=${electionMs}`,
   ];
   const processes = memberConfigs.map(({ args }) => start(toEtcdArgs(args)));
   for (const child of processes) reportLogOnFailure(child);

@@ -16,6 +16,12 @@ export const etcd2Bin = join(import.meta.dirname, '../../bin/etcd2.js');
  */
 export const stableLeaderArgs = ['-election-timeout', '10000'] as const;
 
+/**
+ * Outlasts a shorter stall, for tests that have to wait for the timeout: they lose their leader, or run
+ * a real etcd, whose first campaign waits for a random part of it.
+ */
+export const slowElectionArgs = ['--election-timeout', '4000'] as const;
+
 export type LogLine = { readonly level: string; readonly msg: string; readonly pkg?: string };
 
 export type Etcd2 = AsyncDisposable & {

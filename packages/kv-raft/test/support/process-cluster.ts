@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { afterAll, onTestFinished } from 'vitest';
+import { slowElectionArgs } from './etcd2.js';
 import { loopbackPrefix } from './loopback.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd2.js');
@@ -86,7 +87,7 @@ export class ProcessCluster {
         .join(','),
     };
     const flagArgs = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
-    const command = [process.execPath, program, ...flagArgs];
+    const command = [process.execPath, program, ...flagArgs, ...slowElectionArgs];
     // With -D, strace detaches itself, so the spawned process is the member and has its pid and
     // exit code.
     const tracer = [

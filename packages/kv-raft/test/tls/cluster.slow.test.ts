@@ -11,6 +11,7 @@ import { RecordingLog, freePorts, createTestAuthority } from '@corral/kit/testin
 import type { TestAuthority, CertFiles } from '@corral/kit/testing';
 import { runProxy } from '@corral/proxy';
 import type { RunningMember } from '../../src/server.js';
+import { stableLeaderArgs } from '../support/etcd2.js';
 import { startFromArgs, startOptions, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, hasEtcdctl } from '../support/programs.js';
 
@@ -85,6 +86,7 @@ async function startMember(
     members.map((member) => `${member.name}=${member.peerUrl}`).join(','),
     '-snapshot-count',
     '20',
+    ...stableLeaderArgs,
     ...extraArgs,
   ];
   const started = await startFromArgs(args);
@@ -247,7 +249,7 @@ describe('an https-only cluster', () => {
       '--ca-file',
       fixture.ca.cert,
     ];
-    const args = ['--endpoints', a.clientUrl, ...tlsArgs];
+    const args = ['--endpoints', a.clientUrl, '--timeout=30s', '--total-timeout=30s', ...tlsArgs];
 
     const written = await run('etcdctl', [...args, 'set', '/x', '1']);
     const [code, health] = await run('etcdctl', [...args, 'cluster-health']);
