@@ -141,7 +141,7 @@ describe.concurrent("a lease in Corral's etcd", () => {
       await client.via(leader).get('ready');
       await expectRejection(
         lease.keepAlive(oldLeader, 0),
-        'the lease of held ended',
+        new RegExp(`the lease of held ended .*via ${leader}`),
         `${leader} renewed a revoked lease`,
       );
     },

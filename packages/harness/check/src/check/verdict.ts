@@ -150,7 +150,8 @@ export function describeUnread(unread: number): string {
 export function describeLost(lost: readonly Operation[]): string {
   const [first] = lost;
   const node = first?.outcome.kind === 'ok' ? first.outcome.node : undefined;
-  const details = `${first?.key ?? ''} = ${node?.value ?? ''}, index ${node?.modifiedIndex ?? 0}`;
+  const via = first?.node === undefined ? '' : `, written via ${first.node}`;
+  const details = `${first?.key ?? ''} = ${node?.value ?? ''}, index ${node?.modifiedIndex ?? 0}${via}`;
   if (lost.length === 1) return `an acknowledged write was lost: ${details}`;
   return `${lost.length} acknowledged writes were lost; the first: ${details}`;
 }

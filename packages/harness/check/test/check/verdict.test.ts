@@ -5,7 +5,7 @@ import type { History } from '@corral/history-checker';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { assertEmptyDir, readResults, writeResults } from '../../src/check/results-dir.js';
 import { shiftToZero } from '../../src/check/histories.js';
-import { evaluateHistory, explainFailure } from '../../src/check/verdict.js';
+import { describeLost, evaluateHistory, explainFailure } from '../../src/check/verdict.js';
 import { recordHistory } from '../support/record-history.js';
 
 function createTempDir(): string {
@@ -29,6 +29,15 @@ describe('evaluateHistory', () => {
     expect(result.verdict).toBe('violation');
     expect(result.lost.length).toBeGreaterThan(0);
     expect(explainFailure(result)).toMatch(/^\/corral-check\/\w+\/0\/k\d+: .*(absent|not found)/);
+  });
+
+  it('names the nodes of a violation, if the history has them', async () => {
+    const history = await recordHistory('lose-writes');
+    const operations = history.operations.map((operation) => ({ ...operation, node: 'n2' }));
+    const result = evaluateHistory({ ...history, operations });
+
+    expect(explainFailure(result)).toContain(' via n2 and ');
+    expect(describeLost(result.lost)).toContain('written via n2');
   });
 
   it('returns `undecided` if a write was not read back or the linearizability search gave up', () => {

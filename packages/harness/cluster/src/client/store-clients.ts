@@ -29,6 +29,8 @@ type StatusSummary = Pick<ClusterStatus, 'nodes' | 'leader'>;
 
 type ConnectionOptions = { readonly endpoints: readonly string[]; readonly timeoutMs?: number };
 
+const nodeByClient = new WeakMap<object, string>();
+
 export function toConnectionOptions(
   { nodes }: Pick<ClusterStatus, 'nodes'>,
   { role, node: nodeName, timeoutMs }: ClientOptions,
@@ -58,7 +60,14 @@ export function connectV3(
 ): Etcd3Client {
   checkServesV3(plan);
   const { username, password } = options;
-  return new Etcd3Client({ ...toConnectionOptions(status, options), username, password });
+  const client = new Etcd3Client({ ...toConnectionOptions(status, options), username, password });
+  if (options.node !== undefined) nodeByClient.set(client, options.node);
+  return client;
+}
+
+/** Returns the node's name if `connectV3` created `client` for a single node. */
+export function findClientNode(client: object): string | undefined {
+  return nodeByClient.get(client);
 }
 
 const requestTimeoutMs = 2_000;

@@ -2,6 +2,7 @@
 // promise counts from the moment when a request was sent, so a slow host cannot make an expiry look early.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError, PollTimeoutError, poll, systemClock } from '@corral/kit';
+import { findClientNode } from '../client/store-clients.js';
 
 type LeaseClient = Pick<Etcd3Client, 'call' | 'put' | 'get'>;
 
@@ -45,7 +46,7 @@ export class TrackedLease {
       .call('leaseKeepAlive', { id: this.id }, { timeoutMs: requestTimeoutMs })
       .catch(() => undefined);
     if (response === undefined) return false;
-    if (response.ttl <= 0) throw this.#createEndError();
+    if (response.ttl <= 0) throw this.#createEndError(client);
     this.#validUntil = Math.max(this.#validUntil, sentAt + response.ttl * 1_000);
     return true;
   }
@@ -59,7 +60,7 @@ export class TrackedLease {
       firstAt ??= sentAt;
       return sentAt - firstAt >= forMs || undefined;
     };
-    const what = `renewals of the lease of ${this.key}`;
+    const what = `renewals of the lease of ${this.key}${describeNode(client)}`;
     await poll(attempt, { ...intervals, what, timeoutMs: forMs + graceMs });
   }
 
@@ -73,18 +74,26 @@ export class TrackedLease {
     const timeoutMs = this.ttlMs + graceMs;
     await poll(attempt, { ...intervals, what: this.key, timeoutMs }).catch((error: unknown) => {
       if (!(error instanceof PollTimeoutError)) throw error;
-      const message = `the lease of ${this.key} did not expire within ${timeoutMs} ms, with a TTL of ${this.ttlMs} ms`;
+      const message = `the lease of ${this.key} did not expire within ${timeoutMs} ms, with a TTL of ${this.ttlMs} ms${describeNode(client)}`;
       throw new ClusterError('E_TIMEOUT', message, { cause: error });
     });
-    if (!this.isOverdue) throw this.#createEndError();
+    if (!this.isOverdue) throw this.#createEndError(client);
   }
 
-  #createEndError(): ClusterError {
+  #createEndError(client: LeaseClient): ClusterError {
     const earlyMs = Math.round(this.#validUntil - systemClock.now());
     const detail =
       earlyMs > 0
         ? `${earlyMs} ms before its TTL had passed`
         : `after no renewal was acknowledged for ${this.ttlMs - earlyMs} ms`;
-    return new ClusterError('E_FAILED', `the lease of ${this.key} ended ${detail}`);
+    return new ClusterError(
+      'E_FAILED',
+      `the lease of ${this.key} ended ${detail}${describeNode(client)}`,
+    );
   }
+}
+
+function describeNode(client: LeaseClient): string {
+  const node = findClientNode(client);
+  return node === undefined ? '' : ` (via ${node})`;
 }

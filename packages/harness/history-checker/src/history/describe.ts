@@ -1,9 +1,10 @@
 // Formats operations and versions for violation messages and the HTML timeline.
 import type { Action, Operation, Outcome, Precondition, KeyVersion } from './history.js';
 
-/** Returns a description such as `client 3 set "b" and got index 9`. */
+/** Returns a description such as `client 3 set "b" via n1 and got index 9`. */
 export function describeOperation(operation: Operation): string {
-  return `client ${operation.client} ${describeAction(operation)} and ${describeOutcome(operation)}`;
+  const via = operation.node === undefined ? '' : ` via ${operation.node}`;
+  return `client ${operation.client} ${describeAction(operation)}${via} and ${describeOutcome(operation)}`;
 }
 
 /** Describes the request in the past tense, such as `set "b"`. */

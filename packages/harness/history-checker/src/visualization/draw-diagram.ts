@@ -92,9 +92,8 @@ function drawBar(bar: OperationBar, y: number): string {
   );
   const endText =
     operation.returnedAt === undefined ? '' : ` to ${operation.returnedAt.toFixed(3)}`;
-  const member = operation.node === undefined ? '' : `, member ${operation.node}`;
   const title =
-    `${describeOperation(operation)}\n${operation.key}${member}\n` +
+    `${describeOperation(operation)}\n${operation.key}\n` +
     `${operation.invokedAt.toFixed(3)}${endText} ms`;
   const dot =
     linearizationX === undefined

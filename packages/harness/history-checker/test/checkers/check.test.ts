@@ -41,7 +41,8 @@ describe('checkHistory', () => {
       kind: 'violation',
       key: '/a',
       reason:
-        'client 1 read and got "a" (index 5), 4.0 ms after ' + 'client 0 set "b" and got index 9',
+        'client 1 read via n1 and got "a" (index 5), 4.0 ms after ' +
+        'client 0 set "b" via n1 and got index 9',
       before: { value: 'b', modifiedIndex: 9 },
     });
     expect(verdict).toHaveProperty('operations.length', 2);
@@ -83,7 +84,7 @@ describe('checkHistory', () => {
     ]);
 
     expect(verdict).toMatchObject({
-      reason: 'client 1 read and got "a", but the key was "b" at that point',
+      reason: 'client 1 read via n1 and got "a", but the key was "b" at that point',
     });
     expect(verdict).toHaveProperty('operations.length', 3);
   });
@@ -142,7 +143,7 @@ describe('checkHistory', () => {
       check([...writes, freshRead, operation([7, 8], nonQuorumGet, ok('a', 5), 1)]),
     ).toMatchObject({
       reason:
-        'client 1 read without quorum and got "a" (index 5), which index 9 had overwritten, ' +
+        'client 1 read without quorum via n1 and got "a" (index 5), which index 9 had overwritten, ' +
         'although the same member had returned index 9 to this client',
     });
     expect(check([...writes, operation([1.2, 1.5], nonQuorumGet, ok('b', 9), 1)])).toMatchObject({
@@ -173,7 +174,7 @@ describe('checkHistory', () => {
     expect(check([write, absentRead()])).toMatchObject({ kind: 'linearizable' });
     expect(check([write, absentRead(9)])).toMatchObject({
       reason:
-        'client 1 read without quorum and got absent, although the key was set at index 5 ' +
+        'client 1 read without quorum via n1 and got absent, although the key was set at index 5 ' +
         'and the member had reached index 9',
     });
     expect(check([write, operation([2], removal, unknown), absentRead(9)])).toMatchObject({
@@ -191,8 +192,8 @@ describe('checkHistory', () => {
       kind: 'violation',
       key: '/b',
       reason:
-        'client 1 set "x" and got index 8, 4.0 ms after ' +
-        'client 0 set "a" and got index 9 on /a',
+        'client 1 set "x" via n1 and got index 8, 4.0 ms after ' +
+        'client 0 set "a" via n1 and got index 9 on /a',
     });
   });
 
