@@ -33,7 +33,7 @@ export class EtcdProblemTracker {
   readonly #onProblem: ProblemListener;
   readonly #prefixFor: OwnErrorPrefix | undefined;
   #failingSinceMs: number | undefined;
-  #problem = '';
+  #problemKind = '';
 
   constructor(clock: Clock, onProblem: ProblemListener, prefixFor?: OwnErrorPrefix) {
     this.#clock = clock;
@@ -57,8 +57,10 @@ export class EtcdProblemTracker {
   }
 
   #report(problem: string): void {
-    if (problem !== this.#problem) this.#onProblem(problem);
-    this.#problem = problem;
+    // A report starts a process, which a timeout's changing duration is not worth.
+    const kind = problem.replaceAll(/\d+ ms/g, '');
+    if (kind !== this.#problemKind) this.#onProblem(problem);
+    this.#problemKind = kind;
   }
 }
 

@@ -132,9 +132,11 @@ export class Fence {
       this.#hasRefreshFailed = false;
       return;
     }
-    // Probes add to the load of a slow store, so send only those that can still prove an outage in time.
-    if (this.#outage !== undefined || isLongOutage(this.#deadlineMs - clock.now(), ttlMs))
-      await this.#probeMembers();
+    // Probes add to the load of a slow store, so start them only if no recent vote has been won, and
+    // they can still prove an outage in time.
+    const isNeeded = clock.now() - this.#countdownFromMs >= ttlMs * lateHeartbeatFraction;
+    const isInTime = isLongOutage(this.#deadlineMs - clock.now(), ttlMs);
+    if (this.#outage !== undefined || (isNeeded && isInTime)) await this.#probeMembers();
     await this.#pollPeers();
   }
 

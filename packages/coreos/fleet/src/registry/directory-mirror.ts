@@ -15,7 +15,7 @@ export type DirectoryMirrorOptions = {
   readonly enableWatches: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** More events than this in one second are a burst. */
+  /** More events than this are a burst. The count falls by one per second, the cost of polling. */
   readonly burstEventCount: number;
   /** The interval of the reads that replace the watch during a burst. With 0, there is a single read. */
   readonly getPollMs: (lastReadMs: number) => number;
@@ -148,17 +148,20 @@ export class DirectoryMirror {
   /** Counts an event, and returns whether it is part of a burst. */
   #countBurst(weight: number, isBacklog: boolean): boolean {
     const nowMs = this.#options.clock.now();
-    if (nowMs - this.#burst.startMs >= burstWindowMs) {
+    const windowCount = Math.floor((nowMs - this.#burst.startMs) / burstWindowMs);
+    if (windowCount > 0) {
       // A slow machine never reaches the rate of a burst.
       if (isBacklog) return true;
-      this.#burst = { startMs: nowMs, eventCount: 0 };
+      this.#burst = {
+        startMs: nowMs,
+        eventCount: Math.max(0, this.#burst.eventCount - windowCount),
+      };
     }
-    this.#burst.eventCount += weight;
     const entryCount = this.#content.node?.nodes.length ?? 0;
-    return (
-      weight > 0 &&
-      this.#burst.eventCount > this.#options.burstEventCount + entryCount / entriesPerEvent
-    );
+    const countMax = this.#options.burstEventCount + entryCount / entriesPerEvent;
+    if (this.#burst.eventCount + weight > countMax) return true;
+    this.#burst.eventCount += weight;
+    return false;
   }
 
   /** Returns how to continue. */

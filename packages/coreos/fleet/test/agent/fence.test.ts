@@ -64,7 +64,7 @@ describe('Fence', () => {
 
     await clock.advance(5 * ttlMs);
 
-    expect(probeTimesMs).toEqual([0, 3_000, 3_500, 4_000, 4_500, 5_000]);
+    expect(probeTimesMs).toEqual([3_000, 3_500, 4_000, 4_500, 5_000]);
   });
 
   it.each([
