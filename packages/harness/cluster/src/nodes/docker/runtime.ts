@@ -46,6 +46,7 @@ import { ensureSshKey } from './ssh-key.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { Capacity } from '../../model/runtime/capacity.js';
 import { readEngineCapacity } from './engine/capacity.js';
+import { updateCpuShares } from './container/cpu-shares.js';
 
 export type DockerRuntimeOptions = {
   readonly engine: Engine;
@@ -163,6 +164,7 @@ export class DockerRuntime implements NodeRuntime {
         this.#creatableNodes.delete(name);
         await this.#clientProxies.setServing(name, true);
         await this.#links.reapply(name);
+        await updateCpuShares(this.#options.engine, this.#options.key, this.#plan.nodes, name);
       },
       onResumed: ({ name }) => this.#links.apply(name),
       onStoreChange: (changed) => this.#onStoreChange(changed),
