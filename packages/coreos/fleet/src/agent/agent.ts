@@ -95,6 +95,10 @@ export class Agent {
     this.#unsubscribeView = view.onUpdate(() => this.#reconcileTask.wake());
   }
 
+  get hasSlowHeartbeats(): boolean {
+    return this.#heartbeats.isSlow;
+  }
+
   /**
    * Unloads all units, and then removes the machine from the registry. Rejects if the store does
    * not respond. The units are stopped even in that case.

@@ -37,6 +37,7 @@ const [heartbeatsPerTtl, retriesPerTtl] = [6, 12];
  * forwarded to a dead leader fails only at its timeout, which would make many machines late at once.
  */
 const hedgeFraction = 1 / 5;
+const slowFraction = 1 / 10;
 
 export class HeartbeatSender {
   readonly #options: HeartbeatSenderOptions;
@@ -44,6 +45,7 @@ export class HeartbeatSender {
   readonly #pendingRenewals = new Set<Promise<void>>();
   #lastHeartbeatMs = -Infinity;
   #aliveSinceMs: number | undefined;
+  #lastLatencyMs = 0;
 
   /** Starts sending heartbeats immediately. */
   constructor(options: HeartbeatSenderOptions) {
@@ -74,6 +76,13 @@ export class HeartbeatSender {
     return isAlive ? this.#aliveSinceMs : undefined;
   }
 
+  /** Whether the last heartbeat was slow, or the next one is overdue. */
+  get isSlow(): boolean {
+    const { clock, ttlMs } = this.#options;
+    const overdueMs = clock.now() - this.#lastHeartbeatMs - ttlMs / heartbeatsPerTtl;
+    return Math.max(this.#lastLatencyMs, overdueMs) > ttlMs * slowFraction;
+  }
+
   /** Removes the machine from the registry. Rejects if the store does not respond. */
   async close(): Promise<void> {
     await this.abandon();
@@ -97,6 +106,7 @@ export class HeartbeatSender {
     }
     const wasAlive = this.aliveSinceMs !== undefined;
     this.#lastHeartbeatMs = startMs;
+    this.#lastLatencyMs = clock.now() - startMs;
     onBeat(startMs);
     if (wasAlive) return;
     this.#aliveSinceMs = clock.now();

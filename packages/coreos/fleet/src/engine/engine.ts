@@ -177,7 +177,8 @@ export class Engine {
     this.#lastResponse = { nowMs, wallMs };
     if (isLongOutage(silenceMs, agentTtlMs)) {
       this.#liveness = { ...this.#liveness, storeAvailableSinceMs: nowMs };
-      view.refresh();
+      // Under overload, every heartbeat can end such a gap.
+      if (this.#isStandby || this.#leadingSinceMs !== undefined) view.refresh();
     }
     if (view.latest !== undefined)
       this.#liveness = updateLiveness(view.latest, { nowMs, liveness: this.#liveness, agentTtlMs });

@@ -98,6 +98,7 @@ export class Fleetd {
     const view = new ClusterView({
       ...shared,
       enableWatches,
+      hasSlowHeartbeats: () => this.#agent.hasSlowHeartbeats,
       verifyIntervalMs: enableWatches ? Math.min(verifyIntervalMs, agentTtlMs) : pollIntervalMs,
     });
     this.#logger = logger;

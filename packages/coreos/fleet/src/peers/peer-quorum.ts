@@ -155,8 +155,9 @@ export class PeerQuorum {
     await reachesCount(
       1,
       coordinators.map(async (peer) => {
-        const { majority, hasVoted } = (await this.#request('POST', peer, timeoutMs)) ?? {};
-        if (hasVoted === true) voterCount += 1;
+        const { majority, isolatedMs: peerIsolatedMs } =
+          (await this.#request('POST', peer, timeoutMs)) ?? {};
+        if (peerIsolatedMs !== undefined) voterCount += 1;
         if (majority === undefined) return false;
         const { ageMs, voteCount, isolatedMaxMs } = majority;
         const isAccepted =
@@ -170,6 +171,7 @@ export class PeerQuorum {
     if (voterCount === 0) this.#strategy.recordUselessCoordinators();
     const [majority] = accepted;
     if (majority === undefined) return undefined;
+    this.#strategy.recordSharedMajority();
     voter.recordMajority(startMs - majority.ageMs, majority);
     return startMs - majority.ageMs;
   }

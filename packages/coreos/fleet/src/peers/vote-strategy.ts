@@ -28,6 +28,7 @@ export class VoteStrategy {
   #coordinatorCount = coordinatorStep;
   #lastHeartbeatMs: number | undefined;
   #lastLimitedAttemptMs = -Infinity;
+  #hasSharedMajority = false;
   #backoffEndMs = -Infinity;
 
   constructor(options: { readonly clock: Clock; readonly ttlMs: number }) {
@@ -41,6 +42,12 @@ export class VoteStrategy {
       this.#backoffEndMs = nowMs + backoffTtls * this.#ttlMs;
     this.#lastHeartbeatMs = atMs;
     this.#coordinatorCount = coordinatorStep;
+    this.#hasSharedMajority = false;
+  }
+
+  /** If coordinators that have won stop winning, the outage is probably ending. A fallback would delay that. */
+  recordSharedMajority(): void {
+    this.#hasSharedMajority = true;
   }
 
   recordUselessCoordinators(): void {
@@ -63,7 +70,9 @@ export class VoteStrategy {
       return this.#takeAttempt(timeoutMs) ? { coordinators, timeoutMs } : undefined;
     }
     const isFallback =
-      isolatedMs >= ttlMs * fallbackFraction && this.#takeAttempt(ttlMs / fallbacksPerTtl);
+      !this.#hasSharedMajority &&
+      isolatedMs >= ttlMs * fallbackFraction &&
+      this.#takeAttempt(ttlMs / fallbacksPerTtl);
     return { coordinators: isFallback ? undefined : coordinators };
   }
 

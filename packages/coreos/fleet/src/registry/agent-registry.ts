@@ -33,6 +33,11 @@ export class AgentRegistry {
     const { node } = await this.#keys.read(parts);
     const existing = decodeMachine(node?.value ?? '');
     if (existing !== undefined && existing.publicIp !== machine.publicIp) return false;
+    // A machine that was only late has no news for the watchers.
+    if (node !== undefined && this.#written.has(parts.join('/'))) {
+      await this.renew(machine);
+      return true;
+    }
     const condition = node === undefined ? { prevExist: false } : { prevIndex: node.modifiedIndex };
     const written = await this.#keys.write(parts, encodeMachine(machine), {
       ...condition,

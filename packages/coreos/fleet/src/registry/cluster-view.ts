@@ -25,6 +25,7 @@ export type ClusterViewOptions = {
   /** How often to verify that the view has missed no change. */
   readonly verifyIntervalMs: number;
   readonly enableWatches: boolean;
+  readonly hasSlowHeartbeats?: () => boolean;
 };
 
 /** Changes within this time are picked up by a single update. */
@@ -38,8 +39,9 @@ const retryIntervalMs = 1_000;
 const readPauseFactor = 9;
 /** The events of one ordinary change: a unit's start, or a machine's arrival. */
 const burstEventCounts = { job: 5, machines: 1 };
-/** From this size on, machines poll during a burst. */
-const [pollingMachinesMin, burstPollMs] = [9, 1_000];
+/** From this size on, machines poll during a burst, and let their heartbeats go first. */
+const largeClusterMin = 9;
+const [burstPollMs, heartbeatCheckMs] = [1_000, 500];
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
@@ -55,6 +57,7 @@ export class ClusterView {
   #isWatchLost = false;
   #isFailing = false;
   #isLeading = false;
+  #isClosed = false;
 
   constructor(options: ClusterViewOptions) {
     this.#options = options;
@@ -126,6 +129,7 @@ export class ClusterView {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await this.#updateTask.close();
     for (const mirror of this.#mirrors) mirror.stop();
   }
@@ -148,20 +152,41 @@ export class ClusterView {
     });
   }
 
+  get #isThrottled(): boolean {
+    return !this.#isLeading && (this.#latest?.machines.size ?? 0) >= largeClusterMin;
+  }
+
+  /**
+   * Reads, and the unit starts that follow, would delay slow heartbeats until the machine stops its units.
+   * That causes more reads and starts. The wait is limited, because the store may simply be far away.
+   */
+  async #yieldToHeartbeats(): Promise<void> {
+    const { clock, verifyIntervalMs, hasSlowHeartbeats } = this.#options;
+    const endMs = clock.now() + verifyIntervalMs;
+    while (
+      this.#isThrottled &&
+      hasSlowHeartbeats?.() === true &&
+      !this.#isClosed &&
+      clock.now() < endMs
+    )
+      await clock.sleep(heartbeatCheckMs);
+  }
+
   #getPollMs(name: 'job' | 'machines', lastReadMs: number): number {
-    if (this.#isLeading || (this.#latest?.machines.size ?? 0) < pollingMachinesMin) return 0;
+    if (!this.#isThrottled) return 0;
     // Outage votes rely on a recent list of machines, but the units can wait for a slow store.
     const pauseMs = name === 'job' ? readPauseFactor * lastReadMs : 0;
-    return Math.max(burstPollMs, Math.min(pauseMs, this.#options.verifyIntervalMs / 3));
+    return Math.max(burstPollMs, Math.min(pauseMs, this.#options.verifyIntervalMs));
   }
 
   async #update(): Promise<void> {
     const { clock, enableWatches, verifyIntervalMs } = this.#options;
+    await this.#yieldToHeartbeats();
     const startMs = clock.now();
     const isDue = this.#isWatchLost || startMs >= this.#verifiedAtMs + verifyIntervalMs;
     if (this.#isLeading || !enableWatches || (isDue && !(await this.#verify()))) {
       this.#isWatchLost = false;
-      for (const mirror of this.#mirrors) mirror.invalidate();
+      for (const mirror of this.#mirrors) if (!mirror.isPolling) mirror.invalidate();
     }
     const reads = this.#mirrors.map((mirror) => mirror.readIfStale());
     // No read may outlast a failed round, because it starts a watch.

@@ -60,6 +60,11 @@ export class DirectoryMirror {
     return this.#readAtMs;
   }
 
+  /** Whether a read is already scheduled. */
+  get isPolling(): boolean {
+    return this.#pollTimer !== undefined;
+  }
+
   invalidate(): void {
     this.#isStale = true;
   }
@@ -90,7 +95,7 @@ export class DirectoryMirror {
     const { index } = this.#content;
     // The index goes back when the store is restored from a backup.
     if (storeIndex < index) this.invalidate();
-    if (!this.#isStale && this.#pollTimer === undefined)
+    if (!this.#isStale && !this.isPolling)
       this.#startWatch(Math.max(index, storeIndex - replayedEventsMax) + 1);
   }
 

@@ -234,6 +234,19 @@ describe('in a large cluster', () => {
     for (const id of ids.slice(3)) expect(await machines.keepsUnits(id), id).toBe(true);
   });
 
+  it('the next machines take over from coordinators that reach the store again', async () => {
+    const machines = new Machines(count);
+    await machines.advance(ttlMs / 3, []);
+    for (const id of ids) await machines.keepsUnits(id);
+    await machines.advance((ttlMs * 2) / 3, coordinators);
+    machines.timeoutsMs.length = 0;
+
+    for (const id of ids.slice(3)) await machines.keepsUnits(id);
+
+    for (const id of ids.slice(3)) expect(await machines.keepsUnits(id), id).toBe(true);
+    expect(machines.timeoutsMs.length).toBeLessThan(12 * count);
+  });
+
   it('machines do not escalate again soon after an outage, but still share a majority', async () => {
     const machines = new Machines(count);
     await machines.advance(ttlMs, ids);

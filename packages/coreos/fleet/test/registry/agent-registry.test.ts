@@ -14,13 +14,14 @@ it('does not take a concurrent attempt of the same machine for a duplicate ID', 
   expect(results).toEqual([true, true, true, true]);
 });
 
-it('wakes no watcher with its first heartbeat', async () => {
+it('wakes no watcher with its first heartbeat, or by registering again', async () => {
   const cluster = new TestCluster(client());
   const agent = cluster.agent('m1');
   await agent.announce(machine);
   const { index } = await cluster.registry.assignments();
 
   await agent.renew(machine);
+  await agent.announce(machine);
   await agent.leave();
 
   const events = client().watch(cluster.prefix, { recursive: true, waitIndex: index + 1 });

@@ -16,6 +16,7 @@ let cluster: TestCluster;
 let clock: ManualClock;
 let connection: StoreConnection;
 let view: ClusterView;
+let hasSlowHeartbeats: boolean;
 
 beforeEach(async () => {
   cluster = new TestCluster(client());
@@ -27,6 +28,7 @@ beforeEach(async () => {
     await cluster.submit(unit, 'launched');
     await cluster.place(unit, machineId);
   }
+  hasSlowHeartbeats = false;
   clock = new ManualClock();
   connection = new StoreConnection(client());
   view = new ClusterView({
@@ -37,6 +39,7 @@ beforeEach(async () => {
     logger: silentLogger,
     verifyIntervalMs,
     enableWatches: true,
+    hasSlowHeartbeats: () => hasSlowHeartbeats,
   });
   await catchUp();
   return () => view.close();
@@ -212,6 +215,24 @@ it.each([
     expect(await catchUp()).toEqual(reads);
   },
 );
+
+it.each([
+  [6, 2],
+  [7, 0],
+])('with %i more machines, sends %i reads while heartbeats are slow', async (count, readCount) => {
+  for (let i = 0; i < count; i += 1) await cluster.addMachine(`new${i}`);
+  await catchUp();
+  hasSlowHeartbeats = true;
+
+  view.refresh();
+  await clock.advance(5_000);
+  const keys = [...connection.requestedKeys];
+  hasSlowHeartbeats = false;
+  await clock.advance(1_000);
+
+  expect(keys).toHaveLength(readCount);
+  expect(await catchUp()).toEqual(['job', 'machines']);
+});
 
 it('offers no digest while it cannot read', async () => {
   connection.cutKeys = /\/job$/;

@@ -1,7 +1,6 @@
 import type { Engine } from '@corral/images/engine';
 import { expect, it } from 'vitest';
 import { updateCpuShares } from '../../../../src/nodes/docker/container/cpu-shares.js';
-import type { ClusterKey } from '../../../../src/nodes/docker/engine/labels.js';
 import { testPlan } from '../../../support/plan.js';
 
 it.each([
@@ -22,12 +21,7 @@ it.each([
     const engine = { docker: { getContainer } } as unknown as Engine;
     const { nodes } = testPlan({ runtime: 'docker', central: 3, workers });
 
-    await updateCpuShares(
-      engine,
-      { name: 'a', home: '/a' } as unknown as ClusterKey,
-      nodes,
-      started,
-    );
+    await updateCpuShares(engine, { name: 'a', home: '/a' }, nodes, started);
 
     expect(updates).toEqual(expected);
   },
