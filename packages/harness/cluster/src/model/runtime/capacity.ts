@@ -16,9 +16,10 @@ export const concurrentStartsMin = 5;
 
 /** What one idle node uses. `fleet` comes on top of its runtime's row. */
 const nodeCosts = {
-  process: { memoryMiB: 20, cores: 0.003, openFiles: 25 },
-  docker: { memoryMiB: 45, cores: 0.006, inotifyInstances: 4, neighborEntries: 10 },
-  fleet: { memoryMiB: 20, cores: 0.008 },
+  process: { memoryMiB: 15, cores: 0.003, openFiles: 25 },
+  docker: { memoryMiB: 30, cores: 0.003, inotifyInstances: 4, neighborEntries: 10 },
+  // In an outage, machines also contact the coordinators of their votes.
+  fleet: { memoryMiB: 15, cores: 0.009, inotifyInstances: 0, neighborEntries: 10 },
 } as const;
 /** A cluster that idles at more than this share of the cores has too little left for a failover. */
 const idleLoadMax = 0.5;
@@ -66,7 +67,7 @@ export function listCapacityWarnings(plan: SizedPlan, capacity: Capacity): reado
       `${openFiles} open files, but the hard limit is ${capacity.openFiles}; use fewer workers, or raise "ulimit -Hn" before the cluster starts`,
     );
   for (const { resource, label, name } of containerSysctls) {
-    const needed = count * nodeCosts.docker[resource];
+    const needed = count * nodeCosts.docker[resource] + fleetCount * nodeCosts.fleet[resource];
     const limit = capacity[resource] ?? Infinity;
     if (needed > limit)
       needs.push(
