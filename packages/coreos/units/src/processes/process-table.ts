@@ -37,6 +37,7 @@ let lastScan = new Map<number, ScannedProcess>();
 
 /** Finds the processes that were started with this INVOCATION_ID in their environment. Excludes zombies. */
 export function findInvocationProcesses(invocationId: string): readonly ProcessInfo[] {
+  const inheritedId = readInvocationId(process.pid);
   const scan = new Map<number, ScannedProcess>();
   const processes = listPids().flatMap((pid) => {
     const entry = identify(pid);
@@ -44,15 +45,19 @@ export function findInvocationProcesses(invocationId: string): readonly ProcessI
     scan.set(pid, entry);
     // A process without an ID is read again, because it may be a wrapper that gets one at its exec.
     if (entry.isKernelThread || (entry.invocationId ?? invocationId) !== invocationId) return [];
-    const id = readEnvironment(pid)
-      .find((variable) => variable.startsWith(invocationPrefix))
-      ?.slice(invocationPrefix.length);
+    const id = readInvocationId(pid);
     // So is one that has only inherited the ID of a systemd unit in which this process runs.
-    entry.invocationId = id === process.env['INVOCATION_ID'] ? undefined : id;
+    entry.invocationId = id === inheritedId ? undefined : id;
     return id === invocationId ? (readProcess(pid) ?? []) : [];
   });
   lastScan = scan;
   return processes;
+}
+
+function readInvocationId(pid: number): string | undefined {
+  return readEnvironment(pid)
+    .find((variable) => variable.startsWith(invocationPrefix))
+    ?.slice(invocationPrefix.length);
 }
 
 function identify(pid: number): ScannedProcess | undefined {
