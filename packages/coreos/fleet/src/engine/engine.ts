@@ -8,7 +8,7 @@ import { isLongOutage } from '../model/outage.js';
 import type { SchedulingState } from '../model/snapshot.js';
 import type { PeerQuorum } from '../peers/peer-quorum.js';
 import { planScheduling } from './scheduler.js';
-import type { SchedulingDecision, SchedulingOptions } from './scheduler.js';
+import type { SchedulingDecision, SchedulingOptions, SchedulingTask } from './scheduler.js';
 import type { LeaderElection } from './leader-election.js';
 import {
   findHoldReason,
@@ -19,6 +19,7 @@ import {
 import type { MachineLiveness } from './liveness.js';
 import { EngineMetrics } from './metrics.js';
 import { TaskRunner } from './task-runner.js';
+import { largeClusterMin } from '../registry/cluster-view.js';
 
 export type EngineOptions = {
   readonly machineId: string;
@@ -144,13 +145,14 @@ export class Engine {
     const mayHaveOutageVote = !(await this.#confirmLosses(cluster, options));
     const decision = planScheduling(cluster, { ...options, mayHaveOutageVote });
     this.#logDecision(decision);
-    // The watch may be hanging, and the wait must not end with a view that lacks a returned machine.
-    if (decision.holdReason !== undefined && clock.now() - view.readAtMs >= intervalMs)
-      view.refresh();
-    const isDone = await this.#taskRunner.run(decision.tasks, cluster);
+    const tasks = decision.tasks.filter((task) => !awaitsStop(task, cluster));
+    const isWaiting = decision.holdReason !== undefined || tasks.length < decision.tasks.length;
+    // The watch ignores launched markers and may be hanging, so it cannot be trusted to end the wait.
+    if (isWaiting && clock.now() - view.readAtMs >= intervalMs) view.refresh();
+    const isDone = await this.#taskRunner.run(tasks, cluster);
     // Keep scheduling while units are left on missing machines. The wait for those machines can end
     // without any change to the cluster state.
-    this.#scheduledCluster = isDone && decision.holdReason === undefined ? cluster : undefined;
+    this.#scheduledCluster = isDone && !isWaiting ? cluster : undefined;
   }
 
   /** Whether the missing machines have stopped their units. Polls the others only if that decides a move. */
@@ -195,4 +197,14 @@ export class Engine {
     }
     this.#unplaced = unplaced;
   }
+}
+
+/** A busy machine of a large cluster sees a removal late, so its unit moves only once it has stopped there. */
+function awaitsStop(
+  { kind, unit, machineId }: SchedulingTask,
+  { machines, jobs }: SchedulingState,
+): boolean {
+  if (kind !== 'place' || machines.size < largeClusterMin) return false;
+  const launchedOn = jobs.get(unit)?.launchedOn ?? machineId;
+  return launchedOn !== machineId && machines.has(launchedOn);
 }

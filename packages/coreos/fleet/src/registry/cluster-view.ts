@@ -40,7 +40,7 @@ const readPauseFactor = 9;
 /** The events of one ordinary change: a unit's start, or a machine's arrival. */
 const burstEventCounts = { job: 5, machines: 1 };
 /** From this size on, machines poll during a burst, and let their heartbeats go first. */
-const largeClusterMin = 9;
+export const largeClusterMin = 9;
 const [burstPollMs, heartbeatCheckMs] = [1_000, 500];
 
 export class ClusterView {
@@ -57,7 +57,8 @@ export class ClusterView {
   #isWatchLost = false;
   #isFailing = false;
   #isLeading = false;
-  #isClosed = false;
+  #deferral: { readonly endMs: number; readonly nextCheckMs: number } | undefined;
+  #publishedMachines: EtcdNode | undefined;
 
   constructor(options: ClusterViewOptions) {
     this.#options = options;
@@ -73,7 +74,7 @@ export class ClusterView {
     this.#updateTask = new PeriodicTask({
       clock,
       periodMs: batchDelayMs,
-      idleUntilMs: () => this.#verifiedAtMs + verifyIntervalMs,
+      idleUntilMs: () => this.#deferral?.nextCheckMs ?? this.#verifiedAtMs + verifyIntervalMs,
       retryMs: Math.min(retryIntervalMs, verifyIntervalMs),
       gatherMs: batchDelayMs,
       rest: readPauseFactor,
@@ -129,7 +130,6 @@ export class ClusterView {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
     await this.#updateTask.close();
     for (const mirror of this.#mirrors) mirror.stop();
   }
@@ -157,19 +157,16 @@ export class ClusterView {
   }
 
   /**
-   * Reads, and the unit starts that follow, would delay slow heartbeats until the machine stops its units.
+   * Reads of the units, and the starts that follow, would delay slow heartbeats until the machine stops its units.
    * That causes more reads and starts. The wait is limited, because the store may simply be far away.
    */
-  async #yieldToHeartbeats(): Promise<void> {
+  #deferIfSlow(): boolean {
     const { clock, verifyIntervalMs, hasSlowHeartbeats } = this.#options;
-    const endMs = clock.now() + verifyIntervalMs;
-    while (
-      this.#isThrottled &&
-      hasSlowHeartbeats?.() === true &&
-      !this.#isClosed &&
-      clock.now() < endMs
-    )
-      await clock.sleep(heartbeatCheckMs);
+    const nowMs = clock.now();
+    const endMs = this.#deferral?.endMs ?? nowMs + verifyIntervalMs;
+    if (!this.#isThrottled || hasSlowHeartbeats?.() !== true || nowMs >= endMs) return false;
+    this.#deferral = { endMs, nextCheckMs: nowMs + heartbeatCheckMs };
+    return true;
   }
 
   #getPollMs(name: 'job' | 'machines', lastReadMs: number): number {
@@ -181,7 +178,12 @@ export class ClusterView {
 
   async #update(): Promise<void> {
     const { clock, enableWatches, verifyIntervalMs } = this.#options;
-    await this.#yieldToHeartbeats();
+    const [jobs, machines] = this.#mirrors;
+    if (this.#deferIfSlow()) {
+      await machines.readIfStale();
+      if (machines.content.node !== this.#publishedMachines) await this.#publish();
+      return;
+    }
     const startMs = clock.now();
     const isDue = this.#isWatchLost || startMs >= this.#verifiedAtMs + verifyIntervalMs;
     if (this.#isLeading || !enableWatches || (isDue && !(await this.#verify()))) {
@@ -192,14 +194,22 @@ export class ClusterView {
     // No read may outlast a failed round, because it starts a watch.
     await Promise.allSettled(reads);
     await Promise.all(reads);
+    // Count from the end, so that a slow store gets a pause.
+    if (isDue || Math.min(jobs.readAtMs, machines.readAtMs) >= startMs)
+      this.#verifiedAtMs = clock.now();
+    await this.#publish();
+    this.#deferral = undefined;
+  }
+
+  async #publish(): Promise<void> {
     const [jobs, machines] = this.#mirrors;
+    const { node } = machines.content;
     const cluster = await this.#decoder.decodeAssignments(jobs.content, machines.content);
     this.#latest = cluster;
     this.#digest = undefined;
     this.#isFailing = false;
     this.#readAtMs = Math.min(jobs.readAtMs, machines.readAtMs);
-    // Count from the end, so that a slow store gets a pause.
-    if (isDue || this.#readAtMs >= startMs) this.#verifiedAtMs = clock.now();
+    this.#publishedMachines = node;
     for (const listener of this.#listeners) listener(cluster);
   }
 

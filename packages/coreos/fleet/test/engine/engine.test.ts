@@ -8,7 +8,7 @@ import { LeaderElection } from '../../src/engine/leader-election.js';
 import { EngineLeaseStore } from '../../src/registry/engine-lease-store.js';
 import type { PeerQuorum } from '../../src/peers/peer-quorum.js';
 import { Placements } from '../../src/registry/placements.js';
-import { TestCluster } from '../support/cluster.js';
+import { TestCluster, sleepText } from '../support/cluster.js';
 import { StoreConnection } from '../support/store-connection.js';
 import { useStore } from '../support/store.js';
 import { digestOf } from '../../src/registry/digest.js';
@@ -143,6 +143,19 @@ describe('the leading engine', () => {
     await waitFor(async () =>
       expect(await readPlacements()).toEqual({ 'a.service': undefined, 'b.service': 'm2' }),
     );
+  });
+
+  it('moves a unit off a live machine of a large cluster only after it has stopped there', async () => {
+    for (let i = 1; i <= 9; i += 1) await cluster.addMachine(`m${i}`);
+    await cluster.run('a.service', 'm2', `${sleepText}[X-Fleet]\nMachineID=m3\n`);
+    await cluster.submit('b.service', 'launched');
+
+    startEngine('m1', { leaseMs: 60_000 });
+    await waitFor(async () => expect((await readPlacements())['b.service']).toBeDefined());
+    expect((await readPlacements())['a.service']).toBeUndefined();
+
+    await cluster.agent('m2').clearLaunched('a.service');
+    await waitFor(async () => expect((await readPlacements())['a.service']).toBe('m3'));
   });
 
   it('lets another engine take over when it is closed', async () => {

@@ -218,7 +218,7 @@ it.each([
 
 it.each([
   [6, 2],
-  [7, 0],
+  [7, 1],
 ])('with %i more machines, sends %i reads while heartbeats are slow', async (count, readCount) => {
   for (let i = 0; i < count; i += 1) await cluster.addMachine(`new${i}`);
   await catchUp();
@@ -228,10 +228,11 @@ it.each([
   await clock.advance(5_000);
   const keys = [...connection.requestedKeys];
   hasSlowHeartbeats = false;
-  await clock.advance(1_000);
+  await connection.waitUntilIdle();
+  await clock.advance(2_000);
 
   expect(keys).toHaveLength(readCount);
-  expect(await catchUp()).toEqual(['job', 'machines']);
+  expect((await catchUp()).toSorted()).toEqual(['job', 'machines']);
 });
 
 it('offers no digest while it cannot read', async () => {
