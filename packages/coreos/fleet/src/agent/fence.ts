@@ -52,6 +52,8 @@ const [lateHeartbeatFraction, stopMarginFraction] = [1 / 4, 1 / 12];
 export class Fence {
   readonly #options: FenceOptions;
   readonly #checkTask: PeriodicTask;
+  /** Separate from the check, so that a slow vote delays no probe. */
+  readonly #voteTask: PeriodicTask;
   readonly #stopTask: PeriodicTask;
   #deadlineTimer: Timer;
   #countdownFromMs: number;
@@ -77,14 +79,22 @@ export class Fence {
     });
     this.#countdownFromMs = clock.now() - (storage.ageMs() ?? 0);
     this.#deadlineTimer = this.#scheduleDeadline();
-    this.#checkTask = new PeriodicTask({
+    const whileLate = {
       clock,
+      logger,
       periodMs: ttlMs / checksPerTtl,
       idleUntilMs: () => this.#lateFromMs,
       gatherMs: 0,
+    };
+    this.#checkTask = new PeriodicTask({
+      ...whileLate,
       round: () => this.#check(),
-      logger,
       failure: 'cannot list the etcd members',
+    });
+    this.#voteTask = new PeriodicTask({
+      ...whileLate,
+      round: () => this.#pollPeers(),
+      failure: 'cannot poll the other machines',
     });
   }
 
@@ -97,7 +107,7 @@ export class Fence {
   }
 
   async close(): Promise<void> {
-    await this.#checkTask.close();
+    await Promise.all([this.#checkTask.close(), this.#voteTask.close()]);
     this.#deadlineTimer.cancel();
     await this.#stopTask.close();
     this.#options.members.close();
@@ -137,7 +147,6 @@ export class Fence {
     const isNeeded = clock.now() - this.#countdownFromMs >= ttlMs * lateHeartbeatFraction;
     const isInTime = isLongOutage(this.#deadlineMs - clock.now(), ttlMs);
     if (this.#outage !== undefined || (isNeeded && isInTime)) await this.#probeMembers();
-    await this.#pollPeers();
   }
 
   async #probeMembers(): Promise<void> {

@@ -51,7 +51,7 @@ export class VoteStrategy {
   }
 
   recordUselessCoordinators(): void {
-    if (this.#clock.now() >= this.#backoffEndMs) this.#coordinatorCount += coordinatorStep;
+    this.#coordinatorCount += this.#clock.now() < this.#backoffEndMs ? 1 : coordinatorStep;
   }
 
   /** `candidates` are the voters that rank before this machine, in order. Returns undefined if it must wait. */
@@ -62,6 +62,10 @@ export class VoteStrategy {
   ): VoteAttempt<Peer> | undefined {
     if (machineCount <= directPollMachinesMax) return { coordinators: undefined };
     const ttlMs = this.#ttlMs;
+    // The coordinators may still vote, but be unable to win, as after a restart.
+    if (this.#hasSharedMajority && isolatedMs >= ttlMs / 2) {
+      this.#coordinatorCount = Math.max(this.#coordinatorCount, 2 * coordinatorStep);
+    }
     const count = this.#coordinatorCount;
     const coordinators = candidates.length < count ? undefined : candidates.slice(0, count);
     if (coordinators !== undefined && isolatedMs < ttlMs * askFraction) return undefined;

@@ -225,14 +225,19 @@ describe('in a large cluster', () => {
     expect(await machines.keepsUnits('m9')).toBe(false);
   });
 
-  it('the next machines take over from silent coordinators', async () => {
-    const machines = new Machines(count);
-    machines.unreachable = coordinators;
-    await machines.advance(ttlMs / 3, []);
-    for (const id of ids.slice(3)) await machines.keepsUnits(id);
+  it.each([0, ttlMs])(
+    'the next machines take over from silent coordinators, after an earlier outage of %i ms',
+    async (ms) => {
+      const machines = new Machines(count);
+      await machines.advance(ms, ids);
+      machines.unreachable = coordinators;
+      await machines.advance(ttlMs / 3, []);
+      for (const id of ids.slice(3)) await machines.keepsUnits(id);
+      await machines.advance(ttlMs / 5, []);
 
-    for (const id of ids.slice(3)) expect(await machines.keepsUnits(id), id).toBe(true);
-  });
+      for (const id of ids.slice(3)) expect(await machines.keepsUnits(id), id).toBe(true);
+    },
+  );
 
   it('the next machines take over from coordinators that reach the store again', async () => {
     const machines = new Machines(count);
@@ -247,7 +252,7 @@ describe('in a large cluster', () => {
     expect(machines.timeoutsMs.length).toBeLessThan(12 * count);
   });
 
-  it('machines do not escalate again soon after an outage, but still share a majority', async () => {
+  it('machines escalate only slowly soon after an outage, but still share a majority', async () => {
     const machines = new Machines(count);
     await machines.advance(ttlMs, ids);
     machines.unreachable = ids;
@@ -255,7 +260,7 @@ describe('in a large cluster', () => {
       await machines.advance(ttlMs / 24, []);
       for (const id of ids) await machines.keepsUnits(id);
     }
-    expect(machines.timeoutsMs.length).toBeLessThan(20 * count);
+    expect(machines.timeoutsMs.length).toBeLessThan(25 * count);
 
     machines.unreachable = [];
     await machines.advance(ttlMs / 5, []);
