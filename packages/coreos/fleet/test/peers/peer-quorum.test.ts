@@ -246,8 +246,6 @@ describe('in a large cluster', () => {
     await machines.advance((ttlMs * 2) / 3, coordinators);
     machines.timeoutsMs.length = 0;
 
-    for (const id of ids.slice(3)) await machines.keepsUnits(id);
-
     for (const id of ids.slice(3)) expect(await machines.keepsUnits(id), id).toBe(true);
     expect(machines.timeoutsMs.length).toBeLessThan(12 * count);
   });
