@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { silentLogger } from '@corral/kit';
 import { rawFetch } from '@corral/kit/testing';
@@ -90,5 +90,5 @@ it('handles SIGHUP, SIGUSR1 and SIGTERM by reloading, dumping state and deregist
   expect(await exited).toEqual([0, null]);
   expect(JSON.parse(stdout)).toMatchObject({ Agent: { machineId: 'm1' }, UnitStateGenerator: [] });
   expect(await readMachine()).toBeUndefined();
-  expect(readFileSync(join(dir, 'calls'), 'utf8')).toContain('systemctl --all');
+  expect(existsSync(join(dir, 'calls')), 'a fleetd without units ran a program').toBe(false);
 });
