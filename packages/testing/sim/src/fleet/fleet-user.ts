@@ -26,6 +26,8 @@ export class FleetUser {
   readonly desiredUnits = new Map<string, DesiredUnit>();
   /** A unit appears here before it is submitted, because machines may start it before the user gets a response. */
   readonly globalUnits = new Set<string>();
+  /** When the registry last accepted a request to stop each unit. */
+  readonly stopRequestTimes = new Map<string, number>();
   readonly #sim: ClientContext;
   readonly #prng: Prng;
   readonly #registry: Registry;
@@ -95,6 +97,7 @@ export class FleetUser {
   async #toggle(name: string, desired: DesiredUnit): Promise<void> {
     const targetState = desired.targetState === 'launched' ? 'loaded' : 'launched';
     await this.#retryUntilDone(() => this.#registry.setTargetState(name, targetState));
+    if (targetState === 'loaded') this.stopRequestTimes.set(name, this.#sim.loop.now);
     this.desiredUnits.set(name, { ...desired, targetState });
     this.#sim.log(`the user sets the target state of ${name} to ${targetState}`);
   }

@@ -12,6 +12,8 @@ import type { DesiredUnit } from './fleet-user.js';
 const zones = ['a', 'b'];
 /** How long a lost machine's units may stay down after its TTL has expired. */
 const rescheduleTimeoutMs = 5_000;
+/** How long a requested stop may take. It can end after the user has started the unit again. */
+const stopDelayMaxMs = 1_500;
 
 export class FleetWorkload {
   readonly #sim: ClientContext;
@@ -92,8 +94,12 @@ export class FleetWorkload {
   #checkUnitChange(host: string, unit: string, isActive: boolean): void {
     const { verdicts, options } = this.#sim;
     this.#sim.log(`${host} ${isActive ? 'runs' : 'has stopped'} ${unit}`);
+    const stopRequestAgeMs =
+      this.#sim.loop.now - (this.#user.stopRequestTimes.get(unit) ?? -Infinity);
     const shouldRun =
-      this.#user.desiredUnits.get(unit)?.targetState === 'launched' && !this.#user.isBusy;
+      this.#user.desiredUnits.get(unit)?.targetState === 'launched' &&
+      !this.#user.isBusy &&
+      stopRequestAgeMs > stopDelayMaxMs;
     const hasOnlyStoreOutages = !this.#hasMachineFault && Object.keys(options.everyMs).length === 0;
     verdicts.expect(
       isActive || !shouldRun || !hasOnlyStoreOutages,
