@@ -130,7 +130,9 @@ export function describeScale({
   const lines = rows.map(([name = '', ...cells]) =>
     [
       name.padEnd(18),
-      ...cells.map((cell, i) => cell.padStart((columns[i + 1]?.length ?? 0) + 3)),
+      ...cells.map((cell, i) =>
+        cell.padStart(Math.max(...rows.map((other) => other[i + 1]?.length ?? 0)) + 3),
+      ),
     ].join(''),
   );
   return [
