@@ -19,7 +19,7 @@ import {
 import type { MachineLiveness } from './liveness.js';
 import { EngineMetrics } from './metrics.js';
 import { TaskRunner } from './task-runner.js';
-import { largeClusterMin } from '../registry/cluster-view.js';
+import { largeClusterMin } from '../model/cluster-size.js';
 
 export type EngineOptions = {
   readonly machineId: string;

@@ -5,6 +5,7 @@
 // itself. But overload looks the same, and escalation would prolong it. So a machine backs off for a while
 // after its heartbeats return.
 import type { Clock } from '@corral/kit';
+import { largeClusterMin } from '../model/cluster-size.js';
 
 export type VoteAttempt<Peer> = {
   /** The machines to ask for their majority. If undefined, this machine polls all others. */
@@ -13,9 +14,7 @@ export type VoteAttempt<Peer> = {
   readonly timeoutMs?: number;
 };
 
-/** Up to this many machines all poll for themselves. */
-const directPollMachinesMax = 8;
-/** The number of coordinators. As many are added whenever none of them casts a vote. */
+/** The number of coordinators. Outside a backoff, as many are added whenever none of them casts a vote. */
 const coordinatorStep = 3;
 /** The fractions of the TTL, since the last heartbeat or majority, after which a machine asks and polls. */
 const [askFraction, fallbackFraction] = [1 / 4, 2 / 3];
@@ -60,7 +59,7 @@ export class VoteStrategy {
     machineCount: number,
     isolatedMs: number,
   ): VoteAttempt<Peer> | undefined {
-    if (machineCount <= directPollMachinesMax) return { coordinators: undefined };
+    if (machineCount < largeClusterMin) return { coordinators: undefined };
     const ttlMs = this.#ttlMs;
     // The coordinators may still vote, but be unable to win, as after a restart.
     if (this.#hasSharedMajority && isolatedMs >= ttlMs / 2) {

@@ -15,6 +15,7 @@ import { EngineLeaseStore } from './engine-lease-store.js';
 import { RegistryKeys } from './keys.js';
 import { RegistryDecoder } from './registry-decoder.js';
 import { UnitFileStore } from './unit-file-store.js';
+import { largeClusterMin } from '../model/cluster-size.js';
 
 export type ClusterViewOptions = {
   readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
@@ -39,8 +40,6 @@ const retryIntervalMs = 1_000;
 const readPauseFactor = 9;
 /** The events of one ordinary change: a unit's start, or a machine's arrival. */
 const burstEventCounts = { job: 5, machines: 1 };
-/** From this size on, machines poll during a burst, and let their heartbeats go first. */
-export const largeClusterMin = 9;
 const [burstPollMs, heartbeatCheckMs] = [1_000, 500];
 
 export class ClusterView {
