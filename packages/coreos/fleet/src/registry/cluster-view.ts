@@ -41,6 +41,10 @@ const readPauseFactor = 9;
 /** The events of one ordinary change: a unit's start, or a machine's arrival. */
 const burstEventCounts = { job: 5, machines: 1 };
 const [burstPollMs, heartbeatCheckMs] = [1_000, 500];
+/** The units that all machines together read per millisecond during a burst. This limits the load on the store. */
+const polledUnitsPerMs = 1;
+/** A request costs about as much as this many units in its response. */
+const unitsPerRequest = 15;
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
@@ -171,8 +175,15 @@ export class ClusterView {
   #getPollMs(name: 'job' | 'machines', lastReadMs: number): number {
     if (!this.#isThrottled) return 0;
     // Outage votes rely on a recent list of machines, but the units can wait for a slow store.
-    const pauseMs = name === 'job' ? readPauseFactor * lastReadMs : 0;
-    return Math.max(burstPollMs, Math.min(pauseMs, this.#options.verifyIntervalMs));
+    if (name === 'machines') return burstPollMs;
+    const { machineId, verifyIntervalMs } = this.#options;
+    const ids = [...(this.#latest?.machines.keys() ?? [])];
+    const unitCount = (this.#mirrors[0].content.node?.nodes.length ?? 0) + unitsPerRequest;
+    // Different intervals keep the machines from reading, and starting their units, all at once.
+    const spread = 0.5 + ids.filter((id) => id < machineId).length / ids.length;
+    const shareMs = (spread * ids.length * unitCount) / polledUnitsPerMs;
+    const pauseMs = Math.max(shareMs, readPauseFactor * lastReadMs);
+    return Math.max(burstPollMs, Math.min(pauseMs, verifyIntervalMs));
   }
 
   async #update(): Promise<void> {

@@ -106,6 +106,14 @@ export class DirectoryMirror {
     this.#pollTimer = undefined;
   }
 
+  /** The first read after a quiet period comes soon, because most bursts are short. */
+  #startPolling(): void {
+    const { clock, getPollMs } = this.#options;
+    const pollMs = getPollMs(0);
+    const windowEndMs = this.#burst.startMs + Math.min(pollMs, burstWindowMs);
+    this.#pollAfter(Math.max(0, Math.max(windowEndMs, this.#readAtMs + pollMs) - clock.now()));
+  }
+
   #pollAfter(delayMs: number): void {
     this.#pollTimer = this.#options.clock.setTimer(delayMs, () => this.#requestRead());
   }
@@ -134,7 +142,7 @@ export class DirectoryMirror {
   }
 
   async #follow(waitIndex: number, signal: AbortSignal): Promise<void> {
-    const { etcd, name, clock, getPollMs } = this.#options;
+    const { etcd, name } = this.#options;
     const key = this.#keys.path([name]);
     let isFirst = true;
     for await (const event of etcd.watch(key, { recursive: true, waitIndex, signal })) {
@@ -145,7 +153,7 @@ export class DirectoryMirror {
       const next = this.#apply(event, isBacklog);
       if (next === 'follow') continue;
       if (next === 'read') this.#requestRead();
-      else this.#pollAfter(Math.max(0, this.#burst.startMs + getPollMs(0) - clock.now()));
+      else this.#startPolling();
       return;
     }
   }
