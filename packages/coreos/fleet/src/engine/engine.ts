@@ -8,7 +8,7 @@ import { isLongOutage } from '../model/outage.js';
 import type { SchedulingState } from '../model/snapshot.js';
 import type { PeerQuorum } from '../peers/peer-quorum.js';
 import { planScheduling } from './scheduler.js';
-import type { SchedulingDecision, SchedulingOptions, SchedulingTask } from './scheduler.js';
+import type { SchedulingDecision, SchedulingOptions } from './scheduler.js';
 import type { LeaderElection } from './leader-election.js';
 import {
   findHoldReason,
@@ -19,7 +19,6 @@ import {
 import type { MachineLiveness } from './liveness.js';
 import { EngineMetrics } from './metrics.js';
 import { TaskRunner } from './task-runner.js';
-import { largeClusterMin } from '../model/cluster-size.js';
 
 export type EngineOptions = {
   readonly machineId: string;
@@ -145,11 +144,10 @@ export class Engine {
     const mayHaveOutageVote = !(await this.#confirmLosses(cluster, options));
     const decision = planScheduling(cluster, { ...options, mayHaveOutageVote });
     this.#logDecision(decision);
-    const tasks = decision.tasks.filter((task) => !awaitsStop(task, cluster));
-    const isWaiting = decision.holdReason !== undefined || tasks.length < decision.tasks.length;
-    // The watch ignores launched markers and may be hanging, so it cannot be trusted to end the wait.
+    const isWaiting = decision.holdReason !== undefined;
+    // The watch may be hanging, so it cannot be trusted to end the wait.
     if (isWaiting && clock.now() - view.readAtMs >= intervalMs) view.refresh();
-    const isDone = await this.#taskRunner.run(tasks, cluster);
+    const isDone = await this.#taskRunner.run(decision.tasks, cluster);
     // Keep scheduling while units are left on missing machines. The wait for those machines can end
     // without any change to the cluster state.
     this.#scheduledCluster = isDone && !isWaiting ? cluster : undefined;
@@ -197,14 +195,4 @@ export class Engine {
     }
     this.#unplaced = unplaced;
   }
-}
-
-/** A busy machine of a large cluster sees a removal late, so its unit moves only once it has stopped there. */
-function awaitsStop(
-  { kind, unit, machineId }: SchedulingTask,
-  { machines, jobs }: SchedulingState,
-): boolean {
-  if (kind !== 'place' || machines.size < largeClusterMin) return false;
-  const launchedOn = jobs.get(unit)?.launchedOn ?? machineId;
-  return launchedOn !== machineId && machines.has(launchedOn);
 }

@@ -9,6 +9,7 @@ import type { Placements } from '../registry/placements.js';
 import type { LeaderElection } from './leader-election.js';
 import type { EngineMetrics } from './metrics.js';
 import type { SchedulingTask } from './scheduler.js';
+import { largeClusterMin } from '../model/cluster-size.js';
 
 export type TaskRunnerOptions = {
   readonly view: Pick<ClusterView, 'refresh'>;
@@ -29,7 +30,7 @@ export class TaskRunner {
     this.#options = options;
   }
 
-  /** Returns false if the lease ended first. */
+  /** Returns false if the lease ended first, or a unit has to wait. */
   async run(tasks: readonly SchedulingTask[], { machines }: SchedulingState): Promise<boolean> {
     const removals = tasks.filter(({ kind }) => kind === 'remove');
     for (const { unit, machineId } of removals) {
@@ -42,7 +43,21 @@ export class TaskRunner {
     if (reversals.length > 0) this.#options.view.refresh();
     if (!(await this.#runAll(reversals))) return false;
     this.#uncheckedRemovals.clear();
-    return reversals.length > 0 || this.#runAll(additions);
+    if (reversals.length > 0) return true;
+    return this.#runAll(additions, (task) => this.#awaitsUnload(task, machines));
+  }
+
+  /**
+   * A machine of a large cluster can see a removal late, so the unit waits until that machine has unloaded it.
+   * Unlike the launched marker, the unit's state outlasts `fleetctl destroy`.
+   */
+  async #awaitsUnload(
+    { unit, machineId }: SchedulingTask,
+    machines: SchedulingState['machines'],
+  ): Promise<boolean> {
+    if (machines.size < largeClusterMin) return false;
+    const reporters = await this.#options.placements.listReporters(unit);
+    return reporters.some((id) => id !== machineId && machines.has(id));
   }
 
   async #findReversals(additions: readonly SchedulingTask[]): Promise<readonly SchedulingTask[]> {
@@ -56,16 +71,23 @@ export class TaskRunner {
     });
   }
 
-  async #runAll(tasks: readonly SchedulingTask[]): Promise<boolean> {
+  async #runAll(
+    tasks: readonly SchedulingTask[],
+    mustWait?: (task: SchedulingTask) => Promise<boolean>,
+  ): Promise<boolean> {
     const { leadership, metrics } = this.#options;
+    let isDone = true;
     for (let offset = 0; offset < tasks.length; offset += concurrentTasksMax) {
-      if (!leadership.isLeading) return false;
       const batch = tasks.slice(offset, offset + concurrentTasksMax);
+      const waits = mustWait === undefined ? [] : await Promise.all(batch.map(mustWait));
+      if (!leadership.isLeading) return false;
+      const ready = batch.filter((_, i) => waits[i] !== true);
+      isDone &&= ready.length === batch.length;
       await Promise.all(
-        batch.map((task) => metrics.measureTask(task.kind, () => this.#runTask(task))),
+        ready.map((task) => metrics.measureTask(task.kind, () => this.#runTask(task))),
       );
     }
-    return true;
+    return isDone;
   }
 
   async #runTask(task: SchedulingTask): Promise<void> {

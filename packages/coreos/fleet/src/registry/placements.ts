@@ -3,6 +3,7 @@
 import type { EtcdClient } from '@corral/etcd-client';
 import { RegistryKeys } from './keys.js';
 import { decodeMachine } from './encoding.js';
+import { keyBasename } from './directories.js';
 
 export class Placements {
   readonly #keys: RegistryKeys;
@@ -20,6 +21,12 @@ export class Placements {
   async isRegistered(machineId: string): Promise<boolean> {
     const { node } = await this.#keys.read(['machines', machineId, 'object']);
     return decodeMachine(node?.value ?? '')?.id === machineId;
+  }
+
+  /** Returns the IDs of the machines that publish a state of the unit, which they do while it is loaded. */
+  async listReporters(unit: string): Promise<readonly string[]> {
+    const { node } = await this.#keys.read(['states', unit]);
+    return node?.nodes.map(keyBasename) ?? [];
   }
 
   /** Unassigns a unit from a machine. Returns false if it is not assigned to that machine. */
