@@ -42,6 +42,8 @@ export type FleetdOptions = {
   readonly etcd: EtcdClientOptions;
   /** Carries outage votes to the reports port of other machines. Defaults to HTTP. */
   readonly peerTransport?: Transport;
+  /** While this returns true, a machine of a large cluster requests fewer outage votes. */
+  readonly isHostOverloaded?: () => boolean;
   readonly machineId: string;
   readonly publicIp: () => string;
   readonly units: UnitManager;
@@ -113,6 +115,7 @@ export class Fleetd {
       view,
       clock,
       voter: this.voter,
+      isHostOverloaded: options.isHostOverloaded,
       transport: options.peerTransport ?? new HttpTransport({ dialMap: options.etcd.dialMap }),
       port: config.reportsPort,
       ttlMs: agentTtlMs,

@@ -23,6 +23,7 @@ export type PeerQuorumOptions = {
   /** The TTL of the engine lease, which must outlast an engine's poll. */
   readonly leaseMs: number;
   readonly movesInMinority: boolean;
+  readonly isHostOverloaded?: (() => boolean) | undefined;
 };
 
 type Peer = Pick<Machine, 'id' | 'publicIp' | 'isEngineDisabled' | 'canVote'>;
@@ -61,7 +62,7 @@ export class PeerQuorum {
   /** Records a successful heartbeat, which ends this machine's part in an outage. */
   recordHeartbeat(atMs: number): void {
     this.#options.voter.recordHeartbeat(atMs);
-    this.#strategy.recordHeartbeat(atMs);
+    this.#strategy.recordHeartbeat();
   }
 
   /** Returns the start of a poll that was won. No engine reschedules units within one TTL from then. */

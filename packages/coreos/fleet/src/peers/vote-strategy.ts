@@ -2,8 +2,8 @@
 // would overload a large cluster. So there, a few coordinators poll, and the others ask them for the result.
 //
 // A machine that gets no result escalates: it counts more machines as coordinators, and finally polls for
-// itself. But overload looks the same, and escalation would prolong it. So a machine backs off for a while
-// after its heartbeats return.
+// itself. But machines that share an overloaded host get no results either, and escalation would prolong
+// the overload. So a machine escalates only slowly while its host is overloaded.
 import type { Clock } from '@corral/kit';
 import { largeClusterMin } from '../model/cluster-size.js';
 
@@ -14,43 +14,42 @@ export type VoteAttempt<Peer> = {
   readonly timeoutMs?: number;
 };
 
-/** The number of coordinators. Outside a backoff, as many are added whenever none of them casts a vote. */
+/** The number of coordinators. Without overload, as many are added whenever none of them casts a vote. */
 const coordinatorStep = 3;
 /** The fractions of the TTL, since the last heartbeat or majority, after which a machine asks and polls. */
 const [askFraction, fallbackFraction] = [1 / 4, 2 / 3];
 const fallbacksPerTtl = 8;
-const [backoffTtls, backoffAttemptsPerTtl] = [3, 5];
+const overloadedAttemptsPerTtl = 5;
 
 export class VoteStrategy {
   readonly #clock: Clock;
   readonly #ttlMs: number;
+  readonly #isHostOverloaded: () => boolean;
   #coordinatorCount = coordinatorStep;
-  #lastHeartbeatMs: number | undefined;
   #lastLimitedAttemptMs = -Infinity;
   #hasSharedMajority = false;
-  #backoffEndMs = -Infinity;
 
-  constructor(options: { readonly clock: Clock; readonly ttlMs: number }) {
+  constructor(options: {
+    readonly clock: Clock;
+    readonly ttlMs: number;
+    readonly isHostOverloaded?: (() => boolean) | undefined;
+  }) {
     this.#clock = options.clock;
     this.#ttlMs = options.ttlMs;
+    this.#isHostOverloaded = options.isHostOverloaded ?? (() => false);
   }
 
-  recordHeartbeat(atMs: number): void {
-    const nowMs = this.#clock.now();
-    if (nowMs - (this.#lastHeartbeatMs ?? nowMs) >= this.#ttlMs * fallbackFraction)
-      this.#backoffEndMs = nowMs + backoffTtls * this.#ttlMs;
-    this.#lastHeartbeatMs = atMs;
+  recordHeartbeat(): void {
     this.#coordinatorCount = coordinatorStep;
     this.#hasSharedMajority = false;
   }
 
-  /** If coordinators that have won stop winning, the outage is probably ending. A fallback would delay that. */
   recordSharedMajority(): void {
     this.#hasSharedMajority = true;
   }
 
   recordUselessCoordinators(): void {
-    this.#coordinatorCount += this.#clock.now() < this.#backoffEndMs ? 1 : coordinatorStep;
+    this.#coordinatorCount += this.#isHostOverloaded() ? 1 : coordinatorStep;
   }
 
   /** `candidates` are the voters that rank before this machine, in order. Returns undefined if it must wait. */
@@ -68,14 +67,12 @@ export class VoteStrategy {
     const count = this.#coordinatorCount;
     const coordinators = candidates.length < count ? undefined : candidates.slice(0, count);
     if (coordinators !== undefined && isolatedMs < ttlMs * askFraction) return undefined;
-    if (this.#clock.now() < this.#backoffEndMs) {
-      const timeoutMs = ttlMs / backoffAttemptsPerTtl;
+    if (this.#isHostOverloaded()) {
+      const timeoutMs = ttlMs / overloadedAttemptsPerTtl;
       return this.#takeAttempt(timeoutMs) ? { coordinators, timeoutMs } : undefined;
     }
     const isFallback =
-      !this.#hasSharedMajority &&
-      isolatedMs >= ttlMs * fallbackFraction &&
-      this.#takeAttempt(ttlMs / fallbacksPerTtl);
+      isolatedMs >= ttlMs * fallbackFraction && this.#takeAttempt(ttlMs / fallbacksPerTtl);
     return { coordinators: isFallback ? undefined : coordinators };
   }
 

@@ -225,11 +225,10 @@ describe('in a large cluster', () => {
     expect(await machines.keepsUnits('m9')).toBe(false);
   });
 
-  it.each([0, ttlMs])(
-    'the next machines take over from silent coordinators, after an earlier outage of %i ms',
-    async (ms) => {
-      const machines = new Machines(count);
-      await machines.advance(ms, ids);
+  it.each([false, true])(
+    'the next machines take over from silent coordinators, on an overloaded host: %s',
+    async (isOverloaded) => {
+      const machines = new Machines(count, { isHostOverloaded: () => isOverloaded });
       machines.unreachable = coordinators;
       await machines.advance(ttlMs / 3, []);
       for (const id of ids.slice(3)) await machines.keepsUnits(id);
@@ -250,9 +249,24 @@ describe('in a large cluster', () => {
     expect(machines.timeoutsMs.length).toBeLessThan(12 * count);
   });
 
-  it('machines escalate only slowly soon after an outage, but still share a majority', async () => {
-    const machines = new Machines(count);
-    await machines.advance(ttlMs, ids);
+  it.each(['an earlier outage', 'a shared majority'])(
+    'units survive the loss of the first 19 machines after %s',
+    async (history) => {
+      const machines = new Machines(count);
+      if (history === 'an earlier outage') await machines.advance(ttlMs, ids);
+      else {
+        await machines.advance(ttlMs / 3, []);
+        for (const id of ids) await machines.keepsUnits(id);
+      }
+      machines.unreachable = ids.slice(0, 19);
+      await machines.advance((ttlMs * 2) / 3, []);
+
+      for (const id of ids.slice(19)) expect(await machines.keepsUnits(id), id).toBe(true);
+    },
+  );
+
+  it('machines escalate only slowly on an overloaded host, but still share a majority', async () => {
+    const machines = new Machines(count, { isHostOverloaded: () => true });
     machines.unreachable = ids;
     for (let check = 0; check < 22; check += 1) {
       await machines.advance(ttlMs / 24, []);
