@@ -55,9 +55,12 @@ export class StatePublisher {
   markChanged(unit: string): void {
     const { units, loaded } = this.#options;
     // A machine without units has no reason to follow systemd.
-    this.#unsubscribe ??= units.onChange(({ name }) => {
-      if (loaded.byName.has(name)) this.#markDirty(name);
-    });
+    this.#unsubscribe ??= units.onChange(
+      ({ name }) => {
+        if (loaded.byName.has(name)) this.#markDirty(name);
+      },
+      (name) => loaded.byName.has(name),
+    );
     this.#markDirty(unit);
   }
 

@@ -15,17 +15,21 @@ const notFoundState = formatStates(notFoundStatus(''));
 
 export class ChangeTracker {
   readonly #source: StateSource;
+  readonly #isWanted: (name: string) => boolean;
   readonly #lastStates = new Map<string, string>();
 
-  constructor(source: StateSource) {
+  constructor(source: StateSource, isWanted: (name: string) => boolean = () => true) {
     this.#source = source;
+    this.#isWanted = isWanted;
   }
 
   /** Returns the changes since the last successful call. Calls must not overlap. */
   async findChanges(options: { readonly mayFilesDiffer: boolean }): Promise<readonly UnitStatus[]> {
     const listed = await this.#source.list();
+    for (const name of this.#lastStates.keys())
+      if (!this.#isWanted(name)) this.#lastStates.delete(name);
     const names = [...listed.keys()].filter(
-      (name) => listed.get(name) !== this.#lastStates.get(name),
+      (name) => this.#isWanted(name) && listed.get(name) !== this.#lastStates.get(name),
     );
     // systemd drops stopped units from the list, so query those by name. A unit that is known to
     // have stopped can only change with its file.

@@ -41,9 +41,9 @@ export function localSystemdUnitManager(
       return files.filter((name) => isUnitName(name) && !/^[^@]*@\.\w+$/.test(name));
     },
 
-    onChange(listener) {
+    onChange(listener, isWanted) {
       const controller = new AbortController();
-      const tracker = new ChangeTracker({ list, states });
+      const tracker = new ChangeTracker({ list, states }, isWanted);
       void watch(client, tracker, { clock, signal: controller.signal, listener });
       return () => controller.abort();
     },

@@ -56,9 +56,9 @@ export interface UnitManager extends UnitSetup {
   /**
    * Calls `listener` for each existing unit, and again whenever its load, active or sub state
    * changes. Short-lived states may be skipped, but the latest one never is. Returns a function
-   * that unsubscribes.
+   * that unsubscribes. To save work, the manager may skip units while `isWanted` rejects them.
    */
-  onChange(listener: (unit: UnitStatus) => void): () => void;
+  onChange(listener: (unit: UnitStatus) => void, isWanted?: (name: string) => boolean): () => void;
 }
 
 export type JobResult = 'done' | 'failed' | 'skipped' | 'timeout' | 'canceled' | 'dependency';
