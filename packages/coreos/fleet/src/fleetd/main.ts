@@ -1,5 +1,6 @@
 // The entry point of fleetd, which handles settings, sockets and signals.
 import type { Server } from 'node:http';
+import { setFlagsFromString } from 'node:v8';
 import {
   dialVariable,
   errorMessage,
@@ -103,6 +104,9 @@ async function listen({
 const config = readConfigOrExit();
 let daemon = startOrExit(config);
 const listening = listen(config).catch(fail);
+// fleetd mostly waits, so V8's optimizer costs more CPU than it saves. An earlier change of
+// the flags would invalidate the cached code that the start needs.
+void listening.then(() => setFlagsFromString('--no-opt'));
 let reloading = Promise.resolve();
 let isStopping = false;
 
