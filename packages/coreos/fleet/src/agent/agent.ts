@@ -18,6 +18,8 @@ import { HeartbeatSender } from './heartbeat-sender.js';
 import { LoadedUnits } from './loaded-units.js';
 import { unitsToLoad, unitsToStart, unitsToStop, unitsToUnload } from './unit-records.js';
 import { StatePublisher } from './state-publisher.js';
+import { StartThrottle } from './start-throttle.js';
+import { rankOf } from '../model/cluster-size.js';
 
 export type AgentOptions = {
   readonly machineId: string;
@@ -38,6 +40,7 @@ export type AgentOptions = {
   readonly storeMembers: FenceOptions['members'] | undefined;
   readonly peers: Pick<PeerQuorum, 'hasPeers' | 'confirmOutage' | 'recordHeartbeat'>;
   readonly fenceStorage: FenceStorage;
+  readonly isOverloaded?: () => boolean;
   readonly onHeartbeat?: () => void;
   readonly onProblem?: ProblemListener | undefined;
 };
@@ -51,6 +54,7 @@ export class Agent {
   readonly #fence: Fence | undefined;
   readonly #heartbeats: HeartbeatSender;
   readonly #statePublisher: StatePublisher;
+  readonly #startThrottle: StartThrottle;
   readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
   #isRestored = false;
@@ -84,6 +88,10 @@ export class Agent {
       },
       onAlive: () => view.refresh(),
     });
+    this.#startThrottle = new StartThrottle({
+      ...options,
+      onRetry: () => this.#reconcileTask.wake(),
+    });
     this.#reconcileTask = new PeriodicTask({
       clock,
       periodMs: retryIntervalMs,
@@ -106,6 +114,7 @@ export class Agent {
   async close(): Promise<void> {
     this.#unsubscribeView();
     await Promise.all([this.#reconcileTask.close(), this.#fence?.close()]);
+    this.#startThrottle.reset();
     await this.#loaded.unloadAll();
     await this.#loaded.reload();
     try {
@@ -123,6 +132,7 @@ export class Agent {
       this.#statePublisher.abandon(),
       this.#heartbeats.abandon(),
     ]);
+    this.#startThrottle.reset();
     // The countdown may expire while the other tasks wait for their last requests.
     await this.#fence?.close();
   }
@@ -175,16 +185,28 @@ export class Agent {
     const unwanted = unitsToUnload(this.#desiredUnits(cluster), byName);
     for (const name of unwanted) void loaded.unload(name);
     const desired = this.#desiredUnits(cluster);
-    await Promise.all(unitsToLoad(desired, byName).map((job) => loaded.load(job)));
-    await loaded.reload();
+    const isPostponed = this.#postponesStarts(cluster, desired);
+    if (!isPostponed) {
+      await Promise.all(unitsToLoad(desired, byName).map((job) => loaded.load(job)));
+      await loaded.reload();
+    }
     await Promise.all(unitsToStop(desired, byName).map(({ name }) => loaded.stop(name)));
     // The machine's lease may have expired in the meantime.
     if (this.#heartbeats.aliveSinceMs === undefined) return;
-    for (const start of unitsToStart(desired, byName)) void loaded.start(start);
+    if (!isPostponed) for (const start of unitsToStart(desired, byName)) void loaded.start(start);
     for (const { name, run } of desired.values()) {
       if (run === undefined || run.isCompleted || byName.get(name)?.completed !== run.id) continue;
       await this.#options.presence.setCompleted(name, run.id);
     }
+  }
+
+  #postponesStarts({ machines }: SchedulingState, desired: ReadonlyMap<string, Job>): boolean {
+    const { byName } = this.#loaded;
+    const hasWork = unitsToLoad(desired, byName).length + unitsToStart(desired, byName).length > 0;
+    if (hasWork && this.#startThrottle.postpones(rankOf(this.#options.machineId, machines)))
+      return true;
+    this.#startThrottle.reset();
+    return false;
   }
 
   /**

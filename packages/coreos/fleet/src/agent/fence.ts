@@ -27,6 +27,7 @@ export type FenceOptions = {
   readonly logger: Logger;
   readonly ttlMs: number;
   readonly storage: FenceStorage;
+  readonly isOverloaded?: () => boolean;
   /** Stops the units. Until the countdown restarts, it is repeated once per TTL, or soon if it rejects. */
   readonly onFence: () => Promise<void>;
 };
@@ -48,6 +49,11 @@ const stopRetriesPerTtl = 48;
  *   time to exit.
  */
 const [lateHeartbeatFraction, stopMarginFraction] = [1 / 4, 1 / 12];
+/**
+ * After a slow heartbeat on an overloaded host, the next one is probably just slow too. Probes and early votes
+ * would delay it further. This replaces `lateHeartbeatFraction` then, and still leaves time for votes.
+ */
+const overloadedLateFraction = 1 / 2;
 
 export class Fence {
   readonly #options: FenceOptions;
@@ -59,6 +65,7 @@ export class Fence {
   #countdownFromMs: number;
   #isFenced = false;
   #lastHeartbeatMs = -Infinity;
+  #lateFromMs = -Infinity;
   #membersRefreshedMs = -Infinity;
   #hasRefreshFailed = false;
   #outage: Outage | undefined;
@@ -100,7 +107,12 @@ export class Fence {
 
   /** Restarts the countdown after a successful heartbeat, which the registry received at or after `atMs`. */
   recordHeartbeat(atMs: number): void {
+    const { clock, ttlMs, peers, isOverloaded } = this.#options;
+    const isSlow = clock.now() - atMs > ttlMs / checksPerTtl;
+    const expectsDelay = isSlow && peers.hasPeers && isOverloaded?.() === true;
     this.#lastHeartbeatMs = atMs;
+    this.#lateFromMs =
+      atMs + ttlMs * (expectsDelay ? overloadedLateFraction : lateHeartbeatFraction);
     this.#isOutageLogged = false;
     this.#restartCountdown(atMs);
     if (this.#outage !== undefined || this.#isMemberListDue) this.#checkTask.wake();
@@ -111,10 +123,6 @@ export class Fence {
     this.#deadlineTimer.cancel();
     await this.#stopTask.close();
     this.#options.members.close();
-  }
-
-  get #lateFromMs(): number {
-    return this.#lastHeartbeatMs + this.#options.ttlMs * lateHeartbeatFraction;
   }
 
   get #deadlineMs(): number {

@@ -42,7 +42,7 @@ export type FleetdOptions = {
   readonly etcd: EtcdClientOptions;
   /** Carries outage votes to the reports port of other machines. Defaults to HTTP. */
   readonly peerTransport?: Transport;
-  /** While this returns true, a machine of a large cluster requests fewer outage votes. */
+  /** While this returns true, a machine of a large cluster postpones work that can wait. */
   readonly isHostOverloaded?: () => boolean;
   readonly machineId: string;
   readonly publicIp: () => string;
@@ -100,6 +100,7 @@ export class Fleetd {
     const view = new ClusterView({
       ...shared,
       enableWatches,
+      isHostOverloaded: options.isHostOverloaded,
       hasSlowHeartbeats: () => this.#agent.hasSlowHeartbeats,
       verifyIntervalMs: enableWatches ? Math.min(verifyIntervalMs, agentTtlMs) : pollIntervalMs,
     });
@@ -127,6 +128,7 @@ export class Fleetd {
       ...shared,
       view,
       peers: this.#peers,
+      isOverloaded: () => view.isOverloaded,
       units,
       ttlMs: agentTtlMs,
       readUnitFile: options.readUnitFile,

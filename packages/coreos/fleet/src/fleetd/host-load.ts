@@ -1,25 +1,18 @@
 // Tells whether the host is short of CPU. A container sees the load and the cores of its host.
 import { readFileSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
+import { tryOrUndefined } from '@corral/kit';
 
 const runnablePerCoreMax = 4;
 let coreCount: number | undefined;
 
 export function isHostOverloaded(): boolean {
   coreCount ??= Math.max(1, cpus().length);
-  return parseLoad(readLoadText()) > runnablePerCoreMax * coreCount;
+  return countRunnableThreads() > runnablePerCoreMax * coreCount;
 }
 
-/** Returns the last minute's load or the number of runnable threads, which rises sooner. See proc_loadavg(5). */
-export function parseLoad(text: string): number {
-  const [average = 0, , , runnable = 0] = text.split(/[ /]/).map(Number);
-  return Math.max(average, runnable);
-}
-
-function readLoadText(): string {
-  try {
-    return readFileSync('/proc/loadavg', 'utf8');
-  } catch {
-    return loadavg().join(' ');
-  }
+/** The load average is only a fallback, because it lags by a minute. (proc_loadavg(5)) */
+function countRunnableThreads(): number {
+  const text = tryOrUndefined(() => readFileSync('/proc/loadavg', 'utf8')) ?? '';
+  return Number(/ (\d+)\//.exec(text)?.[1] ?? loadavg()[0]);
 }

@@ -15,7 +15,7 @@ import { EngineLeaseStore } from './engine-lease-store.js';
 import { RegistryKeys } from './keys.js';
 import { RegistryDecoder } from './registry-decoder.js';
 import { UnitFileStore } from './unit-file-store.js';
-import { largeClusterMin } from '../model/cluster-size.js';
+import { largeClusterMin, rankOf } from '../model/cluster-size.js';
 
 export type ClusterViewOptions = {
   readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
@@ -27,6 +27,7 @@ export type ClusterViewOptions = {
   readonly verifyIntervalMs: number;
   readonly enableWatches: boolean;
   readonly hasSlowHeartbeats?: () => boolean;
+  readonly isHostOverloaded?: (() => boolean) | undefined;
 };
 
 /** Changes within this time are picked up by a single update. */
@@ -39,12 +40,12 @@ const retryIntervalMs = 1_000;
  */
 const readPauseFactor = 9;
 /** The events of one ordinary change: a unit's start, or a machine's arrival. */
-const burstEventCounts = { job: 5, machines: 1 };
+const burstEventCounts = { job: 6, machines: 1 };
 const [burstPollMs, heartbeatCheckMs] = [1_000, 500];
-/** The units that all machines together read per millisecond during a burst. This limits the load on the store. */
-const polledUnitsPerMs = 1;
-/** A request costs about as much as this many units in its response. */
-const unitsPerRequest = 15;
+/** The entries that all machines together read per millisecond during a burst. This limits the load on the store. */
+const polledEntriesPerMs = 1;
+/** A request costs about as much as this many entries in its response. */
+const entriesPerRequest = 15;
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
@@ -106,6 +107,11 @@ export class ClusterView {
     return this.#readAtMs;
   }
 
+  /** Whether the host is short of CPU, and the cluster is so large that its machines may be the cause. */
+  get isOverloaded(): boolean {
+    return this.#isLarge && this.#options.isHostOverloaded?.() === true;
+  }
+
   /** Calls `listener` after each change or verification. Returns a function that unsubscribes. */
   onUpdate(listener: (cluster: SchedulingState) => void): () => void {
     this.#listeners.add(listener);
@@ -155,8 +161,12 @@ export class ClusterView {
     });
   }
 
+  get #isLarge(): boolean {
+    return (this.#latest?.machines.size ?? 0) >= largeClusterMin;
+  }
+
   get #isThrottled(): boolean {
-    return !this.#isLeading && (this.#latest?.machines.size ?? 0) >= largeClusterMin;
+    return !this.#isLeading && this.#isLarge;
   }
 
   /**
@@ -173,16 +183,16 @@ export class ClusterView {
   }
 
   #getPollMs(name: 'job' | 'machines', lastReadMs: number): number {
-    if (!this.#isThrottled) return 0;
+    if (!this.#isThrottled || this.#latest === undefined) return 0;
     // Outage votes rely on a recent list of machines, but the units can wait for a slow store.
-    if (name === 'machines') return burstPollMs;
+    if (name === 'machines' && !this.isOverloaded) return burstPollMs;
     const { machineId, verifyIntervalMs } = this.#options;
-    const ids = [...(this.#latest?.machines.keys() ?? [])];
-    const unitCount = (this.#mirrors[0].content.node?.nodes.length ?? 0) + unitsPerRequest;
-    // Different intervals keep the machines from reading, and starting their units, all at once.
-    const spread = 0.5 + ids.filter((id) => id < machineId).length / ids.length;
-    const shareMs = (spread * ids.length * unitCount) / polledUnitsPerMs;
-    const pauseMs = Math.max(shareMs, readPauseFactor * lastReadMs);
+    const { machines, jobs } = this.#latest;
+    const entryCount = (name === 'job' ? jobs.size : machines.size) + entriesPerRequest;
+    // Different intervals keep the machines from reading all at once.
+    const readerCount = machines.size / 2 + rankOf(machineId, machines);
+    const shareMs = (readerCount * entryCount) / polledEntriesPerMs;
+    const pauseMs = Math.max(shareMs, name === 'job' ? readPauseFactor * lastReadMs : 0);
     return Math.max(burstPollMs, Math.min(pauseMs, verifyIntervalMs));
   }
 

@@ -179,7 +179,7 @@ export class DirectoryMirror {
 
   /** Returns how to continue. */
   #apply({ action, node }: KeyResponse, isBacklog: boolean): 'follow' | 'read' | 'poll' {
-    const { needsRead, onChange } = this.#options;
+    const { needsRead, onChange, getPollMs } = this.#options;
     const root = this.#content.node;
     const isRemoval = removalActions.has(action);
     // An event omits the children of a directory.
@@ -187,8 +187,8 @@ export class DirectoryMirror {
       return 'read';
     const isIgnored = isLaunchedMarker(node);
     if (!isIgnored && needsRead(node, childToward(root, node.key))) return 'read';
-    // fleet 1.0 rewrites its markers all the time, which must not cause reads while the watch keeps up.
-    const weight = isIgnored && !isBacklog ? 0 : 1;
+    // fleet 1.0 rewrites its markers all the time, which must not cause reads unless polling limits their rate.
+    const weight = isIgnored && !isBacklog && getPollMs(0) === 0 ? 0 : 1;
     const changed = isIgnored ? root : replaceKey(root, node.key, isRemoval ? [] : [node]);
     this.#content = { node: changed, index: node.modifiedIndex };
     if (changed !== root) onChange();
@@ -203,7 +203,7 @@ function isLaunchedMarker({ key }: EtcdNode): boolean {
 
 /** Changes when a key is set or removed, but not when its TTL is refreshed. */
 function sumIndexes(node: EtcdNode | undefined): number {
-  if (node === undefined || isLaunchedMarker(node)) return 0;
+  if (node === undefined) return 0;
   return node.nodes.reduce((sum, child) => sum + sumIndexes(child), node.createdIndex);
 }
 
