@@ -49,11 +49,6 @@ const stopRetriesPerTtl = 48;
  *   time to exit.
  */
 const [lateHeartbeatFraction, stopMarginFraction] = [1 / 4, 1 / 12];
-/**
- * After a slow heartbeat on an overloaded host, the next one is probably just slow too. Probes and early votes
- * would delay it further. This replaces `lateHeartbeatFraction` then, and still leaves time for votes.
- */
-const overloadedLateFraction = 1 / 2;
 
 export class Fence {
   readonly #options: FenceOptions;
@@ -108,11 +103,13 @@ export class Fence {
   /** Restarts the countdown after a successful heartbeat, which the registry received at or after `atMs`. */
   recordHeartbeat(atMs: number): void {
     const { clock, ttlMs, peers, isOverloaded } = this.#options;
-    const isSlow = clock.now() - atMs > ttlMs / checksPerTtl;
-    const expectsDelay = isSlow && peers.hasPeers && isOverloaded?.() === true;
+    // On an overloaded host, the next heartbeat is probably as slow. Probes and votes would delay it further.
+    const latencyMs = clock.now() - atMs;
+    const expectsDelay =
+      latencyMs > ttlMs / checksPerTtl && peers.hasPeers && isOverloaded?.() === true;
+    const lateMs = ttlMs * lateHeartbeatFraction;
     this.#lastHeartbeatMs = atMs;
-    this.#lateFromMs =
-      atMs + ttlMs * (expectsDelay ? overloadedLateFraction : lateHeartbeatFraction);
+    this.#lateFromMs = atMs + lateMs + (expectsDelay ? Math.min(latencyMs, lateMs) : 0);
     this.#isOutageLogged = false;
     this.#restartCountdown(atMs);
     if (this.#outage !== undefined || this.#isMemberListDue) this.#checkTask.wake();

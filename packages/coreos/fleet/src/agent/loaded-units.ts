@@ -197,11 +197,15 @@ export class LoadedUnits {
   async #adoptUnits(): Promise<void> {
     const { units } = this.#options;
     const statuses = await units.states(await units.installedNames?.());
-    for (const { name, fragmentPath, activeState } of statuses) {
-      if (fragmentPath?.startsWith(fleetUnitDir) !== true) continue;
+    const adopted = statuses.filter(({ fragmentPath = '' }) =>
+      fragmentPath.startsWith(fleetUnitDir),
+    );
+    for (const { name, fragmentPath = '' } of adopted) {
       if (await this.#hasGlobalFile(name, fragmentPath)) this.#adoptedGlobals.add(name);
-      this.#update(name, { isStarted: activeState !== 'inactive' });
     }
+    // Record all at once, because the first record starts the tracking of the recorded units.
+    for (const { name, activeState } of adopted)
+      this.#update(name, { isStarted: activeState !== 'inactive' });
   }
 
   async #hasGlobalFile(name: string, path: string): Promise<boolean> {

@@ -1,5 +1,5 @@
 // The size from which fleet's machines limit their load. They then share outage votes, poll during a burst
-// of changes and let heartbeats go before reads, and the engine allows for those late reads.
+// of changes and let heartbeats go before reads and starts, and the engine allows for those late reads.
 export const largeClusterMin = 9;
 
 /** The number of machines with a lower ID. Machines use it to take turns without coordination. */

@@ -137,6 +137,7 @@ export class PeerQuorum {
       }),
     );
     if (!isOutage) return undefined;
+    this.#strategy.recordMajority();
     // Late votes still add to `majority`, for machines that know more peers and so need more votes.
     voter.recordMajority(startMs, majority);
     return startMs;
@@ -172,7 +173,7 @@ export class PeerQuorum {
     if (voterCount === 0) this.#strategy.recordUselessCoordinators();
     const [majority] = accepted;
     if (majority === undefined) return undefined;
-    this.#strategy.recordSharedMajority();
+    this.#strategy.recordMajority();
     voter.recordMajority(startMs - majority.ageMs, majority);
     return startMs - majority.ageMs;
   }

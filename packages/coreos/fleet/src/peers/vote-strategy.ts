@@ -19,7 +19,8 @@ const coordinatorStep = 3;
 /** The fractions of the TTL, since the last heartbeat or majority, after which a machine asks and polls. */
 const [askFraction, fallbackFraction] = [1 / 4, 2 / 3];
 const fallbacksPerTtl = 8;
-const overloadedAttemptsPerTtl = 5;
+/** On an overloaded host, a poll can starve the coordinator's own heartbeat. This still leaves three attempts. */
+const [overloadedAskFraction, overloadedAttemptsPerTtl] = [2 / 5, 5];
 
 export class VoteStrategy {
   readonly #clock: Clock;
@@ -27,7 +28,7 @@ export class VoteStrategy {
   readonly #isHostOverloaded: () => boolean;
   #coordinatorCount = coordinatorStep;
   #lastLimitedAttemptMs = -Infinity;
-  #hasSharedMajority = false;
+  #hasMajority = false;
 
   constructor(options: {
     readonly clock: Clock;
@@ -41,11 +42,11 @@ export class VoteStrategy {
 
   recordHeartbeat(): void {
     this.#coordinatorCount = coordinatorStep;
-    this.#hasSharedMajority = false;
+    this.#hasMajority = false;
   }
 
-  recordSharedMajority(): void {
-    this.#hasSharedMajority = true;
+  recordMajority(): void {
+    this.#hasMajority = true;
   }
 
   recordUselessCoordinators(): void {
@@ -61,13 +62,14 @@ export class VoteStrategy {
     if (machineCount < largeClusterMin) return { coordinators: undefined };
     const ttlMs = this.#ttlMs;
     // The coordinators may still vote, but be unable to win, as after a restart.
-    if (this.#hasSharedMajority && isolatedMs >= ttlMs / 2) {
+    if (this.#hasMajority && isolatedMs >= ttlMs / 2) {
       this.#coordinatorCount = Math.max(this.#coordinatorCount, 2 * coordinatorStep);
     }
     const count = this.#coordinatorCount;
     const coordinators = candidates.length < count ? undefined : candidates.slice(0, count);
     if (coordinators !== undefined && isolatedMs < ttlMs * askFraction) return undefined;
     if (this.#isHostOverloaded()) {
+      if (!this.#hasMajority && isolatedMs < ttlMs * overloadedAskFraction) return undefined;
       const timeoutMs = ttlMs / overloadedAttemptsPerTtl;
       return this.#takeAttempt(timeoutMs) ? { coordinators, timeoutMs } : undefined;
     }

@@ -184,7 +184,7 @@ export class ClusterView {
 
   #getPollMs(name: 'job' | 'machines', lastReadMs: number): number {
     if (!this.#isThrottled || this.#latest === undefined) return 0;
-    // Outage votes rely on a recent list of machines, but the units can wait for a slow store.
+    // Outage votes rely on a recent list of machines, so it waits only for an overloaded host, and briefly.
     if (name === 'machines' && !this.isOverloaded) return burstPollMs;
     const { machineId, verifyIntervalMs } = this.#options;
     const { machines, jobs } = this.#latest;
@@ -192,8 +192,11 @@ export class ClusterView {
     // Different intervals keep the machines from reading all at once.
     const readerCount = machines.size / 2 + rankOf(machineId, machines);
     const shareMs = (readerCount * entryCount) / polledEntriesPerMs;
-    const pauseMs = Math.max(shareMs, name === 'job' ? readPauseFactor * lastReadMs : 0);
-    return Math.max(burstPollMs, Math.min(pauseMs, verifyIntervalMs));
+    const pauseMs =
+      name === 'job'
+        ? Math.min(Math.max(shareMs, readPauseFactor * lastReadMs), verifyIntervalMs)
+        : Math.min(shareMs, verifyIntervalMs / 4);
+    return Math.max(burstPollMs, pauseMs);
   }
 
   async #update(): Promise<void> {

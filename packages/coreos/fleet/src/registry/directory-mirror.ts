@@ -178,7 +178,7 @@ export class DirectoryMirror {
   }
 
   /** Returns how to continue. */
-  #apply({ action, node }: KeyResponse, isBacklog: boolean): 'follow' | 'read' | 'poll' {
+  #apply({ action, node, prevNode }: KeyResponse, isBacklog: boolean): 'follow' | 'read' | 'poll' {
     const { needsRead, onChange, getPollMs } = this.#options;
     const root = this.#content.node;
     const isRemoval = removalActions.has(action);
@@ -187,8 +187,9 @@ export class DirectoryMirror {
       return 'read';
     const isIgnored = isLaunchedMarker(node);
     if (!isIgnored && needsRead(node, childToward(root, node.key))) return 'read';
-    // fleet 1.0 rewrites its markers all the time, which must not cause reads unless polling limits their rate.
-    const weight = isIgnored && !isBacklog && getPollMs(0) === 0 ? 0 : 1;
+    // fleet 1.0 rewrites its markers all the time, which must not cause reads while the watch keeps up.
+    const isNewsForMany = getPollMs(0) > 0 && node.value !== prevNode?.value;
+    const weight = isIgnored && !isBacklog && !isNewsForMany ? 0 : 1;
     const changed = isIgnored ? root : replaceKey(root, node.key, isRemoval ? [] : [node]);
     this.#content = { node: changed, index: node.modifiedIndex };
     if (changed !== root) onChange();
@@ -201,9 +202,10 @@ function isLaunchedMarker({ key }: EtcdNode): boolean {
   return /\/job\/[^/]+\/job-state$/.test(key);
 }
 
-/** Changes when a key is set or removed, but not when its TTL is refreshed. */
+/** Changes when a key is set or removed, but not when its TTL is refreshed or a marker is rewritten. */
 function sumIndexes(node: EtcdNode | undefined): number {
   if (node === undefined) return 0;
+  if (isLaunchedMarker(node)) return 1;
   return node.nodes.reduce((sum, child) => sum + sumIndexes(child), node.createdIndex);
 }
 

@@ -508,3 +508,49 @@ describe('oneshot units', () => {
     await cluster.advanceUntil(() => expect(units.calls).toContain('start a.service'));
   });
 });
+
+describe('the 21st machine of an overloaded host', () => {
+  let isOverloaded: boolean;
+  let machine: TestMachine;
+
+  beforeEach(async () => {
+    for (let i = 0; i < 20; i += 1) await cluster.addMachine(`a${i}`);
+    await cluster.launch('old.service', { on: 'm1' });
+    isOverloaded = false;
+    machine = cluster.start('m1', { isOverloaded: () => isOverloaded });
+    await waitForStates('old.service', 'm1 loaded active');
+    isOverloaded = true;
+    await cluster.launch('new.service', { on: 'm1' });
+  });
+
+  it('stops a unit, but starts one only when the overload ends', async () => {
+    await cluster.registry.setTargetState('old.service', 'loaded');
+    await cluster.advance(5_000, machine.connection);
+    expect(machine.units.calls).toContain('stop old.service');
+    expect(machine.units.calls).not.toContain('load new.service');
+
+    isOverloaded = false;
+    await cluster.advance(5_000, machine.connection);
+
+    expect(machine.units.calls).toContain('start new.service');
+  });
+
+  it('starts a unit after 20 s if the overload lasts', async () => {
+    await cluster.advance(19_000, machine.connection);
+    expect(machine.units.calls).not.toContain('load new.service');
+
+    await cluster.advance(9_000, machine.connection);
+    expect(machine.units.calls).toContain('start new.service');
+  });
+
+  it('does not start a unit that has moved during the wait, even if its watch hangs', async () => {
+    await cluster.advance(3_000, machine.connection);
+    machine.connection.hangsWatches = true;
+    await cluster.unplace('new.service', 'm1');
+
+    isOverloaded = false;
+    await cluster.advance(5_000, machine.connection);
+
+    expect(machine.units.calls).not.toContain('load new.service');
+  });
+});

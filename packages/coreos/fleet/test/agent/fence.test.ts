@@ -31,7 +31,12 @@ type StartedFence = Record<'stopTimesMs' | 'probeTimesMs' | 'refreshTimesMs', re
 };
 
 /** Starts the fence of a machine that reaches no member. The result collects the times of its actions. */
-function startFence(clock: Clock, savedAgeMs?: number, hasPeers = true): StartedFence {
+function startFence(
+  clock: Clock,
+  savedAgeMs?: number,
+  hasPeers = true,
+  isOverloaded = false,
+): StartedFence {
   const stopTimesMs: number[] = [];
   const probeTimesMs: number[] = [];
   const refreshTimesMs: number[] = [];
@@ -49,6 +54,7 @@ function startFence(clock: Clock, savedAgeMs?: number, hasPeers = true): Started
       close: () => undefined,
     },
     peers: { hasPeers, confirmOutage: () => Promise.resolve(undefined) },
+    isOverloaded: () => isOverloaded,
     storage: { ageMs: () => savedAgeMs, keep: () => undefined },
     onFence: () => Promise.resolve(void stopTimesMs.push(clock.now())),
   });
@@ -66,6 +72,24 @@ describe('Fence', () => {
 
     expect(probeTimesMs).toEqual([3_000, 3_500, 4_000, 4_500, 5_000]);
   });
+
+  it.each([
+    { latencyMs: 1_000, isOverloaded: true, probeCount: 3 },
+    { latencyMs: 1_000, isOverloaded: false, probeCount: 5 },
+    { latencyMs: 0, isOverloaded: true, probeCount: 5 },
+  ])(
+    'probes $probeCount times after a heartbeat of $latencyMs ms (overloaded: $isOverloaded), and stops units in time',
+    async ({ latencyMs, isOverloaded, probeCount }) => {
+      const clock = new ManualClock();
+      const { fence, probeTimesMs, stopTimesMs } = startFence(clock, undefined, true, isOverloaded);
+      await clock.advance(latencyMs);
+      fence.recordHeartbeat(0);
+
+      await clock.advance(ttlMs);
+
+      expect([probeTimesMs.length, stopTimesMs]).toEqual([probeCount, [countdownMs]]);
+    },
+  );
 
   it.each([
     [true, 2],

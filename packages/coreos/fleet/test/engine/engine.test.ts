@@ -145,18 +145,23 @@ describe('the leading engine', () => {
     );
   });
 
-  it('moves a unit off a live machine of a large cluster only after it has stopped there', async () => {
-    for (let i = 1; i <= 9; i += 1) await cluster.addMachine(`m${i}`);
-    await cluster.run('a.service', 'm2', `${sleepText}[X-Fleet]\nMachineID=m3\n`);
-    await cluster.submit('b.service', 'launched');
+  it.each(['changed', 'destroyed'])(
+    'places a %s unit in a large cluster only after its machine has unloaded it',
+    async (history) => {
+      for (let i = 1; i <= 9; i += 1) await cluster.addMachine(`m${i}`);
+      await cluster.run('a.service', 'm2');
+      if (history === 'destroyed') await cluster.registry.destroyUnit('a.service');
+      await cluster.submit('a.service', 'launched', `${sleepText}[X-Fleet]\nMachineID=m3\n`);
+      await cluster.submit('b.service', 'launched');
 
-    startEngine('m1', { leaseMs: 60_000 });
-    await waitFor(async () => expect((await readPlacements())['b.service']).toBeDefined());
-    expect((await readPlacements())['a.service']).toBeUndefined();
+      startEngine('m1', { leaseMs: 60_000 });
+      await waitFor(async () => expect((await readPlacements())['b.service']).toBeDefined());
+      expect((await readPlacements())['a.service']).toBeUndefined();
 
-    await cluster.agent('m2').clearLaunched('a.service');
-    await waitFor(async () => expect((await readPlacements())['a.service']).toBe('m3'));
-  });
+      await cluster.agent('m2').forget('a.service');
+      await waitFor(async () => expect((await readPlacements())['a.service']).toBe('m3'));
+    },
+  );
 
   it('lets another engine take over when it is closed', async () => {
     const lease = { leaseMs: 60_000 };

@@ -230,7 +230,7 @@ describe('in a large cluster', () => {
     async (isOverloaded) => {
       const machines = new Machines(count, { isHostOverloaded: () => isOverloaded });
       machines.unreachable = coordinators;
-      await machines.advance(ttlMs / 3, []);
+      await machines.advance((ttlMs * 2) / 5, []);
       for (const id of ids.slice(3)) await machines.keepsUnits(id);
       await machines.advance(ttlMs / 5, []);
 

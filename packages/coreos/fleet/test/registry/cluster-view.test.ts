@@ -177,6 +177,25 @@ it('polls once per second while machines keep joining a large cluster, and then 
   expect(await catchUp()).toEqual([]);
 });
 
+it('polls only every few seconds while the agents of 60 machines start 100 units', async () => {
+  const units = Array.from({ length: 100 }, (_, i) => `u${i}.service`);
+  await Promise.all(units.slice(42).map((_, i) => cluster.addMachine(`a${i}`)));
+  await Promise.all(units.map((unit) => cluster.submit(unit, 'launched')));
+  await catchUp();
+  const onEvent = (connection.beforeEvent = vi.fn(() => Promise.resolve()));
+
+  for (const unit of units) {
+    await cluster.agent('m2').setLaunched(unit);
+    await clock.advance(250);
+    await connection.waitUntilIdle();
+  }
+
+  expect(connection.requestedKeys.filter((key) => key.endsWith('/job')).length).toBeOneOf([
+    2, 3, 4, 5,
+  ]);
+  expect(onEvent.mock.calls.length).toBeLessThan(25);
+});
+
 it('reads instead of slowly working off a backlog', async () => {
   const writes = Promise.all(['a', 'b', 'c', 'd'].map((name) => cluster.submit(`${name}.service`)));
   connection.beforeEvent = () => writes.then(() => clock.sleep(400));
