@@ -22,11 +22,11 @@ import { stopWithProgress } from '../../model/runtime/stop-node.js';
 import type { Warn } from '../../model/runtime/stop-node.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
 import { withBootTimeout } from '../../model/runtime/boot-timeout.js';
-import type { NodeSet } from './node-set.js';
-import type { NodeSetOptions } from './node-set.js';
+import type { NodeSet, NodeSetOptions } from './node-set.js';
 import { requireMounts } from '../../model/mounts/check-mounts.js';
 import { readBusyCpuMs } from '../../nodes/host/capacity.js';
 import { StartPacer } from './start-pacer.js';
+import { countFleetNodes } from '../../model/runtime/capacity.js';
 
 export class NodeLifecycle {
   /** How often each node has been started or stopped deliberately, by node name. */
@@ -40,6 +40,7 @@ export class NodeLifecycle {
   readonly #pacer: StartPacer;
   /** The nodes that have not been stopped on request since they were last queued for healing. */
   readonly #healableNodes = new Set<string>();
+  #healCount = 0;
 
   constructor(
     options: NodeSetOptions,
@@ -57,6 +58,10 @@ export class NodeLifecycle {
       countCores: async () => (await runtime.readCapacity?.())?.cores ?? 1,
       readBusyCpuMs: () => readBusyCpuMs(clock),
       isLoadingImages: () => nodes.list().some(({ isLoadingImages }) => isLoadingImages === true),
+      countServingNodes: () =>
+        this.#healCount === 0
+          ? 0
+          : countFleetNodes(nodes.list().map(({ plan }) => plan)) - this.#healCount,
     });
     runtime.paceRestarts?.((node, start) =>
       isCentral(node) ? this.#pacer.runNow(start) : this.#pacer.run(start),
@@ -134,7 +139,12 @@ export class NodeLifecycle {
   }
 
   /** Starts or resumes a node whose fault has ended, unless it is taken down again while it waits for its turn. */
-  async heal(name: string): Promise<void> {
+  heal(name: string): Promise<void> {
+    this.#healCount += 1;
+    return this.#healInTurn(name).finally(() => (this.#healCount -= 1));
+  }
+
+  async #healInTurn(name: string): Promise<void> {
     const start = async (): Promise<void> => {
       await this.startUnlessRemoved(name, () => this.start(name, { isHealing: true }));
     };

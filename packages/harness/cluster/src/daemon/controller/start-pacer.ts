@@ -11,10 +11,14 @@ export type StartPacerOptions = {
   /** A counter of the CPU time that the host has used. */
   readonly readBusyCpuMs: () => number;
   readonly isLoadingImages: () => boolean;
+  /** The number of nodes whose units would be stopped if the starts delayed their heartbeats. */
+  readonly countServingNodes?: () => number;
 };
 
 /** More than one, because a starting node also waits for the disk and for etcd. */
 const slotsPerCore = 2;
+/** More serving nodes than this need about half of the cores for themselves. */
+const servingNodesPerCoreMax = 16;
 /** A node that takes longer on a host with spare CPU hangs or waits for another node, and gives up its slot. */
 const slotTimeoutMs = 15_000;
 const checkIntervalMs = 5_000;
@@ -41,7 +45,11 @@ export class StartPacer {
   }
 
   get hasFreeSlot(): boolean {
-    const slots = Math.max(concurrentStartsMin, this.#cores * slotsPerCore);
+    const isCrowded =
+      (this.#options.countServingNodes?.() ?? 0) > this.#cores * servingNodesPerCoreMax;
+    const slots = isCrowded
+      ? Math.ceil(this.#cores / 2)
+      : Math.max(concurrentStartsMin, this.#cores * slotsPerCore);
     return this.#usedSlots.size < slots + this.#extraSlots;
   }
 

@@ -40,12 +40,16 @@ export const containerSysctls = [
 
 type SizedPlan = Pick<ClusterPlan, 'runtime' | 'nodes' | 'isEngineInVm'>;
 
+export function countFleetNodes(nodes: ClusterPlan['nodes']): number {
+  return nodes.filter(({ cloudConfig }) =>
+    /^[^#\n]*name: *["']?fleet\.service/m.test(cloudConfig.text),
+  ).length;
+}
+
 export function listCapacityWarnings(plan: SizedPlan, capacity: Capacity): readonly PlanWarning[] {
   const { runtime, nodes, isEngineInVm = false } = plan;
   const count = nodes.length;
-  const fleetCount = nodes.filter(({ cloudConfig }) =>
-    /^[^#\n]*name: *["']?fleet\.service/m.test(cloudConfig.text),
-  ).length;
+  const fleetCount = countFleetNodes(nodes);
   const sum = (resource: 'memoryMiB' | 'cores'): number =>
     count * nodeCosts[runtime][resource] + fleetCount * nodeCosts.fleet[resource];
   const machine = isEngineInVm ? "Docker's virtual machine" : 'this machine';

@@ -29,8 +29,8 @@ function createFixture(spec: Partial<ClusterSpec> = {}) {
   return { runtime, clock, controller, started };
 }
 
-async function startHealing() {
-  const fixture = createFixture();
+async function startHealing(spec: Partial<ClusterSpec> = {}) {
+  const fixture = createFixture(spec);
   const { controller, started } = fixture;
   await controller.inject({ kind: 'kill', node: 'w1,w2,w3,w4,w5,w6,w7,w8' }, 0);
   await controller.inject({ kind: 'kill', node: 'n1' }, 0);
@@ -45,6 +45,15 @@ it('heals a few killed workers at a time, but members and paused nodes at once',
 
   expect(started.toSorted().join(' ')).toBe('n1 w1 w2 w3 w4 w5 w9');
   await clock.advance(3_000);
+
+  expect([await outcome, started.length]).toEqual(['healed', 10]);
+});
+
+it('heals one worker at a time while many others run fleet', async () => {
+  const { clock, started, outcome } = await startHealing({ preset: 'production', workers: 50 });
+
+  expect(started.toSorted().join(' ')).toBe('n1 w1 w9');
+  await clock.advance(9_000);
 
   expect([await outcome, started.length]).toEqual(['healed', 10]);
 });
