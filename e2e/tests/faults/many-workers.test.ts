@@ -179,8 +179,10 @@ function waitUntilIdle(
   });
 }
 
+/** Reads the status last, because polling every node would take much of the CPU that the recovery needs. */
 async function findAllProblems(cluster: Cluster, unitLog: UnitLog): Promise<readonly string[]> {
-  return [...(await findNodeProblems(cluster)), ...(await findUnitProblems(cluster, unitLog))];
+  const problems = await findUnitProblems(cluster, unitLog);
+  return problems.length > 0 ? problems : findNodeProblems(cluster);
 }
 
 async function findNodeProblems(cluster: Cluster): Promise<readonly string[]> {

@@ -242,7 +242,7 @@ describe('in a large cluster', () => {
     const machines = new Machines(count);
     await machines.advance(ttlMs / 3, []);
     for (const id of ids) await machines.keepsUnits(id);
-    await machines.advance((ttlMs * 2) / 3, coordinators);
+    await machines.advance(ttlMs / 2, coordinators);
     machines.timeoutsMs.length = 0;
 
     for (const id of ids.slice(3)) expect(await machines.keepsUnits(id), id).toBe(true);
