@@ -60,7 +60,6 @@ export class Fence {
   #countdownFromMs: number;
   #isFenced = false;
   #lastHeartbeatMs = -Infinity;
-  #lateFromMs = -Infinity;
   #membersRefreshedMs = -Infinity;
   #hasRefreshFailed = false;
   #outage: Outage | undefined;
@@ -102,14 +101,7 @@ export class Fence {
 
   /** Restarts the countdown after a successful heartbeat, which the registry received at or after `atMs`. */
   recordHeartbeat(atMs: number): void {
-    const { clock, ttlMs, peers, isOverloaded } = this.#options;
-    // On an overloaded host, the next heartbeat is probably as slow. Probes and votes would delay it further.
-    const latencyMs = clock.now() - atMs;
-    const expectsDelay =
-      latencyMs > ttlMs / checksPerTtl && peers.hasPeers && isOverloaded?.() === true;
-    const lateMs = ttlMs * lateHeartbeatFraction;
     this.#lastHeartbeatMs = atMs;
-    this.#lateFromMs = atMs + lateMs + (expectsDelay ? Math.min(latencyMs, lateMs) : 0);
     this.#isOutageLogged = false;
     this.#restartCountdown(atMs);
     if (this.#outage !== undefined || this.#isMemberListDue) this.#checkTask.wake();
@@ -120,6 +112,10 @@ export class Fence {
     this.#deadlineTimer.cancel();
     await this.#stopTask.close();
     this.#options.members.close();
+  }
+
+  get #lateFromMs(): number {
+    return this.#lastHeartbeatMs + this.#options.ttlMs * lateHeartbeatFraction;
   }
 
   get #deadlineMs(): number {
@@ -137,7 +133,7 @@ export class Fence {
   }
 
   async #check(): Promise<void> {
-    const { members, clock, ttlMs } = this.#options;
+    const { members, peers, clock, ttlMs, isOverloaded } = this.#options;
     if (clock.now() < this.#lateFromMs) {
       this.#outage = undefined;
       if (!this.#isMemberListDue) return;
@@ -151,7 +147,10 @@ export class Fence {
     // they can still prove an outage in time.
     const isNeeded = clock.now() - this.#countdownFromMs >= ttlMs * lateHeartbeatFraction;
     const isInTime = isLongOutage(this.#deadlineMs - clock.now(), ttlMs);
-    if (this.#outage !== undefined || (isNeeded && isInTime)) await this.#probeMembers();
+    // On an overloaded host, they would time out.
+    const isFutile = (): boolean => peers.hasPeers && isOverloaded?.() === true;
+    if (this.#outage !== undefined || (isNeeded && isInTime && !isFutile()))
+      await this.#probeMembers();
   }
 
   async #probeMembers(): Promise<void> {

@@ -19,8 +19,12 @@ const coordinatorStep = 3;
 /** The fractions of the TTL, since the last heartbeat or majority, after which a machine asks and polls. */
 const [askFraction, fallbackFraction] = [1 / 4, 2 / 3];
 const fallbacksPerTtl = 8;
-/** On an overloaded host, a poll can starve the coordinator's own heartbeat. This still leaves three attempts. */
-const [overloadedAskFraction, overloadedAttemptsPerTtl] = [2 / 5, 5];
+/**
+ * The first vote of an outage waits until a hedged heartbeat would have outlasted an election. On an overloaded
+ * host it waits longer, because the requests can starve a coordinator's own heartbeat.
+ */
+const [firstVoteFraction, overloadedFirstVoteFraction] = [9 / 20, 3 / 5];
+const overloadedAttemptsPerTtl = 5;
 
 export class VoteStrategy {
   readonly #clock: Clock;
@@ -61,6 +65,7 @@ export class VoteStrategy {
   ): VoteAttempt<Peer> | undefined {
     if (machineCount < largeClusterMin) return { coordinators: undefined };
     const ttlMs = this.#ttlMs;
+    if (!this.#hasMajority && isolatedMs < ttlMs * firstVoteFraction) return undefined;
     // The coordinators may still vote, but be unable to win, as after a restart.
     if (this.#hasMajority && isolatedMs >= ttlMs / 2) {
       this.#coordinatorCount = Math.max(this.#coordinatorCount, 2 * coordinatorStep);
@@ -69,7 +74,7 @@ export class VoteStrategy {
     const coordinators = candidates.length < count ? undefined : candidates.slice(0, count);
     if (coordinators !== undefined && isolatedMs < ttlMs * askFraction) return undefined;
     if (this.#isHostOverloaded()) {
-      if (!this.#hasMajority && isolatedMs < ttlMs * overloadedAskFraction) return undefined;
+      if (!this.#hasMajority && isolatedMs < ttlMs * overloadedFirstVoteFraction) return undefined;
       const timeoutMs = ttlMs / overloadedAttemptsPerTtl;
       return this.#takeAttempt(timeoutMs) ? { coordinators, timeoutMs } : undefined;
     }

@@ -74,15 +74,13 @@ describe('Fence', () => {
   });
 
   it.each([
-    { latencyMs: 1_000, isOverloaded: true, probeCount: 3 },
-    { latencyMs: 1_000, isOverloaded: false, probeCount: 5 },
-    { latencyMs: 0, isOverloaded: true, probeCount: 5 },
+    [true, 0],
+    [false, 5],
   ])(
-    'probes $probeCount times after a heartbeat of $latencyMs ms (overloaded: $isOverloaded), and stops units in time',
-    async ({ latencyMs, isOverloaded, probeCount }) => {
+    'with peers: %s, probes %i times on an overloaded host, and stops units in time',
+    async (hasPeers, probeCount) => {
       const clock = new ManualClock();
-      const { fence, probeTimesMs, stopTimesMs } = startFence(clock, undefined, true, isOverloaded);
-      await clock.advance(latencyMs);
+      const { fence, probeTimesMs, stopTimesMs } = startFence(clock, undefined, hasPeers, true);
       fence.recordHeartbeat(0);
 
       await clock.advance(ttlMs);

@@ -193,13 +193,25 @@ describe('in a large cluster', () => {
     expect(machines.timeoutsMs.length).toBeLessThan(6 * count);
   });
 
+  it.each([
+    [false, 0.4],
+    [true, 0.55],
+  ])('an election causes no votes (overloaded: %s, %d TTLs)', async (isOverloaded, ttls) => {
+    const machines = new Machines(count, { isHostOverloaded: () => isOverloaded });
+    await machines.advance(ttls * ttlMs, []);
+
+    for (const id of ids) await machines.keepsUnits(id);
+
+    expect(machines.timeoutsMs).toEqual([]);
+  });
+
   it("a coordinator's majority counts once, from the start of its poll", async () => {
     const machines = new Machines(count);
-    await machines.advance(ttlMs / 3, []);
+    await machines.advance(ttlMs / 2, []);
     await machines.keepsUnits('m1');
-    await machines.advance(ttlMs / 6, []);
+    await machines.advance(ttlMs / 8, []);
 
-    expect(await machines.confirmOutage('m9')).toBe(ttlMs / 3);
+    expect(await machines.confirmOutage('m9')).toBe(ttlMs / 2);
     await machines.advance(ttlMs / 6, []);
     expect(await machines.confirmOutage('m9')).toBeUndefined();
   });
@@ -207,7 +219,7 @@ describe('in a large cluster', () => {
   it('a machine rejects a majority that lost the store much earlier', async () => {
     const machines = new Machines(count);
     await machines.advance(ttlMs, ['m9']);
-    await machines.advance(ttlMs / 3, []);
+    await machines.advance(ttlMs / 2, []);
 
     expect([await machines.keepsUnits('m1'), await machines.keepsUnits('m9')]).toEqual([
       true,
@@ -217,7 +229,7 @@ describe('in a large cluster', () => {
 
   it('a machine rejects a majority of fewer machines than it knows', async () => {
     const machines = new Machines(count);
-    await machines.advance(ttlMs / 3, []);
+    await machines.advance(ttlMs / 2, []);
     await machines.keepsUnits('m1');
 
     machines.register([...ids, ...ids.map((id) => `new-${id}`)]);
@@ -230,7 +242,7 @@ describe('in a large cluster', () => {
     async (isOverloaded) => {
       const machines = new Machines(count, { isHostOverloaded: () => isOverloaded });
       machines.unreachable = coordinators;
-      await machines.advance((ttlMs * 2) / 5, []);
+      await machines.advance((ttlMs * 3) / 5, []);
       for (const id of ids.slice(3)) await machines.keepsUnits(id);
       await machines.advance(ttlMs / 5, []);
 
@@ -240,7 +252,7 @@ describe('in a large cluster', () => {
 
   it('the next machines take over from coordinators that reach the store again', async () => {
     const machines = new Machines(count);
-    await machines.advance(ttlMs / 3, []);
+    await machines.advance(ttlMs / 2, []);
     for (const id of ids) await machines.keepsUnits(id);
     await machines.advance(ttlMs / 2, coordinators);
     machines.timeoutsMs.length = 0;
@@ -255,7 +267,7 @@ describe('in a large cluster', () => {
       const machines = new Machines(count);
       if (history === 'an earlier outage') await machines.advance(ttlMs, ids);
       else {
-        await machines.advance(ttlMs / 3, []);
+        await machines.advance(ttlMs / 2, []);
         for (const id of ids) await machines.keepsUnits(id);
       }
       machines.unreachable = ids.slice(0, 19);
