@@ -158,6 +158,14 @@ export class StatePublisher {
     const previous = this.#published.get(name);
     // fleet ignores a state that lacks the hash of the unit's text.
     if (state.hash === '' || (!isRefreshDue && previous?.text === text)) return;
+    if (previous?.text === text) {
+      // The order matters only for a change, and concurrent writes share their wakeups and their fsync.
+      await Promise.all([
+        presence.report(state),
+        ...(isLaunched ? [presence.setLaunched(name)] : []),
+      ]);
+      return;
+    }
     if (isLaunched) await presence.setLaunched(name);
     else if (previous?.isLaunched === true) await presence.clearLaunched(name);
     await presence.report(state);

@@ -63,8 +63,10 @@ export class AgentRegistry {
    */
   async report(state: UnitState): Promise<void> {
     const encoded = encodeUnitState(state);
-    await this.#writeOrRefresh(['state', state.unit], encoded);
-    await this.#writeOrRefresh(['states', state.unit, this.#machineId], encoded);
+    await Promise.all([
+      this.#writeOrRefresh(['state', state.unit], encoded),
+      this.#writeOrRefresh(['states', state.unit, this.#machineId], encoded),
+    ]);
   }
 
   /**
