@@ -70,7 +70,11 @@ export class Agent {
       onChange: (unit) => this.#statePublisher.markChanged(unit),
       requestReconcile: () => this.#reconcileTask.wake(),
     });
-    this.#statePublisher = new StatePublisher({ ...options, loaded: this.#loaded });
+    this.#statePublisher = new StatePublisher({
+      ...options,
+      loaded: this.#loaded,
+      isSheddingLoad: () => this.isSheddingLoad,
+    });
     if (members !== undefined) {
       this.#fence = new Fence({
         ...options,
@@ -105,6 +109,17 @@ export class Agent {
 
   get hasSlowHeartbeats(): boolean {
     return this.#heartbeats.isSlow;
+  }
+
+  /**
+   * Whether the machine should send little but heartbeats. After an overload has stopped all units, the other
+   * requests would keep the heartbeats too slow to start them again.
+   */
+  get isSheddingLoad(): boolean {
+    if (!this.#heartbeats.isSlow || this.#options.isOverloaded?.() !== true) return false;
+    return [...this.#loaded.byName.values()].every(
+      ({ job, isStarted }) => !isStarted || job?.requirements.isGlobal === true,
+    );
   }
 
   /**

@@ -123,7 +123,8 @@ export class HeartbeatSender {
     let timer: Timer | undefined;
     const hedge = new Promise<number>((resolve) => {
       timer = clock.setTimer(
-        ttlMs * hedgeFraction,
+        // A hedge would only add load if responses are just slow.
+        Math.max(ttlMs * hedgeFraction, 2 * this.#lastLatencyMs),
         () => void this.#renew().then(resolve, () => undefined),
       );
     });

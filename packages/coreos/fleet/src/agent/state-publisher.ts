@@ -14,6 +14,7 @@ export type StatePublisherOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
+  readonly isSheddingLoad?: () => boolean;
 };
 
 const concurrentWritesMax = 8;
@@ -89,11 +90,15 @@ export class StatePublisher {
   }
 
   async #publish(): Promise<void> {
-    const { units, clock, ttlMs } = this.#options;
+    const { units, clock, ttlMs, isSheddingLoad } = this.#options;
     const { byName } = this.#options.loaded;
     const nowMs = clock.now();
     const isRefreshDue = nowMs >= this.#refreshDueMs;
-    const names = [...new Set([...(isRefreshDue ? byName.keys() : []), ...this.#dirty])];
+    const skipsStopped = isRefreshDue && byName.size > 0 && isSheddingLoad?.() === true;
+    const due = isRefreshDue
+      ? [...byName].filter(([, { isStarted }]) => isStarted || !skipsStopped)
+      : [];
+    const names = [...new Set([...due.map(([name]) => name), ...this.#dirty])];
     this.#dirty.clear();
     try {
       const present = names.filter((name) => byName.has(name));

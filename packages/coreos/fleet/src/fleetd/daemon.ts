@@ -102,6 +102,7 @@ export class Fleetd {
       enableWatches,
       isHostOverloaded: options.isHostOverloaded,
       hasSlowHeartbeats: () => this.#agent.hasSlowHeartbeats,
+      isSheddingLoad: () => this.#agent.isSheddingLoad,
       verifyIntervalMs: enableWatches ? Math.min(verifyIntervalMs, agentTtlMs) : pollIntervalMs,
     });
     this.#logger = logger;

@@ -27,6 +27,7 @@ export type ClusterViewOptions = {
   readonly verifyIntervalMs: number;
   readonly enableWatches: boolean;
   readonly hasSlowHeartbeats?: () => boolean;
+  readonly isSheddingLoad?: () => boolean;
   readonly isHostOverloaded?: (() => boolean) | undefined;
 };
 
@@ -42,6 +43,7 @@ const readPauseFactor = 9;
 /** The events of one ordinary change: a unit's start, or a machine's arrival. */
 const burstEventCounts = { job: 6, machines: 1 };
 const [burstPollMs, heartbeatCheckMs] = [1_000, 500];
+const sheddingMaxMs = 60_000;
 /** The entries that all machines together read per millisecond during a burst. This limits the load on the store. */
 const polledEntriesPerMs = 1;
 /** A request costs about as much as this many entries in its response. */
@@ -61,7 +63,7 @@ export class ClusterView {
   #isWatchLost = false;
   #isFailing = false;
   #isLeading = false;
-  #deferral: { readonly endMs: number; readonly nextCheckMs: number } | undefined;
+  #deferral: { readonly startMs: number; readonly nextCheckMs: number } | undefined;
   #publishedMachines: EtcdNode | undefined;
 
   constructor(options: ClusterViewOptions) {
@@ -173,13 +175,15 @@ export class ClusterView {
    * Reads of the units, and the starts that follow, would delay slow heartbeats until the machine stops its units.
    * That causes more reads and starts. The wait is limited, because the store may simply be far away.
    */
-  #deferIfSlow(): boolean {
-    const { clock, verifyIntervalMs, hasSlowHeartbeats } = this.#options;
+  #deferIfSlow(): 'nothing' | 'units' | 'everything' {
+    const { clock, verifyIntervalMs, hasSlowHeartbeats, isSheddingLoad } = this.#options;
+    if (!this.#isThrottled || hasSlowHeartbeats?.() !== true) return 'nothing';
     const nowMs = clock.now();
-    const endMs = this.#deferral?.endMs ?? nowMs + verifyIntervalMs;
-    if (!this.#isThrottled || hasSlowHeartbeats?.() !== true || nowMs >= endMs) return false;
-    this.#deferral = { endMs, nextCheckMs: nowMs + heartbeatCheckMs };
-    return true;
+    const startMs = this.#deferral?.startMs ?? nowMs;
+    const isShedding = isSheddingLoad?.() === true;
+    if (nowMs - startMs >= (isShedding ? sheddingMaxMs : verifyIntervalMs)) return 'nothing';
+    this.#deferral = { startMs, nextCheckMs: nowMs + heartbeatCheckMs };
+    return isShedding ? 'everything' : 'units';
   }
 
   #getPollMs(name: 'job' | 'machines', lastReadMs: number): number {
@@ -202,7 +206,9 @@ export class ClusterView {
   async #update(): Promise<void> {
     const { clock, enableWatches, verifyIntervalMs } = this.#options;
     const [jobs, machines] = this.#mirrors;
-    if (this.#deferIfSlow()) {
+    const deferred = this.#deferIfSlow();
+    if (deferred === 'everything') return;
+    if (deferred === 'units') {
       await machines.readIfStale();
       if (machines.content.node !== this.#publishedMachines) await this.#publish();
       return;
