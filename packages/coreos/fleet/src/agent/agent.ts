@@ -117,8 +117,9 @@ export class Agent {
    */
   get isSheddingLoad(): boolean {
     if (!this.#heartbeats.isSlow || this.#options.isOverloaded?.() !== true) return false;
-    return [...this.#loaded.byName.values()].every(
-      ({ job, isStarted }) => !isStarted || job?.requirements.isGlobal === true,
+    return [...this.#loaded.byName].every(
+      ([name, { job }]) =>
+        job?.requirements.isGlobal === true || !this.#statePublisher.mayBeRunning(name),
     );
   }
 

@@ -24,6 +24,7 @@ export type HeartbeatSenderOptions = {
    * store counts the key's TTL from `atMs` or later.
    */
   readonly onBeat: (atMs: number) => void;
+  readonly isOverloaded?: () => boolean;
   readonly onProblem?: ProblemListener | undefined;
 };
 
@@ -119,14 +120,13 @@ export class HeartbeatSender {
    * attempt fails, so that a lost hedge delays no retry.
    */
   async #renewWithHedge(): Promise<number> {
-    const { clock, ttlMs } = this.#options;
+    const { clock, ttlMs, isOverloaded } = this.#options;
+    const [usualMs, slowMs] = [ttlMs * hedgeFraction, 2 * this.#lastLatencyMs];
+    // On an overloaded host, the response is probably just slow again, and a hedge would add load.
+    const hedgeMs = slowMs > usualMs && isOverloaded?.() === true ? slowMs : usualMs;
     let timer: Timer | undefined;
     const hedge = new Promise<number>((resolve) => {
-      timer = clock.setTimer(
-        // A hedge would only add load if responses are just slow.
-        Math.max(ttlMs * hedgeFraction, 2 * this.#lastLatencyMs),
-        () => void this.#renew().then(resolve, () => undefined),
-      );
+      timer = clock.setTimer(hedgeMs, () => void this.#renew().then(resolve, () => undefined));
     });
     try {
       return await Promise.race([this.#renew(), hedge]);

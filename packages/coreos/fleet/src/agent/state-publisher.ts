@@ -35,6 +35,8 @@ export class StatePublisher {
   readonly #published = new Map<string, { readonly text: string; readonly isLaunched: boolean }>();
   /** Recently stopped units, each with the time until which it is still reported as launched. */
   readonly #stopped = new Map<string, { readonly untilMs: number; readonly timer: Timer }>();
+  /** The units that were inactive or failed when they were last read, and have not changed since. */
+  readonly #inactive = new Set<string>();
   #refreshDueMs = -Infinity;
 
   /** Starts publishing immediately. */
@@ -65,7 +67,12 @@ export class StatePublisher {
     this.#markDirty(unit);
   }
 
+  mayBeRunning(unit: string): boolean {
+    return !this.#inactive.has(unit);
+  }
+
   #markDirty(unit: string): void {
+    this.#inactive.delete(unit);
     this.#dirty.add(unit);
     this.#publishTask.wake();
   }
@@ -96,14 +103,18 @@ export class StatePublisher {
     const isRefreshDue = nowMs >= this.#refreshDueMs;
     const skipsStopped = isRefreshDue && byName.size > 0 && isSheddingLoad?.() === true;
     const due = isRefreshDue
-      ? [...byName].filter(([, { isStarted }]) => isStarted || !skipsStopped)
+      ? [...byName.keys()].filter((name) => !skipsStopped || this.mayBeRunning(name))
       : [];
-    const names = [...new Set([...due.map(([name]) => name), ...this.#dirty])];
+    const names = [...new Set([...due, ...this.#dirty])];
     this.#dirty.clear();
     try {
       const present = names.filter((name) => byName.has(name));
       const statuses = present.length === 0 ? [] : await units.states(present);
       const states = new Map(statuses.map((status) => [status.name, status]));
+      for (const { name, activeState } of statuses) {
+        const isInactive = activeState === 'inactive' || activeState === 'failed';
+        if (isInactive && !this.#dirty.has(name)) this.#inactive.add(name);
+      }
       for (let offset = 0; offset < names.length; offset += concurrentWritesMax) {
         const batch = names.slice(offset, offset + concurrentWritesMax);
         await Promise.all(

@@ -535,6 +535,18 @@ describe('the 21st machine of an overloaded host', () => {
     expect(machine.units.calls).toContain('start new.service');
   });
 
+  it('sheds load only once its heartbeats are late and its units have stopped', async () => {
+    machine.connection.isCut = true;
+    await cluster.advance(15_000, machine.connection);
+    expect(machine.agent.isSheddingLoad).toBe(false);
+
+    await cluster.advance(20_000, machine.connection);
+    expect(machine.agent.isSheddingLoad).toBe(true);
+
+    isOverloaded = false;
+    expect(machine.agent.isSheddingLoad).toBe(false);
+  });
+
   it('starts a unit after 20 s if the overload lasts', async () => {
     await cluster.advance(19_000, machine.connection);
     expect(machine.units.calls).not.toContain('load new.service');

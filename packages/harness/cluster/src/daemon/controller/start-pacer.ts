@@ -11,7 +11,7 @@ export type StartPacerOptions = {
   /** A counter of the CPU time that the host has used. */
   readonly readBusyCpuMs: () => number;
   readonly isLoadingImages: () => boolean;
-  /** The number of nodes whose units would be stopped if the starts delayed their heartbeats. */
+  /** An upper bound on the nodes whose units would be stopped if the starts delayed their heartbeats. */
   readonly countServingNodes?: () => number;
 };
 
