@@ -241,6 +241,7 @@ describe('the source code', () => {
       'try/test-environment/src/foreign-servers/untraced-processes.ts',
       // These also work without /proc.
       'cli/src/commands/try/default-jobs.ts',
+      'coreos/fleet/src/fleetd/host-load.ts',
       'try/test-environment/src/protocols/etcd/shim/server-process.ts',
       'harness/cluster/src/nodes/host/capacity.ts',
       'harness/cluster/src/nodes/machine/preload/node-disk.ts',
