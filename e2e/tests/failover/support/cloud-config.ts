@@ -292,7 +292,9 @@ async function readState(cluster: Cluster): Promise<MachineState> {
 }
 
 export async function readStarts(cluster: Cluster): Promise<MachineState['starts']> {
-  return parseSections(await runScript(cluster, machine, 'cat /run/starts')).map(([unit, text]) => {
+  // A missing file must show up as units that did not start.
+  const starts = await runScript(cluster, machine, '[ ! -e /run/starts ] || cat /run/starts');
+  return parseSections(starts).map(([unit, text]) => {
     const variables = [...text.matchAll(/^(\w+)=(.*)$/gm)]
       .map(([, name = '', value = '']) => [name, value] as const)
       .filter(([name]) => /^(HOST|ACCOUNT)$/.test(name) || variablePatterns[unit]?.test(name));
