@@ -138,16 +138,22 @@ export class Machines {
     action: string | (() => Promise<unknown>),
     message: string,
   ): Promise<void> {
+    const outOfTurn = `${node} rebooted out of turn, instead of logging "${message}"`;
     const earlierCount = (await this.#readLog(node, 'locksmithd.service')).length;
-    await (typeof action === 'string' ? runScript(this.#cluster, node, action) : action());
+    const acting = typeof action === 'string' ? runScript(this.#cluster, node, action) : action();
+    await acting.catch(async (cause: unknown) => {
+      // A shutdown cancels the jobs of the script.
+      const log = await this.#readLog(node, 'locksmithd.service').catch(() => []);
+      const lastEvent = log.findLast((text) => /Reboot sent|locksmithd starting/.test(text));
+      throw lastEvent?.includes('Reboot sent') === true ? new Error(outOfTurn, { cause }) : cause;
+    });
     const reaction = typeof action === 'string' ? `react to "${action}" and ` : '';
     const line = await waitFor(`locksmithd on ${node} to ${reaction}log "${message}"`, async () =>
       (await this.#readLog(node, 'locksmithd.service'))
         .slice(earlierCount)
         .find((text) => text.includes(message) || text.includes('Reboot sent')),
     );
-    if (!line.includes(message))
-      throw new Error(`${node} rebooted out of turn, instead of logging "${message}"`);
+    if (!line.includes(message)) throw new Error(outOfTurn);
   }
 
   /** Gives the nodes an update, and waits until each has logged why it does not reboot yet. */
