@@ -25,6 +25,8 @@ const host = '127.0.0.1';
 const firstPort = 9229;
 const portCount = 300;
 const probeTimeoutMs = 20_000;
+/** Unlike the store, a service such as fleetd counts as started before it has opened its inspector. */
+const [serviceStartTimeoutMs, probeIntervalMs] = [15_000, 200];
 /** Stepping resumes a program for a moment, during which it still counts as paused. */
 const resumeGraceMs = 1_000;
 /** Node sends its messages neither masked nor compressed. Within a JSON string, the quotes would be escaped. */
@@ -78,11 +80,18 @@ export class InspectorRelays implements Debuggers {
 
   /** Throws ClusterError E_FAILED if the inspector does not respond. */
   async describe(node: string, unit?: string): Promise<Inspector> {
-    const address = this.#relays.get(nameInspector(node, unit))?.address;
-    const response =
-      address && (await httpProbe(`http://${address}/json/list`, { timeoutMs: probeTimeoutMs }));
-    const url = response ? /"(ws:[^"]+)"/.exec(response.body)?.[1] : undefined;
-    if (address !== undefined && url !== undefined) return { node, address, url };
+    const name = nameInspector(node, unit);
+    const address = this.#relays.get(name)?.address;
+    const deadline = this.#clock.now() + (name === node ? 0 : serviceStartTimeoutMs);
+    while (address !== undefined) {
+      const response = await httpProbe(`http://${address}/json/list`, {
+        timeoutMs: probeTimeoutMs,
+      });
+      const url = response ? /"(ws:[^"]+)"/.exec(response.body)?.[1] : undefined;
+      if (url !== undefined) return { node, address, url };
+      if (this.#isClosed || this.#clock.now() >= deadline) break;
+      await this.#clock.sleep(probeIntervalMs);
+    }
     throw new ClusterError('E_FAILED', `${node} has the code, but its inspector does not respond`, {
       remedies: ['corral dev --reset  # then try again'],
     });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { ManualClock } from '@corral/kit/testing';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { InspectorRelays } from '../../../src/daemon/dev/inspector-relays.js';
 import type { InspectorAccess } from '../../../src/model/runtime/runtime.js';
 
@@ -54,6 +54,24 @@ describe('InspectorRelays', () => {
     expect(await relays.describeAll(['n3', 'n1'], warn)).toMatchObject([{ node: 'n1' }]);
     await expect(relays.describeAll(['n3'], warn)).rejects.toThrow('does not respond');
     expect(warnings).toEqual(['n3 has the code, but its inspector does not respond']);
+  });
+
+  it('waits for a service that opens its inspector only after it counts as started', async () => {
+    const { clock, relays } = await createFixture();
+    const forward = vi.fn<InspectorAccess['forward']>((...args) => echoInspector.forward(...args));
+    forward.mockRejectedValueOnce(new Error('refused')).mockRejectedValueOnce(new Error('refused'));
+    await relays.update(new Map([['fleet.service on n1', { ...echoInspector, forward }]]));
+    let outcome: string | undefined;
+
+    void relays
+      .describe('n1', 'fleet.service')
+      .then(({ url }) => url, String)
+      .then((text) => (outcome = text));
+    await expect
+      .poll(() => clock.advance(50).then(() => outcome), { timeout: 10_000 })
+      .toBeDefined();
+
+    expect(outcome).toBe('ws://inspector');
   });
 
   it('counts a node as paused from a split event until a second after it resumes', async () => {
