@@ -46,7 +46,7 @@ describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`,
   const outputOf = testReadmeCommands({
     // The README says that the example and this flag need Docker.
     omittedCommands: ['npx vitest run examples/app'],
-    replacements: { ' --runtime docker': '', '-- failover': '-- failover/article' },
+    replacements: { '--runtime docker': '--runtime process', '-- failover': '-- failover/article' },
     runScript,
   });
 
