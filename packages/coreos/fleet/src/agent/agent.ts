@@ -201,9 +201,13 @@ export class Agent {
     const unwanted = unitsToUnload(this.#desiredUnits(cluster), byName);
     for (const name of unwanted) void loaded.unload(name);
     const desired = this.#desiredUnits(cluster);
-    const isPostponed = this.#postponesStarts(cluster, desired);
+    const missing = unitsToLoad(desired, byName);
+    const hasWork = missing.length > 0 || unitsToStart(desired, byName).length > 0;
+    const isPostponed =
+      hasWork && this.#startThrottle.postpones(rankOf(this.#options.machineId, cluster.machines));
     if (!isPostponed) {
-      await Promise.all(unitsToLoad(desired, byName).map((job) => loaded.load(job)));
+      this.#startThrottle.reset();
+      await Promise.all(missing.map((job) => loaded.load(job)));
       await loaded.reload();
     }
     await Promise.all(unitsToStop(desired, byName).map(({ name }) => loaded.stop(name)));
@@ -214,15 +218,6 @@ export class Agent {
       if (run === undefined || run.isCompleted || byName.get(name)?.completed !== run.id) continue;
       await this.#options.presence.setCompleted(name, run.id);
     }
-  }
-
-  #postponesStarts({ machines }: SchedulingState, desired: ReadonlyMap<string, Job>): boolean {
-    const { byName } = this.#loaded;
-    const hasWork = unitsToLoad(desired, byName).length + unitsToStart(desired, byName).length > 0;
-    if (hasWork && this.#startThrottle.postpones(rankOf(this.#options.machineId, machines)))
-      return true;
-    this.#startThrottle.reset();
-    return false;
   }
 
   /**

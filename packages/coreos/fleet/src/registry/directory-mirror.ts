@@ -188,12 +188,12 @@ export class DirectoryMirror {
     const isIgnored = isLaunchedMarker(node);
     if (!isIgnored && needsRead(node, childToward(root, node.key))) return 'read';
     // fleet 1.0 rewrites its markers all the time, which must not cause reads while the watch keeps up.
-    const isNewsForMany = getPollMs(0) > 0 && node.value !== prevNode?.value;
-    const weight = isIgnored && !isBacklog && !isNewsForMany ? 0 : 1;
+    const isFree =
+      isIgnored && !isBacklog && (node.value === prevNode?.value || getPollMs(0) === 0);
     const changed = isIgnored ? root : replaceKey(root, node.key, isRemoval ? [] : [node]);
     this.#content = { node: changed, index: node.modifiedIndex };
     if (changed !== root) onChange();
-    return this.#countBurst(weight, isBacklog) ? 'poll' : 'follow';
+    return this.#countBurst(isFree ? 0 : 1, isBacklog) ? 'poll' : 'follow';
   }
 }
 
