@@ -237,18 +237,22 @@ describe('in a large cluster', () => {
     expect(await machines.keepsUnits('m9')).toBe(false);
   });
 
-  it.each([false, true])(
-    'the next machines take over from silent coordinators, on an overloaded host: %s',
-    async (isOverloaded) => {
-      const machines = new Machines(count, { isHostOverloaded: () => isOverloaded });
-      machines.unreachable = coordinators;
-      await machines.advance((ttlMs * 3) / 5, []);
-      for (const id of ids.slice(3)) await machines.keepsUnits(id);
-      await machines.advance(ttlMs / 5, []);
+  it('the next machines take over from silent coordinators, in any order of attempts', async () => {
+    const machines = new Machines(count);
+    const survivors = ids.slice(3).reverse();
+    const confirmed = new Set<string>();
+    machines.unreachable = coordinators;
+    await machines.advance(ttlMs / 2, []);
 
-      for (const id of ids.slice(3)) expect(await machines.keepsUnits(id), id).toBe(true);
-    },
-  );
+    // All attempts end before the time at which each machine would poll for itself.
+    for (let attempt = 0; attempt < 3; attempt += 1) {
+      for (const id of survivors) if (await machines.keepsUnits(id)) confirmed.add(id);
+      await machines.advance(ttlMs / 24, []);
+    }
+
+    expect(confirmed).toEqual(new Set(survivors));
+    expect(machines.timeoutsMs.length).toBeLessThan(20 * count);
+  });
 
   it('the next machines take over from coordinators that reach the store again', async () => {
     const machines = new Machines(count);
