@@ -3,6 +3,7 @@
 import { delimiter, join, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import type { Environment } from '@corral/cluster/internal';
+import { systemClock } from '@corral/kit';
 import type { RunProcesses } from '@corral/kit';
 import { withUserPath } from '@corral/kit/internal';
 import type {
@@ -88,8 +89,13 @@ export async function runUnderTest(
         signal: AbortSignal.any([signal, guardSignal]),
       });
     };
+    const proxyStartedAt = systemClock.wallTime();
     await setup.onStart();
-    return intercept?.({ invocation, env: standardEnv, start }) ?? start(invocation);
+    const exit = await (intercept?.({ invocation, env: standardEnv, start }) ?? start(invocation));
+    // With a later origin than the proxy's, a change could seem to precede the request that caused it.
+    // A wrapper's process may have started in an earlier run.
+    const delayMs = Math.max(0, exit.from - proxyStartedAt);
+    return { ...exit, from: exit.from - delayMs, lengthMs: exit.lengthMs + delayMs };
   });
   if (guard.error !== undefined) throw guard.error;
   return result;
