@@ -89,11 +89,12 @@ export async function runUnderTest(
         signal: AbortSignal.any([signal, guardSignal]),
       });
     };
-    const proxyStartedAt = systemClock.wallTime();
+    // Rounded up, so that a request never seems to precede the failure or cleanup that caused it.
+    const proxyStartedAt = systemClock.wallTime() + 1;
     await setup.onStart();
     const exit = await (intercept?.({ invocation, env: standardEnv, start }) ?? start(invocation));
-    // With a later origin than the proxy's, a change could seem to precede the request that caused it.
-    // A wrapper's process may have started in an earlier run.
+    // With a much later origin than the proxy's, a change could seem to precede the request that caused it.
+    // A wrapper that continues from an earlier run keeps its origin.
     const delayMs = Math.max(0, exit.from - proxyStartedAt);
     return { ...exit, from: exit.from - delayMs, lengthMs: exit.lengthMs + delayMs };
   });

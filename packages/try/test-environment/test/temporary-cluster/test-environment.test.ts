@@ -16,6 +16,7 @@ it('measures a run from the start of the fault proxy, even if the command starts
   const context = { folder, environment: process.env, signal };
   const options = { command: ['true'], context, guard } as unknown as TestEnvironmentOptions;
   const delayMs = 100;
+  const calledAt = systemClock.wallTime();
   let proxyStartedAt = 0;
 
   const { from, lengthMs } = await runUnderTest(
@@ -27,7 +28,7 @@ it('measures a run from the start of the fault proxy, even if the command starts
       variables: {},
       async onStart() {
         proxyStartedAt = systemClock.wallTime();
-        await poll(() => systemClock.wallTime() >= proxyStartedAt + delayMs || undefined, {
+        await poll(() => systemClock.wallTime() > proxyStartedAt + delayMs || undefined, {
           clock: systemClock,
           what: 'the wall clock to advance',
           timeoutMs: 60_000,
@@ -36,6 +37,7 @@ it('measures a run from the start of the fault proxy, even if the command starts
     },
   );
 
-  expect(from).toBeLessThanOrEqual(proxyStartedAt);
+  expect(from).toBeGreaterThan(calledAt);
+  expect(from).toBeLessThanOrEqual(proxyStartedAt + 1);
   expect(lengthMs).toBeGreaterThanOrEqual(delayMs);
 });
