@@ -254,6 +254,18 @@ describe('in a large cluster', () => {
     expect(machines.timeoutsMs.length).toBeLessThan(20 * count);
   });
 
+  it('only one machine takes over from silent coordinators on an overloaded host', async () => {
+    const machines = new Machines(count, { isHostOverloaded: () => true });
+    const [next = '', second = '', ...others] = ids.slice(3);
+    machines.unreachable = coordinators;
+    await machines.advance((ttlMs * 3) / 5, []);
+    for (const id of ids.slice(3)) await machines.keepsUnits(id);
+    await machines.advance(ttlMs / 5, []);
+
+    expect(await machines.keepsUnits(second), 'asks before the next has polled').toBe(false);
+    for (const id of [next, ...others]) expect(await machines.keepsUnits(id), id).toBe(true);
+  });
+
   it('the next machines take over from coordinators that reach the store again', async () => {
     const machines = new Machines(count);
     await machines.advance(ttlMs / 2, []);
