@@ -5,6 +5,14 @@ import { expect, it } from 'vitest';
 import { HeartbeatSender } from '../../src/agent/heartbeat-sender.js';
 import type { Machine } from '../../src/model/snapshot.js';
 
+const defaults = {
+  machine: () => ({ id: 'm1' }) as Machine,
+  ttlMs: 30_000,
+  logger: silentLogger,
+  onBeat: () => undefined,
+  onAlive: () => undefined,
+};
+
 it.each([
   ['cannot use etcd: down', () => Promise.reject(new ClientError('E_NO_ENDPOINT', 'down'))],
   [
@@ -15,13 +23,9 @@ it.each([
   const clock = new ManualClock();
   const problems: string[] = [];
   const sender = new HeartbeatSender({
+    ...defaults,
     presence: { announce, renew: () => Promise.resolve(), leave: () => Promise.resolve() },
-    machine: () => ({ id: 'm1' }) as Machine,
-    ttlMs: 30_000,
     clock,
-    logger: silentLogger,
-    onBeat: () => undefined,
-    onAlive: () => undefined,
     onProblem: (text) => problems.push(text),
   });
 
@@ -37,17 +41,14 @@ it('repeats a heartbeat that gets no response, and leaves only after both have e
   const beatsMs: number[] = [];
   let leftAtMs: number | undefined;
   const sender = new HeartbeatSender({
+    ...defaults,
     presence: {
       announce: () => Promise.resolve(true),
       renew: () => clock.sleep(durationsMs.shift() ?? 0),
       leave: () => Promise.resolve(void (leftAtMs = clock.now())),
     },
-    machine: () => ({ id: 'm1' }) as Machine,
-    ttlMs: 30_000,
     clock,
-    logger: silentLogger,
     onBeat: (atMs) => beatsMs.push(atMs),
-    onAlive: () => undefined,
   });
 
   await clock.advance(17_000);
@@ -67,6 +68,7 @@ it.each([
     const durationsMs = [4_000, 9_000];
     const renewalsMs: number[] = [];
     const sender = new HeartbeatSender({
+      ...defaults,
       presence: {
         announce: () => Promise.resolve(true),
         renew: () => {
@@ -75,13 +77,8 @@ it.each([
         },
         leave: () => Promise.resolve(),
       },
-      machine: () => ({ id: 'm1' }) as Machine,
-      ttlMs: 30_000,
       clock,
-      logger: silentLogger,
       isOverloaded: () => isOverloaded,
-      onBeat: () => undefined,
-      onAlive: () => undefined,
     });
 
     await clock.advance(25_000);
