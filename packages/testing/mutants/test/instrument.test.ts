@@ -4,7 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runInThisContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
-import { mutationKey, readAccepted, formatMutation } from '../src/survivors/accepted.js';
+import {
+  mutationKey,
+  readAccepted,
+  readAllAccepted,
+  formatMutation,
+} from '../src/survivors/accepted.js';
 import { instrument, addStepCounters } from '../src/survivors/instrument.js';
 import { StepLimitError, MutationSwitch } from '../src/survivors/mutation-switch.js';
 import { repoRoot } from '../src/trial/plant.js';
@@ -111,7 +116,7 @@ it('identifies an accepted surviving mutant by the text of its source line', () 
 });
 
 it('finds the quoted line of every accepted surviving mutant in its source file', () => {
-  const accepted = readAccepted(join(repoRoot, 'packages/testing/mutants/accepted-survivors.txt'));
+  const accepted = readAllAccepted(join(repoRoot, 'packages/testing/mutants/accepted-survivors'));
 
   const outdated = accepted.filter(({ file, key }) => {
     const lines = readFileSync(join(repoRoot, file), 'utf8').split('\n');

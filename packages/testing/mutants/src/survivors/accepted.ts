@@ -1,5 +1,5 @@
-// Reads the file of accepted survivors, which are mutations that no test detects and that are known
-// to be harmless. It has the format in which the command prints survivors, so you can paste one in
+// Reads the files of accepted survivors, which are mutations that no test detects and that are known
+// to be harmless. They have the format in which the command prints survivors, so you can paste one in
 // and add the reason. Line numbers after the file name are ignored:
 //
 //   packages/etcd/raft/src/log.ts
@@ -9,7 +9,8 @@
 //
 // If the same line occurs several times in a file, each occurrence that survives needs its own
 // entry.
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { FileMutation } from './run-mutation-tests.js';
 
 /** The fields that identify a mutation across source edits, which change its ID and line number. */
@@ -20,6 +21,13 @@ export type AcceptedSurvivor = {
   readonly file: string;
   readonly reason: string;
 };
+
+/** Reads every file in `dir`, which has one file for each area of the code. */
+export function readAllAccepted(dir: string): readonly AcceptedSurvivor[] {
+  return readdirSync(dir)
+    .filter((name) => name.endsWith('.txt'))
+    .flatMap((name) => readAccepted(join(dir, name)));
+}
 
 /** Throws if a line has invalid indentation. */
 export function readAccepted(path: string): readonly AcceptedSurvivor[] {

@@ -4,12 +4,12 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { repoRoot } from '../trial/plant.js';
-import { mutationKey, readAccepted, formatMutation } from './accepted.js';
+import { mutationKey, readAllAccepted, formatMutation } from './accepted.js';
 import type { AcceptedSurvivor } from './accepted.js';
 import { runMutationTests } from './run-mutation-tests.js';
 import type { FileMutation, MutationReport, MutationOptions } from './run-mutation-tests.js';
 
-const acceptedFile = 'packages/testing/mutants/accepted-survivors.txt';
+const acceptedDir = 'packages/testing/mutants/accepted-survivors';
 
 export const usage = `Mutation testing: make hundreds of small changes to source files, and list those that no test detects
 
@@ -26,7 +26,7 @@ Options:
   --noticed      Alias of --killed
   -h, --help     Show this help
 
-For each survivor, add a test, or explain in ${acceptedFile} why it is harmless.
+For each survivor, add a test, or explain in a file in ${acceptedDir} why it is harmless.
 Exit codes: 0 every mutant was killed or is accepted, 1 new survivors or outdated entries, 2 invalid arguments.
 `;
 
@@ -54,7 +54,7 @@ export async function runMutationCommand(
   if (files.length === 0)
     throw new Error('specify a source file, such as packages/etcd/raft/src/log.ts');
   const tests = values.tests.length > 0 ? values.tests : [...new Set(files.map(findTestPath))];
-  const accepted = readAccepted(join(repoRoot, acceptedFile));
+  const accepted = readAllAccepted(join(repoRoot, acceptedDir));
   const keys = new Set(accepted.map(({ key }) => key));
   const isAccepted = (mutation: FileMutation): boolean => keys.has(mutationKey(mutation));
   const options = { tests, steps: Number(values.steps), isAccepted, print };
@@ -156,7 +156,7 @@ function printReport(
         : `is now killed by ${test}: ${name}`,
     ];
   });
-  for (const text of outdated) print(`${acceptedFile}: an accepted survivor ${text}`);
+  for (const text of outdated) print(`${acceptedDir}: an accepted survivor ${text}`);
   print(
     `${testedCount} mutants: ${killed.length} killed, ${keys.size} accepted, ${unaccepted.size} to review`,
   );
