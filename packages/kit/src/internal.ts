@@ -2,6 +2,8 @@
 export { UsageError } from './errors/usage-error.js';
 export { advise, attachSuggestions } from './errors/suggestions.js';
 export type { BootCommand, RejectedOption, Suggestion } from './errors/suggestions.js';
+export { notObserved, observed } from './errors/observation.js';
+export type { MissingObservation, Observation } from './errors/observation.js';
 export { runAfterIo } from './seams/clock.js';
 export { withUserPath } from './machine/user-path.js';
 export { readChoice, readInteger, readPorts } from './text/option-values.js';

@@ -31,7 +31,7 @@ export function classify(
   baselines: BaselineTallies,
 ): Assessment {
   const match = diagnose(evidence, rules);
-  const { category, rule, message, advice, proof, cause, differences } = match;
+  const { category, rule, message, advice, proof, cause, differences, skippedChecks } = match;
   const counts = {
     ...countOccurrences(match, evidence, rules),
     plainTries: baselines.all.total,
@@ -45,6 +45,7 @@ export function classify(
     advice,
     proof,
     cause,
+    skippedChecks,
   };
   const shown = match.run ?? evidence.run;
   return {

@@ -15,7 +15,7 @@ export type Category =
    * application to recover.
    */
   | 'expected'
-  /** The test ended before a rule could tell whether the application recovers. */
+  /** The test ended before a rule could tell whether the application recovers, or a rule lacked its evidence. */
   | 'undecided'
   | 'survived'
   /** The test skipped itself after the fault. */
@@ -40,6 +40,15 @@ export type Classification = {
   readonly proof?: readonly Proof[] | undefined;
   /** Outcomes with the same cause are reported together, even from different tests. */
   readonly cause?: string | undefined;
+  /** The checks that could not be made. A run that has any never counts as survived. */
+  readonly skippedChecks?: readonly SkippedCheck[] | undefined;
+};
+
+export type SkippedCheck = {
+  /** The name of the rule that lacked its evidence, such as `leaked-lock`. */
+  readonly rule: string;
+  /** Why the evidence is missing, as a clause for the user. */
+  readonly reason: string;
 };
 
 export type Proof = { readonly request: RecordedRequest; readonly label: string };

@@ -4,7 +4,7 @@ import type { RecordedRequest, RequestFault } from '@corral/fault-proxy';
 import type { Pause } from '@corral/fault-proxy/kubernetes';
 import type { Hold } from '../runs/test-environment.js';
 import type { TestRun } from '../runs/test-run.js';
-import type { Category, Difference, Proof } from './outcome.js';
+import type { Category, Difference, Proof, SkippedCheck } from './outcome.js';
 
 export type Rule = {
   /** The name of the rule. It appears in reports, and as `evidence` in the JSON. */
@@ -48,6 +48,8 @@ export type Diagnosis = {
   /** The run that shows the problem best. Default: the first run with the fault. */
   readonly run?: TestRun;
   readonly differences?: readonly Difference[];
+  /** The checks whose evidence is missing. The category of a passed run is then `undecided`. */
+  readonly skippedChecks?: readonly SkippedCheck[];
   /** The number of runs with the fault that show the problem. Only used if the first run passed. Default: 1. */
   readonly occurrences?: number;
   /**
