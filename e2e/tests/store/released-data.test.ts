@@ -17,6 +17,8 @@ import { promisify } from 'node:util';
 import { poll, systemClock } from '@corral/kit';
 import { freePorts } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { docker } from '../../support/docker.js';
+import { canBoot } from '../../support/each-runtime.js';
 import { startMember, startServer } from '../../support/servers.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
@@ -29,6 +31,7 @@ const releases = [
   'fcbbe3ce',
   'b3d9be71',
   '24f4c606',
+  '02bd135a',
 ] as const;
 type Release = (typeof releases)[number];
 
@@ -148,6 +151,7 @@ describe.each([
   ['fcbbe3ce', '07ac0ab29bbc357d'],
   ['b3d9be71', '2a3aa27e7790fcd4'],
   ['24f4c606', '23f4027211383247'],
+  ['02bd135a', '04ffbdb998632554'],
 ] as const)('v3 data stored by release %s', (release, lease) => {
   const parseKvs = (text: string): unknown => (JSON.parse(text) as { readonly kvs: unknown }).kvs;
   const readRecordedKvs = (name: string): unknown =>
@@ -177,6 +181,7 @@ describe.each([
   ['fcbbe3ce', /^500 .*(not enough started members|unhealthy cluster)/m],
   ['b3d9be71', /^500 .*(not enough started members|unhealthy cluster)/m],
   ['24f4c606', /^500 .*(not enough started members|unhealthy cluster)/m],
+  ['02bd135a', /^500 .*(not enough started members|unhealthy cluster)/m],
 ] as const)('v2 and v3 data stored by release %s', (release, memberAddResponses) => {
   it('a member starts from it with the same v2 keys', async () => {
     const url = await startMember(extractReleasedData(release, 'v3'), '--enable-v3');
@@ -254,6 +259,7 @@ describe.each([
   ['fcbbe3ce', ['--test', 'jobs.test.js > each letter is sent']],
   ['b3d9be71', ['--test', 'jobs.test.js > each letter is sent']],
   ['24f4c606', ['--test', 'jobs.test.js > each letter is sent']],
+  ['02bd135a', ['--test', 'jobs.test.js > each letter is sent']],
 ] as const)('corral-try.json written by release %s', (release, testFlags) => {
   it('still marks its finding as accepted', async () => {
     const project = mkdtempSync(join(tmpdir(), 'corral-stored-'));
@@ -291,6 +297,40 @@ describe('a project stored by release 24f4c606', () => {
     expect(status).toMatchObject({ name: 'myapp', state: 'healthy' });
     expect(await corral('etcdctl', 'get', 'kept', '--print-value-only')).toBe('v1\n');
     expect(await corral('exec', 'w1', '--', 'cat', '/opt/app/greeting')).toBe('hello\n');
+  });
+});
+
+describe.runIf(canBoot('docker'))('disks stored by release 02bd135a', { timeout: 300_000 }, () => {
+  const readPlannedDisks = (home: string): unknown =>
+    (JSON.parse(readFileSync(join(home, 'clusters/db/plan.json'), 'utf8')) as { disk: unknown })
+      .disk;
+
+  it('a node mounts them with their files, owners and modes', async () => {
+    const dir = extractReleasedData('02bd135a', 'disks');
+    const home = join(dir, 'new-home');
+    const options = { cwd: join(dir, 'db'), env: { ...process.env, CORRAL_HOME: home } };
+    const corral = async (...args: string[]): Promise<string> =>
+      (await promisify(execFile)(join(repoRoot, 'packages/cli/bin/corral'), args, options)).stdout;
+    onTestFinished(async () => {
+      await corral('down', 'db', '--if-exists');
+    });
+    // A container is too large for the corpus, so a new one gets the files behind the stored disks.
+    await corral('up', '--no-pull');
+    await corral('stop');
+    const filters = [`label=io.corral.home=${home}`, 'label=io.corral.node=n1'];
+    const container = docker('ps', '-aq', ...filters.flatMap((filter) => ['--filter', filter]));
+    docker('cp', `${dir}/n1/.`, `${container.trim()}:/usr/lib/corral/disk-files`);
+
+    await corral('start');
+
+    const run = (script: string) => corral('exec', 'n1', '--', 'sh', '-ec', script);
+    expect(readPlannedDisks(home)).toEqual(readPlannedDisks(join(dir, 'home')));
+    expect(await run('cd /srv/data; cat link; stat -c "%U %a" private')).toBe('hello\ncore 700\n');
+    expect(await run('seq 10000 | cmp - /srv/log/numbers && echo same')).toBe('same\n');
+    // The disks were recorded during a `disk --full` fault, which this cluster does not have.
+    expect(await run('dd if=/dev/zero of=/srv/data/new bs=1M count=1 conv=fsync; echo $?')).toBe(
+      '0\n',
+    );
   });
 });
 
