@@ -87,6 +87,26 @@ describe('updating an existing user', () => {
     expect(findEntry(dir.path, 'etc/shadow', 'core')).toMatch(/^core:HASH:/);
     expect(readFileIn(dir.path, 'home/core/.ssh/authorized_keys')).toBe('k1\nk2\n');
   });
+
+  it.each([
+    ['no password', '{name: deploy}'],
+    ['an empty password', '{name: deploy, passwd: ""}'],
+    ['only SSH keys', '{name: deploy, ssh-authorized-keys: [k1]}'],
+  ])('keeps what was changed on the machine if the config has %s', async (_title, user) => {
+    using dir = temporaryDir();
+    await apply(dir.path, `users: [${user}]\n`);
+    const edited = {
+      'etc/shadow': 'deploy:$6$set-by-hand:20000:1:90:7:::\n',
+      'etc/passwd': 'deploy:x:1000:1000:Deploy:/home/deploy:/bin/zsh\n',
+      'etc/group': 'docker:x:233:deploy\ndeploy:x:1000:\n',
+    };
+    for (const [path, text] of Object.entries(edited)) writeFileIn(dir.path, path, text);
+
+    await apply(dir.path, `users: [${user}]\n`);
+
+    for (const [path, text] of Object.entries(edited))
+      expect(readFileIn(dir.path, path)).toBe(text);
+  });
 });
 
 describe('SSH keys', () => {
