@@ -117,10 +117,8 @@ function checkCause(
   controls: Tally,
 ): Pick<Outcome, 'verdict'> & Pick<Assessment, 'next'> {
   if (category === 'missed' || category === 'skipped') return { verdict: 'missed', next };
-  if (!isReportable(category)) {
-    return { verdict: run.code === 0 && category !== 'undecided' ? 'survived' : 'unclear', next };
-  }
-  if (next !== undefined) return { verdict: 'unclear', next };
+  if (category === 'survived') return { verdict: 'survived', next };
+  if (!isReportable(category) || next !== undefined) return { verdict: 'unclear', next };
   // The statistics only apply to failed tests. If the test passed, the rule has already requested the repetitions
   // that it needs.
   if (run.code === 0 || isProven) return { verdict: 'broken', next };

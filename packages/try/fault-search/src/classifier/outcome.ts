@@ -58,8 +58,9 @@ export type Outcome = RunCounts & {
   readonly failure: RequestFault;
   /**
    * Whether the fault broke the application.
+   * - `survived`: the test passed, the fault hit the application, and every rule could be checked.
    * - `broken`: repeated runs confirm that the fault causes the problem.
-   * - `unclear`: the runs were not repeated, or their results could still be chance.
+   * - `unclear`: the runs show neither. For example, they were not repeated, or their results could still be chance.
    * - `missed`: the fault was not injected, or the test was skipped.
    */
   readonly verdict: 'survived' | 'broken' | 'unclear' | 'missed';

@@ -2,6 +2,7 @@
 // another run to decide, it requests that run in its result. It is called again once the run has been made.
 import type { RecordedRequest, RequestFault } from '@corral/fault-proxy';
 import type { Pause } from '@corral/fault-proxy/kubernetes';
+import type { MissingObservation } from '@corral/kit/internal';
 import type { Hold } from '../runs/test-environment.js';
 import type { TestRun } from '../runs/test-run.js';
 import type { Category, Difference, Proof, SkippedCheck } from './outcome.js';
@@ -50,6 +51,8 @@ export type Diagnosis = {
   readonly differences?: readonly Difference[];
   /** The checks whose evidence is missing. The category of a passed run is then `undecided`. */
   readonly skippedChecks?: readonly SkippedCheck[];
+  /** Set by `skipCheck`. The later rules then still apply. */
+  readonly missingEvidence?: MissingObservation;
   /** The number of runs with the fault that show the problem. Only used if the first run passed. Default: 1. */
   readonly occurrences?: number;
   /**
@@ -84,11 +87,29 @@ export type FollowUp = (
 
 export type RuleMatch = Diagnosis & { readonly rule: string };
 
-/** Returns the diagnosis of the first rule that applies. */
+/** What a rule returns if it might apply, but the evidence that would show that is missing. */
+export function skipCheck(missingEvidence: MissingObservation): Diagnosis {
+  const message = 'Corral lacks the evidence for a check.';
+  return { category: 'undecided', message, missingEvidence };
+}
+
+/**
+ * Returns the diagnosis of the first rule that applies, with the checks that were skipped before it. If no rule
+ * applies but a check was skipped, a passed run is undecided, and a failed run is an unexplained failure.
+ */
 export function applyRules(rules: readonly Rule[], evidence: Evidence): RuleMatch | undefined {
+  const skippedChecks: SkippedCheck[] = [];
+  let firstSkip: RuleMatch | undefined;
   for (const rule of rules) {
     const diagnosis = rule.check(evidence);
-    if (diagnosis !== undefined) return { ...diagnosis, rule: rule.name };
+    if (diagnosis === undefined) continue;
+    const match = { ...diagnosis, rule: rule.name };
+    if (match.missingEvidence === undefined) {
+      skippedChecks.push(...(match.skippedChecks ?? []));
+      return skippedChecks.length === 0 ? match : { ...match, skippedChecks };
+    }
+    skippedChecks.push({ rule: rule.name, reason: match.missingEvidence.reason });
+    firstSkip ??= match;
   }
-  return undefined;
+  return firstSkip && evidence.run.code === 0 ? { ...firstSkip, skippedChecks } : undefined;
 }

@@ -88,7 +88,7 @@ export type Findings = {
    */
   readonly expected?: readonly Outcome[];
   readonly survived: readonly Outcome[];
-  /** The test passed, but ended before a rule could tell whether the application recovers. */
+  /** The test passed, but it ended before a rule could decide, or a rule lacked its evidence. */
   readonly undecided?: readonly Outcome[];
   /** The test skipped itself after the fault. */
   readonly skipped?: readonly Outcome[];

@@ -9,11 +9,12 @@ import {
   listUntriedTestFaults,
 } from './findings.js';
 import type { Finding, Findings } from './findings.js';
+import { countSkippedChecks, describeSkippedChecks } from './skipped-checks.js';
 
 /**
  * The overall result of a search.
  * - `broken`: a new bug was found.
- * - `survived`: no new bug was found.
+ * - `survived`: no new bug was found. Some runs may still be undecided.
  * - `passed-up`: no new bug was found, but some faults made a test fail in an expected way.
  * - `untested`: the runs are not enough to show that the application is safe.
  * - `empty`: this shard's part of the search contains no fault. The other shards may have some.
@@ -25,10 +26,16 @@ export function getVerdict(result: Findings): Verdict {
   return explainVerdict(result).verdict;
 }
 
-export function explainVerdict(result: Findings): {
-  readonly verdict: Verdict;
-  readonly headline: string;
-} {
+type ExplainedVerdict = { readonly verdict: Verdict; readonly headline: string };
+
+/** Skipped checks appear in the headline, but do not change the verdict. */
+export function explainVerdict(result: Findings): ExplainedVerdict {
+  const { verdict, headline } = decideVerdict(result);
+  const skippedChecks = describeSkippedChecks(countSkippedChecks(result));
+  return { verdict, headline: skippedChecks ? `${headline}. ${skippedChecks}` : headline };
+}
+
+function decideVerdict(result: Findings): ExplainedVerdict {
   const { passedUp, expected = [] } = result;
   const findings = result.findings.filter(isNew);
   if (findings.length > 0) {

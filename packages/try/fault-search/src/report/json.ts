@@ -2,6 +2,7 @@
 import type { ClassifiedOutcome, Outcome } from '../classifier/outcome.js';
 import { listOutcomes } from '../findings/findings.js';
 import type { Coverage, Finding, Findings } from '../findings/findings.js';
+import { countSkippedChecks, getSkippedChecks } from '../findings/skipped-checks.js';
 import { countTried, getVerdict } from '../findings/verdict.js';
 import { summarizeFailure } from '../runs/failure-summary.js';
 import { formatFaultId, listRequestIds } from '../runs/fault-id.js';
@@ -32,6 +33,7 @@ export function toReportObject(
     counts: Object.fromEntries(
       listTriedRows(result).map(({ category, outcomes }) => [category, outcomes.length]),
     ),
+    skippedChecks: countSkippedChecks(result),
     findings: result.findings.map(toEntry),
     toReview: result.toReview.map(toEntry),
     passedUp: result.passedUp.map((outcome) => ({
@@ -97,7 +99,15 @@ function serializeFinding(finding: Finding, commandLine: CommandLine): object {
 function serializeOutcome(outcome: Outcome): object {
   const { failure: fault, shown: run, failed, tries, plainFailed, plainTries } = outcome;
   const id = formatFaultId(fault);
-  return { id, test: run.test, ...fault, failed, tries, plainFailed, plainTries };
+  const skippedChecks = getSkippedChecks(outcome);
+  const counts = { failed, tries, plainFailed, plainTries };
+  return {
+    id,
+    test: run.test,
+    ...fault,
+    ...counts,
+    ...(skippedChecks.length > 0 && { skippedChecks }),
+  };
 }
 
 function serializeWithRule(outcome: Outcome & Partial<ClassifiedOutcome>): object {

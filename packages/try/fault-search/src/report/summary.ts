@@ -9,6 +9,7 @@ import {
   listUntriedTestFaults,
 } from '../findings/findings.js';
 import type { Coverage, Findings, UntriedFault } from '../findings/findings.js';
+import { describeSkippedChecks, getSkippedChecks } from '../findings/skipped-checks.js';
 import { formatUserAgentAdvice } from '../kubernetes/user-agent.js';
 import { categoryMarks, describeFailure, describeMiss, describeRates } from './wording.js';
 
@@ -41,8 +42,6 @@ export function listTriedRows(result: Findings): readonly TriedRow[] {
   const propagated = 'propagated to the test (to report these as findings, add --strict)';
   const expected =
     "expected: the test observed the fault's own effect, or did not wait for the recovery";
-  const undecided =
-    'undecided: the test passed, but ended too early to tell whether the application recovers';
   const unattributed = 'not counted: the request may come from the test code';
   return [
     row('finding', findingsLabel, findings.flatMap(listOutcomes)),
@@ -50,7 +49,7 @@ export function listTriedRows(result: Findings): readonly TriedRow[] {
     row('survived', 'survived', result.survived),
     row('passed-up', propagated, result.passedUp, ({ shown }) => describeFailure(shown)),
     row('expected', expected, result.expected, getRuleMessage),
-    row('undecided', undecided, result.undecided, getRuleMessage),
+    row('undecided', describeUndecided(result), result.undecided, getRuleMessage),
     row('accepted', 'accepted in corral-try.json', accepted.flatMap(listOutcomes)),
     row('inconclusive', 'inconclusive', listInconclusive(result), describeRates),
     row('skipped', 'without a result: the test skipped itself after the fault', result.skipped),
@@ -81,9 +80,25 @@ export function listUntriedRows(result: Findings): readonly UntriedRow[] {
   ].filter(({ faults }) => faults.length > 0);
 }
 
-/** Returns the message of the rule that matched. An outcome that was built by a caller of the API may have none. */
+function describeUndecided({ undecided = [] }: Findings): string {
+  const withSkips = undecided.filter((outcome) => getSkippedChecks(outcome).length > 0);
+  const reasons = [
+    ...(withSkips.length < undecided.length
+      ? ['ended too early to tell whether the application recovers']
+      : []),
+    ...(withSkips.length > 0 ? ['some checks were skipped'] : []),
+  ];
+  return `undecided: the test passed, but ${reasons.join(', or ')}`;
+}
+
+/**
+ * Returns the message of the rule that matched, and the skipped checks. An outcome that was built by a caller of the
+ * API may have neither.
+ */
 export function getRuleMessage(outcome: Outcome & Partial<ClassifiedOutcome>): string | undefined {
-  return outcome.classification?.said;
+  const message = outcome.classification?.said;
+  const skippedChecks = describeSkippedChecks(getSkippedChecks(outcome));
+  return skippedChecks ? `${message} ${skippedChecks}.`.trimStart() : message;
 }
 
 export function describeEarlyEnd(coverage: Coverage | undefined): string {

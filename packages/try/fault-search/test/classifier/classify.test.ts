@@ -1,7 +1,9 @@
-import { expect, it } from 'vitest';
+import { notObserved } from '@corral/kit/internal';
+import { describe, expect, it } from 'vitest';
 import { classify } from '../../src/classifier/classify.js';
 import type { Assessment } from '../../src/classifier/classify.js';
 import type { Category } from '../../src/classifier/outcome.js';
+import { skipCheck } from '../../src/classifier/rule.js';
 import type { Evidence, Rule } from '../../src/classifier/rule.js';
 import type { TestRun } from '../../src/index.js';
 import { parseRun } from '../support/runs.js';
@@ -102,5 +104,48 @@ it('needs two failed reruns to confirm a failure, and does not count a rerun tha
   expect(assess(failed, [], { repetitions: [failed, delayedRun] })).toMatchObject({
     outcome: { verdict: 'unclear', failed: 2 },
     next: { purpose: 'repetition' },
+  });
+});
+
+it.each<Category>(['undecided', 'unattributed', 'test-request', 'expected', 'passed-up'])(
+  'does not give a passed run of the category %s the verdict "survived"',
+  (category) => {
+    expect(assess(passed, [createRule(category)]).outcome.verdict).toBe('unclear');
+  },
+);
+
+describe('a rule that lacks its evidence', () => {
+  const skipping = ['a', 'b'].map((name) => ({
+    name,
+    check: () => skipCheck(notObserved(`no ${name}`)),
+  }));
+  const skippedChecks = ['a', 'b'].map((rule) => ({ rule, reason: `no ${rule}` }));
+
+  it('makes a passed run undecided, which would otherwise have survived', () => {
+    expect(assess(passed, []).outcome.verdict).toBe('survived');
+    expect(assess(passed, skipping).outcome).toMatchObject({
+      verdict: 'unclear',
+      classification: { rank: 'undecided', evidence: 'a', skippedChecks },
+    });
+  });
+
+  it('lets a later rule decide, and adds to the checks that this rule has skipped', () => {
+    const own = { rule: 'c', reason: 'no c' };
+    const check = () => ({ category: 'to-review', message: '', skippedChecks: [own] }) as const;
+
+    expect(
+      assess(passed, [...skipping, { name: 'c', check }]).outcome.classification,
+    ).toMatchObject({
+      rank: 'to-review',
+      evidence: 'c',
+      skippedChecks: [...skippedChecks, own],
+    });
+  });
+
+  it('does not hide a failed test', () => {
+    expect(assess(failed, skipping).outcome.classification).toMatchObject({
+      rank: 'finding',
+      evidence: 'test-failed',
+    });
   });
 });

@@ -12,7 +12,7 @@ import {
   listTriedRows,
   listUntriedRows,
 } from '../summary.js';
-import { describeExclusion, formatTitle } from '../wording.js';
+import { categoryMarks, describeExclusion, formatTitle } from '../wording.js';
 import { arrowSymbols } from './arrows.js';
 import { renderFinding, renderList, renderRunToReview } from './finding.js';
 import { pageStyle } from './style.js';
@@ -33,6 +33,9 @@ export function writeFindingsPage(
   const commandLine = { command, options, variables };
   const title = ['corral try', ...options, '--', ...command].join(' ');
   const { verdict, headline } = explainVerdict(result);
+  const { undecided = [] } = result;
+  const isUndecided = verdict === 'survived' && undecided.length > 0;
+  const mark = isUndecided ? categoryMarks.undecided : verdictMarks[verdict];
   const findings = result.findings.filter(isNew);
   const links = findings.map(({ outcome, ranking }, i) => {
     const text = `${ranking.evidence}: ${formatTitle(outcome)}`;
@@ -44,7 +47,7 @@ export function writeFindingsPage(
   const body = [
     arrowSymbols,
     `<p class="note">${escapeHtml(title)}</p>`,
-    `<h1><b>${verdictMarks[verdict]}</b> ${escapeHtml(headline)}</h1>`,
+    `<h1><b>${mark}</b> ${escapeHtml(headline)}</h1>`,
     links.length > 1 ? `<nav aria-label="Findings"><ol>${links.join('')}</ol></nav>` : '',
     ...findings.map((finding, i) =>
       renderFinding(finding, `finding-${i + 1}`, commandLine, result.plain),

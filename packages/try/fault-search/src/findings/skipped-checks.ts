@@ -1,0 +1,46 @@
+// Collects the checks that a search could not make because their evidence was missing.
+import type { ClassifiedOutcome, Outcome, SkippedCheck } from '../classifier/outcome.js';
+import { groupBy } from '../runs/collections.js';
+import { listOutcomes } from './findings.js';
+import type { Findings } from './findings.js';
+
+/** The headline names every skipped check, but gives only this many reasons. */
+const headlineReasonsMax = 3;
+
+/** A skipped check, with the number of faults for which it was skipped. */
+export type SkippedCheckCount = SkippedCheck & { readonly faults: number };
+
+export function getSkippedChecks(
+  outcome: Outcome & Partial<ClassifiedOutcome>,
+): readonly SkippedCheck[] {
+  return outcome.classification?.skippedChecks ?? [];
+}
+
+/** Leaves out the faults that caused a finding, because no further check could change their result. */
+export function countSkippedChecks(result: Findings): readonly SkippedCheckCount[] {
+  const { undecided = [], expected = [], passedUp, unattributed, toReview } = result;
+  const outcomes = [undecided, expected, passedUp, unattributed, toReview.flatMap(listOutcomes)];
+  const checks = outcomes.flat().flatMap(getSkippedChecks);
+  const counts = new Map<string, SkippedCheckCount>();
+  for (const { rule, reason } of checks) {
+    const key = `${rule}\n${reason}`;
+    counts.set(key, { rule, reason, faults: (counts.get(key)?.faults ?? 0) + 1 });
+  }
+  return [...counts.values()];
+}
+
+/** Returns a sentence without its period, such as `Skipped checks: a, b (the reason)`. Undefined if there are none. */
+export function describeSkippedChecks(checks: readonly SkippedCheck[]): string | undefined {
+  if (checks.length === 0) return undefined;
+  const shownReasons = [...new Set(checks.map(({ reason }) => reason))].slice(
+    0,
+    headlineReasonsMax,
+  );
+  const byReason = groupBy(checks, ({ reason }) =>
+    shownReasons.includes(reason) ? reason : 'for other reasons, which -o json lists',
+  );
+  const parts = [...byReason].map(
+    ([reason, group]) => `${[...new Set(group.map(({ rule }) => rule))].join(', ')} (${reason})`,
+  );
+  return `Skipped checks: ${parts.join('; ')}`;
+}
