@@ -88,11 +88,15 @@ export function checkHistory(history: History, options: CheckOptions = {}): Verd
   const operationsByKey = groupByKey(operations);
   const minReadIndexes = computeMinReadIndexes(operations);
   let steps = 0;
+  let undecided: Undecided | undefined;
   for (const [key, keyOperations] of operationsByKey) {
     const verdict = checkKey(key, keyOperations, minReadIndexes, options);
-    if (typeof verdict !== 'number') return verdict;
-    steps += verdict;
+    if (typeof verdict === 'number') steps += verdict;
+    else if (verdict.kind === 'violation') return verdict;
+    // Continue after an undecided key, because another key may still prove a violation.
+    else undecided ??= verdict;
   }
+  if (undecided !== undefined) return undecided;
   let unknownWrites = 0;
   for (const { outcome, action } of operations) {
     if (outcome.kind === 'unknown' && action.kind !== 'get') unknownWrites += 1;

@@ -43,16 +43,33 @@ export function checkNonQuorumRead(
   if (index > 0 && index < minReadIndex) {
     return `${describeOperation(read)}, although the same member had already returned index ${minReadIndex} to this client`;
   }
-  const returnedIndex = outcome.kind === 'ok' ? (outcome.node?.modifiedIndex ?? 0) : 0;
-  if (returnedIndex === 0)
+  const node = outcome.kind === 'ok' ? outcome.node : undefined;
+  if (node === undefined)
     return checkAbsence(read, Math.max(minReadIndex, index), index > 0, problem);
-  const nextVersion = versions[countVersionsUpTo(versions, returnedIndex)];
+  if (node.modifiedIndex === 0) return checkUnindexedValue(read, node.value, problem);
+  const nextVersion = versions[countVersionsUpTo(versions, node.modifiedIndex)];
   if (nextVersion === undefined || nextVersion.index > Math.max(minReadIndex, index))
     return undefined;
   return (
     `${describeOperation(read)}, which index ${nextVersion.index} had overwritten, ` +
     `although the same member had returned index ${Math.max(minReadIndex, index)} to this client`
   );
+}
+
+/** Without an index, the age of a value is unknown. The value must still have been written before the read returned. */
+function checkUnindexedValue(
+  read: Operation,
+  value: string,
+  { initial, steps, versions, unknownWriteGroups }: SearchProblem,
+): string | undefined {
+  const isWriter = (step: Step | undefined): boolean =>
+    step?.newValue === value && step.start <= (read.returnedAt ?? Infinity);
+  const isWritten =
+    initial?.value === value ||
+    steps.some(isWriter) ||
+    versions.some(({ writer }) => isWriter(writer)) ||
+    unknownWriteGroups.some((group) => group.steps.some(isWriter));
+  return isWritten ? undefined : `${describeOperation(read)}, which no client had written by then`;
 }
 
 /**

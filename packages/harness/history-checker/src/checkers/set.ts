@@ -15,7 +15,13 @@ export type SetVerdict = {
 };
 
 export function checkSet({ operations, marks, set }: History): SetVerdict {
-  const acknowledged = operations.filter(({ outcome }) => outcome.kind === 'ok');
+  const adds = operations.filter(({ action }) => action.kind !== 'get');
+  const otherWrite = adds.find(({ action }) => action.kind !== 'create');
+  if (otherWrite !== undefined)
+    return undecided(
+      `each write to a set must be a create, but one is a ${otherWrite.action.kind}`,
+    );
+  const acknowledged = adds.filter(({ outcome }) => outcome.kind === 'ok');
   if (acknowledged.length === 0)
     return undecided('no write was acknowledged, so the history proves nothing');
   if (set?.finalRead === undefined)
@@ -23,7 +29,7 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
   const readIds = new Set<string>();
   const repeatedIds = new Set<string>();
   for (const id of set.finalRead) (readIds.has(id) ? repeatedIds : readIds).add(id);
-  const addedIds = new Set(operations.map(({ key }) => key));
+  const addedIds = new Set(adds.map(({ key }) => key));
   const invented = [...readIds].filter((id) => !addedIds.has(id));
   // A read of the wrong column, or of an error message, must not count as proof of lost writes.
   if (invented.length > 0 && invented.length === readIds.size) {
@@ -32,6 +38,10 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
     );
   }
   const duplicated = [...repeatedIds].filter((id) => addedIds.has(id));
+  const possibleIds = new Set(
+    adds.filter(({ outcome }) => outcome.kind !== 'not-taken').map(({ key }) => key),
+  );
+  const rejected = [...readIds].filter((id) => addedIds.has(id) && !possibleIds.has(id));
   const lost = acknowledged
     .filter(({ key }) => !readIds.has(key))
     .sort((a, b) => responseTime(a) - responseTime(b));
@@ -39,6 +49,8 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
     lost.length > 0 && describeLost(lost, acknowledged.length, marks),
     duplicated.length > 0 &&
       `${countIds(duplicated)} added once but read more than once (${listIds(duplicated)})`,
+    rejected.length > 0 &&
+      `${countIds(rejected)} read although the add had failed with no effect (${listIds(rejected)})`,
     invented.length > 0 && describeInvented(invented),
   ].filter((finding) => finding !== false);
   if (findings.length > 0) return { kind: 'violation', reason: findings.join('; '), lost };

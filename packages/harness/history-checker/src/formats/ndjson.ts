@@ -7,6 +7,7 @@ import type {
   Change,
   IndexCleared,
   History,
+  KeyVersion,
   LockAttempt,
   TimelineEvent,
   Operation,
@@ -169,11 +170,11 @@ export class HistoryReader {
     this.#operations.set(op, {
       ...operation,
       returnedAt: time,
-      outcome: this.#readOutcome(kind, event),
+      outcome: this.#readOutcome(kind, event, operation.action),
     });
   }
 
-  #readOutcome(kind: 'ok' | 'fail' | 'info', event: JsonEvent): Outcome {
+  #readOutcome(kind: 'ok' | 'fail' | 'info', event: JsonEvent, action: Action): Outcome {
     if (kind === 'info') return { kind: 'unknown' };
     const index =
       event['etcdIndex'] === undefined ? undefined : this.#readNumber(event, 'etcdIndex');
@@ -182,8 +183,26 @@ export class HistoryReader {
       const reason = this.#readEnum(event, 'err', reasons);
       return reason === 'not-taken' ? { kind: reason } : { kind: 'refused', reason, index };
     }
-    const { node, previous } = (event['out'] ?? {}) as Partial<Extract<Outcome, { kind: 'ok' }>>;
+    const output = (event['out'] ?? {}) as JsonEvent;
+    const node = this.#readVersion(output['node'], 'value' in action ? action.value : undefined);
+    if (action.kind === 'get' && node !== undefined && typeof node.value === 'undefined')
+      this.#fail('"node" of a get is missing "value"');
+    const previous = this.#readVersion(output['previous']);
     return { kind: 'ok', node, previous, ...(index === undefined ? {} : { index }) };
+  }
+
+  /** An omitted index becomes 0, which the checkers treat as not reported. */
+  #readVersion(json: unknown, writtenValue?: string): KeyVersion | undefined {
+    if (json === undefined || json === null) return undefined;
+    if (typeof json !== 'object') this.#fail('"node" and "previous" must be objects');
+    const version = json as JsonEvent;
+    const readIndex = (name: string): number =>
+      (version[name] ?? 0) === 0 ? 0 : this.#readNumber(version, name);
+    return {
+      value: (version['value'] ?? writtenValue) as string,
+      modifiedIndex: readIndex('modifiedIndex'),
+      createdIndex: readIndex('createdIndex'),
+    };
   }
 
   #addHold(event: JsonEvent): void {

@@ -4,36 +4,50 @@ import type { Change, History, TimelineEvent, Operation, KeyVersion } from './hi
 import { writtenIndex } from './describe.js';
 
 /**
- * Returns the acknowledged writes that were lost. `final` is the store's state after the run. A
- * write is lost if the key's final version is older than the write, or has the same index but
- * another value. It is also lost if the key is missing and no delete can explain that.
+ * Returns the acknowledged writes that were lost. `final` is the store's state after the run.
+ *
+ * If both a write and its key's final version have an index, the write is lost if that version is
+ * older, or has the same index but another value. Otherwise, the write is lost if neither it nor a
+ * write that may have followed it explains the key's final value or absence.
  */
 export function findLostWrites(
   history: History,
   final: ReadonlyMap<string, KeyVersion>,
 ): readonly Operation[] {
-  const lastDeleteIndex = new Map<string, number>();
-  for (const operation of history.operations) {
-    if (!mayHaveDeleted(operation)) continue;
-    const index =
-      operation.outcome.kind === 'ok' ? (operation.outcome.index ?? Infinity) : Infinity;
-    lastDeleteIndex.set(operation.key, Math.max(index, lastDeleteIndex.get(operation.key) ?? 0));
+  const writes = history.operations.filter(
+    ({ action, outcome }) =>
+      action.kind !== 'get' && (outcome.kind === 'ok' || outcome.kind === 'unknown'),
+  );
+  const finalWritersByKey = new Map<string, Operation[]>();
+  for (const write of writes) {
+    if (writtenValue(write) !== final.get(write.key)?.value) continue;
+    const finalWriters = finalWritersByKey.get(write.key) ?? [];
+    finalWriters.push(write);
+    finalWritersByKey.set(write.key, finalWriters);
   }
-  return history.operations.filter((operation) => {
-    const { key, action, outcome } = operation;
-    if (action.kind === 'get' || outcome.kind !== 'ok') return false;
-    const index = writtenIndex(operation);
-    const finalVersion = final.get(key);
-    if (finalVersion === undefined)
-      return outcome.node !== undefined && index > (lastDeleteIndex.get(key) ?? 0);
-    if (finalVersion.modifiedIndex !== index) return finalVersion.modifiedIndex < index;
-    return finalVersion.value !== outcome.node?.value;
+  return writes.filter((write) => {
+    if (write.outcome.kind !== 'ok') return false;
+    const index = writtenIndex(write);
+    const { value, modifiedIndex: finalIndex = 0 } = final.get(write.key) ?? {};
+    if (index !== 0 && finalIndex !== 0)
+      return finalIndex === index ? value !== writtenValue(write) : finalIndex < index;
+    // The latest writer nearly always explains the final state, so search from the end.
+    const finalWriters = finalWritersByKey.get(write.key) ?? [];
+    return finalWriters.findLast((writer) => !isCertainlyBefore(writer, write)) === undefined;
   });
 }
 
-function mayHaveDeleted({ action, outcome }: Operation): boolean {
-  const isDelete = action.kind === 'delete' || action.kind === 'compareAndDelete';
-  return isDelete && (outcome.kind === 'ok' || outcome.kind === 'unknown');
+/** A write with an unknown outcome is never certainly before another, because it may take effect at any later time. */
+function isCertainlyBefore(first: Operation, second: Operation): boolean {
+  if (first.outcome.kind !== 'ok') return false;
+  const firstIndex = writtenIndex(first);
+  if (firstIndex !== 0 && firstIndex < writtenIndex(second)) return true;
+  return (first.returnedAt ?? Infinity) < second.invokedAt;
+}
+
+/** Returns undefined for a delete. The value comes from the request, because a response may omit it. */
+function writtenValue({ action }: Operation): string | undefined {
+  return 'value' in action ? action.value : undefined;
 }
 
 export type WriteGap = {
@@ -91,8 +105,6 @@ function findOverlappingFault(
 export function acknowledgedChanges(history: History): readonly Change[] {
   return history.operations.flatMap((operation) => {
     const index = writtenIndex(operation);
-    const { key, outcome } = operation;
-    if (index === 0 || outcome.kind !== 'ok') return [];
-    return [{ index, key, value: outcome.node?.value }];
+    return index === 0 ? [] : [{ index, key: operation.key, value: writtenValue(operation) }];
   });
 }

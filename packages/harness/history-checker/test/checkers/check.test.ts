@@ -204,6 +204,9 @@ describe('checkHistory', () => {
 
     expect(check([read], { initial })).toMatchObject({ kind: 'linearizable' });
     expect(check([read])).toMatchObject({ kind: 'violation' });
+    expect(check([operation([0, 1], nonQuorumGet, ok('old', 0))], { initial })).toMatchObject({
+      kind: 'linearizable',
+    });
   });
 
   it('returns an unknown verdict when the search reaches its step limit', () => {
@@ -213,6 +216,50 @@ describe('checkHistory', () => {
     ];
 
     expect(check(operations, { stepsMax: 0 })).toEqual({ kind: 'unknown', key: '/a', steps: 1 });
+  });
+
+  it('reports a violation on one key although the search gave up on an earlier key', () => {
+    const undecided = [operation([0, 1], set('a'), ok('a', 5))];
+    const wrongResponse = { ...operation([2, 3], set('b'), ok('c', 6)), key: '/b' };
+
+    expect(check(undecided, { stepsMax: 0 })).toMatchObject({ kind: 'unknown' });
+    expect(check([...undecided, wrongResponse], { stepsMax: 0 })).toMatchObject({
+      kind: 'violation',
+      key: '/b',
+    });
+  });
+
+  it.each<[string, readonly Operation[], string]>([
+    [
+      'an acknowledged write with an index',
+      [operation([0, 1], set('a'), ok('a', 5), 1)],
+      'linearizable',
+    ],
+    ['an indeterminate write', [operation([0], set('a'), unknown)], 'linearizable'],
+    [
+      'an indeterminate write that another client saw',
+      [operation([0], set('a'), unknown), operation([8, 9], get, ok('a', 5))],
+      'linearizable',
+    ],
+    [
+      'a write that starts as the read returns',
+      [operation([6, 7], set('a'), ok('a', 0))],
+      'linearizable',
+    ],
+    [
+      'a write that starts after the read has returned',
+      [operation([7, 8], set('a'), ok('a', 0))],
+      'violation',
+    ],
+    [
+      'a write that failed with no effect',
+      [operation([0, 1], set('a'), { kind: 'not-taken' })],
+      'violation',
+    ],
+  ])('checks a non-quorum read without an index against %s', (_name, writes, kind) => {
+    const read = operation([5, 6], nonQuorumGet, ok('a', 0), 1);
+
+    expect(check([...writes, read])).toMatchObject({ kind });
   });
 
   it.each<[string, Operation[], string]>([

@@ -67,6 +67,20 @@ describe('NDJSON history files', () => {
     expect(readHistory(writeHistory(history)).history).toEqual(history);
   });
 
+  it('fills in the value and the indexes that the response to a write omits', () => {
+    const { history } = readHistory([
+      meta,
+      '{"t":1,"kind":"invoke","op":0,"client":1,"f":"set","key":"/a","in":{"value":"x"}}',
+      '{"t":2,"kind":"ok","op":0,"out":{"node":{"modifiedIndex":5},"previous":{"value":"w"}}}',
+    ]);
+
+    expect(history.operations[0]?.outcome).toEqual({
+      kind: 'ok',
+      node: { value: 'x', modifiedIndex: 5, createdIndex: 0 },
+      previous: { value: 'w', modifiedIndex: 0, createdIndex: 0 },
+    });
+  });
+
   it.each([
     [[invocation], `line 1: expected ${meta.slice(0, -1)}, ...} first`],
     [[], 'line 0: the file is empty'],
@@ -83,6 +97,14 @@ describe('NDJSON history files', () => {
     [[meta, invocation.replace('"t":1', '"t":"1"')], 'line 2: "t" must be a number'],
     [[meta, invocation.replace('"/a"', '7')], 'line 2: "key" must be a string'],
     [[meta, invocation.replace('"quorum":true', '')], 'line 2: "in" of get is missing "quorum"'],
+    [
+      [meta, invocation, '{"t":2,"kind":"ok","op":0,"out":{"node":{}}}'],
+      'line 3: "node" of a get is missing "value"',
+    ],
+    [
+      [meta, invocation, '{"t":2,"kind":"ok","op":0,"out":{"node":"x"}}'],
+      'line 3: "node" and "previous" must be objects',
+    ],
     [
       [meta, invocation, '{"t":2,"kind":"fail","op":0,"err":"no"}'],
       'line 3: "err" must be one of not-taken, not-found, exists, compare-failed',

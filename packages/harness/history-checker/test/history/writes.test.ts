@@ -79,4 +79,13 @@ describe('acknowledgedChanges', () => {
 
     expect(changes).toEqual([{ index: 5, key: '/a', value: 'a' }]);
   });
+
+  it('takes the value from the request if the response has only an index', () => {
+    const outcome = { kind: 'ok', node: undefined, previous: undefined, index: 5 } as const;
+    const operations = [{ ...write(0, 'a', 5), outcome }, write(2, 'unindexed', 0)];
+
+    expect(acknowledgedChanges({ operations, marks: [] })).toEqual([
+      { index: 5, key: '/a', value: 'a' },
+    ]);
+  });
 });
