@@ -52,7 +52,7 @@ export function addCheckCommands(
 ): void {
   const check = program
     .command('check')
-    .description('test a cluster for linearizability and lost writes');
+    .description("test a cluster's etcd for linearizability and lost writes");
   const run = addWorkloadOptions(
     check
       .command('run')

@@ -3,17 +3,25 @@
 import { exitCodes } from '@corral/kit';
 import { explainFailure } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
+import { getCheckStatuses } from '@corral/cluster/internal/check';
+import type { CheckStatus } from '@corral/cluster/internal/check';
 import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
 import { pluralize } from './table.js';
 
 /** Information about a run other than its history. `corral check run` stores it in the history file. */
 export type CheckMetadata = {
+  /** The system that received the requests. Absent if `corral check run` did not record the history. */
+  readonly tested?: string;
+  /** The user's units on the cluster, which received no request. */
+  readonly notTested?: string;
+  /** How to test the units in `notTested`. */
+  readonly advice?: string;
   readonly workload?: string;
   /** The APIs of a default check, such as "v2,v3". Each has its own history. */
   readonly apis?: string;
   readonly seed?: number;
-  /** The number of injected faults of each kind, such as "kill 3, pause 2". */
+  /** The number of injected faults of each kind, such as "kill 3, pause 2". It starts with "none" if there was none. */
   readonly faults?: string;
   readonly tookMs?: number;
   /** The time from the end of the last fault until all members had the same data. */
@@ -24,7 +32,7 @@ export type CheckMetadata = {
   readonly troubleId?: string;
   /** The violations that no history shows, such as a crash. */
   readonly violation?: string;
-  /** What a default check did not test. */
+  /** The faults, members and guarantees that the check left out. */
   readonly notCovered?: string;
   /** The command line that reproduces the check. */
   readonly repeat?: string;
@@ -35,29 +43,37 @@ export type CheckMetadata = {
 /** A cluster that did not recover never passes, even if all its responses were correct. */
 export function verdictExitCode(
   { verdict }: CheckResult,
-  { trouble, troubleId = '', violation }: CheckMetadata,
+  { trouble, troubleId, violation }: CheckMetadata,
 ): number {
   if (verdict === 'violation' || violation !== undefined) return exitCodes.E_DIVERGED;
-  const codes: Readonly<Record<string, number>> = exitCodes;
-  if (trouble !== undefined) return codes[troubleId] ?? undecidedExitCode;
+  if (trouble !== undefined) return troubleExitCode(troubleId);
   return verdict === 'passed' ? 0 : undecidedExitCode;
 }
 
 const undecidedExitCode = 1;
+
+function troubleExitCode(troubleId: string | undefined): number {
+  return Object.entries(exitCodes).find(([id]) => id === troubleId)?.[1] ?? undecidedExitCode;
+}
 
 export function toVerdictJson(
   result: CheckResult,
   metadata: CheckMetadata,
   reportPath: string,
 ): Readonly<Record<string, unknown>> {
-  const { linearizable, watch, locks, lost, acknowledged, unread, unknown, notTaken, gap } = result;
-  return {
+  const { lost, acknowledged, unread, unknown, notTaken, gap, skippedChecks = [] } = result;
+  const { set, linearizability, watches, locks } = getCheckStatuses(result);
+  const toJson = ({ kind }: CheckStatus): boolean | null =>
+    kind === 'skipped' ? null : kind === 'passed';
+  const verdict = {
     schema: 1,
     verdict: verdictLabel(result, metadata).toLowerCase(),
     reason: verdictReason(result, metadata) ?? null,
-    linearizable: linearizable.kind === 'unknown' ? null : linearizable.kind === 'linearizable',
-    ...(watch === undefined ? {} : { watch: watch.kind === 'complete' }),
-    ...(locks === undefined ? {} : { locks: locks.kind === 'exclusive' }),
+    linearizable: toJson(linearizability),
+    ...(set && { set: toJson(set) }),
+    ...(watches && { watch: toJson(watches) }),
+    ...(locks && { locks: toJson(locks) }),
+    skippedChecks,
     lost: lost.length,
     acknowledged,
     unread,
@@ -67,9 +83,10 @@ export function toVerdictJson(
       gap === undefined
         ? null
         : { ms: Math.round(gap.milliseconds), during: gap.fault?.text ?? null },
-    ...metadata,
-    page: reportPath,
   };
+  // The metadata may come from a user's file, so it must not replace a field of the verdict.
+  const details = Object.entries(metadata).filter(([name]) => !(name in verdict));
+  return { ...verdict, ...Object.fromEntries(details), page: reportPath };
 }
 
 export function renderVerdict(
@@ -78,49 +95,101 @@ export function renderVerdict(
   reportPath: string,
   context: Context,
 ): string {
-  const { lost, acknowledged, unread, unknown, notTaken, gap } = result;
+  const { unknown, notTaken, gap } = result;
   const { green, red } = createColors(context, 'stdout');
   const label = verdictLabel(result, metadata);
-  const reason = verdictReason(result, metadata);
-  const unverifiedNote = unread === 0 ? '' : `; ${unread} could not be verified`;
-  const { linearizable, watch, locks } = result;
-  const linearizableLabels = { linearizable: 'yes', violation: 'no', unknown: 'undecided' };
+  const headline = verdictReason(result, metadata) ?? describePass(result, metadata);
   const faultNote = gap?.fault === undefined ? '' : `, during ${gap.fault.text}`;
-  const { equalAfterMs, trouble, faults, tookMs, repeat } = metadata;
-  // Do not repeat the error if the headline already shows it.
-  const troubleSuffix = trouble === reason ? '' : `: ${trouble ?? ''}`;
-  const notConverged = trouble && `${label === 'UNDECIDED' ? 'unknown' : 'no'}${troubleSuffix}`;
-  const converged = equalAfterMs === undefined ? notConverged : `after ${equalAfterMs} ms`;
-  const lines: readonly (readonly [string, string | undefined])[] = [
-    ['acknowledged writes lost', `${lost.length} of ${acknowledged}${unverifiedNote}`],
-    ['linearizable', linearizableLabels[linearizable.kind]],
-    ['watchers saw each event once', watch && describeWatch(watch)],
-    ['locks and leases correct', locks && describeLocks(locks)],
+  const { tested, notTested, faults, tookMs } = metadata;
+  const durationNote = tookMs === undefined ? '' : `, in ${(tookMs / 1_000).toFixed(1)} s`;
+  const rows: readonly Row[] = [
+    ...listCheckRows(result, headline),
     ['longest time without a write', gap && `${Math.round(gap.milliseconds)} ms${faultNote}`],
     ['indeterminate writes', `${unknown}; requests that failed with no effect: ${notTaken}`],
-    ['faults', faults && `${faults}, in ${((tookMs ?? 0) / 1_000).toFixed(1)} s`],
-    ['members converged', converged],
+    ['faults', faults && `${faults}${durationNote}`],
+    ['members converged', describeConvergence(metadata, headline)],
+    ['tested', tested && `only ${tested}`],
+    ['not tested', notTested && `${notTested}; ${metadata.advice ?? ''}`],
     ['not covered', metadata.notCovered],
     ['tested code', metadata.code],
     ['report', reportPath],
-    ['reproduce', repeat],
+    ['reproduce', metadata.repeat],
   ];
   const color = label === 'PASS' ? green : red;
   return [
-    `${color(label)}  ${reason ?? 'the history is linearizable, and no acknowledged write was lost'}`,
-    ...lines.flatMap(([name, text]) => (text === undefined ? [] : [` ${name.padEnd(30)}${text}`])),
+    `${color(label)}  ${headline}`,
+    ...rows.flatMap(([name, text]) => (text === undefined ? [] : [` ${name.padEnd(30)}${text}`])),
     '',
   ].join('\n');
 }
 
+/** A row without a text is not printed. */
+type Row = readonly [name: string, text: string | undefined];
+
+/** Says what has passed, and then what a reader might wrongly take to have passed too. */
+function describePass(result: CheckResult, { tested, notTested, faults }: CheckMetadata): string {
+  const { set, watches, locks } = getCheckStatuses(result);
+  const registerClaim =
+    tested === undefined
+      ? 'the history is linearizable, and no acknowledged write was lost'
+      : `${tested} is linearizable in this run, and lost no acknowledged write`;
+  return [
+    set === undefined ? registerClaim : 'the final read returned every acknowledged write',
+    ...(String(faults).startsWith('none') ? ['no fault was injected'] : []),
+    ...(watches?.kind === 'skipped' ? ['watches were not checked'] : []),
+    ...(locks?.kind === 'skipped' ? ['locks were not checked'] : []),
+    ...(notTested === undefined ? [] : ['your services were not tested']),
+  ].join('; ');
+}
+
+function listCheckRows(result: CheckResult, headline: string): readonly Row[] {
+  const { lost, acknowledged, unread, watch, locks } = result;
+  const statuses = getCheckStatuses(result);
+  const describe = (status: CheckStatus, finding: string): string => {
+    if (status.kind !== 'skipped') return finding;
+    return status.reason === headline ? 'not checked' : `not checked: ${status.reason}`;
+  };
+  const yesOrNo = (status: CheckStatus, details = ''): string =>
+    describe(status, `${status.kind === 'passed' ? 'yes' : 'no'}${details}`);
+  const unverifiedNote = unread === 0 ? '' : `; ${unread} could not be verified`;
+  return [
+    [
+      'acknowledged writes lost',
+      describe(statuses.durability, `${lost.length} of ${acknowledged}${unverifiedNote}`),
+    ],
+    ['final read matches the adds', statuses.set && yesOrNo(statuses.set)],
+    ['linearizable', yesOrNo(statuses.linearizability)],
+    [
+      'watchers saw each event once',
+      statuses.watches && watch && yesOrNo(statuses.watches, `: ${describeWatch(watch)}`),
+    ],
+    [
+      'locks and leases correct',
+      statuses.locks && locks && yesOrNo(statuses.locks, `: ${describeLocks(locks)}`),
+    ],
+  ];
+}
+
 function describeWatch(watch: NonNullable<CheckResult['watch']>): string {
-  if (watch.kind === 'violation') return `no: watcher ${watch.watcher}, at revision ${watch.index}`;
-  return `yes: ${pluralize(watch.changes, 'event')}, ${pluralize(watch.watchers, 'watcher')}`;
+  if (watch.kind === 'violation') return `watcher ${watch.watcher}, at revision ${watch.index}`;
+  return `${pluralize(watch.changes, 'event')}, ${pluralize(watch.watchers, 'watcher')}`;
 }
 
 function describeLocks(locks: NonNullable<CheckResult['locks']>): string {
-  if (locks.kind === 'violation') return `no: client ${locks.client}`;
-  return `yes: ${pluralize(locks.holds, 'acquisition')}`;
+  return locks.kind === 'violation'
+    ? `client ${locks.client}`
+    : pluralize(locks.holds, 'acquisition');
+}
+
+function describeConvergence(
+  { equalAfterMs, trouble, troubleId, tested }: CheckMetadata,
+  headline: string,
+): string | undefined {
+  if (equalAfterMs !== undefined) return `after ${equalAfterMs} ms`;
+  // A run that ends at a violation does not wait for the members.
+  if (trouble === undefined) return tested && 'not checked';
+  const finding = troubleExitCode(troubleId) === undecidedExitCode ? 'unknown' : 'no';
+  return trouble === headline ? finding : `${finding}: ${trouble}`;
 }
 
 /** A failed recovery takes precedence unless there is a violation, because it explains an inconclusive result. */

@@ -20,14 +20,20 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
-it('a default check leaves out a read-only worker, and loses quorum if asked', async () => {
+it('a default check leaves out a read-only worker and its service, and loses quorum if asked', async () => {
   const file = join(home, 'readonly.yaml');
   const settings = [
     'discovery: https://discovery.etcd.io/token',
     'listen-client-urls: http://$private_ipv4:2379',
     'proxy: readonly',
   ];
-  writeFileSync(file, `#cloud-config\ncoreos:\n  etcd2:\n    ${settings.join('\n    ')}\n`);
+  const unit = {
+    name: 'app.service',
+    command: 'start',
+    content: '[Service]\nExecStart=/bin/sleep 600\n',
+  };
+  const units = `  units: ${JSON.stringify([unit])}\n`;
+  writeFileSync(file, `#cloud-config\ncoreos:\n  etcd2:\n    ${settings.join('\n    ')}\n${units}`);
   const up = await corral('up', 'readonly', '--runtime', 'process', '--cloud-config', `w1=${file}`);
   onTestFinished(async () => {
     await corral('down', 'readonly');
@@ -46,6 +52,10 @@ it('a default check leaves out a read-only worker, and loses quorum if asked', a
   expect(stderr).toMatch(/ kill +n\d \(leader\) n\d · healthy/);
   expect(stdout).toMatch(/\n not covered .*read-only workers \(w1\)/);
   expect(stdout).not.toContain('loss of quorum');
+  expect(stdout).toMatch(/^PASS {2}etcd is linearizable .*; your services were not tested\n/);
+  expect(stdout).toMatch(
+    /\n tested +only etcd\n not tested +app.service; .*test-your-service.md\n/,
+  );
 });
 
 describe('`corral check` without an existing cluster', () => {
@@ -56,7 +66,7 @@ describe('`corral check` without an existing cluster', () => {
 
     expect(code, stdout + stderr).toBe(0);
     expect(stdout).toMatch(
-      /^PASS {2}the history is linearizable, and no acknowledged write was lost\n/,
+      /^PASS {2}etcd is linearizable in this run, and lost no acknowledged write\n/,
     );
     expect(stdout).toMatch(/\n acknowledged writes lost +0 of \d+\n linearizable +yes\n/);
     expect(stdout).toMatch(/\n faults +kill \d+, in \d+\.\d s\n members converged +after \d+ ms\n/);
@@ -128,6 +138,8 @@ describe('`corral check` without an existing cluster', () => {
       watch: true,
       locks: true,
       lost: 0,
+      skippedChecks: [],
+      tested: 'etcd',
       seed: 5,
       page: 'corral-check-5/timeline.html',
     });
@@ -242,6 +254,7 @@ describe('`corral check` on an existing cluster', () => {
       /^writing only under \/corral-check-\w{8}; these keys are deleted/,
     );
     expect(first.stdout).toMatch(/\n faults +nemesis 1, in /);
+    expect(first.stdout).toMatch(/\n not covered +crashes \(the logs .* not read\)\n/);
     expect(repeated.code, repeated.stdout + repeated.stderr).toBe(0);
     expect(after).toEqual(before);
     expect(readFileSync(join(home, 'external/events.ndjson'), 'utf8')).toContain('"text":"start"');
@@ -270,7 +283,9 @@ describe('`corral check` on an existing cluster', () => {
     const { code, stdout } = await running;
 
     expect(code).toBe(130);
-    expect(stdout).toMatch(/^PASS .*\n acknowledged writes lost +0 of [1-9]/);
+    expect(stdout).toMatch(
+      /^PASS .*; no fault was injected\n acknowledged writes lost +0 of [1-9]/,
+    );
     expect(stdout).toContain(' corral check run --workload register --faults none --time 5m ');
   });
 

@@ -27,7 +27,7 @@ import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
 import { readChoice } from '../../options/options.js';
 import { findCandidates, isClusterNamed, openCluster } from '../../options/select-cluster.js';
-import { joinWithAnd, formatSharedOptions } from './target.js';
+import { describeUncomparedMembers, joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
 type FaultCheckParams = CheckParams & {
@@ -68,11 +68,12 @@ export async function createCorralTarget(
           ? 'the cluster removes itself; to check on it: corral ls'
           : `the faults heal automatically; to heal them now: corral fault heal --all -n ${cluster.name}`,
       });
-      const code = await identifyCodeUnderTest(await cluster.status({ units: false }));
+      const status = await cluster.status();
+      const code = await identifyCodeUnderTest(status);
       const startedAt = new Date(systemClock.wallTime()).toISOString();
-      // A member exits on purpose if its disk fails.
+      const expectsExits = faults.includes('disk');
       const listCrashes = async (): Promise<readonly string[]> =>
-        faults.includes('disk') ? [] : describeCrashes(cluster, environment, startedAt);
+        expectsExits ? [] : describeCrashes(cluster, environment, startedAt);
       const hasCrashed = async (): Promise<boolean> => (await listCrashes()).length > 0;
       const { command, ...run } = isDefault
         ? await runDefault(cluster, { ...options, hasCrashed, isDisposable: isFresh }, announce)
@@ -93,7 +94,19 @@ export async function createCorralTarget(
       ].join(' ');
       const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
       const violations = [...(run.violations ?? []), ...crashes];
-      return { ...run, trouble, violations, reproduceCommand, code: testedCode };
+      const notCovered = [
+        ...(run.notCovered ?? []),
+        ...(expectsExits ? ['crashes (a member exits on purpose if its disk fails)'] : []),
+        ...describeUncomparedMembers(
+          (status.otherMembers ?? []).map(({ name, id }) => name || id),
+          'on no node',
+        ),
+      ];
+      const unitNames = status.nodes.flatMap(({ userUnits = [] }) =>
+        userUnits.map(({ name }) => name),
+      );
+      const scope = { notCovered, userUnits: [...new Set(unitNames)], code: testedCode };
+      return { ...run, ...scope, trouble, violations, reproduceCommand };
     },
     writeLogs: (dir) => writeLogs(dir, cluster, environment),
     async close() {

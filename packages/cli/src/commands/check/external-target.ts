@@ -11,7 +11,7 @@ import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
 import { readConnectionOptions } from './connection-options.js';
-import { joinWithAnd, formatSharedOptions } from './target.js';
+import { describeUncomparedMembers, joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
 
 /** Options that conflict with `--endpoints`, each with the reason. */
@@ -77,6 +77,10 @@ export async function createExternalTarget(
         histories: [run.history],
         workload,
         skippedFaults: [],
+        notCovered: [
+          'crashes (the logs of an external cluster are not read)',
+          ...describeUncomparedMembers(clusterInfo?.unasked ?? [], 'not in --endpoints'),
+        ],
         reproduceCommand: formatReproduceCommand(
           workload,
           params,

@@ -5,7 +5,6 @@ import { apiNames } from '@corral/cluster';
 import { evaluateHistory, readResults, writeReport, writeResults } from '@corral/cluster/check';
 import { mergeResults } from '@corral/cluster/internal/check';
 import type { CheckResult } from '@corral/cluster/check';
-import { ClusterError } from '@corral/kit';
 import type { CheckMetadata } from '../../render/verdict.js';
 import type { CheckOutcome } from './target.js';
 
@@ -38,15 +37,6 @@ export async function reevaluateHistories(
   dir: string,
 ): Promise<Evaluation & { readonly metadata: CheckMetadata }> {
   const first = await readResults(dir);
-  if (first.history.set !== undefined) {
-    throw new ClusterError(
-      'E_CONFIG',
-      `${dir} has the history of a test's own workload, not of etcd`,
-      {
-        remedies: [`read its verdict in ${join(dir, 'timeline.html')}`],
-      },
-    );
-  }
   const parts = [];
   for (const subdir of listSubdirs(first.meta)) {
     const { history } = subdir === '' ? first : await readResults(join(dir, subdir));

@@ -22,6 +22,9 @@ import { reevaluateHistories, saveHistories } from './results.js';
 import { joinWithAnd } from './target.js';
 import type { CheckParams, CheckFlags, CheckOutcome } from './target.js';
 
+const serviceTestAdvice =
+  'to test your service, give cluster.workload() your own add and read functions: see docs/test-your-service.md';
+
 export async function runCheckRun(
   argument: string | undefined,
   rawFlags: CheckFlags,
@@ -99,11 +102,15 @@ async function printVerdict(
 function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
   const { workload, faults, skippedFaults, tookMs, equalAfterMs, trouble, reproduceCommand, code } =
     outcome;
-  const { apis, notCovered, violations = [] } = outcome;
+  const { apis, notCovered = [], userUnits = [], violations = [] } = outcome;
   const faultCounts = Object.entries(faults).map(([kind, count]) => `${kind} ${count}`);
   const skippedNote =
     skippedFaults.length === 0 ? '' : ` (no time left for ${joinWithAnd(skippedFaults)})`;
   return {
+    tested: 'etcd',
+    ...(userUnits.length === 0
+      ? {}
+      : { notTested: userUnits.join(', '), advice: serviceTestAdvice }),
     workload: workload.join(','),
     ...(apis === undefined ? {} : { apis: apis.join(',') }),
     seed,
@@ -112,7 +119,7 @@ function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
     ...(equalAfterMs === undefined ? {} : { equalAfterMs }),
     ...(trouble === undefined ? {} : { trouble: trouble.message, troubleId: trouble.code }),
     ...(violations.length === 0 ? {} : { violation: [...new Set(violations)].join('; ') }),
-    ...(notCovered === undefined ? {} : { notCovered: notCovered.join(', ') }),
+    ...(notCovered.length === 0 ? {} : { notCovered: notCovered.join(', ') }),
     repeat: reproduceCommand,
     ...(code === undefined ? {} : { code }),
   };

@@ -45,9 +45,12 @@ export type CheckParams = {
 export type CheckOutcome = Omit<CheckRun, 'history' | 'directory'> & {
   /** One history, or one for each of `apis`. */
   readonly histories: readonly CheckRun['history'][];
-  /** Only the default check reports `apis` and `notCovered`. */
+  /** Only the default check reports this. */
   readonly apis?: readonly ApiName[];
+  /** What the check could not test, each with its reason if that is not obvious. */
   readonly notCovered?: readonly string[];
+  /** The names of the user's units on the cluster. A check sends no request to them. */
+  readonly userUnits?: readonly string[];
   /** The violations that no history shows, such as a crash. */
   readonly violations?: readonly string[];
   readonly workload: readonly WorkloadName[];
@@ -74,6 +77,14 @@ export function formatSharedOptions(
     `--time ${time} --seed ${seed} --clients ${clients}`,
     ...(rate === undefined ? [] : [`--rate ${rate}`]),
   ];
+}
+
+/** Returns the entry of `notCovered` for members whose data is not compared, if there are any. */
+export function describeUncomparedMembers(
+  names: readonly string[],
+  reason: string,
+): readonly string[] {
+  return names.length === 0 ? [] : [`the data of ${joinWithAnd(names)} (${reason})`];
 }
 
 /** Joins a list as in "kill, partition and pause". */

@@ -20,6 +20,7 @@ import {
 import type { History, HistoryFile, HistoryMetadata } from '@corral/history-checker';
 import { ClusterError, errorMessage, tryOrUndefined } from '@corral/kit';
 import { readLines } from './lines.js';
+import { getCheckStatuses } from './verdict.js';
 import type { CheckResult } from './verdict.js';
 
 const reportFileName = 'timeline.html';
@@ -95,20 +96,28 @@ export function writeResults(
   return writeReport(dir, result, history, meta);
 }
 
-/** Returns the report's path. `violation` in the metadata is one that the history does not show, such as a crash. */
+/**
+ * Returns the report's path. In the metadata, `violation` is one that the history does not show, such
+ * as a crash, and `trouble` is the error that kept the cluster from recovering.
+ */
 export function writeReport(
   dir: string,
   result: CheckResult,
   history: History,
-  { violation }: HistoryMetadata = {},
+  { violation, trouble }: HistoryMetadata = {},
 ): string {
   const path = join(dir, reportFileName);
-  const { linearizable, watch, locks } = result;
-  const violations = [watch, locks].flatMap((verdict) =>
-    verdict?.kind === 'violation' ? [verdict.reason] : [],
+  const { set, linearizability, durability, watches, locks } = getCheckStatuses(result);
+  // The page itself explains a set history, and any lost write that breaks linearizability.
+  const isDurabilityShown = set !== undefined || linearizability.kind === 'violated';
+  const statuses = [isDurabilityShown ? undefined : durability, watches, locks];
+  const listReasons = (kind: 'violated' | 'skipped'): readonly string[] =>
+    statuses.flatMap((status) => (status?.kind === kind ? [status.reason] : []));
+  const violations = [...listReasons('violated'), violation, trouble].filter(
+    (reason) => typeof reason === 'string',
   );
-  if (typeof violation === 'string') violations.push(violation);
-  writeFileSync(path, renderHistory(linearizable, history, violations));
+  const page = renderHistory(result.linearizable, history, violations, listReasons('skipped'));
+  writeFileSync(path, page);
   return path;
 }
 

@@ -5,7 +5,6 @@ import {
   checkHistory,
   checkLocks,
   checkWatch,
-  findLostWrites,
   findWriteGaps,
 } from '@corral/history-checker';
 import type {
@@ -13,12 +12,32 @@ import type {
   LockVerdict,
   Operation,
   Verdict,
-  KeyVersion,
+  Watcher,
   WatchVerdict,
   WriteGap,
 } from '@corral/history-checker';
-import { checkSet } from '@corral/history-checker/internal';
+import {
+  checkDurability,
+  checkSet,
+  isWatched,
+  writtenIndex,
+} from '@corral/history-checker/internal';
 import type { SetVerdict } from '@corral/history-checker/internal';
+
+export type CheckName = 'set' | 'linearizability' | 'durability' | 'watches' | 'locks';
+
+/** The result of one check. It is a union, so that missing evidence cannot be mistaken for a pass. */
+export type CheckStatus =
+  | { readonly kind: 'passed' }
+  | { readonly kind: 'violated'; readonly reason: string }
+  | { readonly kind: 'skipped'; readonly reason: string };
+
+/** A check that does not apply is absent, such as `locks` if no client tried to take a lock. */
+export type CheckStatuses = Readonly<
+  Record<'linearizability' | 'durability', CheckStatus> & Partial<Record<CheckName, CheckStatus>>
+>;
+
+export type SkippedCheck = { readonly check: CheckName; readonly reason: string };
 
 export type CheckResult = {
   /** `undecided` means that the history proves neither correctness nor a violation. It counts as a failure. */
@@ -41,50 +60,65 @@ export type CheckResult = {
   readonly notTaken: number;
   /** The longest period without an acknowledged write while clients were trying to write. */
   readonly gap: WriteGap | undefined;
+  /** The checks that lacked their evidence. The fields above prove nothing about these. */
+  readonly skippedChecks?: readonly SkippedCheck[];
 };
 
+type Findings = Omit<CheckResult, 'verdict'>;
+
+/** In the order in which their reasons explain a failure best. */
+const checkNames: readonly CheckName[] = [
+  'set',
+  'linearizability',
+  'durability',
+  'watches',
+  'locks',
+];
+const noWritesReason = 'no write was acknowledged, so the history proves nothing';
+
 export function evaluateHistory(history: History): CheckResult {
-  const linearizable = checkHistory(history);
+  const { operations, watchers, holds } = history;
+  const writes = operations.filter(({ action }) => action.kind !== 'get');
+  const acknowledged = writes.filter(({ outcome }) => outcome.kind === 'ok');
   const set = history.set && checkSet(history);
-  const { lost, unread } =
-    set && history.set.finalRead ? { lost: set.lost, unread: 0 } : checkDurability(history);
-  const { watchers, holds } = history;
+  const durability =
+    set === undefined
+      ? checkDurability(history)
+      : { lost: set.lost, unread: set.kind === 'unknown' ? acknowledged.length : 0 };
   const watch =
     watchers && checkWatch(watchers, acknowledgedChanges(history), { transactions: true });
-  const locks = holds && checkLocks(history);
-  const hasViolation =
-    lost.length > 0 ||
-    [linearizable, watch, locks, set].some((verdict) => verdict?.kind === 'violation');
-  const countOutcomes = (outcomeKind: Operation['outcome']['kind']): number => {
-    let sum = 0;
-    for (const { action, outcome } of history.operations) {
-      if (outcome.kind === outcomeKind && (outcomeKind === 'not-taken' || action.kind !== 'get'))
-        sum += 1;
-    }
-    return sum;
-  };
-  const acknowledged = countOutcomes('ok');
-  const isProven =
-    set?.kind === 'complete' ||
-    (linearizable.kind === 'linearizable' && acknowledged > 0 && unread === 0);
-  return {
-    verdict: hasViolation ? 'violation' : isProven ? 'passed' : 'undecided',
-    linearizable,
+  return addVerdict({
+    linearizable: checkHistory(history),
     ...(watch === undefined ? {} : { watch }),
-    ...(locks === undefined ? {} : { locks }),
+    ...(holds === undefined ? {} : { locks: checkLocks(history) }),
     ...(set === undefined ? {} : { set }),
-    lost,
-    acknowledged,
-    unread,
-    unknown: countOutcomes('unknown'),
-    notTaken: countOutcomes('not-taken'),
+    ...durability,
+    acknowledged: acknowledged.length,
+    unknown: writes.filter(({ outcome }) => outcome.kind === 'unknown').length,
+    notTaken: operations.filter(({ outcome }) => outcome.kind === 'not-taken').length,
     gap: findWriteGaps(history, 1)[0],
-  };
+    skippedChecks: watchers === undefined ? [] : findMissingWatchEvidence(watchers, acknowledged),
+  });
+}
+
+function findMissingWatchEvidence(
+  watchers: readonly Watcher[],
+  acknowledged: readonly Operation[],
+): readonly SkippedCheck[] {
+  if (watchers.every(({ changes }) => changes.length === 0))
+    return [{ check: 'watches', reason: 'no watcher saw an event' }];
+  // Only the index of a write shows whether a watcher has missed it.
+  const hasUnindexedChange = acknowledged.some(
+    (write) =>
+      writtenIndex(write) === 0 && watchers.some((watcher) => isWatched(watcher, write.key)),
+  );
+  return hasUnindexedChange
+    ? [{ check: 'watches', reason: 'writes to watched keys have no index' }]
+    : [];
 }
 
 /** Combines the results of two histories of one check. Each property gets the worse verdict. */
 export function mergeResults(a: CheckResult, b: CheckResult): CheckResult {
-  const verdicts = [a.verdict, b.verdict];
   const watch =
     a.watch?.kind === 'complete' && b.watch?.kind === 'complete'
       ? {
@@ -94,9 +128,7 @@ export function mergeResults(a: CheckResult, b: CheckResult): CheckResult {
         }
       : pickWorse(a.watch, b.watch);
   const locks = pickWorse(a.locks, b.locks);
-  return {
-    verdict:
-      (['violation', 'undecided'] as const).find((kind) => verdicts.includes(kind)) ?? 'passed',
+  return addVerdict({
     linearizable: pickWorse(a.linearizable, b.linearizable) ?? a.linearizable,
     ...(watch === undefined ? {} : { watch }),
     ...(locks === undefined ? {} : { locks }),
@@ -106,7 +138,8 @@ export function mergeResults(a: CheckResult, b: CheckResult): CheckResult {
     unknown: a.unknown + b.unknown,
     notTaken: a.notTaken + b.notTaken,
     gap: (b.gap?.milliseconds ?? 0) > (a.gap?.milliseconds ?? 0) ? b.gap : a.gap,
-  };
+    skippedChecks: [...(a.skippedChecks ?? []), ...(b.skippedChecks ?? [])],
+  });
 }
 
 function pickWorse<T extends { readonly kind: string }>(
@@ -118,26 +151,92 @@ function pickWorse<T extends { readonly kind: string }>(
 }
 
 /** Explains in one sentence what is wrong or unproven. Returns undefined if the check passed. */
-export function explainFailure({
-  linearizable,
-  watch,
-  locks,
-  lost,
-  acknowledged,
-  unread,
-  set,
-}: CheckResult): string | undefined {
-  if (set !== undefined) return set.kind === 'complete' ? undefined : set.reason;
-  if (linearizable.kind === 'violation') return `${linearizable.key}: ${linearizable.reason}`;
-  if (lost.length > 0) return describeLost(lost);
-  if (watch?.kind === 'violation') return watch.reason;
-  if (locks?.kind === 'violation') return `${locks.lock}: ${locks.reason}`;
+export function explainFailure(result: CheckResult): string | undefined {
+  return findFailure(getCheckStatuses(result))?.reason;
+}
+
+/** Everything that reports a result uses these statuses, because the raw findings look the same for a pass and for no evidence. */
+export function getCheckStatuses(findings: Findings): CheckStatuses {
+  const { set, watch, locks, skippedChecks = [] } = findings;
+  const statuses = {
+    ...(set && { set: assessSet(set) }),
+    linearizability: assessLinearizability(findings),
+    durability: assessDurability(findings),
+    ...(watch && { watches: assessWatches(watch) }),
+    ...(locks && { locks: assessLocks(locks) }),
+  };
+  for (const { check, reason } of skippedChecks) {
+    if (statuses[check]?.kind === 'passed') statuses[check] = skipped(reason);
+  }
+  return statuses;
+}
+
+function addVerdict(findings: Findings): CheckResult {
+  const statuses = getCheckStatuses(findings);
+  const failure = findFailure(statuses);
+  return {
+    verdict:
+      failure === undefined ? 'passed' : failure.kind === 'violated' ? 'violation' : 'undecided',
+    ...findings,
+    skippedChecks: checkNames.flatMap((check) => {
+      const status = statuses[check];
+      return status?.kind === 'skipped' ? [{ check, reason: status.reason }] : [];
+    }),
+  };
+}
+
+/** Returns the first violation, or else the first skipped check that a pass depends on. */
+function findFailure(
+  statuses: CheckStatuses,
+): Exclude<CheckStatus, { kind: 'passed' }> | undefined {
+  const { set, linearizability, durability } = statuses;
+  const required = set === undefined ? [linearizability, durability] : [set];
+  return (
+    checkNames.map((name) => statuses[name]).find((status) => status?.kind === 'violated') ??
+    required.find((status) => status.kind === 'skipped')
+  );
+}
+
+function assessSet({ kind, reason }: SetVerdict): CheckStatus {
+  if (kind === 'complete') return { kind: 'passed' };
+  return kind === 'violation' ? violated(reason) : skipped(reason);
+}
+
+function assessLinearizability({ linearizable, set, acknowledged }: Findings): CheckStatus {
+  if (set !== undefined) return skipped('a workload with add and read only reads at the end');
+  if (linearizable.kind === 'violation')
+    return violated(`${linearizable.key}: ${linearizable.reason}`);
   if (linearizable.kind === 'unknown') {
     const { key, steps } = linearizable;
-    return `${key}: the linearizability search gave up after ${steps} steps without a result; run a shorter check`;
+    return skipped(
+      `${key}: the linearizability search gave up after ${steps} steps without a result; run a shorter check`,
+    );
   }
-  if (acknowledged === 0) return 'no write was acknowledged, so the history proves nothing';
-  return unread === 0 ? undefined : describeUnread(unread);
+  return acknowledged === 0 ? skipped(noWritesReason) : { kind: 'passed' };
+}
+
+function assessDurability({ lost, acknowledged, unread, set }: Findings): CheckStatus {
+  if (lost.length > 0) return violated(describeLost(lost));
+  if (set?.kind === 'unknown') return skipped(set.reason);
+  if (acknowledged === 0) return skipped(noWritesReason);
+  return unread === 0 ? { kind: 'passed' } : skipped(describeUnread(unread));
+}
+
+function assessWatches(watch: WatchVerdict): CheckStatus {
+  return watch.kind === 'violation' ? violated(watch.reason) : { kind: 'passed' };
+}
+
+function assessLocks(locks: LockVerdict): CheckStatus {
+  if (locks.kind === 'violation') return violated(`${locks.lock}: ${locks.reason}`);
+  return locks.holds === 0 ? skipped('no client acquired a lock') : { kind: 'passed' };
+}
+
+function violated(reason: string): CheckStatus {
+  return { kind: 'violated', reason };
+}
+
+function skipped(reason: string): CheckStatus {
+  return { kind: 'skipped', reason };
 }
 
 export function describeUnread(unread: number): string {
@@ -148,39 +247,17 @@ export function describeUnread(unread: number): string {
 }
 
 export function describeLost(lost: readonly Operation[]): string {
-  const [first] = lost;
-  const node = first?.outcome.kind === 'ok' ? first.outcome.node : undefined;
-  const via = first?.node === undefined ? '' : `, written via ${first.node}`;
-  const details = `${first?.key ?? ''} = ${node?.value ?? ''}, index ${node?.modifiedIndex ?? 0}${via}`;
+  const details = lost.slice(0, 1).map(describeWrite).join('');
   if (lost.length === 1) return `an acknowledged write was lost: ${details}`;
   return `${lost.length} acknowledged writes were lost; the first: ${details}`;
 }
 
-function checkDurability(history: History): Pick<CheckResult, 'lost' | 'unread'> {
-  const finalReads = findFinalReads(history);
-  const finalVersions = new Map<string, KeyVersion>();
-  for (const [key, { outcome }] of finalReads) {
-    if (outcome.kind === 'ok' && outcome.node !== undefined) finalVersions.set(key, outcome.node);
-  }
-  const verifiable: Operation[] = [];
-  let unread = 0;
-  for (const operation of history.operations) {
-    const { key, action, returnedAt = Infinity, outcome } = operation;
-    const isBeforeFinalRead = returnedAt <= (finalReads.get(key)?.invokedAt ?? -Infinity);
-    if (isBeforeFinalRead || outcome.kind === 'unknown') verifiable.push(operation);
-    else if (outcome.kind === 'ok' && action.kind !== 'get') unread += 1;
-  }
-  return { lost: findLostWrites({ ...history, operations: verifiable }, finalVersions), unread };
-}
-
-/** For each key, returns the last linearizable read that got a response. */
-function findFinalReads({ operations }: History): ReadonlyMap<string, Operation> {
-  const finalReads = new Map<string, Operation>();
-  for (const operation of operations) {
-    const { key, action, outcome, invokedAt } = operation;
-    if (action.kind !== 'get' || !action.quorum) continue;
-    if (outcome.kind !== 'ok' && outcome.kind !== 'refused') continue;
-    if (invokedAt >= (finalReads.get(key)?.invokedAt ?? -Infinity)) finalReads.set(key, operation);
-  }
-  return finalReads;
+function describeWrite(write: Operation): string {
+  const { key, action, node } = write;
+  const index = writtenIndex(write);
+  return [
+    'value' in action ? `${key} = ${action.value}` : `the deletion of ${key}`,
+    ...(index === 0 ? [] : [`index ${index}`]),
+    ...(node === undefined ? [] : [`written via ${node}`]),
+  ].join(', ');
 }

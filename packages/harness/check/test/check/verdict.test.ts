@@ -126,7 +126,7 @@ describe('results directory', () => {
     expect(explainFailure(saved)).toBe(explainFailure(result));
     expect(explainFailure(result)).toMatch(/^watcher 1 missed/);
     expect(readFileSync(reportPath, 'utf8')).toMatch(
-      /✗<\/b> Watcher 1 missed.*✗<\/b> Client 1 wrote/s,
+      /✗<\/b> Watcher 1 missed.*✗<\/b> \/l: client 1 wrote/s,
     );
   });
 

@@ -2,5 +2,6 @@
 export { runDefaultCheck } from '../client/check/default-check.js';
 export type { DefaultCheckOptions } from '../client/check/default-check.js';
 export { describeCrashes } from '../client/check/run.js';
-export { mergeResults } from '@corral/check/internal/check';
+export { getCheckStatuses, mergeResults } from '@corral/check/internal/check';
+export type { CheckStatus } from '@corral/check/internal/check';
 export type { DefaultCheckRun } from '@corral/check/internal/check';

@@ -111,7 +111,7 @@ function checkCompleteness(
   return undefined;
 }
 
-function isWatched({ key, recursive }: Watcher, changedKey: string): boolean {
+export function isWatched({ key, recursive }: Watcher, changedKey: string): boolean {
   if (changedKey === key) return true;
   return recursive && changedKey.startsWith(key.endsWith('/') ? key : `${key}/`);
 }

@@ -12,44 +12,57 @@ import { renderTimeline } from './timeline.js';
 
 /**
  * Renders the verdict and the history as an HTML page. The anchor `#first-error` links to the
- * impossible operation. `otherViolations` are the reasons reported by the watch and lock checkers.
+ * impossible operation. `otherViolations` are the reasons reported by other checkers, such as those
+ * for watches and locks. `missingEvidence` says what the history does not prove.
  */
 export function renderHistory(
   verdict: Verdict,
   history: History,
   otherViolations: readonly string[] = [],
+  missingEvidence: readonly string[] = [],
 ): string {
-  if (history.set !== undefined) return renderSetHistory(history);
-  const [title, body] = renderVerdict(verdict, history);
-  return htmlPage(otherViolations[0] ?? title, [
-    ...otherViolations.map((reason) => `<h1><b>✗</b> ${escapeHtml(capitalize(reason))}</h1>`),
-    body,
-    renderTimeline(history),
+  const [title, body] =
+    history.set === undefined ? renderRegisters(verdict, history) : renderSet(history);
+  const renderHeading = (symbol: string, text: string): string =>
+    `<h1><b>${symbol}</b> ${escapeHtml(capitalize(text))}</h1>`;
+  const isViolation = verdict.kind === 'violation';
+  return htmlPage(otherViolations[0] ?? (isViolation ? title : (missingEvidence[0] ?? title)), [
+    ...otherViolations.map((reason) => renderHeading('✗', reason)),
+    ...(isViolation ? [] : missingEvidence.map((reason) => renderHeading('?', reason))),
+    ...body,
     renderGaps(history),
   ]);
 }
 
-function renderSetHistory(history: History): string {
+function renderRegisters(verdict: Verdict, history: History): [string, readonly string[]] {
+  // Any store passes if it responds to nothing, so such a history gets no check mark.
+  const hasResponse = history.operations.some(
+    ({ outcome }) => outcome.kind === 'ok' || outcome.kind === 'refused',
+  );
+  const [title, body] = hasResponse
+    ? renderVerdict(verdict, history)
+    : renderUndecided('The store evaluated no request.');
+  return [title, [body, renderTimeline(history)]];
+}
+
+function renderSet(history: History): [string, readonly string[]] {
   const { kind, reason, lost } = checkSet(history);
   const { symbol, title } = {
     complete: { symbol: '✓', title: 'No lost writes' },
     violation: { symbol: '✗', title: lost.length > 0 ? 'Lost writes' : 'Unexpected IDs' },
     unknown: { symbol: '?', title: 'Undecided' },
   }[kind];
-  return htmlPage(title, [
-    `<h1><b>${symbol}</b> ${title}</h1>`,
-    `<p class="reason">${escapeHtml(capitalize(reason))}.</p>`,
-    renderTimeline(history, {
-      lanes: [
-        { name: 'writes', operations: history.operations },
-        ...(lost.length > 0 ? [{ name: 'lost', operations: lost }] : []),
-      ],
-      label: 'Faults and writes over time',
-      legend:
-        'Bars above a line count acknowledged writes. Bars below it count writes that failed or timed out.',
-    }),
-    renderGaps(history),
-  ]);
+  const timeline = renderTimeline(history, {
+    lanes: [
+      { name: 'writes', operations: history.operations },
+      ...(lost.length > 0 ? [{ name: 'lost', operations: lost }] : []),
+    ],
+    label: 'Faults and writes over time',
+    legend:
+      'Bars above a line count acknowledged writes. Bars below it count writes that failed or timed out.',
+  });
+  const summary = `<p class="reason">${escapeHtml(capitalize(reason))}.</p>`;
+  return [title, [`<h1><b>${symbol}</b> ${title}</h1>`, summary, timeline]];
 }
 
 function renderVerdict(verdict: Verdict, history: History): [string, string] {
@@ -63,15 +76,18 @@ function renderVerdict(verdict: Verdict, history: History): [string, string] {
         `${unknownWrites} writes are indeterminate (no response).`;
       return ['Linearizable', `<h1><b>✓</b> Linearizable</h1><p class="reason">${text}</p>`];
     }
-    case 'unknown': {
-      const text =
-        `The linearizability search on <code>${escapeHtml(verdict.key)}</code> gave up after ${verdict.steps} ` +
-        'steps. The result is undecided and counts as a failure.';
-      return ['Undecided', `<h1><b>?</b> Undecided</h1><p class="reason">${text}</p>`];
-    }
+    case 'unknown':
+      return renderUndecided(
+        `The linearizability search on <code>${escapeHtml(verdict.key)}</code> gave up after ${verdict.steps} steps.`,
+      );
     default:
       return verdict satisfies never;
   }
+}
+
+function renderUndecided(reasonHtml: string): [string, string] {
+  const text = `${reasonHtml} The result is undecided and counts as a failure.`;
+  return ['Undecided', `<h1><b>?</b> Undecided</h1><p class="reason">${text}</p>`];
 }
 
 function renderViolation(violation: Violation, history: History): string {

@@ -4,7 +4,16 @@ import type { Action, Outcome, KeyVersion } from '../../src/history/history.js';
 
 export class Register {
   index = 10;
+  /** Every change so far, in index order. `node` is undefined for a deletion. */
+  readonly log: { index: number; key: string; node: KeyVersion | undefined }[] = [];
   readonly #nodes = new Map<string, KeyVersion>();
+
+  /** Reads `key` as a member does that has applied the changes up to `index`. */
+  readAt(key: string, index: number): Outcome {
+    const node = this.log.findLast((change) => change.key === key && change.index <= index)?.node;
+    if (node === undefined) return { kind: 'refused', reason: 'not-found', index };
+    return { kind: 'ok', node, previous: undefined, index };
+  }
 
   apply(key: string, action: Action): Outcome {
     const previous = this.#nodes.get(key);
@@ -28,6 +37,7 @@ export class Register {
     this.index += 1;
     if (!('value' in action)) {
       this.#nodes.delete(key);
+      this.log.push({ index: this.index, key, node: undefined });
       return { kind: 'ok', node: undefined, previous, index: this.index };
     }
     const keepsCreatedIndex = action.kind === 'update' || action.kind === 'compareAndSwap';
@@ -35,6 +45,7 @@ export class Register {
       keepsCreatedIndex && previous !== undefined ? previous.createdIndex : this.index;
     const node = { value: action.value, modifiedIndex: this.index, createdIndex };
     this.#nodes.set(key, node);
+    this.log.push({ index: this.index, key, node });
     return { kind: 'ok', node, previous, index: this.index };
   }
 }
