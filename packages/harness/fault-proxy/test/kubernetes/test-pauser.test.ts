@@ -1,11 +1,10 @@
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import type { RequestFault } from '../../src/index.js';
-import { parseRequest } from '../../src/kubernetes/requests/api-request.js';
 import type { Phase } from '../../src/kubernetes/requests/request-record.js';
 import type { Pause } from '../../src/kubernetes/injection/test-pauser.js';
 import { KubernetesRun } from '../../src/kubernetes/injection/kubernetes-run.js';
-import type { ApiCall } from '../../src/kubernetes/injection/kubernetes-run.js';
+import { createApiCall } from './api-call.js';
 
 const stepMs = 25;
 const stacks = ['Get', 'Update', 'Delete'].map((method) => [
@@ -23,20 +22,10 @@ async function startRun(options: { pause?: Pause; failure?: RequestFault } = {})
       stacks: test.isSending ? stacks : [],
     });
   const run = new KubernetesRun(clock, { ...options, look: inspectTest });
-  const createCall = (method: string, path: string): ApiCall => ({
-    apiRequest: parseRequest(method, `/api/v1/namespaces/default/${path}`)!,
-    connection: { url: '', ports: { client: 0, proxy: 0 }, onClientClose: () => undefined },
-    token: undefined,
-    user: undefined,
-    agent: 'go',
-    isDirect: false,
-    isConditional: false,
-    changeObject: () => Promise.resolve(),
-  });
   /** Sends a request, and returns how long it was held. */
   const send = async (sender: 'test' | 'operator', method: string, path: string) => {
     test.isSending = sender === 'test';
-    const call = createCall(method, path);
+    const call = createApiCall(method, path);
     const [startedAt, state] = [clock.now(), { isAdmitted: false }];
     void run.admit(call).then(() => (state.isAdmitted = true));
     await clock.advance(0);

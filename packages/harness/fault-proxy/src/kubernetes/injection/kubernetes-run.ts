@@ -147,9 +147,10 @@ export class KubernetesRun extends Run {
     const info = this.#buildRequestInfo(call, '');
     if (!isDirect && !this.#isExempt(info)) return;
     const released = this.#pauser.waitBefore(info, getRequestType(apiRequest) === 'write');
-    await (info.sender === 'test'
-      ? this.#senderDetector?.trackHeld(apiRequest.verb, released)
-      : released);
+    if (info.sender !== 'test' || this.#senderDetector === undefined) return released;
+    const isSenderGuessed = await this.#senderDetector.trackHeld(apiRequest.verb, released);
+    if (isSenderGuessed && !isDirect)
+      this.#origins.set(call, { ...this.#origins.get(call), isSenderGuessed });
   }
 
   override onAbandoned(entry: RequestEntry): void {
@@ -164,7 +165,7 @@ export class KubernetesRun extends Run {
 
   /**
    * Records a request and decides whether to inject a fault. Reads by the test are not recorded,
-   * because they are only polling and would clutter the report.
+   * because they are only polling and would clutter the report. A read whose sender was guessed is recorded.
    */
   interceptRequest(call: ApiCall): [entry?: RequestEntry, action?: FaultAction] {
     const { apiRequest, isDirect } = call;
@@ -174,7 +175,7 @@ export class KubernetesRun extends Run {
     this.usesDirect ||= isDirect;
     this.sharesPortWithTest ||= isExempt && !isDirect;
     const sort = getRequestType(apiRequest);
-    if (isExempt && sort !== 'write') return [];
+    if (isExempt && sort !== 'write' && info.isSenderGuessed !== true) return [];
     if (verb === 'list' || verb === 'watch') this.#cachedResources.add(resource);
     const client = this.#identifyClient(call, info);
     this.#scanPorts(client);
@@ -278,7 +279,11 @@ export class KubernetesRun extends Run {
   }
 
   #createPauser({ pause, failure: fault }: TestOptions): TestPauser {
-    return new TestPauser(this.clock, this.#view, { pause, hasFault: fault !== undefined });
+    return new TestPauser(this.clock, this.#view, {
+      pause,
+      hasFault: fault !== undefined,
+      senderDetector: this.#senderDetector,
+    });
   }
 
   #isExempt(info: RequestInfo): boolean {

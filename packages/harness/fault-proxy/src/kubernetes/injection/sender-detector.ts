@@ -17,7 +17,15 @@ type TestActivity = {
   readonly stacks: readonly (readonly string[])[];
 };
 
-export type RequestOrigin = Pick<RequestInfo, 'sender' | 'phase' | 'reconcileCall'>;
+export type RequestOrigin = Pick<
+  RequestInfo,
+  'sender' | 'isSenderGuessed' | 'phase' | 'reconcileCall'
+>;
+
+/** The verb of the request that a thread is waiting for, `any` if the verb is unknown, or undefined if there is none. */
+type AwaitedVerb = Verb | 'any' | undefined;
+
+type HeldRequest = { readonly verb: Verb; isSenderGuessed: boolean };
 
 /**
  * Once the test has sent the same read this many times, further identical reads are assumed to be
@@ -55,7 +63,8 @@ export class SenderDetector {
   readonly #pollCounts = new Map<string, number>();
   readonly #requestCounts = new Map<Verb, number>();
   /** The test's requests that are waiting for a pause to end. */
-  readonly #held = new Set<{ readonly verb: Verb }>();
+  readonly #held = new Set<HeldRequest>();
+  #pendingDetectionCount = 0;
   #lastTestVerb: Verb | undefined;
 
   constructor(clock: Clock, inspectTest: InspectTest) {
@@ -63,9 +72,15 @@ export class SenderDetector {
     this.#inspectTest = inspectTest;
   }
 
+  /** Whether the sender of some request is still being identified. */
+  get isDetecting(): boolean {
+    return this.#pendingDetectionCount > 0;
+  }
+
   /**
    * Identifies the sender. The caller must hold the request until this resolves. An ambiguous
-   * request is attributed to the test, which at worst skips a fault.
+   * request is attributed to the test, so that it gets no fault. If a pause then holds the request,
+   * `verifyHeld` reveals the guess.
    */
   async detectOrigin(apiRequest: ApiRequest): Promise<RequestOrigin> {
     const { verb, path, query } = apiRequest;
@@ -78,9 +93,11 @@ export class SenderDetector {
       pollCount >= pollCountMin &&
       pollCount % pollsPerInspection !== 0 &&
       this.#held.size === 0;
+    this.#pendingDetectionCount += 1;
     const origin: RequestOrigin = isPoll
       ? { sender: 'test' }
       : await this.#detectFromStacks(verb, isRead);
+    this.#pendingDetectionCount -= 1;
     if (origin.sender === 'test') this.#lastTestVerb = verb;
     if (isRead && origin.sender !== undefined) {
       this.#pollCounts.set(target, origin.sender === 'test' ? pollCount + 1 : -Infinity);
@@ -90,13 +107,28 @@ export class SenderDetector {
 
   /**
    * Tracks a test request that is held until `released` resolves. One test thread is blocked on it,
-   * so that thread is ruled out as the sender of requests that arrive meanwhile.
+   * so that thread is ruled out as the sender of requests that arrive meanwhile. Resolves to
+   * true if `verifyHeld` has found that the request may come from the operator.
    */
-  async trackHeld(verb: Verb, released: Promise<void>): Promise<void> {
-    const request = { verb };
+  async trackHeld(verb: Verb, released: Promise<void>): Promise<boolean> {
+    const request = { verb, isSenderGuessed: false };
     this.#held.add(request);
     await released;
     this.#held.delete(request);
+    return request.isSenderGuessed;
+  }
+
+  /**
+   * Checks that a test thread is waiting for each held request. Call this just before releasing them. If a thread is
+   * missing, the operator has sent one of the requests, and the stack traces do not show which.
+   */
+  async verifyHeld(): Promise<void> {
+    const activity = await this.#inspectTest();
+    // Without stack traces, assume that the test has only one thread.
+    const awaitedVerbs = activity?.stacks.map(findAwaitedVerb) ?? ['any'];
+    const held = [...this.#held];
+    const blockedCount = awaitedVerbs.length - removeBlockedThreads(awaitedVerbs, held).length;
+    for (const request of held) request.isSenderGuessed ||= blockedCount < held.length;
   }
 
   async #detectFromStacks(verb: Verb, isRead: boolean): Promise<RequestOrigin> {
@@ -107,13 +139,7 @@ export class SenderDetector {
       const activity = await this.#inspectTest();
       if (activity === undefined) return {};
       const { phase, stacks } = activity;
-      const awaitedVerbs = stacks.map(findAwaitedVerb);
-      for (const heldRequest of held) {
-        const index = awaitedVerbs.indexOf(
-          awaitedVerbs.includes(heldRequest.verb) ? heldRequest.verb : 'any',
-        );
-        if (index !== -1) awaitedVerbs.splice(index, 1);
-      }
+      const awaitedVerbs = removeBlockedThreads(stacks.map(findAwaitedVerb), held);
       const awaitsThisVerb = awaitedVerbs.includes(verb);
       // A thread with an unknown verb is assumed not to be waiting for a watch. Tests rarely watch,
       // and the operator starts its watches just as the test sends its first requests.
@@ -130,11 +156,20 @@ export class SenderDetector {
   }
 }
 
-/**
- * Returns the verb of the request that this thread is waiting for, `any` if the verb is unknown, or
- * undefined if there is none.
- */
-function findAwaitedVerb(stack: readonly string[]): Verb | 'any' | undefined {
+/** Removes one thread for each held request that a thread could be waiting for. */
+function removeBlockedThreads(
+  awaitedVerbs: readonly AwaitedVerb[],
+  held: readonly HeldRequest[],
+): readonly AwaitedVerb[] {
+  const remaining = [...awaitedVerbs];
+  for (const { verb } of held) {
+    const index = remaining.indexOf(remaining.includes(verb) ? verb : 'any');
+    if (index !== -1) remaining.splice(index, 1);
+  }
+  return remaining;
+}
+
+function findAwaitedVerb(stack: readonly string[]): AwaitedVerb {
   const index = stack.findLastIndex((name) => clientGoFramePattern.test(name));
   if (index === -1) return stack.some((name) => httpFramePattern.test(name)) ? 'any' : undefined;
   const caller = stack[index + 1] ?? '';

@@ -8,6 +8,7 @@ import {
   findTestWrites,
   findWatchesEnd,
 } from '../requests/timeline.js';
+import type { SenderDetector } from './sender-detector.js';
 
 /** A pause before the test's final assertions. */
 export type Pause = {
@@ -38,27 +39,32 @@ export type RunView = {
   now(): number;
 };
 
+type TestPauserOptions = {
+  readonly pause: Pause | undefined;
+  readonly hasFault: boolean;
+  /** Undefined if the test's process cannot be inspected. */
+  readonly senderDetector: SenderDetector | undefined;
+};
+
 export class TestPauser {
   /** The direct call of `Reconcile` that the pause repeats. */
   readonly callToSettle: number | undefined;
   readonly #clock: Clock;
   readonly #run: RunView;
   readonly #hasFault: boolean;
+  readonly #senderDetector: SenderDetector | undefined;
   #pause: Pause | undefined;
   #activePause: Promise<void> | undefined;
   #isCleaningUp = false;
   #hasPaused = false;
 
-  constructor(
-    clock: Clock,
-    run: RunView,
-    { pause, hasFault }: { pause?: Pause | undefined; hasFault: boolean },
-  ) {
+  constructor(clock: Clock, run: RunView, { pause, hasFault, senderDetector }: TestPauserOptions) {
     this.#clock = clock;
     this.#run = run;
     this.#pause = pause;
     this.callToSettle = pause?.reconcileCall;
     this.#hasFault = hasFault;
+    this.#senderDetector = senderDetector;
   }
 
   /** Resolves when this request from the test may be forwarded. */
@@ -91,9 +97,11 @@ export class TestPauser {
     const isHealed = findFaultEnd(run.requests) <= run.now();
     const extraMs = isHealed && quietMs <= settledMs ? extraWaitMs.short : extraWaitMs.long;
     const deadline = run.now() + quietMs + extraMs;
-    while (run.now() < deadline && this.#busyUntil() + quietMs > run.now()) {
-      await this.#clock.sleep(pollMs);
-    }
+    // A request whose sender is still being identified has not been recorded yet, and may be the operator's.
+    const isBusy = (): boolean =>
+      this.#senderDetector?.isDetecting === true || this.#busyUntil() + quietMs > run.now();
+    while (run.now() < deadline && isBusy()) await this.#clock.sleep(pollMs);
+    await this.#senderDetector?.verifyHeld();
   }
 
   #busyUntil(): number {

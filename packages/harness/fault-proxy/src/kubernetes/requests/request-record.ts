@@ -20,6 +20,8 @@ export type RequestInfo = {
   readonly caller: Caller;
   /** Who sent the request. Set only if the test's process could be inspected. */
   readonly sender?: 'test' | 'operator';
+  /** Whether the proxy held this request as the test's, although it may come from the operator. */
+  readonly isSenderGuessed?: boolean;
   /** The test's phase at the time of the request. Set only if the test's process could be inspected. */
   readonly phase?: Phase;
   /** If the test called `Reconcile` directly, and the request is from such a call: the call's number, from 1. */
