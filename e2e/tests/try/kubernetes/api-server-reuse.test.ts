@@ -232,11 +232,7 @@ describe.runIf(binaries !== undefined)('API server reuse in `corral try`', () =>
   it.each([false, true])(
     'records object changes in order (needsNewServer: %s)',
     async (needsNewServer) => {
-      const {
-        changes = [],
-        changeSummaries,
-        hasReusedServer,
-      } = await recordRun(async () => {
+      const { objectChanges, changeSummaries, hasReusedServer } = await recordRun(async () => {
         await using env = await startEnvironment();
         await env.installCrd(makeCrd('Cake'));
         await env.request('POST', configMaps, objectNamed('a', { data: { step: '1' } }));
@@ -256,6 +252,7 @@ describe.runIf(binaries !== undefined)('API server reuse in `corral try`', () =>
         'deleted ConfigMap a',
         'created Service web',
       ]);
+      const changes = objectChanges.kind === 'present' ? objectChanges.value : [];
       expect(changes[2]?.object).toMatchObject({ data: { step: '2' } });
       expect(changes[2]?.object.metadata).not.toHaveProperty('managedFields');
     },
@@ -295,7 +292,11 @@ describe.runIf(binaries !== undefined)('API server reuse in `corral try`', () =>
       expect((await env.request('POST', configMaps, objectNamed('a'))).status).toBe(201);
     });
 
-    expect(record).toMatchObject({ hasReusedServer: false, changes: undefined });
+    expect(record).toMatchObject({
+      hasReusedServer: false,
+      changes: undefined,
+      objectChanges: { kind: 'missing', reason: expect.stringContaining('JSON') as string },
+    });
   });
 });
 
@@ -312,7 +313,8 @@ async function recordRun(
   await testbed.witness.begin({ isNoted: false });
   await testbed.reset();
   const record = await testbed.record({ needsNewServer }, () => testBody().then(() => ({})));
-  const changeSummaries = record.changes?.map(
+  const { objectChanges } = record;
+  const changeSummaries = (objectChanges.kind === 'present' ? objectChanges.value : undefined)?.map(
     ({ type, object }) => `${type} ${object.kind} ${object.metadata.name}`,
   );
   return { ...record, changeSummaries };

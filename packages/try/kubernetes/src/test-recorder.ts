@@ -2,15 +2,18 @@
 // that the suite's setup left behind, so that a test starts from the same state as in a process of its own.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError } from '@corral/kit';
+import { notObserved, observed } from '@corral/kit/internal';
 import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { Baseline } from './control-plane/baseline.js';
 import type { ChangeLog } from './changes/change-log.js';
+import { toCompleteChanges, toRecordedChanges } from './changes/recording.js';
+import type { ObservedChanges, RecordedChanges } from './changes/recording.js';
 import { SharedObjects } from './changes/shared-objects.js';
 import { isManagedByServer } from './changes/stored-objects.js';
 
 type Setup = {
   readonly baselines: readonly Baseline[];
-  readonly changes: readonly ObjectChange[] | undefined;
+  readonly changes: ObservedChanges;
 };
 
 export class TestRecorder {
@@ -53,16 +56,28 @@ export class TestRecorder {
       throw error;
     }
     const changes = await this.#changeLog.take();
-    if (keepsObjects) this.#sharedObjects.update(changes ?? []);
+    if (keepsObjects && changes.kind === 'present') this.#sharedObjects.update(changes.value);
     return true;
   }
 
-  /** Returns the changes of the test, preceded by those of its setup. Returns undefined if they are incomplete. */
+  /** Returns the changes of the test, preceded by those of its setup. */
+  async finishTest(): Promise<RecordedChanges> {
+    return toRecordedChanges(await this.#takeChanges());
+  }
+
+  /** @deprecated Use `finishTest`, which says why the changes are missing. */
   async finish(): Promise<readonly ObjectChange[] | undefined> {
+    return toCompleteChanges(await this.#takeChanges());
+  }
+
+  async #takeChanges(): Promise<ObservedChanges> {
     const changes = await this.#changeLog.take();
+    const setup = this.#setup?.changes ?? notObserved("the suite's setup did not finish");
+    if (setup.kind === 'missing') return setup;
+    if (changes.kind === 'missing') return changes;
     const shared = this.#sharedObjects.list();
-    this.#sharedObjects.update(changes ?? []);
-    return changes && this.#setup?.changes?.concat(shared, changes);
+    this.#sharedObjects.update(changes.value);
+    return observed([...setup.value, ...shared, ...changes.value]);
   }
 }
 

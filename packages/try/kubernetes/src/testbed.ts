@@ -4,8 +4,9 @@ import { join, resolve } from 'node:path';
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError, systemClock } from '@corral/kit';
 import { KubernetesFaultProxy, findFreePort } from '@corral/fault-proxy/kubernetes';
-import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { ChangeLog } from './changes/change-log.js';
+import { toRecordedChanges } from './changes/recording.js';
+import type { RecordedChanges } from './changes/recording.js';
 import { jsonStorageFlags, mainServerPrefix } from './changes/stored-objects.js';
 import { Baseline } from './control-plane/baseline.js';
 import type { KubernetesBinaries } from './control-plane/binaries.js';
@@ -43,11 +44,7 @@ export type TestbedOptions = Omit<ControlPlaneOptions, 'programs' | 'secrets'> &
   readonly isForSearch?: boolean;
 };
 
-export type RunRecording = {
-  readonly hasReusedServer: boolean;
-  /** Undefined if the changes could not be recorded completely. */
-  readonly changes: readonly ObjectChange[] | undefined;
-};
+export type RunRecording = RecordedChanges & { readonly hasReusedServer: boolean };
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -82,7 +79,7 @@ export class Testbed implements AsyncDisposable {
     this.#options = options;
     this.#secrets = new Secrets(options.folder);
     this.#store = new Etcd3Client({ endpoints: options.members });
-    this.#changeLog = new ChangeLog(this.#store);
+    this.#changeLog = new ChangeLog(this.#store, systemClock);
     const sharedOptions = {
       ...options,
       secrets: this.#secrets,
@@ -135,7 +132,7 @@ export class Testbed implements AsyncDisposable {
     return {
       ...result,
       hasReusedServer: this.#launcher.hasReusedServer,
-      changes: await this.#changeLog.finish(),
+      ...toRecordedChanges(await this.#changeLog.finish()),
     };
   }
 

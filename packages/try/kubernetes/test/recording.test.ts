@@ -1,35 +1,69 @@
 // Tests which object changes are recorded during a test run, and the limits on the size of a recording.
 import type { WatchEvent } from '@corral/etcd-client/v3';
+import { notObserved, observed } from '@corral/kit/internal';
 import { expect, it } from 'vitest';
 import { crdKeyPrefix, mainServerPrefix } from '../src/changes/stored-objects.js';
-import { Recording } from '../src/changes/recording.js';
+import { Recording, toCompleteChanges } from '../src/changes/recording.js';
 
-const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
+const metadata = { name: 'a', namespace: 'shop', generateName: 'a-' };
+const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata };
+const emptySize = JSON.stringify({ ...configMap, data: '' }).length;
+const oneMebibyteConfigMap = { ...configMap, data: 'x'.repeat(2 ** 20 - emptySize) };
 
-function recordPuts(key: string, object: object, times = 1): Recording['changes'] {
+function startRecording(): Recording {
   const recording = new Recording();
   recording.include(mainServerPrefix, { skipsFirstCrds: false });
+  return recording;
+}
+
+function recordPuts(key: string, object: object, times = 1, recording = startRecording()) {
   const kv = { key: mainServerPrefix + key, value: JSON.stringify(object), version: 1 };
   for (let i = 0; i < times; i += 1) recording.add({ type: 'put', kv } as WatchEvent, 7);
-  return recording.changes;
+  return recording.take();
 }
 
 it('records a CRD without its spec', () => {
-  const crd = { ...configMap, kind: 'CustomResourceDefinition' };
+  const crd = { ...configMap, kind: 'CustomResourceDefinition', metadata: { name: 'a' } };
 
-  expect(recordPuts(`${crdKeyPrefix}a`, { ...crd, spec: {} })).toEqual([
-    { at: 7, type: 'created', object: crd },
-  ]);
+  expect(recordPuts(`${crdKeyPrefix}a`, { ...crd, spec: {} })).toEqual(
+    observed([{ at: 7, type: 'created', object: crd }]),
+  );
 });
 
 it('skips values that are not API objects', () => {
-  expect(recordPuts('other', { a: 1 })).toEqual([]);
+  expect(recordPuts('other', { a: 1 })).toEqual(observed([]));
 });
 
-it('discards a recording that has too many changes or too many bytes', () => {
-  expect(recordPuts('configmaps/a', configMap, 20_000)).toHaveLength(20_000);
-  expect(recordPuts('configmaps/a', configMap, 20_001)).toBeUndefined();
-  expect(
-    recordPuts('configmaps/a', { ...configMap, data: 'x'.repeat(2 ** 20) }, 64),
-  ).toBeUndefined();
+it('discards a recording that has too many changes', () => {
+  expect(toCompleteChanges(recordPuts('configmaps/a', configMap, 20_000))).toHaveLength(20_000);
+  expect(recordPuts('configmaps/a', configMap, 20_001)).toEqual(
+    notObserved('a run changed objects more than 20,000 times'),
+  );
+});
+
+it('keeps only the identities of all objects beyond 64 MiB, until the changes are taken', () => {
+  const recording = startRecording();
+  const omissionReason = expect.stringContaining('more than 64 MiB') as string;
+
+  const tooLarge = recordPuts('configmaps/a', oneMebibyteConfigMap, 66, recording);
+  const atLimit = recordPuts('configmaps/a', oneMebibyteConfigMap, 64, recording);
+
+  expect(tooLarge).toEqual(
+    observed(Array(66).fill({ at: 7, type: 'created', omissionReason, object: configMap })),
+  );
+  expect(toCompleteChanges(tooLarge)).toBeUndefined();
+  expect(toCompleteChanges(atLimit)?.length).toBe(64);
+});
+
+it.each([
+  ['put', 'the API server encrypts its objects, or does not store them as JSON'],
+  ['delete', 'etcd had compacted the last state of a deleted object'],
+])('keeps the first reason if the object of a %s event is unreadable', (type, reason) => {
+  const recording = startRecording();
+  const kv = { key: `${mainServerPrefix}configmaps/a`, value: 'k8s:enc:' };
+
+  recording.add({ type, kv } as WatchEvent, 7);
+  recording.invalidate('a later reason');
+
+  expect(recordPuts('configmaps/a', configMap, 1, recording)).toEqual(notObserved(reason));
 });

@@ -2,6 +2,7 @@
 import { haveCommonKeys } from '@corral/fault-proxy';
 import type { RequestFault, ProtocolName, RecordedRequest } from '@corral/fault-proxy';
 import type { ObjectChange, Pause } from '@corral/fault-proxy/kubernetes';
+import type { Observation } from '@corral/kit/internal';
 import type { TestResult } from '../runners/runner.js';
 
 /** One line of a run's output, without color codes. `at` is its wall-clock time in milliseconds. */
@@ -39,7 +40,9 @@ export type TestRun = {
   readonly hasReusedServer?: boolean;
   /** The contents of etcd when the run ended. Undefined if they could not be read completely. */
   readonly store?: readonly StoredKey[] | undefined;
-  /** The changes to the objects in a Kubernetes API server, in order. Undefined if unknown. */
+  /** The changes to the objects in a Kubernetes API server, in order. */
+  readonly objectChanges?: Observation<readonly ObjectChange[]>;
+  /** @deprecated Use `objectChanges`, which says why the changes are missing. */
   readonly changes?: readonly ObjectChange[] | undefined;
   /** The ports that the test's process listened on, and that a parallel run would also need. */
   readonly fixedPorts?: readonly number[];

@@ -1,24 +1,37 @@
 // Watches the store that backs all API servers, and feeds its events to the current run's recording.
 import { EventEmitter, once } from 'node:events';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { systemClock } from '@corral/kit';
-import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
+import { errorMessage } from '@corral/kit';
+import type { Clock } from '@corral/kit';
+import { notObserved } from '@corral/kit/internal';
 import { Recording } from './recording.js';
+import type { ObservedChanges } from './recording.js';
 
 /**
  * A key that is written to synchronize with the watch. Once the watch has delivered that write, it
  * has delivered all earlier ones.
  */
 const markerKey = '/corral-marker';
+/** The watch reconnects indefinitely, so the wait for the marker needs a timeout. */
+const catchUpTimeoutMs = 30_000;
+/**
+ * A change is timestamped when the watch delivers it. If the watch lags by more than this, a change from before the
+ * test's final checks could seem to come after them.
+ */
+const lagMaxMs = 1_000;
 
 export class ChangeLog {
   readonly #store: Etcd3Client;
+  readonly #clock: Clock;
   readonly #progress = new EventEmitter().setMaxListeners(0);
   #run: { readonly recording: Recording; readonly stopped: AbortController } | undefined;
   #markerRevision = 0;
+  /** The wall-clock time at which the watch last delivered a change other than the marker. */
+  #lastChangeAt = -Infinity;
 
-  constructor(store: Etcd3Client) {
+  constructor(store: Etcd3Client, clock: Clock) {
     this.#store = store;
+    this.#clock = clock;
   }
 
   /** Starts recording the API server whose etcd keys start with `prefix`, and discards any previous recording. */
@@ -29,7 +42,9 @@ export class ChangeLog {
     run.recording.include(prefix, { skipsFirstCrds: false });
     this.#run = run;
     void this.#watch(run.recording, revision + 1, run.stopped.signal)
-      .catch(() => run.recording.invalidate())
+      .catch((error: unknown) =>
+        run.recording.invalidate(`the watch on etcd failed: ${errorMessage(error)}`),
+      )
       .finally(() => run.stopped.abort());
   }
 
@@ -49,8 +64,8 @@ export class ChangeLog {
   }
 
   /** Marks the recording as incomplete. Used when the run has a server whose objects cannot be observed. */
-  invalidate(): void {
-    this.#run?.recording.invalidate();
+  invalidate(reason: string): void {
+    this.#run?.recording.invalidate(reason);
   }
 
   /** The key prefixes of the API servers being recorded. */
@@ -59,15 +74,15 @@ export class ChangeLog {
   }
 
   /** Like `finish`, but the recording continues. The next call only returns later changes. */
-  async take(): Promise<readonly ObjectChange[] | undefined> {
-    return (await this.#catchUp())?.take();
+  async take(): Promise<ObservedChanges> {
+    return (await this.#catchUp())?.take() ?? notObserved('the recording had been stopped');
   }
 
-  /** Stops recording, and returns all changes since `start`. Returns undefined if the recording is incomplete. */
-  async finish(): Promise<readonly ObjectChange[] | undefined> {
-    const recording = await this.#catchUp();
+  /** Stops recording, and returns all changes since `start`. */
+  async finish(): Promise<ObservedChanges> {
+    const changes = await this.take();
     this.close();
-    return recording?.changes;
+    return changes;
   }
 
   close(): void {
@@ -79,10 +94,13 @@ export class ChangeLog {
     const options = { fromRevision, previous: true, signal };
     for await (const event of this.#store.watch({ prefix: '/' }, options)) {
       if (signal.aborted) return;
-      recording.add(event, systemClock.wallTime());
-      if (event.kv.key !== markerKey) continue;
-      this.#markerRevision = event.kv.modRevision;
-      this.#progress.emit('marker');
+      if (event.kv.key === markerKey) {
+        this.#markerRevision = event.kv.modRevision;
+        this.#progress.emit('marker');
+      } else {
+        this.#lastChangeAt = this.#clock.wallTime();
+        recording.add(event, this.#lastChangeAt);
+      }
     }
   }
 
@@ -90,13 +108,21 @@ export class ChangeLog {
     const run = this.#run;
     if (run === undefined) return undefined;
     const { recording, stopped } = run;
+    const timeout = this.#clock.setTimer(catchUpTimeoutMs, () => {
+      recording.invalidate(`etcd did not deliver the changes within ${catchUpTimeoutMs / 1000} s`);
+      stopped.abort();
+    });
     try {
-      const { revision } = await this.#store.put(markerKey, '');
+      const { revision } = await this.#store.put(markerKey, '', { signal: stopped.signal });
+      const writtenAt = this.#clock.wallTime();
       while (this.#markerRevision < revision)
         await once(this.#progress, 'marker', { signal: stopped.signal });
-    } catch {
-      // If the recording has already been stopped, it is complete and stays valid.
-      if (this.#run === run) recording.invalidate();
+      if (this.#lastChangeAt - writtenAt > lagMaxMs)
+        recording.invalidate('the watch on etcd lagged, so the times of the changes are unknown');
+    } catch (error) {
+      recording.invalidate(`the last changes could not be read from etcd: ${errorMessage(error)}`);
+    } finally {
+      timeout.cancel();
     }
     return recording;
   }

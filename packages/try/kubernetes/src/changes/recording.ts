@@ -2,6 +2,8 @@
 // kept.
 import type { WatchEvent } from '@corral/etcd-client/v3';
 import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
+import { notObserved, observed } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit/internal';
 import {
   crdKeyPrefix,
   isAutoRegistered,
@@ -12,12 +14,25 @@ import {
 } from './stored-objects.js';
 import type { StoredObject } from './stored-objects.js';
 
-const [changesMax, bytesMax] = [20_000, 64 * 1024 * 1024];
+/** The changes to an API server's objects in order, or the reason why some of them are unknown. */
+export type ObservedChanges = Observation<readonly ObjectChange[]>;
+
+export type RecordedChanges = {
+  readonly objectChanges: ObservedChanges;
+  /** @deprecated Use `objectChanges`, which says why the changes are missing. */
+  readonly changes: readonly ObjectChange[] | undefined;
+};
+
+const changesMax = 20_000;
+/** Beyond this size, only the identities of the objects are kept. They are enough to find a duplicate. */
+const bytesMax = 64 * 1024 * 1024;
+const omissionReason =
+  'a run wrote more than 64 MiB, so only the names of its objects were recorded';
 /** The keys under which the server allocates IP addresses and ports for services. */
 const allocationKeyPattern = /^(ranges|ipaddresses)\//;
 
 export class Recording {
-  #changes: ObjectChange[] | undefined = [];
+  #changes: Observation<ObjectChange[]> = observed([]);
   #byteCount = 0;
   /**
    * The API servers being recorded, by key prefix. `isInSetup` is true until a server stores
@@ -25,20 +40,17 @@ export class Recording {
    */
   readonly #servers = new Map<string, { isInSetup: boolean }>();
 
-  /** Undefined if the recording is incomplete. */
-  get changes(): readonly ObjectChange[] | undefined {
-    return this.#changes;
-  }
-
   /** The key prefixes of the API servers being recorded. */
   get prefixes(): readonly string[] {
     return [...this.#servers.keys()];
   }
 
   /** Returns the changes so far, and forgets them. An incomplete recording stays incomplete. */
-  take(): readonly ObjectChange[] | undefined {
+  take(): ObservedChanges {
     this.#byteCount = 0;
-    return this.#changes?.splice(0);
+    return this.#changes.kind === 'present'
+      ? observed(this.#changes.value.splice(0))
+      : this.#changes;
   }
 
   /**
@@ -53,8 +65,9 @@ export class Recording {
     this.#servers.delete(prefix);
   }
 
-  invalidate(): void {
-    this.#changes = undefined;
+  /** Marks the recording as incomplete. The first reason is kept, because later ones may be its consequences. */
+  invalidate(reason: string): void {
+    if (this.#changes.kind === 'present') this.#changes = notObserved(reason);
   }
 
   add(event: WatchEvent, timestamp: number): void {
@@ -62,12 +75,17 @@ export class Recording {
     const prefix = kv.key.slice(0, kv.key.indexOf('/', 1) + 1);
     const key = kv.key.slice(prefix.length);
     const server = this.#servers.get(prefix);
-    if (this.#changes === undefined || server === undefined) return;
+    if (server === undefined) return;
     if (isHeartbeatLease(prefix, key) || allocationKeyPattern.test(key)) return;
     const type = getChangeType(event);
-    const stored = parseStoredObject((type === 'deleted' ? previous : kv)?.value ?? '');
+    const value = (type === 'deleted' ? previous : kv)?.value;
+    const stored = parseStoredObject(value ?? '');
     if (stored === 'unreadable') {
-      this.invalidate();
+      this.invalidate(
+        value === undefined
+          ? 'etcd had compacted the last state of a deleted object'
+          : 'the API server encrypts its objects, or does not store them as JSON',
+      );
       return;
     }
     if (stored === undefined || isAutoRegistered(stored)) return;
@@ -75,11 +93,38 @@ export class Recording {
     const isCrd = key.startsWith(crdKeyPrefix);
     if (isCrd && (server.isInSetup || (type === 'changed' && hasSameSpec(stored, event)))) return;
     server.isInSetup = false;
-    const object = trimObject(stored, isCrd);
-    this.#byteCount += JSON.stringify(object).length;
-    this.#changes.push({ at: timestamp, type, object });
-    if (this.#changes.length > changesMax || this.#byteCount > bytesMax) this.invalidate();
+    this.#append({ at: timestamp, type, object: trimObject(stored, isCrd) });
   }
+
+  #append(change: ObjectChange): void {
+    if (this.#changes.kind === 'missing') return;
+    const changes = this.#changes.value;
+    const wasFull = this.#byteCount > bytesMax;
+    this.#byteCount += JSON.stringify(change.object).length;
+    changes.push(wasFull ? omitFields(change) : change);
+    // Free the earlier objects too, because a search keeps the recordings of all its runs.
+    if (!wasFull && this.#byteCount > bytesMax) this.#changes = observed(changes.map(omitFields));
+    if (changes.length > changesMax)
+      this.invalidate('a run changed objects more than 20,000 times');
+  }
+}
+
+export function toRecordedChanges(objectChanges: ObservedChanges): RecordedChanges {
+  const deprecatedFields = { changes: toCompleteChanges(objectChanges) };
+  return { objectChanges, ...deprecatedFields };
+}
+
+/** Converts the changes for the deprecated interfaces, which return undefined unless nothing is missing. */
+export function toCompleteChanges(changes: ObservedChanges): readonly ObjectChange[] | undefined {
+  if (changes.kind === 'missing') return undefined;
+  return changes.value.some((change) => 'omissionReason' in change) ? undefined : changes.value;
+}
+
+function omitFields({ at, type, object }: ObjectChange): ObjectChange {
+  const { apiVersion, kind } = object;
+  const { name, namespace, generateName } = object.metadata;
+  const metadata = { name, ...(namespace && { namespace }), ...(generateName && { generateName }) };
+  return { at, type, omissionReason, object: { apiVersion, kind, metadata } };
 }
 
 function getChangeType({ type, kv }: WatchEvent): ObjectChange['type'] {

@@ -125,7 +125,7 @@ export class EnvtestLauncher {
     const [url = ''] = getFlagValue(request.words, 'etcd-servers')?.split(',') ?? [];
     const etcd = [...this.#etcds].findLast(({ urls }) => urls.includes(url));
     if (etcd === undefined || getFlagValue(request.words, 'etcd-servers-overrides'))
-      log.invalidate();
+      log.invalidate("the tests' API server stores objects in an etcd that Corral does not watch");
     if (etcd === undefined) return this.#startNewServer(request, exited, {});
     etcd.shimExits.push(exited);
     const spec =

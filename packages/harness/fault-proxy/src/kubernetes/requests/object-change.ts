@@ -4,6 +4,8 @@ export type ObjectChange = {
   /** Wall-clock time in milliseconds. */
   readonly at: number;
   readonly type: 'created' | 'changed' | 'deleted';
+  /** If set, `object` has only the fields that identify it. The text says why, as a clause for the user. */
+  readonly omissionReason?: string;
   /** The object as the server stores it in JSON. For `deleted`, its last state. */
   readonly object: {
     readonly apiVersion: string;

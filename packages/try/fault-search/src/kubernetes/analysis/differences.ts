@@ -1,11 +1,19 @@
 // Compares the objects of a faulted run with those of its baseline runs. Anything that also differs
 // between the baseline runs is ignored.
+import { notObserved, observed } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit/internal';
 import type { Difference } from '../../classifier/outcome.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { isMinorChange, matchLongerHistories } from './minor-changes.js';
 import { findStableWords, takeSnapshot, unset } from './objects.js';
-import type { Fields, ObjectGroup, Snapshot } from './objects.js';
-import { countTestSteps, findCheckTime, findMatchingTime } from './timeline.js';
+import type { Fields, ObjectGroup, RecordedRun, Snapshot } from './objects.js';
+import { findOmissionReason, observeChanges } from './recorded-changes.js';
+import {
+  countTestSteps,
+  findAmbiguousRequest,
+  findCheckTime,
+  findMatchingTime,
+} from './timeline.js';
 
 export type ObjectDifference = Difference & {
   /** Whether an object was created or deleted too often, which waiting cannot undo. */
@@ -20,32 +28,59 @@ const emptyGroup: ObjectGroup = {
   created: 0,
   deleted: 0,
   peak: 0,
+  hasOmittedFields: false,
   hasHadValue: () => false,
 };
 
 /**
- * Returns the differences between the objects of a run and those of its baseline runs. Returns undefined if the
- * objects were not recorded for the run, or for any baseline run.
+ * Returns the differences between the objects of a run and those of its baseline runs. The objects are compared at the
+ * test's final checks, unless `findTime` returns another time. An empty list means that everything was compared, and
+ * nothing differs. Baseline runs whose objects are unknown are left out, which cannot hide a difference.
  */
 export function findDifferences(
   run: TestRun,
   baselines: readonly TestRun[],
-): readonly ObjectDifference[] | undefined {
-  const comparable = baselines.filter(({ changes }) => changes !== undefined);
-  const unpaused = comparable.filter(({ pause }) => pause === undefined);
-  if (run.changes === undefined || unpaused.length === 0) return undefined;
+  findTime = findCheckTime,
+): Observation<readonly ObjectDifference[]> {
+  const actual = observeObjects(run);
+  if (actual.kind === 'missing') return actual;
+  const observations = baselines.map(observeObjects);
+  const comparable = observations.flatMap((baseline) =>
+    baseline.kind === 'present' ? baseline.value : [],
+  );
+  const unpaused = comparable.filter((baseline) => baseline.run.pause === undefined);
+  if (unpaused.length === 0) {
+    const missing = observations.find((baseline) => baseline.kind === 'missing');
+    return notObserved(`without the fault, ${missing?.reason ?? 'the test has not passed'}`);
+  }
   const stableWords = findStableWords(unpaused);
+  const compareWith = (expected: readonly RecordedRun[]): readonly ObjectDifference[] =>
+    compareRuns(actual.value, expected, stableWords, findTime);
   const steps = countTestSteps(run);
   // Pausing a test gives the operator time to do more work, even without a fault. So compare the run separately
   // with each baseline run that was paused at the same step. Drop a difference if one of those runs reached the
   // same state.
   const comparisons = comparable
-    .filter(({ pause }) => pause?.afterWrites === steps)
-    .filter((paused) => countTestSteps(paused) >= steps)
-    .map((paused) => compareRuns(run, [paused], stableWords));
-  return compareRuns(run, unpaused, stableWords).filter((difference) =>
-    comparisons.every((differences) => includesDifference(differences, difference)),
+    .filter((paused) => paused.run.pause?.afterWrites === steps)
+    .filter((paused) => countTestSteps(paused.run) >= steps)
+    .map((paused) => compareWith([paused]));
+  const differences = compareWith(unpaused).filter((difference) =>
+    comparisons.every((others) => includesDifference(others, difference)),
   );
+  const reason = differences.length > 0 ? undefined : findOmissionReason([run, ...baselines]);
+  return reason === undefined ? observed(differences) : notObserved(reason);
+}
+
+/** Returns the run with its changes, if they show the state of the objects at the test's final checks. */
+export function observeObjects(run: TestRun): Observation<RecordedRun> {
+  const changes = observeChanges(run);
+  if (changes.kind === 'missing') return changes;
+  const request = findAmbiguousRequest(run);
+  return request === undefined
+    ? observed({ run, changes: changes.value })
+    : notObserved(
+        'a request at the final checks may have come from either the test or the operator',
+      );
 }
 
 export function isDuplicate({ isSurplus, isMinor }: ObjectDifference): boolean {
@@ -61,27 +96,33 @@ export function includesDifference(
 }
 
 function compareRuns(
-  run: TestRun,
-  baselines: readonly TestRun[],
+  recorded: RecordedRun,
+  baselines: readonly RecordedRun[],
   stableWords: ReadonlySet<string>,
+  findTime: (run: TestRun) => number,
 ): readonly ObjectDifference[] {
-  const actual = takeSnapshot(run, findCheckTime(run), stableWords);
+  const { run } = recorded;
+  const actual = takeSnapshot(recorded, findTime(run), stableWords);
   // Decide whether the test ran to its end, by counting its steps (the test's own writes). Some steps are optional,
   // so it is enough that one baseline run has the same count.
   const isComplete =
-    baselines.some((baseline) => countTestSteps(baseline) === countTestSteps(run)) &&
+    baselines.some((baseline) => countTestSteps(baseline.run) === countTestSteps(run)) &&
     findCheckTime(run) < run.lengthMs &&
     run.result?.failure?.phase === undefined;
-  const findTime = (baseline: TestRun): number =>
-    isComplete ? findCheckTime(baseline) : findMatchingTime(baseline, run);
+  const findStepTime = (baseline: TestRun): number =>
+    run.code === 0 || isComplete ? findTime(baseline) : findMatchingTime(baseline, run);
   const atSameStep = baselines.map((baseline) =>
-    takeSnapshot(baseline, findTime(baseline), stableWords),
+    takeSnapshot(baseline, findStepTime(baseline.run), stableWords),
   );
   // Also take a snapshot at the end of each baseline run, to compare how many objects were created and deleted. A
   // failing test often waits a long time for its check. Meanwhile, the operator may do work that the baseline runs
   // only do at a later step, and that work must not count as extra.
   const atEnd = baselines.map((baseline) =>
-    takeSnapshot(baseline, Math.max(findTime(baseline), findCheckTime(baseline)), stableWords),
+    takeSnapshot(
+      baseline,
+      Math.max(findStepTime(baseline.run), findTime(baseline.run)),
+      stableWords,
+    ),
   );
   const groups = new Map([actual, ...atSameStep].flatMap((snapshot) => [...snapshot]));
   return [...groups].flatMap(([object, { kind }]) => {
@@ -138,7 +179,8 @@ function compareStates(
     const surplus = describeSurplus('created', 0, actual.created);
     return [{ ...surplus, what: 'created and deleted again' }];
   }
-  return compareFields(actual, baselines);
+  const hasOmittedFields = [actual, ...baselines].some((group) => group.hasOmittedFields);
+  return hasOmittedFields ? [] : compareFields(actual, baselines);
 }
 
 function compareFields(

@@ -1,5 +1,6 @@
 // The analysis that the rules for a failed test share. An operator reaches the desired state only eventually, so a
 // failed check does not prove a bug. The test may just not have waited long enough.
+import type { Observation } from '@corral/kit/internal';
 import type { Diagnosis, Evidence, FollowUp, Rule } from '../../classifier/rule.js';
 import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';
 import type { TestRun } from '../../runs/test-run.js';
@@ -13,6 +14,7 @@ import {
   findPausedRun,
   hasWaited,
 } from './pauses.js';
+import { listSkippedChecks } from './skipped-checks.js';
 
 export type FailedRunAnalysis = {
   /** The repeated run in which Corral paused the test before its final checks, to let the operator recover. */
@@ -26,8 +28,8 @@ export type FailedRunAnalysis = {
   /** The paused run to make next. Undefined if the operator had enough time, or if a paused run exists already. */
   readonly next: FollowUp | undefined;
   readonly reportedRun: TestRun;
-  /** How the objects differ from those of the baseline runs. Undefined if the objects were not recorded. */
-  readonly differences: readonly ObjectDifference[] | undefined;
+  /** How the objects differ from those of the baseline runs. */
+  readonly differences: Observation<readonly ObjectDifference[]>;
 };
 
 const getAnalysis = memoize(analyze);
@@ -42,9 +44,13 @@ export function createFailedRunRule(
     check(evidence) {
       if (evidence.run.code === 0) return undefined;
       const analysis = getAnalysis(evidence);
-      const { reportedRun, differences = [] } = analysis;
+      const { reportedRun, differences } = analysis;
       const diagnosis = check(analysis, evidence);
-      return diagnosis && { run: reportedRun, differences, ...diagnosis };
+      const comparison =
+        differences.kind === 'present'
+          ? { differences: differences.value }
+          : { differences: [], skippedChecks: listSkippedChecks(differences, evidence) };
+      return diagnosis && { run: reportedRun, ...comparison, ...diagnosis };
     },
   };
 }
@@ -58,9 +64,10 @@ function analyze({ run, repetitions, baselines }: Evidence): FailedRunAnalysis {
   // comparison alone is unreliable: some test steps are optional, so a run may be matched with the wrong moment of
   // a baseline run.
   const isFirstSettled = longestRun !== run && hasWaited(run, defaultRecoveryMs);
-  const comparisons = [longestRun, ...(isFirstSettled ? [run] : [])].map((settledRun) =>
-    findDifferences(settledRun, baselines),
-  );
+  const comparison = findDifferences(longestRun, baselines);
+  const isUnchanged = comparison.kind === 'present' && comparison.value.length === 0;
+  const firstComparison =
+    isUnchanged && isFirstSettled ? findDifferences(run, baselines) : undefined;
   const isSameFailure =
     formatLocation(summarizeFailure(longestRun)) === formatLocation(summarizeFailure(run));
   return {
@@ -75,6 +82,6 @@ function analyze({ run, repetitions, baselines }: Evidence): FailedRunAnalysis {
     // If both runs failed at the same place, report the first run. The pause distorts the times in the other run's
     // trace.
     reportedRun: isSameFailure ? run : longestRun,
-    differences: comparisons.find((differences) => differences?.length !== 0) ?? comparisons[0],
+    differences: firstComparison?.kind === 'present' ? firstComparison : comparison,
   };
 }

@@ -3,6 +3,10 @@ import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { generatedSuffixPattern } from '../../runs/request-shapes.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { memoize } from './memoize.js';
+import { observeChanges } from './recorded-changes.js';
+
+/** A run whose object changes are known. Only such a run has snapshots. */
+export type RecordedRun = { readonly run: TestRun; readonly changes: readonly ObjectChange[] };
 
 type KubernetesObject = ObjectChange['object'];
 /** Replaces the random parts of object names in a text with `*`. */
@@ -22,6 +26,8 @@ export type ObjectGroup = {
   readonly deleted: number;
   /** The largest number of objects that existed at the same time. */
   readonly peak: number;
+  /** Whether only the names of some objects were recorded, so that the fields in `existing` are incomplete. */
+  readonly hasOmittedFields: boolean;
   /** Whether the field at `path` has had this value in any of the objects, up to the time of the snapshot. */
   readonly hasHadValue: (path: string, value: string) => boolean;
 };
@@ -49,12 +55,12 @@ const listKeys = ['type', 'name', 'key'];
  * Returns the words that occur in the object names of every baseline run. All other words are assumed to be
  * randomly generated. With only one run, the words that look generated are left out, which often saves a second run.
  */
-export function findStableWords(baselines: readonly TestRun[]): ReadonlySet<string> {
+export function findStableWords(baselines: readonly RecordedRun[]): ReadonlySet<string> {
   const listWords = (name: string): readonly string[] =>
     (baselines.length > 1 ? name : name.replace(generatedSuffixPattern, '')).match(wordPattern) ??
     [];
-  const [first = [], ...others] = baselines.map((run) =>
-    listChanges(run).flatMap(({ object: { metadata } }) =>
+  const [first = [], ...others] = baselines.map(({ changes }) =>
+    selectCompared(changes).flatMap(({ object: { metadata } }) =>
       listWords(metadata.generateName ?? metadata.name),
     ),
   );
@@ -63,11 +69,13 @@ export function findStableWords(baselines: readonly TestRun[]): ReadonlySet<stri
 }
 
 export function takeSnapshot(
-  run: TestRun,
+  { run, changes: allChanges }: RecordedRun,
   time: number,
   stableWords: ReadonlySet<string>,
 ): Snapshot {
-  const changes = listChanges(run).filter(({ at }) => at - run.from < time);
+  // The recording may receive a run's last changes after the run has ended, so the end includes all of them.
+  const end = time < run.lengthMs ? time : Infinity;
+  const changes = selectCompared(allChanges).filter(({ at }) => at - run.from < end);
   const maskedNames = maskRandomNames(changes, stableWords);
   const mask: NameMask = (text) =>
     text.replace(namePattern, (name) => maskedNames.get(name) ?? name);
@@ -88,20 +96,21 @@ export function takeSnapshot(
  * not recorded, returns the times of all applied writes.
  */
 export const listChangeTimes = memoize((run: TestRun): readonly number[] => {
-  if (run.changes === undefined) {
+  const changes = observeChanges(run);
+  if (changes.kind === 'missing') {
     return run.seen.flatMap(({ at, wrote = [] }) => (wrote.length > 0 ? at : []));
   }
   const lastContents = new Map<string, string>();
-  return listChanges(run).flatMap(({ at, type, object }) => {
+  return selectCompared(changes.value).flatMap(({ at, type, object, omissionReason }) => {
     const id = [object.kind, object.metadata.namespace, object.metadata.name].join('/');
     const content = type === 'deleted' ? '' : JSON.stringify([...flattenFields(object, String)]);
-    const isUnchanged = lastContents.get(id) === content;
+    const isUnchanged = omissionReason === undefined && lastContents.get(id) === content;
     lastContents.set(id, content);
     return isUnchanged ? [] : at - run.from;
   });
 });
 
-function listChanges({ changes = [] }: TestRun): readonly ObjectChange[] {
+function selectCompared(changes: readonly ObjectChange[]): readonly ObjectChange[] {
   return changes.filter(({ object }) => !ignoredKindPattern.test(object.kind));
 }
 
@@ -142,6 +151,7 @@ function replayHistory(history: readonly ObjectChange[], mask: NameMask): Object
     created: history.filter(({ type }) => type === 'created').length,
     deleted: history.filter(({ type }) => type === 'deleted').length,
     peak,
+    hasOmittedFields: history.some(({ omissionReason }) => omissionReason !== undefined),
     hasHadValue(path, value) {
       versions ??= history.map(({ object }) => flattenFields(object, mask));
       return versions.some((fields) => fields.get(path) === value);

@@ -1,10 +1,12 @@
 // The analysis that the rules for a passed test share. A passed test does not prove the operator
 // correct: the objects may have ended up in a wrong state that no assertion checks.
 import { settledMs } from '@corral/fault-proxy/kubernetes';
+import { notObserved, observed } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit/internal';
 import type { Diagnosis, Evidence, FollowUp, Rule } from '../../classifier/rule.js';
 import { findFaultedRequest } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
-import { findDifferences, includesDifference, isDuplicate } from './differences.js';
+import { findDifferences, includesDifference, isDuplicate, observeObjects } from './differences.js';
 import type { ObjectDifference } from './differences.js';
 import { memoize } from './memoize.js';
 import {
@@ -14,6 +16,7 @@ import {
   findPausedRun,
   hasWaited,
 } from './pauses.js';
+import { findOmissionReason } from './recorded-changes.js';
 import { findCheckTime, measureQuietMs } from './timeline.js';
 
 export type PassedRunAnalysis = {
@@ -31,7 +34,14 @@ export type PassedRunAnalysis = {
   readonly isCutShort: boolean;
   /** Whether the objects were still changing shortly before the final checks of `longestRun`. */
   readonly isUnsettled: boolean;
+  /** The run that would help to confirm the differences. Undefined if no further run is needed. */
+  readonly next: FollowUp | undefined;
 };
+
+/** `unchanged` means that the objects were compared completely, and that no relevant difference lasts. */
+type PassedRunResult = Observation<PassedRunAnalysis | 'unchanged'>;
+
+type Comparison = { readonly run: TestRun; readonly differences: readonly ObjectDifference[] };
 
 /** How many runs without a fault are needed to learn which values vary between runs even without a fault. */
 const maskingBaselinesMin = 3;
@@ -42,8 +52,15 @@ const maskingBaselinesMin = 3;
  * runs without the fault.
  */
 const confirmation = { occurrences: 3, missesMax: 1, baselines: 4, baselinesPerMiss: 2 };
+const lateFaultReason = "the fault hit after the test's final checks";
+/**
+ * A run whose objects cannot be compared is replaced by another one. Corral gives up after more than this many such
+ * repetitions, or baseline runs.
+ */
+export const uncomparedRunsMax = 2;
 
-const getAnalysis = memoize(analyze);
+/** Analyzes the runs of a test that passed with the fault. */
+export const analyzePassedRun = memoize(analyze);
 
 /**
  * Creates a rule that applies only if the first run passed but its objects differ. The rule reports
@@ -56,12 +73,14 @@ export function createPassedRunRule(
   return {
     name,
     check(evidence) {
-      const analysis = getAnalysis(evidence);
-      const diagnosis = analysis && check(analysis);
-      if (analysis === undefined || diagnosis === undefined) return undefined;
-      const { longestRun, differences, occurrences } = analysis;
+      if (evidence.run.code !== 0) return undefined;
+      const result = analyzePassedRun(evidence);
+      // The rule `uncomparedObjects` reports a missing result.
+      if (result.kind === 'missing' || result.value === 'unchanged') return undefined;
+      const diagnosis = check(result.value);
+      const { longestRun, differences, occurrences, next } = result.value;
       const run = longestRun.code === 0 ? longestRun : evidence.run;
-      return { run, differences, occurrences, next: planNextRun(analysis, evidence), ...diagnosis };
+      return diagnosis && { run, differences, occurrences, next, ...diagnosis };
     },
   };
 }
@@ -71,11 +90,59 @@ export function hasPassedAfterFault(run: TestRun): boolean {
   return run.code === 0 && (findFaultedRequest(run)?.at ?? 0) < findCheckTime(run);
 }
 
-/** Analyzes the runs of a test that passed with the fault. Returns undefined if they show no relevant difference. */
-function analyze({ run, repetitions, baselines }: Evidence): PassedRunAnalysis | undefined {
-  if (!hasPassedAfterFault(run)) return undefined;
-  const faultedRuns = [run, ...repetitions];
-  const lasting = findLastingDifferences(faultedRuns, baselines);
+function analyze({ run, repetitions, baselines }: Evidence): PassedRunResult {
+  if (!hasPassedAfterFault(run)) return analyzeLateFault(run, baselines);
+  const first = compareAtChecks(run, baselines);
+  if (first.kind === 'missing') return first;
+  const repeated = repetitions.map((repetition) => compareAtChecks(repetition, baselines));
+  const comparisons = [first, ...repeated].flatMap((comparison) =>
+    comparison.kind === 'present' ? comparison.value : [],
+  );
+  const faultedRuns = comparisons.map((comparison) => comparison.run);
+  const comparedBaselines = baselines.filter(
+    (baseline) => observeObjects(baseline).kind === 'present',
+  );
+  const analysis = analyzeDifferences(run, comparisons);
+  if (analysis.kind === 'missing') return analysis;
+  if (analysis.value === 'unchanged') {
+    const reason = findOmissionReason([...faultedRuns, ...comparedBaselines]);
+    return reason === undefined ? observed('unchanged') : notObserved(reason);
+  }
+  const next = planNextRun(analysis.value, run, faultedRuns.length, comparedBaselines);
+  const earlierAttempts = next?.purpose === 'control' ? baselines.map(observeObjects) : repeated;
+  const lastAttempt = earlierAttempts.filter((attempt) => attempt.kind === 'missing')[
+    uncomparedRunsMax
+  ];
+  if (next === undefined || lastAttempt === undefined) return observed({ ...analysis.value, next });
+  return notObserved(
+    `the objects differed, but further runs could not confirm that, because ${lastAttempt.reason}`,
+  );
+}
+
+/**
+ * Handles a fault that hit after the test's final checks, as in its cleanup. Nothing waits for the operator at the end
+ * of a run, so a difference there is no proof of a bug. Without a difference, the operator has finished its work.
+ */
+function analyzeLateFault(run: TestRun, baselines: readonly TestRun[]): PassedRunResult {
+  const differences = findDifferences(run, baselines, ({ lengthMs }) => lengthMs);
+  if (differences.kind === 'missing') return differences;
+  return differences.value.length === 0 ? observed('unchanged') : notObserved(lateFaultReason);
+}
+
+function compareAtChecks(run: TestRun, baselines: readonly TestRun[]): Observation<Comparison> {
+  const differences = findDifferences(run, baselines);
+  if (differences.kind === 'missing') return differences;
+  if (run.code === 0 && !hasPassedAfterFault(run)) return notObserved(lateFaultReason);
+  return observed({ run, differences: differences.value });
+}
+
+/** `comparisons` has one entry for each faulted run that could be compared, and starts with that of `run`. */
+function analyzeDifferences(
+  run: TestRun,
+  comparisons: readonly Comparison[],
+): Observation<Omit<PassedRunAnalysis, 'next'> | 'unchanged'> {
+  const faultedRuns = comparisons.map((comparison) => comparison.run);
+  const lasting = findLastingDifferences(comparisons);
   const [longestRun = run] = lasting.runs;
   const recoveryMs = chooseRecoveryMs(run);
   const isUnsettled = measureQuietMs(longestRun) < settledMs / 2;
@@ -88,8 +155,18 @@ function analyze({ run, repetitions, baselines }: Evidence): PassedRunAnalysis |
   const isIntermittent = faultedRuns.length - occurrences > confirmation.missesMax;
   // A difference that appeared in only one of several runs is treated as chance, unless it is a duplicate object.
   const isChance = isIntermittent && occurrences === 1 && !differences.some(isDuplicate);
-  if (differences.length === 0 || isChance) return undefined;
-  return { differences, longestRun, occurrences, isIntermittent, hadTime, isCutShort, isUnsettled };
+  if (lasting.differences.length === 0 || isChance) return observed('unchanged');
+  if (differences.length === 0)
+    return notObserved('the test ended before the operator had finished its work');
+  return observed({
+    differences,
+    longestRun,
+    occurrences,
+    isIntermittent,
+    hadTime,
+    isCutShort,
+    isUnsettled,
+  });
 }
 
 /**
@@ -98,14 +175,10 @@ function analyze({ run, repetitions, baselines }: Evidence): PassedRunAnalysis |
  * by how long the operator had to recover, longest first. `differences` are the differences that all those runs
  * share.
  */
-function findLastingDifferences(
-  faultedRuns: readonly TestRun[],
-  baselines: readonly TestRun[],
-): { readonly differences: readonly ObjectDifference[]; readonly runs: readonly TestRun[] } {
-  const comparisons = faultedRuns.map((run) => ({
-    run,
-    differences: findDifferences(run, baselines) ?? [],
-  }));
+function findLastingDifferences(comparisons: readonly Comparison[]): {
+  readonly differences: readonly ObjectDifference[];
+  readonly runs: readonly TestRun[];
+} {
   const filterComparisons = (difference: ObjectDifference): typeof comparisons =>
     comparisons.filter(({ differences }) => includesDifference(differences, difference));
   const paused = comparisons.filter(({ run }) => run.pause !== undefined);
@@ -131,9 +204,12 @@ function findLastingDifferences(
   return { differences: shared, runs: affected.map(({ run }) => run) };
 }
 
+/** `faultedRunCount` and `baselines` only include the runs whose objects could be compared. */
 function planNextRun(
-  analysis: PassedRunAnalysis,
-  { run, repetitions, baselines }: Evidence,
+  analysis: Omit<PassedRunAnalysis, 'next'>,
+  run: TestRun,
+  faultedRunCount: number,
+  baselines: readonly TestRun[],
 ): FollowUp | undefined {
   const { differences, occurrences, hadTime } = analysis;
   if (baselines.length < maskingBaselinesMin) return { purpose: 'control', isUrgent: true };
@@ -155,7 +231,7 @@ function planNextRun(
     return { purpose: 'repetition', pause: createPause(run, chooseRecoveryMs(run)) };
   }
   if (occurrences < confirmation.occurrences) return { purpose: 'repetition' };
-  const misses = 1 + repetitions.length - occurrences;
+  const misses = faultedRunCount - occurrences;
   const baselinesMin = confirmation.baselines + misses * confirmation.baselinesPerMiss;
   return baselines.length < baselinesMin ? { purpose: 'control' } : undefined;
 }

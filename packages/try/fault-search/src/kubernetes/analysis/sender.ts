@@ -9,6 +9,7 @@ import type { Evidence, FollowUp } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
 import { findFaultedRequest, getOutputLines } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
+import { observeChanges } from './recorded-changes.js';
 import { getRequests } from './timeline.js';
 
 type Sender = 'operator' | 'test' | 'unknown';
@@ -72,8 +73,10 @@ function findErrorRecipient(run: TestRun): Sender {
       logLinePattern.test(line) &&
       controllerPattern.test(line.replace(testFilePattern, '')),
   );
+  const changes = observeChanges(run);
+  const isInObject = changes.kind === 'present' && containsError(JSON.stringify(changes.value));
   // Check for the operator first. The test's failure may only quote an error that the operator wrote into a status.
-  if (isLoggedByOperator || containsError(JSON.stringify(run.changes ?? []))) return 'operator';
+  if (isLoggedByOperator || isInObject) return 'operator';
   const message = run.result?.failure?.message ?? summarizeFailure(run).message.join('\n');
   return run.code !== 0 && containsError(message) ? 'test' : 'unknown';
 }

@@ -64,16 +64,31 @@ export function findCheckTime(run: TestRun): number {
   return isCleanup ? firstDelete.at : cleanupWriteAt;
 }
 
+/**
+ * Returns a request that may come from either the test or the operator, if the state at the final checks depends on
+ * its sender. The proxy may have held it past the checks, or it may have been mistaken for the start of the cleanup.
+ */
+export function findAmbiguousRequest(run: TestRun): KubernetesRequestRecord | undefined {
+  const requests = getRequests(run);
+  const isInspected = requests.some(({ phase }) => phase !== undefined);
+  const checkTime = findCheckTime(run);
+  return requests.find(
+    ({ at, sender, isSenderGuessed, isSpared }) =>
+      isSenderGuessed === true ||
+      (isInspected && at === checkTime && sender === undefined && isSpared !== true),
+  );
+}
+
 /** Counts the test's own writes before its final checks. */
 export function countTestSteps(run: TestRun): number {
   const checkTime = findCheckTime(run);
   return findTestWrites(getRequests(run)).filter(({ at }) => at < checkTime).length;
 }
 
-/** Returns the time in `baseline` at which its test had progressed as far as the test in `run`. */
+/** Returns the time in `baseline` at which its test had progressed as far as the failed test in `run`. */
 export function findMatchingTime(baseline: TestRun, run: TestRun): number {
   const writes = findTestWrites(getRequests(baseline));
-  if (run.code === 0 || writes.length === 0) return findCheckTime(baseline);
+  if (writes.length === 0) return findCheckTime(baseline);
   return writes[countTestSteps(run)]?.at ?? baseline.lengthMs;
 }
 
@@ -84,6 +99,8 @@ export function findMatchingTime(baseline: TestRun, run: TestRun): number {
 export function measureQuietMs(run: TestRun): number {
   // Without a manager, nothing happens while the test waits. Only a paused run lets the reconciler finish its work.
   if (hasOnlyDirectCalls(run)) return run.pause?.reconcileCall === undefined ? 0 : Infinity;
+  // The operator may only have been quiet because the proxy was holding its request.
+  if (getRequests(run).some(({ isSenderGuessed }) => isSenderGuessed)) return 0;
   const end = Math.min(findCheckTime(run), findOperatorEnd(run));
   const faultEnd = findFaultEnd(getRequests(run));
   // `faultEnd` is Infinity if the operator never resumed a closed watch. The operator is to blame for that, so

@@ -6,6 +6,7 @@ import { findDifferences, includesDifference, isDuplicate } from '../analysis/di
 import type { ObjectDifference } from '../analysis/differences.js';
 import { createPause, defaultRecoveryMs, findPausedRun } from '../analysis/pauses.js';
 import { findFaultedCall, getRequests, hasOnlyDirectCalls } from '../analysis/timeline.js';
+import { diagnoseUncompared } from './uncompared.js';
 
 const category = 'to-review';
 
@@ -32,11 +33,15 @@ export const unrepeatableCall: Rule = {
     const control = findFaultedCall(run) === undefined ? undefined : findControl(evidence);
     if (control === undefined) return undefined;
     const unpaused = baselines.filter(({ pause }) => pause === undefined);
-    const differences = findDifferences(run, unpaused) ?? [];
+    const comparison = findDifferences(run, unpaused);
+    // Without a comparison, a failed test can still be explained by the failure of `control`.
+    const differences = comparison.kind === 'present' ? comparison.value : [];
     const duplicates = differences.filter(isDuplicate);
-    const versusControl = findDifferences(run, [{ ...control, pause: undefined }]) ?? [];
+    const versusControl = findDifferences(run, [{ ...control, pause: undefined }]);
+    if (duplicates.length > 0 && versusControl.kind === 'missing')
+      return diagnoseUncompared(versusControl, evidence);
     const exceedsControl = (duplicate: ObjectDifference): boolean =>
-      includesDifference(versusControl, duplicate);
+      versusControl.kind === 'present' && includesDifference(versusControl.value, duplicate);
     if (duplicates.some(exceedsControl)) return undefined;
     if (duplicates.length > 0) {
       const message =
@@ -60,13 +65,21 @@ export const swallowedError: Rule = {
     const settled = repetitions.find(({ pause }) => pause !== undefined);
     const isSwallowed = getRequests(run).some(({ isErrorSwallowed }) => isErrorSwallowed);
     if (settled?.code !== 0 || !isSwallowed || !hasOnlyDirectCalls(run)) return undefined;
-    const listDamage = (faulted: TestRun): readonly ObjectDifference[] =>
-      findDifferences(faulted, baselines)?.filter(({ isMinor }) => !isMinor) ?? [];
-    const differences = listDamage(run);
-    const isDamaged = (faulted: TestRun): boolean =>
-      listDamage(faulted).some((difference) => includesDifference(differences, difference));
+    const comparison = findDifferences(run, baselines);
+    const differences =
+      comparison.kind === 'present' ? comparison.value.filter(({ isMinor }) => !isMinor) : [];
+    const getState = (faulted: TestRun): 'damaged' | 'intact' | 'unknown' => {
+      const others = findDifferences(faulted, baselines);
+      if (others.kind === 'missing') return 'unknown';
+      const isDamage = (other: ObjectDifference): boolean =>
+        !other.isMinor && includesDifference(differences, other);
+      return others.value.some(isDamage) ? 'damaged' : 'intact';
+    };
     const unpaused = [run, ...repetitions].filter(({ pause }) => pause === undefined);
-    if (run.code === 0 && (isDamaged(settled) || !unpaused.every(isDamaged))) return undefined;
+    const isRepaired =
+      getState(settled) === 'intact' &&
+      unpaused.every((faulted) => getState(faulted) === 'damaged');
+    if (run.code === 0 && !isRepaired) return undefined;
     const message =
       "Reconcile asked for no retry, and only Corral's extra call repaired the state. A manager makes that call only if an event passes the controller's predicates.";
     const next = unpaused.length < 2 ? ({ purpose: 'repetition' } as const) : undefined;

@@ -10,8 +10,8 @@ const diagnosis: Diagnosis = {
   message: 'The operator created more objects than it does without the fault.',
 };
 
-export const duplicateInFailedRun = createFailedRunRule('duplicate', ({ differences = [] }) =>
-  differences.some(isDuplicate) ? diagnosis : undefined,
+export const duplicateInFailedRun = createFailedRunRule('duplicate', ({ differences }) =>
+  differences.kind === 'present' && differences.value.some(isDuplicate) ? diagnosis : undefined,
 );
 
 export const duplicateInPassedRun = createPassedRunRule('duplicate', ({ differences }) =>

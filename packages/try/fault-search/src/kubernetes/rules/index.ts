@@ -21,6 +21,7 @@ import {
   passesWithPause,
   unfinishedState,
 } from './short-wait.js';
+import { uncomparedObjects } from './uncompared.js';
 import {
   failedRepetition,
   intermittentDifference,
@@ -65,6 +66,7 @@ export function createRules(roles: Roles): readonly Rule[] {
     createUnknownSenderRule(roles, harmRules),
     createUnattributedRule(roles),
     ...harmRules.map(applyStrictMode),
+    uncomparedObjects,
   ].map((rule) => ({ name: rule.name, check: (evidence) => rule.check(markBaselines(evidence)) }));
 }
 

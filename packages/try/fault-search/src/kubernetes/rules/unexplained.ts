@@ -17,7 +17,7 @@ const transientErrorMs = 500;
 const loggedErrorPattern = /(?:"error"[:=] ?|\berr(?:or)?=)"((?:[^"\\]|\\.)+)"/;
 
 export const unchangedState = createFailedRunRule(name, ({ differences, next }, { run }) => {
-  if (differences?.length !== 0) return undefined;
+  if (differences.kind === 'missing' || differences.value.length > 0) return undefined;
   const examples =
     findFaultedCall(run) === undefined
       ? 'an event, a mock or a transient state'

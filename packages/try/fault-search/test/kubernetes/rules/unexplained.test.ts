@@ -1,3 +1,4 @@
+import { notObserved } from '@corral/kit/internal';
 import { describe, expect, it } from 'vitest';
 import {
   failedRepetition,
@@ -29,7 +30,7 @@ describe('the unchangedState rule, which handles a failed test whose objects loo
   });
 
   it('does not match when the objects were not recorded', () => {
-    const run = { ...recordFaulted(script), changes: undefined };
+    const run = { ...recordFaulted(script), objectChanges: notObserved('the watch failed') };
 
     expect(unchangedState.check(createEvidence(script, { run }))).toBeUndefined();
   });

@@ -1,0 +1,26 @@
+// Reads the object changes that the test environment has recorded for a run.
+import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
+import { notObserved, observed } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit/internal';
+
+/** The fields of a `TestRun` that hold its changes. A test environment from an earlier release only sets `changes`. */
+type RecordedFields = {
+  readonly objectChanges?: Observation<readonly ObjectChange[]>;
+  readonly changes?: readonly ObjectChange[] | undefined;
+};
+
+export function observeChanges({
+  objectChanges,
+  changes,
+}: RecordedFields): Observation<readonly ObjectChange[]> {
+  if (objectChanges !== undefined) return objectChanges;
+  return changes === undefined ? notObserved('the objects were not recorded') : observed(changes);
+}
+
+/** If one of the runs has recorded only the names of some objects, returns the reason. */
+export function findOmissionReason(runs: readonly RecordedFields[]): string | undefined {
+  return runs
+    .map(observeChanges)
+    .flatMap((changes) => (changes.kind === 'present' ? changes.value : []))
+    .find(({ omissionReason }) => omissionReason !== undefined)?.omissionReason;
+}

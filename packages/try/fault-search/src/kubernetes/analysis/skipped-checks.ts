@@ -1,0 +1,15 @@
+// Names the checks that cannot be made when a run's objects cannot be compared.
+import type { MissingObservation } from '@corral/kit/internal';
+import type { SkippedCheck } from '../../classifier/outcome.js';
+import type { Evidence } from '../../classifier/rule.js';
+import { findOmissionReason } from './recorded-changes.js';
+
+export function listSkippedChecks(
+  { reason }: MissingObservation,
+  { run, repetitions, baselines }: Evidence,
+): readonly SkippedCheck[] {
+  // If only the fields are missing, the names of the objects were still enough to look for duplicates.
+  const hasNames = reason === findOmissionReason([run, ...repetitions, ...baselines]);
+  const rules = hasNames ? ['changed-state'] : ['duplicate', 'changed-state'];
+  return rules.map((rule) => ({ rule, reason }));
+}

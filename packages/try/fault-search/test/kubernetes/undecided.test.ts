@@ -1,0 +1,228 @@
+// Tests that a passed run only counts as survived if its objects were compared with those of the baseline runs.
+import { notObserved, observed } from '@corral/kit/internal';
+import { describe, expect, it } from 'vitest';
+import type { ClassifiedOutcome } from '../../src/classifier/outcome.js';
+import { retryingOperator, startOrder, stuckOperator, writeInvoice } from './rules/evidence.js';
+import type { Script, ScriptedRun } from './scripted-run.js';
+import { searchOperator } from './scripted-search.js';
+
+const only = [{ name: 'create claim a', count: 1, kind: 'refused' }] as const;
+
+const correct = retryingOperator(() => undefined);
+const createsDuplicate = retryingOperator((run, isFaulted) => {
+  writeInvoice(run, 'create', 1);
+  if (isFaulted) writeInvoice(run, 'create', 2);
+});
+const keepsError = retryingOperator((run, isFaulted) => {
+  run.write('operator', 'update', 'Order tea', {
+    status: { phase: isFaulted ? 'Failed' : 'Done' },
+  });
+});
+
+const isFaulted = ({ options }: ScriptedRun): boolean => options.failure !== undefined;
+const isBaseline = (run: ScriptedRun): boolean => !isFaulted(run);
+/** The search starts with three baseline runs. */
+const isRepetition = (run: ScriptedRun): boolean => isFaulted(run) && run.number > 4;
+
+const loseRecording: Script = (run) => {
+  run.overrides = { objectChanges: notObserved('the watch failed') };
+};
+const omitFields: Script = (run) => {
+  const changes = run.changes.map(({ object: { apiVersion, kind, metadata }, ...change }) => ({
+    ...change,
+    omissionReason: 'too large',
+    object: { apiVersion, kind, metadata },
+  }));
+  run.overrides = { objectChanges: observed(changes) };
+};
+const guessLastSender: Script = (run) =>
+  void Object.assign(run.requests.at(-1)!, { isSenderGuessed: true });
+
+/** Returns a script that calls `damage` at the end of the runs that `isAffected` selects. */
+function affect(script: Script, damage: Script, isAffected: (run: ScriptedRun) => boolean): Script {
+  return (run) => {
+    script(run);
+    if (isAffected(run)) damage(run);
+  };
+}
+
+/** Searches with one fault, and summarizes its outcome. */
+async function search(script: Script) {
+  const { result, runs } = await searchOperator(script, { only });
+  const grouped = [...result.findings, ...result.toReview].map(({ outcome }) => outcome);
+  const [outcome] = [...grouped, ...result.survived, ...(result.undecided ?? [])];
+  const { classification, verdict } = outcome as ClassifiedOutcome;
+  return {
+    result: `${classification.rank} (${classification.evidence})`,
+    verdict,
+    skipped: classification.skippedChecks?.map(({ rule, reason }) => `${rule}: ${reason}`),
+    runCount: runs.length,
+  };
+}
+
+const survived = { result: 'survived (survived)', skipped: undefined };
+const finding = (rule: string): object => ({ result: `finding (${rule})`, verdict: 'broken' });
+const undecided = (reason: string, rules = ['duplicate', 'changed-state']): object => ({
+  result: 'undecided (uncompared-objects)',
+  verdict: 'unclear',
+  skipped: rules.map((rule) => `${rule}: ${reason}`),
+});
+const unconfirmed = 'the objects differed, but further runs could not confirm that, because';
+
+describe.each([
+  ['are not recorded', loseRecording, 'the watch failed'],
+  [
+    'depend on a request whose sender was guessed',
+    guessLastSender,
+    'a request at the final checks may have come from either the test or the operator',
+  ],
+])('objects that %s', (_, damage, reason) => {
+  it('leave the faulted run undecided, without further runs', async () => {
+    expect(await search(affect(correct, damage, isFaulted))).toEqual({
+      ...undecided(reason),
+      runCount: 4,
+    });
+  });
+
+  it('in every baseline run leave the faulted run undecided', async () => {
+    expect(await search(affect(createsDuplicate, damage, isBaseline))).toMatchObject(
+      undecided(`without the fault, ${reason}`),
+    );
+  });
+
+  it('in one baseline run do not matter if the others show no difference', async () => {
+    expect(await search(affect(correct, damage, (run) => run.number === 1))).toMatchObject(
+      survived,
+    );
+  });
+
+  it('in every repetition do not make a difference count as chance', async () => {
+    expect(await search(affect(keepsError, damage, isRepetition))).toMatchObject(
+      undecided(`${unconfirmed} ${reason}`),
+    );
+  });
+
+  it('in every later baseline run do not confirm a difference', async () => {
+    const isControl = (run: ScriptedRun): boolean => isBaseline(run) && run.number > 4;
+
+    expect(await search(affect(createsDuplicate, damage, isControl))).toMatchObject(
+      undecided(`${unconfirmed} ${reason}`),
+    );
+  });
+
+  it('in two repetitions and two baseline runs are replaced by further runs', async () => {
+    const isAffected = (run: ScriptedRun): boolean => [1, 2, 7, 8].includes(run.number);
+
+    expect(await search(affect(createsDuplicate, damage, isAffected))).toMatchObject({
+      ...finding('duplicate'),
+      runCount: 4 + 3 + 2 + 2,
+    });
+  });
+});
+
+it('names the skipped checks of a failed test, which is still a finding', async () => {
+  expect(await search(affect(stuckOperator(40_000), loseRecording, isFaulted))).toMatchObject({
+    ...finding('wrong-result'),
+    skipped: ['duplicate: the watch failed', 'changed-state: the watch failed'],
+  });
+});
+
+describe('a recording that has only the names of the objects', () => {
+  it('still shows a duplicate', async () => {
+    expect(await search(affect(createsDuplicate, omitFields, () => true))).toMatchObject(
+      finding('duplicate'),
+    );
+  });
+
+  it.each([
+    ['the faulted run', isFaulted],
+    ['one baseline run', (run: ScriptedRun) => run.number === 2],
+  ])('skips the comparison of the fields if it is that of %s', async (_, isAffected) => {
+    expect(await search(affect(keepsError, omitFields, isAffected))).toMatchObject(
+      undecided('too large', ['changed-state']),
+    );
+  });
+
+  it('leaves the run undecided even if an extra object turns out to be chance', async () => {
+    const isFirst = (run: ScriptedRun): boolean => run.number === 4;
+    const script = retryingOperator((run) => isFirst(run) && writeInvoice(run, 'create', 1));
+
+    expect(await search(affect(script, omitFields, isFirst))).toMatchObject(
+      undecided('too large', ['changed-state']),
+    );
+  });
+});
+
+it('compares the `changes` of a test environment that sets no `objectChanges`', async () => {
+  const searchWith = (getChanges: (run: ScriptedRun) => ScriptedRun['changes'] | undefined) =>
+    search((run) => {
+      createsDuplicate(run);
+      const { objectChanges: _, ...testRun } = run.toTestRun();
+      const releasedRun = { ...testRun, changes: getChanges(run) };
+      run.toTestRun = () => releasedRun;
+    });
+
+  expect(await searchWith(({ changes }) => changes)).toMatchObject(finding('duplicate'));
+  expect(await searchWith(() => undefined)).toMatchObject(
+    undecided('the objects were not recorded'),
+  );
+});
+
+it('finds a duplicate whose change is recorded after the run has ended', async () => {
+  const script: Script = (run) => {
+    const hasClaim = startOrder(run);
+    if (!hasClaim) run.write('operator', 'create', 'Claim a');
+    writeInvoice(run, 'create', 1);
+    if (hasClaim) return;
+    writeInvoice(run, 'create', 2);
+    run.changes.push({ ...run.changes.pop()!, at: run.now + 500 });
+  };
+
+  expect(await search(script)).toMatchObject(finding('duplicate'));
+});
+
+it("is undecided if the cleanup seems to start with a write that Ginkgo's reports did not cover", async () => {
+  const script: Script = (run) => {
+    const hasClaim = startOrder(run);
+    run.cleanUp('Order tea');
+    if (hasClaim) return;
+    const { sender: _, phase: _phase, ...uninspected } = run.requests.pop()!;
+    run.requests.push({ ...uninspected, isSpared: false });
+  };
+
+  expect(await search(script)).toMatchObject(
+    undecided('a request at the final checks may have come from either the test or the operator'),
+  );
+});
+
+describe("a fault that hits after the test's final checks", () => {
+  const searchLateFault = (retries: boolean) =>
+    search((run) => {
+      run.watch();
+      run.write('test', 'create', 'Order tea');
+      run.cleanUp('Order tea');
+      if (!run.write('operator', 'create', 'Claim a') && retries)
+        run.write('operator', 'create', 'Claim a');
+    });
+
+  it('is survived if the run ends with the usual objects', async () => {
+    expect(await searchLateFault(true)).toMatchObject(survived);
+  });
+
+  it('is undecided if the run ends with other objects', async () => {
+    expect(await searchLateFault(false)).toMatchObject(
+      undecided("the fault hit after the test's final checks"),
+    );
+  });
+});
+
+it('is undecided if the operator lags behind, and the test cannot be paused', async () => {
+  const script: Script = (run) => {
+    if (startOrder(run))
+      run.write('operator', 'update', 'Order tea', { status: { phase: 'Done' } });
+  };
+
+  expect(await search(script)).toMatchObject(
+    undecided('the test ended before the operator had finished its work'),
+  );
+});
