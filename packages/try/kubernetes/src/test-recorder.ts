@@ -65,7 +65,7 @@ export class TestRecorder {
     return toRecordedChanges(await this.#takeChanges());
   }
 
-  /** @deprecated Use `finishTest`, which says why the changes are missing. */
+  /** For callers of earlier releases. Unlike `finishTest`, it does not say why the changes are missing. */
   async finish(): Promise<readonly ObjectChange[] | undefined> {
     return toCompleteChanges(await this.#takeChanges());
   }

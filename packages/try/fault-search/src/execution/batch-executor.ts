@@ -4,6 +4,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { systemClock } from '@corral/kit';
 import type { BatchProcess, Test, TestBatch } from '../runners/runner.js';
 import type { RunResult, RunSplitter, TestEnvironment } from '../runs/test-environment.js';
+import { keptOutputLines } from '../runs/test-run.js';
 import type { OutputLine, TestRun } from '../runs/test-run.js';
 import type { RunningBatch } from '../scheduler/costs.js';
 import type { BatchMember } from '../scheduler/sequences.js';
@@ -17,7 +18,7 @@ const runsMax = 100;
 /** How long the suite's setup may take beyond the timeout of the run, and how long its teardown may take. */
 const timeoutsMs = { setup: 60_000, teardown: 30_000 };
 /** The same limits as for the output of a process. */
-const [logLinesMax, lineLengthMax] = [2_000, 2_000];
+const lineLengthMax = 2_000;
 
 type Ending = 'ready' | 'exited' | 'timed-out';
 
@@ -158,6 +159,6 @@ export class BatchExecutor {
     return lines
       .map((line) => ({ at, text: line.slice(0, lineLengthMax).trimEnd() }))
       .filter(({ text }) => text !== '')
-      .slice(-logLinesMax);
+      .slice(-keptOutputLines);
   }
 }

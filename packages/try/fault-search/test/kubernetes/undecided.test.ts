@@ -226,3 +226,27 @@ it('is undecided if the operator lags behind, and the test cannot be paused', as
     undecided('the test ended before the operator had finished its work'),
   );
 });
+
+describe('the check for a panic that controller-runtime has only logged', () => {
+  /** The fault hits 30 ms after the start. */
+  const searchWithOutput = (lineCount: number, at: number) =>
+    search((run) => {
+      correct(run);
+      run.outputAt = at;
+      run.output.push(...Array<string>(lineCount).fill('reconciling'));
+    });
+
+  it('is skipped if lines from after the fault may have been dropped', async () => {
+    expect(await searchWithOutput(2_000, 30)).toMatchObject({
+      result: 'undecided (crashed)',
+      skipped: ['crashed: only the last 2000 lines of output were kept'],
+    });
+  });
+
+  it.each([
+    ['the output is complete', 1_999, 30],
+    ['only lines from before the fault were dropped', 2_000, 29],
+  ])('is made if %s', async (_, lineCount, at) => {
+    expect(await searchWithOutput(lineCount, at)).toMatchObject(survived);
+  });
+});
