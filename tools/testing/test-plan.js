@@ -242,6 +242,7 @@ export const gateTests = [
   'e2e/tests/coreos/cloud-configs',
   'e2e/tests/coreos/fleet',
   'e2e/tests/harness/client-faults',
+  'e2e/tests/harness/disk-reports',
   'e2e/tests/harness/own-application',
   'e2e/tests/reach/sample',
   'e2e/tests/try/jobs-example',

@@ -14,6 +14,7 @@ import type { Hint, Remedy } from '@corral/kit';
 import { parseFault } from '@corral/check';
 import { clientEndpoint, linkFaults, linksBetween, nodeFaults } from '@corral/check/faults';
 import {
+  describeUnsyncedData,
   formatMiss,
   needsMachineControl,
   getParameterValues,
@@ -40,6 +41,7 @@ import type { CommonOptions } from '../options/output-format.js';
 import { readDuration, findNode, createProgress } from '../options/options.js';
 import { openCluster, openRunningCluster } from '../options/select-cluster.js';
 import { reportAction, settleTimeoutMs, describeNewLeader } from '../status-view/report.js';
+import type { FaultReport } from '../status-view/report.js';
 
 export type FaultFlags = CommonOptions & {
   readonly for?: string;
@@ -83,7 +85,8 @@ export async function injectNodeFault(
       const actual =
         record !== undefined && 'node' in record.spec ? getParameterValues(record.spec) : values;
       const text = descriptor.formatInjection?.(names, actual) ?? `${descriptor.past} ${names}`;
-      return `${text}${formatLosses(record, cluster.plan.disk !== undefined)}`;
+      const unsynced = describeUnsyncedData(record ?? {});
+      return unsynced === undefined ? text : `${text} · ${unsynced}`;
     },
     lostNode: (leader ?? lostNodes[0])?.name,
     losesLeader: leader !== undefined,
@@ -108,19 +111,6 @@ async function injectUnitFault(
     inject: (options) => cluster.inject(spec, options),
     description: `${nodeFaults[kind].past} ${formatNodeTarget(spec, names.join(', '))}${note}`,
   });
-}
-
-function formatLosses(record: FaultRecord | undefined, hasDisks: boolean): string {
-  if (record?.losses === undefined || record.losses.length === 0) return '';
-  const texts = record.losses
-    .filter(({ keptWrites, tornWrites, lostWrites }) => keptWrites + tornWrites + lostWrites > 0)
-    .map(
-      (loss) =>
-        `${loss.node} lost ${loss.lostWrites}, tore ${loss.tornWrites} and kept ${loss.keptWrites}`,
-    );
-  // Beside a real disk, "none" would read as if nothing was lost.
-  if (hasDisks && texts.length === 0) return '';
-  return ` · unsynced writes on etcd's simulated disk: ${texts.join('; ') || 'none'}`;
 }
 
 function formatNodeWithRole({ name, role, raft }: NodeStatus): string {
@@ -339,13 +329,13 @@ async function injectAndReport(
       ? describeNewLeader(status, startedAt, fault.lostNode)
       : '';
   const message = `${description}${leaderNote}${healedNote}`;
-  await reportFault(cluster, status, { description: message, reach }, flags, context);
+  await reportFault(cluster, status, { ...record, description: message, reach }, flags, context);
 }
 
 async function reportFault(
   cluster: Cluster,
   status: ClusterStatus,
-  fault: { readonly description: string; readonly reach: FaultReach | undefined },
+  fault: FaultReport,
   flags: FaultFlags,
   context: Context,
 ): Promise<void> {
@@ -429,7 +419,7 @@ export async function runFaultList(
     formatAge(fault.since, wallTime),
     formatFaultExpiry(fault, wallTime),
     ...(wide ? [fault.since, fault.until ?? '-'] : []),
-    fault.reach?.reached.join('; ') ?? '-',
+    [fault.reach?.reached.join('; ') ?? '-', describeUnsyncedData(fault) ?? []].flat().join(' · '),
   ]);
   const header = [
     'ID',

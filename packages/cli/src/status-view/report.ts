@@ -3,7 +3,7 @@ import { isSettled, nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import type { FaultReach } from '@corral/check/internal/faults';
+import type { FaultReach, PowerLossReport } from '@corral/check/internal/faults';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { printObject } from '../render/objects.js';
@@ -36,17 +36,27 @@ export async function loadStatusView(
   return { status, faults, wallTime: systemClock.wallTime() };
 }
 
+export type FaultReport = PowerLossReport & {
+  readonly description: string;
+  readonly reach?: FaultReach | undefined;
+};
+
 export async function reportAction(
   cluster: Cluster,
   status: ClusterStatus,
-  action: string | { readonly description: string; readonly reach: FaultReach | undefined },
+  action: string | FaultReport,
   flags: CommonOptions,
   context: Context,
 ): Promise<void> {
   const format = readOutputFormat(flags);
-  const { description, reach } = typeof action === 'string' ? { description: action } : action;
+  const { description, reach, losses, unsyncedData }: FaultReport =
+    typeof action === 'string' ? { description: action } : action;
   if (format !== 'table')
-    return printObject(context, format, { ...status, ...(reach && { reach }) });
+    return printObject(context, format, {
+      ...status,
+      ...(reach && { reach }),
+      ...(losses && { losses, unsyncedData }),
+    });
   const reachLine = reach === undefined ? '' : ` reached ${reach.reached.join('; ')}\n`;
   const text =
     flags.quiet === true ? '' : renderStatus(await loadStatusView(cluster, status), context);

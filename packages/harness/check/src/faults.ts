@@ -8,6 +8,10 @@ import type {
 } from './fault-kinds/descriptor.js';
 import type { FaultParameter, ParameterValues } from './fault-kinds/parameters.js';
 import { faultDescriptors } from './fault-kinds/registry.js';
+import type { PowerLossReport } from './power-loss-report.js';
+
+export { describeUnsyncedData } from './power-loss-report.js';
+export type { PowerLossReport, UnsyncedData } from './power-loss-report.js';
 
 export { formatPercent, parameterTypes, toParameterSchema } from './fault-kinds/parameters.js';
 export type { FaultParameter, ParameterValues };
@@ -63,15 +67,11 @@ export type FaultRecord = {
   readonly until: string | null;
   /** Absent only if an older release injected the fault. */
   readonly reach?: FaultReach;
-  /** For a power loss, what happened to the unsynced writes of each etcd whose disk is simulated. */
-  readonly losses?: readonly ({ readonly node: string } & Readonly<
-    Record<'keptWrites' | 'tornWrites' | 'lostWrites', number>
-  >)[];
-};
+} & PowerLossReport;
 
 /** The result of a fault that is over at once, such as `reset`. */
 export type OneShotResult = Pick<FaultRecord, 'spec' | 'reach'> &
-  Partial<Record<'id' | 'until' | 'losses', undefined>>;
+  Partial<Record<'id' | 'until' | keyof PowerLossReport, undefined>>;
 
 /** What a fault applies to, given the programs that ran when it was injected. */
 export type FaultReach = {

@@ -43,7 +43,7 @@ export type NodeFaultDescriptor<P = unknown> = Descriptor<P> & {
   machineRule?(values: P): MachineEffect;
   /** A sentence about the injection. Default: "n2 was killed", from `past`. */
   formatInjection?(nodes: string, values: P): string;
-  /** A sentence about the healing. Default: "n2 is back". */
+  /** A sentence about the healing, which must stay true if a similar fault remains active. Default: "n2 is back". */
   formatHealing?(nodes: string): string;
 };
 

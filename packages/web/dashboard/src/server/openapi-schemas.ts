@@ -238,6 +238,13 @@ export const schemas: Readonly<Record<string, Schema>> = {
       description:
         'What a power loss did to the unsynced writes of each etcd whose disk is simulated.',
     },
+    'unsyncedData?': {
+      ...list(
+        objectSchema({ node: string, path: string, bytes: orNull(integer), 'reason?': string }),
+      ),
+      description:
+        'How much file data was unsynced in a power loss, on each disk from `--disk`. If `bytes` is null, `reason` says why the amount is unknown. Metadata is not counted.',
+    },
   }),
   OneShotResult: objectSchema({ spec: ref('FaultSpec'), reach: ref('FaultReach') }),
   FaultReach: objectSchema({

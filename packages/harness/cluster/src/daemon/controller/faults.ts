@@ -20,7 +20,7 @@ import {
   takesDown,
   getUnit,
 } from '@corral/check/internal/faults';
-import type { NodeFault, OneShotResult } from '@corral/check/internal/faults';
+import type { NodeFault, OneShotResult, UnsyncedData } from '@corral/check/internal/faults';
 import type { RecordEvent } from '../../model/events/events.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { decideReach } from '../../model/reach/reach.js';
@@ -295,16 +295,18 @@ export class FaultManager {
     const simulated = facts.nodes
       .filter(({ coverage }) => coverage?.store === 'simulated')
       .map(({ name }) => name);
-    // Only a simulated loss follows the seed, and can be counted.
+    // Only a simulated loss follows the seed.
     const spec =
       seed === undefined ? request : { ...request, seed: simulated.length > 0 ? seed : undefined };
     // Register the fault afterward, so that it only replaces a node's previous fault if it succeeds.
     this.#injecting.add(spec);
     const nodes = getAffectedNodes(spec);
-    const actions = runOnNodes(nodes, (node) => {
-      const handle = getHandle(node);
-      return (losesUnsyncedData && handle.machine?.cutPower?.()) ?? handle[action]();
-    });
+    const disks = new Map<string, readonly UnsyncedData[]>();
+    const actions = runOnNodes(nodes, async (node) =>
+      losesUnsyncedData
+        ? disks.set(node, await this.#machines.cutPower(node))
+        : getHandle(node)[action](),
+    );
     // Queue this now, so that no node can start between its kill and the loss of its data.
     const killed = actions.then(({ succeeded }) => succeeded);
     const losses =
@@ -318,9 +320,13 @@ export class FaultManager {
     try {
       if (losses !== undefined) {
         const counts = (await losses).filter(({ node }) => simulated.includes(node));
-        record = { ...record, losses: counts };
+        const report = {
+          losses: counts,
+          unsyncedData: nodes.flatMap((node) => disks.get(node) ?? []),
+        };
+        record = { ...record, ...report };
         const fault = this.#active.get(record.id);
-        if (fault !== undefined) fault.record = { ...fault.record, losses: counts };
+        if (fault !== undefined) fault.record = { ...fault.record, ...report };
       }
     } finally {
       record = this.#healAfter(record, forMs, clock.now());
@@ -437,7 +443,7 @@ export class FaultManager {
 
   async #apply(spec: Fault): Promise<void> {
     if ('node' in spec) {
-      await Promise.all(getAffectedNodes(spec).map((node) => this.#machines.update(node)));
+      await Promise.all(getAffectedNodes(spec).map((node) => this.#machines.update(node, spec)));
       return;
     }
     const links = this.#affectedLinks(spec);

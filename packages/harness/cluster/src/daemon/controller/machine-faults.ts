@@ -5,7 +5,8 @@ import { errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import { getAffectedNodes } from '@corral/check/faults';
 import { getMachineEffect } from '@corral/check/internal/faults';
-import type { FaultRecord } from '@corral/check/faults';
+import type { UnsyncedData } from '@corral/check/internal/faults';
+import type { Fault, FaultRecord } from '@corral/check/faults';
 import { healthyMachineRule } from '../../model/runtime/machine-faults.js';
 import type { MachineRule } from '../../model/runtime/machine-faults.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
@@ -32,6 +33,8 @@ export class MachineFaults {
   readonly #changes = new Map<string, Promise<unknown>>();
   /** The nodes whose member may still suffer from a disk fault, even if that is healed. */
   readonly #affected = new Set<string>();
+  /** The nodes whose last rule made their disks full. */
+  readonly #filled = new Set<string>();
   readonly #restarting = new Set<string>();
   readonly #rebooting = new Set<string>();
 
@@ -44,13 +47,32 @@ export class MachineFaults {
     return this.#rebooting.has(node);
   }
 
-  /** Applies the node's active disk and clock faults. */
-  update(node: string): Promise<void> {
+  /**
+   * Applies the node's active disk and clock faults. If the fault that was just `injected` asks for a full disk, the
+   * disk is full afterward, even if programs have freed space since an earlier fault filled it.
+   */
+  update(node: string, injected?: Fault): Promise<void> {
     return this.#enqueue(node, async () => {
       const rule = combineMachineRule(this.#options.listFaults(), node);
       if (rule.diskError !== undefined || rule.syncDelayMs > 0) this.#affected.add(node);
-      await this.#options.getHandle(node).machine?.setRule(rule);
+      const wasFilled = this.#filled.delete(node);
+      if (rule.diskError === 'ENOSPC') this.#filled.add(node);
+      const { machine } = this.#options.getHandle(node);
+      await machine?.setRule(rule);
+      if (wasFilled && injected !== undefined && getMachineEffect(injected)?.diskError === 'ENOSPC')
+        await machine?.refillDisks?.();
     });
+  }
+
+  /** Kills a node, and returns how much file data each of its disks from `--disk` had not synced. */
+  async cutPower(node: string): Promise<readonly UnsyncedData[]> {
+    const handle = this.#options.getHandle(node);
+    const disks = await (handle.machine?.cutPower?.() ?? handle.kill().then(() => undefined));
+    return [...(disks ?? [])].map(([path, bytes]) =>
+      bytes.kind === 'present'
+        ? { node, path, bytes: bytes.value }
+        : { node, path, bytes: null, reason: bytes.reason },
+    );
   }
 
   /** Call this before a node starts. Its handle may be new, and then does not know the rule. */

@@ -192,9 +192,7 @@ function describeTraffic({ runtime }: ReachFacts): string {
 function describeFiles(spec: Fault, nodes: readonly NodeFacts[]): readonly string[] {
   const { syncDelayMs = 0, diskError } = getMachineEffect(spec) ?? {};
   const notes = [
-    ...(spec.kind === 'power-loss'
-      ? ['unsynced data discarded, uncounted and without a seed']
-      : []),
+    ...(spec.kind === 'power-loss' ? ['no seed applies there'] : []),
     ...(syncDelayMs > 0
       ? [
           `the delay is approximate, and applies to ${syncDelayMs > 500 ? 'every 4 KiB' : 'each write to the device'}`,

@@ -1,5 +1,6 @@
 // The interface through which the daemon breaks a node's disk, power and wall clock. These faults
 // apply to Corral's own programs on the node, and to the disks from `--disk`.
+import type { Observation } from '@corral/kit/internal';
 
 /** The combined effect of a node's active disk and clock faults. */
 export type MachineRule = {
@@ -24,6 +25,9 @@ export type PowerLossResult = {
   readonly lostWrites: number;
 };
 
+/** The bytes of file data that were unsynced in a power loss, by the path of each disk from `--disk`. */
+export type UnsyncedBytes = ReadonlyMap<string, Observation<number>>;
+
 /** What the disk faults and power losses of a node apply to. */
 export type DiskCoverage = {
   /** The paths from `--disk`. The faults reach every program that uses them. */
@@ -39,7 +43,9 @@ export interface MachineFaultControl {
   /** Returns why the node's disks cannot have this effect. */
   checkRule?(effect: Partial<MachineRule>): Promise<string | undefined>;
   /** Replaces `NodeHandle.kill` in a power loss. It also discards what was not synced to the node's disks. */
-  cutPower?(): Promise<void>;
+  cutPower?(): Promise<UnsyncedBytes>;
+  /** Fills the space that programs have freed on the node's disks since the rule made them full. */
+  refillDisks?(): Promise<void>;
   /** Whether a disk still fails although the rule no longer says so. */
   needsReboot?(): Promise<boolean>;
   /** Returns why these faults cannot be simulated, for example on a node that an older release started. */

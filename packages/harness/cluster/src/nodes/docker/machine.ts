@@ -1,10 +1,12 @@
 // The disk, power and clock faults of a container node. Files are copied in and out with the Docker
 // API, which works on every engine and in every state of the container.
 import type Docker from 'dockerode';
+import { observed } from '@corral/kit/internal';
 import type {
   DiskCoverage,
   MachineRule,
   PowerLossResult,
+  UnsyncedBytes,
 } from '../../model/runtime/machine-faults.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { Machine } from '../machine/machine.js';
@@ -27,9 +29,10 @@ import { isStoreOnDisk } from '../../model/store-settings/store-disk.js';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 
 export type ContainerMachineOptions = MachineOptions & {
-  readonly disks: Pick<NodeDisks, 'paths' | 'apply' | 'canLimit' | 'needsReboot'>;
+  readonly disks: Pick<NodeDisks, 'paths' | 'apply' | 'refill' | 'canLimit' | 'needsReboot'>;
   readonly getNode: () => NodePlan;
-  readonly cutPower: () => Promise<void>;
+  /** Returns undefined if no disk was mounted. */
+  readonly cutPower: () => Promise<UnsyncedBytes | undefined>;
   readonly getContainer: () => Docker.Container;
   /** Returns undefined if the node has no container. */
   readonly inspect: () => Promise<Docker.ContainerInspectInfo | undefined>;
@@ -88,8 +91,14 @@ export class ContainerMachine extends Machine {
     return `slowing the disks of ${node.name} needs the cgroup I/O controller (io or blkio), which this engine does not give to containers`;
   }
 
-  cutPower(): Promise<void> {
-    return this.#options.cutPower();
+  /** The kernel wrote everything back when a node that is already down unmounted its disks. */
+  async cutPower(): Promise<UnsyncedBytes> {
+    const { cutPower, disks } = this.#options;
+    return (await cutPower()) ?? new Map(disks.paths.map((path) => [path, observed(0)]));
+  }
+
+  refillDisks(): Promise<void> {
+    return this.#options.disks.refill();
   }
 
   needsReboot(): Promise<boolean> {

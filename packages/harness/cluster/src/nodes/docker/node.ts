@@ -392,17 +392,17 @@ export class DockerNode implements NodeHandle {
     return { engine, key, node: node.name, name: this.containerName };
   }
 
-  async #kill(handleDisks: (kill: () => Promise<void>) => Promise<void>): Promise<void> {
+  async #kill<T>(handleDisks: (kill: () => Promise<void>) => Promise<T>): Promise<T | undefined> {
     await this.#cancelStart();
     const info = await this.#inspectContainer();
-    if (info === undefined) return;
+    if (info === undefined) return undefined;
     await this.#setRestartPolicy('no');
-    if (!info.State.Running) return;
+    if (!info.State.Running) return undefined;
     const kill = async (): Promise<void> => {
       await this.#runIfPresent('killed', () => this.#container.kill({ signal: 'SIGKILL' }));
       await this.#container.wait({ condition: 'not-running' }).catch(() => undefined);
     };
-    await this.stateCache.bypassDuring(() => handleDisks(kill));
+    return this.stateCache.bypassDuring(() => handleDisks(kill));
   }
 
   async #stopNow(): Promise<NodeStopResult> {

@@ -1,9 +1,11 @@
 // Tests disk, power and clock faults through the controller, on the in-memory runtime.
 import { seededPrng, systemClock } from '@corral/kit';
+import { notObserved, observed } from '@corral/kit/internal';
 import { RecordingLog } from '@corral/kit/testing';
 import type { Fault } from '@corral/check';
 import { describe, expect, it, vi } from 'vitest';
 import { Controller } from '../../../src/daemon/controller/controller.js';
+import { describeHealing } from '../../../src/model/events/describe-fault.js';
 import type { ClusterEventData } from '../../../src/model/events/events.js';
 import type { RealEtcd } from '../../../src/model/plan/cluster-plan.js';
 import { healthyMachineRule } from '../../../src/model/runtime/machine-faults.js';
@@ -57,6 +59,52 @@ describe('disk and clock faults', () => {
     await controller.heal({ node: 'n1' });
     expect(node('n1').machine.rule).toEqual(healthyMachineRule);
     expect(controller.faults.list()).toEqual([]);
+  });
+
+  it('fill a full disk again only for another `disk --full`', async () => {
+    const { controller, inject, node } = await createFixture();
+    const refillDisks = vi.fn<() => Promise<void>>(() => Promise.resolve());
+    for (const name of ['n1', 'n2']) Object.assign(node(name).machine, { refillDisks });
+    await inject({ kind: 'disk', node: 'n1', full: true });
+    await inject({ kind: 'clock', node: 'n1', offsetMs: 1 });
+    await inject({ kind: 'disk', node: 'n1,n2', delayMs: 1 });
+    expect(refillDisks).not.toHaveBeenCalled();
+
+    await inject({ kind: 'disk', node: 'n1,n2', full: true });
+    await controller.heal({ id: 1 });
+    expect(node('n1').machine.rule.diskError).toBe('ENOSPC');
+    await controller.heal({});
+    await inject({ kind: 'disk', node: 'n1', full: true });
+
+    expect(refillDisks.mock.contexts).toEqual([node('n1').machine]);
+  });
+
+  it('fail if the disk cannot be filled again, and leave the first fault active', async () => {
+    const { controller, inject, node } = await createFixture();
+    Object.assign(node('n1').machine, { refillDisks: () => Promise.reject(new Error('not full')) });
+    const first = await inject({ kind: 'disk', node: 'n1', full: true });
+
+    await expect(inject({ kind: 'disk', node: 'n1', full: true })).rejects.toThrow('not full');
+
+    expect(controller.faults.list()).toEqual([first]);
+  });
+
+  it('add up two clock offsets, and keep one when the other is healed', async () => {
+    const { controller, inject, node } = await createFixture();
+    await inject({ kind: 'clock', node: 'n1', offsetMs: 30 });
+    await inject({ kind: 'clock', node: 'n1', offsetMs: -7 });
+    expect(node('n1').machine.rule.clockOffsetMs).toBe(23);
+
+    await controller.heal({ id: 1 });
+
+    expect(node('n1').machine.rule.clockOffsetMs).toBe(-7);
+  });
+
+  it.each<Fault>([
+    { kind: 'clock', node: 'n1', offsetMs: 1 },
+    { kind: 'disk', node: 'n1', full: true },
+  ])('describe a healed $kind fault without claiming that no other remains', (spec) => {
+    expect(describeHealing(spec)).toBe(`the ${spec.kind} fault of n1 is healed`);
   });
 
   it('last across a kill and a restart, and do not end a kill', async () => {
@@ -145,6 +193,60 @@ describe('disk and clock faults', () => {
 });
 
 describe('a power loss', () => {
+  it.each([
+    { disks: [], store: 'simulated', isSimulated: true },
+    { disks: ['/data'], store: 'simulated', isSimulated: true },
+    { disks: ['/var/lib/etcd2'], store: 'disk', isSimulated: false },
+    { disks: ['/data'], store: 'none', isSimulated: false },
+  ])(
+    "simulates etcd's loss as its reach says, with the disks $disks and the coverage $store",
+    async ({ isSimulated, ...coverage }) => {
+      const { inject, node } = await createFixture();
+      const { machine } = node('n1');
+      Object.assign(machine, { getDiskCoverage: () => Promise.resolve(coverage) });
+
+      const { spec, losses, reach } = await inject({ kind: 'power-loss', node: 'n1', seed: 5 });
+
+      const loss = { node: 'n1', keptWrites: 0, tornWrites: 0, lostWrites: 1 };
+      expect(machine.seeds).toHaveLength(isSimulated ? 1 : 0);
+      expect(losses).toEqual(isSimulated ? [loss] : []);
+      expect(spec).toMatchObject({ seed: isSimulated ? 5 : undefined });
+      expect(reach?.reached.includes("etcd's files on n1 (simulated)")).toBe(isSimulated);
+    },
+  );
+
+  it('reports the unsynced data of each disk, in the order of the nodes', async () => {
+    const { controller, inject, node } = await createFixture();
+    const n1Disks = new Map([
+      ['/a', observed(4096)],
+      ['/b', observed(0)],
+    ]);
+    const n3Disks = new Map([['/a', notObserved('too many files')]]);
+    Object.assign(node('n1').machine, {
+      cutPower: () => new Promise(setImmediate).then(() => n1Disks),
+    });
+    Object.assign(node('n3').machine, { cutPower: () => Promise.resolve(n3Disks) });
+
+    const record = await inject({ kind: 'power-loss', node: 'n1,n2,n3' });
+
+    expect(record.unsyncedData).toEqual([
+      { node: 'n1', path: '/a', bytes: 4096 },
+      { node: 'n1', path: '/b', bytes: 0 },
+      { node: 'n3', path: '/a', bytes: null, reason: 'too many files' },
+    ]);
+    expect(controller.faults.list()).toEqual([record]);
+  });
+
+  it('spares the data of a node that could not be killed', async () => {
+    const { controller, inject, node } = await createFixture();
+    node('n2').kill = () => Promise.reject(new Error('cannot kill'));
+
+    await expect(inject({ kind: 'power-loss', node: 'n1,n2' })).rejects.toThrow('cannot kill');
+
+    expect(node('n2').machine.seeds).toEqual([]);
+    expect(controller.faults.list()).toMatchObject([{ losses: [{ node: 'n1' }] }]);
+  });
+
   it('touches no disk before all nodes are dead', async () => {
     const { inject, node, states } = await createFixture();
     const kill = node('n3').kill.bind(node('n3'));

@@ -67,7 +67,7 @@ it.each<[Fault, Setup, string]>([
   [
     power,
     withDisk,
-    "all processes of w1; any program's files on w1, but only in /data (unsynced data discarded, uncounted and without a seed)",
+    "all processes of w1; any program's files on w1, but only in /data (no seed applies there)",
   ],
 ])('%j with %j misses nothing', (spec, setup, text) => {
   expect(decide(spec, setup)).toEqual({ reached: text.split('; '), missed: [] });

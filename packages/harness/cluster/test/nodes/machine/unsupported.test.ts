@@ -20,6 +20,7 @@ function findReason(
     disks: {
       paths: [],
       apply: () => expect.unreachable(),
+      refill: () => expect.unreachable(),
       canLimit: () => expect.unreachable(),
       needsReboot: () => expect.unreachable(),
     },

@@ -3,7 +3,7 @@
 import type { NodeAction, NodeStatus } from '@corral/cluster';
 import { formatFaultLabel } from '@corral/cluster/words';
 import { clientEndpoint, nodeFaultKinds, getAffectedNodes } from '@corral/check/faults';
-import { formatMiss } from '@corral/check/internal/faults';
+import { describeUnsyncedData, formatMiss } from '@corral/check/internal/faults';
 import { select, selection } from '../diagram/selection.js';
 import { Button, CopyableCommand, ErrorMessage } from '../common/components.js';
 import { now, clusterState } from '../common/state.js';
@@ -193,7 +193,7 @@ function FaultList() {
     <div>
       <h3>Active faults</h3>
       <ul class="faults">
-        {faults.slice(0, visibleFaultsMax).map(({ id, spec, until, reach }) => (
+        {faults.slice(0, visibleFaultsMax).map(({ id, spec, until, reach, ...report }) => (
           <li key={id}>
             <span>{formatFaultLabel(spec)}</span>
             {until !== null && (
@@ -207,6 +207,7 @@ function FaultList() {
               Heal
             </Button>
             {reach !== undefined && <p class="aside">Reached {reach.reached.join('; ')}</p>}
+            {report.losses !== undefined && <p class="aside">{describeUnsyncedData(report)}</p>}
             {reach?.missed.map((miss) => (
               <p key={miss.message} class="missed">
                 Warning: {formatMiss(miss)}

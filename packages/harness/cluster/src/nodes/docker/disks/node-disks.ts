@@ -3,6 +3,8 @@ import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Remedy } from '@corral/kit';
+import { notObserved, observed } from '@corral/kit/internal';
+import type { UnsyncedBytes } from '../../../model/runtime/machine-faults.js';
 import { readSingleFile } from '../archive/tar.js';
 import { machineDir } from '../container/container-factory.js';
 import { liftDiskLimit, runDiskTool } from '../engine/disk-tool.js';
@@ -21,6 +23,8 @@ export type NodeDisksOptions = {
 };
 
 const exitTimeoutMs = 2_000;
+const outdatedImageReason =
+  'the image of an older release cannot count it; update the node with "corral upgrade"';
 
 /** On a node without disks, the methods only run their `action`. */
 export class NodeDisks {
@@ -47,6 +51,17 @@ export class NodeDisks {
     });
   }
 
+  /**
+   * The tool skips a rule that it has already applied, except after `lift`. Unlike a command of its own, that sequence
+   * also works with the image of an older release.
+   */
+  async refill(): Promise<void> {
+    if (this.paths.length === 0) return;
+    await this.#enqueue(async () => {
+      await this.#run('lift').finally(() => this.#run('apply'));
+    });
+  }
+
   /** A file system that was shut down works again only after all its users have exited. */
   async needsReboot(): Promise<boolean> {
     return this.#failedBoot !== undefined && this.#failedBoot === (await this.#readBoot());
@@ -62,15 +77,19 @@ export class NodeDisks {
     });
   }
 
-  /** Drops the unsynced data, which the kernel would write back when `kill` unmounts the disks. */
-  cutPower(kill: () => Promise<void>, startRemedy: Remedy): Promise<void> {
-    if (this.paths.length === 0) return kill();
+  /**
+   * Drops the unsynced data, which the kernel would write back when `kill` unmounts the disks. Returns undefined if
+   * no disk is mounted.
+   */
+  cutPower(kill: () => Promise<void>, startRemedy: Remedy): Promise<UnsyncedBytes | undefined> {
+    const killOnly = (): Promise<undefined> => kill().then(() => undefined);
+    if (this.paths.length === 0) return killOnly();
     return this.#enqueue(async () => {
-      if ((await this.#readBoot()) === undefined) return kill();
+      if ((await this.#readBoot()) === undefined) return killOnly();
       try {
         // systemd must not restart the programs, and only a signal from outside can stop PID 1.
         await this.#options.getContainer().kill({ signal: 'SIGSTOP' });
-        await this.#run('power-off');
+        return parseUnsyncedBytes(await this.#run('power-off'), this.paths);
       } catch (cause) {
         const message = `the node was killed, but its disks kept their unsynced data: ${errorMessage(cause)}`;
         throw new ClusterError('E_FAILED', message, { cause, remedies: [startRemedy] });
@@ -130,9 +149,21 @@ export class NodeDisks {
     return state?.Running === true && !state.Restarting ? state.StartedAt : undefined;
   }
 
-  #enqueue(change: () => Promise<void>): Promise<void> {
+  #enqueue<T>(change: () => Promise<T>): Promise<T> {
     const result = this.#lastChange.then(change);
     this.#lastChange = result.catch(() => undefined);
     return result;
   }
+}
+
+/** Parses the output of `disks power-off`, which is empty in the images of older releases. */
+function parseUnsyncedBytes(output: string, paths: readonly string[]): UnsyncedBytes {
+  const lines = [...output.matchAll(/^([^\t\n]+)\t(.*)$/gm)];
+  const amounts = new Map(lines.map(([, amount, path]) => [path, amount]));
+  return new Map(
+    paths.map((path) => {
+      const amount = amounts.get(path) ?? outdatedImageReason;
+      return [path, /^\d+$/.test(amount) ? observed(Number(amount)) : notObserved(amount)];
+    }),
+  );
 }

@@ -41,7 +41,7 @@ export async function runDiskTool(
         },
       )
     : await execInContainer(engine, node.Id, [...wrapper, ...args], undefined, signal);
-  if (code === 0) return stdout.trim();
+  if (code === 0) return stdout.replace(/\n$/, '');
   throw new Error(`${stdout}${stderr}`.trim() || `disks ${command} exited with ${code}`);
 }
 
@@ -65,6 +65,9 @@ async function runInSidecar(
   args: readonly string[],
   config: Docker.HostConfig & { readonly CgroupnsMode?: string },
 ): Promise<ExecResult> {
+  // The engine's default seccomp profile may deny cachestat(2), so the sidecar gets the profile of its node.
+  const nodeOptions = (node.HostConfig.SecurityOpt as readonly string[] | null | undefined) ?? [];
+  const seccomp = nodeOptions.filter((option) => option.startsWith('seccomp='));
   const sidecar = await createContainer(engine, {
     Image: node.Image,
     Entrypoint: [...args],
@@ -73,7 +76,7 @@ async function runInSidecar(
       ...config,
       NetworkMode: 'none',
       CapAdd: ['SYS_ADMIN', 'SYS_PTRACE', 'SYS_CHROOT'],
-      SecurityOpt: ['apparmor=unconfined', 'label=disable'],
+      SecurityOpt: ['apparmor=unconfined', 'label=disable', ...seccomp],
       Init: false,
     },
   });

@@ -1,0 +1,93 @@
+// Tests that what a power loss or a full disk reports is what happened on the disks from `--disk`.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { Cluster } from '@corral/cluster';
+import { reportNotTested } from '@corral/kit/testing';
+import { DefaultCluster } from '../../support/default-cluster.js';
+import { docker } from '../../support/docker.js';
+import { canBoot } from '../../support/each-runtime.js';
+
+const eventually = { timeout: 60_000, interval: 100 };
+const hasDocker = canBoot('docker');
+
+function hasCachestat(): boolean {
+  const kernel = docker('version', '--format={{.Server.KernelVersion}}');
+  const isTooOld = /^([345]\.|6\.[0-4]\.)/.test(kernel);
+  if (isTooOld)
+    reportNotTested(`counting unsynced data needs Linux 6.5, but Docker runs on ${kernel}`);
+  return !isTooOld;
+}
+
+describe.runIf(hasDocker)('a node with two disks', { timeout: 180_000 }, () => {
+  let cli: DefaultCluster;
+  let cluster: Cluster;
+  const exec = (script: string): Promise<string> =>
+    cli.corral('exec', 'n1', '--', 'sh', '-ec', `cd /data; ${script}`);
+  const toReport = (bytes: number) => [
+    { node: 'n1', path: '/data', bytes },
+    { node: 'n1', path: '/other', bytes: 0 },
+  ];
+
+  beforeAll(async () => {
+    const disks = ['--disk=/data:32M', '--disk=/other:32M'];
+    cli = await DefaultCluster.up('docker', '--central=1', '--workers=0', ...disks);
+    cluster = Cluster.attach(cli.home, 'default');
+  }, 600_000);
+  afterEach(() => cluster.heal(), 180_000);
+  afterAll(() => cli[Symbol.asyncDispose](), 180_000);
+
+  describe.runIf(hasDocker && hasCachestat())('in a power loss', () => {
+    it('counts each unsynced file once, and drops what it has counted', async () => {
+      // A `sync` without -f would flush the disks of the other tests.
+      await exec(String.raw`head -c 4096 /dev/zero | tee overwritten >synced; sync -f . /other
+        head -c 4096 /dev/urandom | dd of=overwritten conv=notrunc status=none
+        mkdir -p 'a b/c' mounted; head -c 100000 /dev/zero >"$(printf 'a b/c/new\n\377')"
+        head -c 20 /dev/zero >linked; ln linked link; ln -s linked symlink; ln -s / root; mkfifo fifo
+        mount -t tmpfs tmpfs mounted; echo elsewhere >mounted/file`);
+
+      const output = await cli.corral('fault', 'power-loss', 'n1', '--no-wait');
+
+      const text = 'unsynced file data: 104,116 bytes in n1:/data; none in n1:/other';
+      expect(output).toContain(text);
+      expect(await cli.corral('fault', 'ls')).toContain(text);
+      expect((await cluster.faults())[0]?.unsyncedData).toEqual(toReport(104_116));
+      await cluster.heal();
+      expect(await exec('cmp overwritten synced; cat linked 2>/dev/null || :')).toBe('');
+    });
+
+    it('counts the data of a paused program, and none once the node is down', async () => {
+      // ext4 flushes a file that was truncated as soon as anyone closes it.
+      await exec(`echo old >truncated; sync -f .
+        systemd-run --same-dir sh -c 'exec >truncated; echo 1234; touch /run/written; exec sleep infinity'`);
+      await expect.poll(() => exec('ls /run'), eventually).toContain('written');
+      await cluster.pause('n1');
+
+      const output = await cli.corral('fault', 'power-loss', 'n1', '--no-wait', '-o', 'json');
+
+      expect(JSON.parse(output)).toMatchObject({ unsyncedData: toReport(5) });
+      expect((await cluster.powerLoss('n1'))?.unsyncedData).toEqual(toReport(0));
+    });
+  });
+
+  it('is full after each `disk --full`, until the last of them is healed', async () => {
+    const write = (): Promise<string> => exec('dd if=/dev/zero of=new bs=64k count=1 conv=fsync');
+    await exec('head -c 4M /dev/zero >old; sync -f .');
+    const first = await cluster.fillDisk('n1');
+    await exec('rm old; sync -f .');
+
+    await cluster.fillDisk('n1');
+    await expect(write()).rejects.toThrow('No space left');
+    await cli.corral('fault', 'heal', String(first?.id));
+    await expect(write()).rejects.toThrow('No space left');
+    await cluster.heal();
+
+    await expect(write()).resolves.toBe('');
+  });
+
+  it('fills a disk that has no free inode', async () => {
+    await exec('cd /other; : >file; seq 100000 | xargs touch 2>/dev/null || :');
+
+    await cluster.fillDisk('n1');
+
+    await expect(exec('head -c 64k /dev/zero >>/other/file')).rejects.toThrow('No space left');
+  });
+});
