@@ -8,6 +8,7 @@ import {
   listClientPeers,
   needsMachineControl,
 } from '@corral/check/internal/faults';
+import type { FaultReach } from '@corral/check/internal/faults';
 import { formatList } from '../../model/events/describe-fault.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
@@ -38,6 +39,17 @@ export async function requireAvailable(
   }
   if (!needsMachineControl(spec.kind)) return [];
   return Promise.all(handles.map((handle) => requireMachineControl(spec, handle, cluster)));
+}
+
+/** Throws ClusterError E_FAULT_UNAVAILABLE for a fault on `client` that has no connection to hit. */
+export function requireClientTraffic(spec: Fault, { reached, missed }: FaultReach): void {
+  if (!('links' in spec) || reached.length > 0) return;
+  const peers = formatList(listClientPeers(spec.links));
+  rejectIfUnsupported(spec, `it would reach nothing, because no etcd serves clients on ${peers}`, [
+    missed.some(({ cause }) => cause === 'published-port')
+      ? 'add --published, or published: true in code'
+      : 'add --published, after publishing the port of your service with --publish',
+  ]);
 }
 
 async function requireMachineControl(

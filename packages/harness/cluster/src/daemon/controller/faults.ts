@@ -27,7 +27,14 @@ import { decideReach } from '../../model/reach/reach.js';
 import type { ReachFacts } from '../../model/reach/reach.js';
 import { healthyLinkRule, publishedEndpoint } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
-import { requireAvailable } from './fault-availability.js';
+import { requireAvailable, requireClientTraffic } from './fault-availability.js';
+import {
+  createAbandonedError,
+  listErrors,
+  throwAll,
+  waitForAll,
+  withRollbackErrors,
+} from './fault-errors.js';
 import { MachineFaults, listMachineFaults } from './machine-faults.js';
 import type { MachineFaultsOptions } from './machine-faults.js';
 import { collectNodeFacts } from './reach-facts.js';
@@ -37,8 +44,9 @@ import { UnitPauses, findUnitTarget } from './unit-faults.js';
 type ActiveFault = {
   record: FaultRecord;
   readonly at: number;
-  readonly facts?: ReachFacts | undefined;
+  readonly facts: ReachFacts;
   timer: Timer | undefined;
+  readonly hasFailedToHeal?: true;
 };
 
 export type FaultManagerOptions = {
@@ -76,8 +84,9 @@ export class FaultManager {
     });
   }
 
+  /** Oldest first. */
   list(): readonly FaultRecord[] {
-    return [...this.#active.values()].map(({ record }) => record);
+    return [...this.#active.values()].map(({ record }) => record).sort((a, b) => a.id - b.id);
   }
 
   isInjecting(node: string): boolean {
@@ -125,14 +134,17 @@ export class FaultManager {
       Promise.all(handles.map((handle) => collectNodeFacts(spec, handle, plan, clock))),
     ]);
     const nodes = nodeFacts.map((node, i) => ({ ...node, coverage: coverages[i], unit: units[i] }));
-    return { spec, facts: { name: plan.name, runtime: plan.runtime, nodes } };
+    const facts = { name: plan.name, runtime: plan.runtime, nodes };
+    requireClientTraffic(spec, decideReach(spec, facts));
+    return { spec, facts };
   }
 
   /**
    * Injects a fault, and resolves when it has taken effect. Links that it blocks are probed to
    * verify that. A one-shot fault gets no ID. If `forMs` is positive, the fault heals
    * that long after it took effect, but not before the verification ends. Throws ClusterError
-   * E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE, and E_FAILED if traffic still passes.
+   * E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE, and E_FAILED if traffic still passes. A fault that
+   * fails is rolled back.
    */
   async inject(request: FaultSpec, forMs: number): Promise<FaultRecord | OneShotResult> {
     const { runtime, clock } = this.#options;
@@ -164,8 +176,10 @@ export class FaultManager {
       await this.#verify(record.id, spec);
       return this.#healAfter(record, forMs, activeSince);
     } catch (error) {
-      await this.heal(record.id);
-      throw error;
+      const rollbackErrors = await listErrors([this.heal(record.id)]);
+      // The rollback usually fails for the same reason as the injection, which then had no effect.
+      this.#deactivate(record.id);
+      throw withRollbackErrors(error, rollbackErrors);
     }
   }
 
@@ -176,39 +190,53 @@ export class FaultManager {
   async heal(id: number): Promise<void> {
     const fault = this.#active.get(id);
     if (fault === undefined) return;
-    const { record } = fault;
-    const { spec } = record;
-    if ('node' in spec) return this.#healNodes(record, spec, getAffectedNodes(spec));
+    const { spec } = fault.record;
+    if ('node' in spec) return this.#healNodes(fault, spec, getAffectedNodes(spec));
     this.#deactivate(id);
     try {
-      if (spec.kind === 'discovery') await this.#options.runtime.discovery.start();
-      else await this.#applyLinks(this.#affectedLinks(spec));
+      if (spec.kind !== 'discovery') await this.#applyLinks(this.#affectedLinks(spec));
+      else if (!this.list().some((other) => other.spec.kind === 'discovery'))
+        await this.#options.runtime.discovery.start();
     } catch (error) {
-      this.#reactivate(record, spec);
+      this.#reactivate(fault, spec);
       throw error;
     }
   }
 
+  /**
+   * Heals every fault that can be healed, and then throws the errors of the others. A fault that has
+   * failed to heal before is dropped if it fails again, so that it cannot fail every later call.
+   */
   async healAll(): Promise<void> {
-    await Promise.all(this.list().map(({ id }) => this.heal(id)));
+    const healings = [...this.#active.values()].map(({ record, hasFailedToHeal }) =>
+      this.heal(record.id).catch((error: unknown) => {
+        if (hasFailedToHeal !== true) throw error;
+        this.#deactivate(record.id);
+        throw createAbandonedError(record, error, this.#options.getPlan().name);
+      }),
+    );
+    await waitForAll(healings);
   }
 
   /** Heals the faults on a node and on its links. */
   async healNode(node: string): Promise<void> {
-    const healings = this.list().map(async (record) => {
-      const { id, spec } = record;
+    const healings = [...this.#active.values()].map(async (fault) => {
+      const { id, spec } = fault.record;
       if ('node' in spec && getAffectedNodes(spec).includes(node))
-        return this.#healNodes(record, spec, [node]);
+        return this.#healNodes(fault, spec, [node]);
       if (!this.#affectedLinks(spec).some(involvesNode(node))) return;
       // A `no-leader` fault cannot be healed partially, because reconnecting even one node may
       // allow an election.
-      if (spec.kind === 'no-leader') return this.heal(id);
-      await this.#healLinks(record, node).catch((error: unknown) => {
-        this.#reactivate(record, spec);
+      if (!('links' in spec)) return this.heal(id);
+      await this.#healLinks(fault, node).catch((error: unknown) => {
+        const remaining = this.#active.get(id)?.record.spec;
+        const others = remaining !== undefined && 'links' in remaining ? remaining.links : [];
+        const links = [...spec.links.filter(involvesNode(node)), ...others];
+        this.#reactivate(fault, { ...spec, links });
         throw error;
       });
     });
-    await Promise.all(healings);
+    await waitForAll(healings);
   }
 
   /**
@@ -242,8 +270,8 @@ export class FaultManager {
 
   /** Heals the links of a node that is being removed, because a later node may get its name and address. */
   async releaseLinks(node: string): Promise<void> {
-    const healings = this.list().map((record) => this.#healLinks(record, node));
-    await Promise.all(healings).catch((error: unknown) => {
+    const healings = [...this.#active.values()].map((fault) => this.#healLinks(fault, node));
+    await waitForAll(healings).catch((error: unknown) => {
       this.#options.logger.error('cannot end the link faults', { node, ...errorFields(error) });
     });
   }
@@ -282,7 +310,10 @@ export class FaultManager {
     return fault.record;
   }
 
-  /** If the action fails on some nodes, the fault is still registered for the others, so that they can be healed. */
+  /**
+   * If the fault fails, the nodes that it took down are started again. It stays listed only for a
+   * node that does not start, or whose earlier fault it has replaced.
+   */
   async #takeDown(
     request: NodeFault,
     facts: ReachFacts,
@@ -314,6 +345,9 @@ export class FaultManager {
     const { succeeded, errors } = await actions;
     this.#injecting.delete(spec);
     if (succeeded.length === 0) throw errors[0];
+    const newlyDown = succeeded.filter((node) =>
+      this.list().every((earlier) => !takesDown(earlier.spec, node)),
+    );
     for (const node of succeeded) this.forgetNode(node, at);
     if (action !== 'pause') for (const node of succeeded) this.#unitPauses.forget(node);
     let record = this.#register(withNodes(spec, succeeded), facts, at);
@@ -328,11 +362,22 @@ export class FaultManager {
         const fault = this.#active.get(record.id);
         if (fault !== undefined) fault.record = { ...fault.record, ...report };
       }
+      if (errors.length > 0) throw errors[0];
+    } catch (error) {
+      throw withRollbackErrors(error, await listErrors([this.#restart(record.id, newlyDown)]));
     } finally {
       record = this.#healAfter(record, forMs, clock.now());
     }
-    if (errors.length > 0) throw errors[0];
     return record;
+  }
+
+  /** Heals a fault on those of `nodes` that it still affects. */
+  async #restart(id: number, nodes: readonly string[]): Promise<void> {
+    const fault = this.#active.get(id);
+    if (fault === undefined || !('node' in fault.record.spec)) return;
+    const { spec } = fault.record;
+    const affected = nodes.filter((node) => takesDown(spec, node));
+    if (affected.length > 0) await this.#healNodes(fault, spec, affected);
   }
 
   /** A pause that fails on one node is undone on the others. A kill is recorded where it succeeded. */
@@ -364,8 +409,8 @@ export class FaultManager {
       for (const node of succeeded) pauses.forget(node, unit);
     }
     if (errors.length > 0) {
-      await runOnNodes(nodes, (node) => pauses.release(node, unit));
-      throw errors[0];
+      const rollback = await runOnNodes(nodes, (node) => pauses.release(node, unit));
+      throw withRollbackErrors(errors[0], rollback.errors);
     }
     if (action === 'kill') return { spec, reach: decideReach(spec, facts) };
     const record = this.#register(spec, facts, at);
@@ -383,24 +428,24 @@ export class FaultManager {
   }
 
   /** Starts the nodes together, because each member waits for a quorum. */
-  async #healNodes(record: FaultRecord, spec: NodeFault, nodes: readonly string[]): Promise<void> {
-    this.#removeNodes(record.id, nodes);
-    const { failed, errors } = await runOnNodes(nodes, (node) => this.#undo(spec, node));
-    if (failed.length === 0) {
-      // A member that was paused may have exited on a disk error that is already healed.
-      await Promise.all(nodes.map((node) => this.#machines.recover(node)));
-      return;
+  async #healNodes(fault: ActiveFault, spec: NodeFault, nodes: readonly string[]): Promise<void> {
+    const { id } = fault.record;
+    this.#removeNodes(id, nodes);
+    const { succeeded, failed, errors } = await runOnNodes(nodes, (node) => this.#undo(spec, node));
+    if (failed.length > 0) {
+      const remaining = this.#active.get(id)?.record.spec;
+      const remainingNodes = remaining === undefined ? [] : getAffectedNodes(remaining);
+      this.#reactivate(fault, withNodes(spec, [...remainingNodes, ...failed]));
     }
-    const remaining = this.#active.get(record.id)?.record.spec;
-    const remainingNodes = remaining === undefined ? [] : getAffectedNodes(remaining);
-    this.#reactivate(record, withNodes(spec, [...remainingNodes, ...failed]));
-    throw errors[0];
+    // A member that was paused may have exited on a disk error that is already healed.
+    const recovery = await runOnNodes(succeeded, (node) => this.#machines.recover(node));
+    throwAll([...errors, ...recovery.errors]);
   }
 
   /** Heals those links of a link fault that involve `node`. */
-  async #healLinks({ id, spec }: FaultRecord, node: string): Promise<void> {
-    const fault = this.#active.get(id);
-    if (fault === undefined || !('links' in spec)) return;
+  async #healLinks(fault: ActiveFault, node: string): Promise<void> {
+    const { id, spec } = fault.record;
+    if (!('links' in spec)) return;
     const links = spec.links.filter((link) => !involvesNode(node)(link));
     if (links.length === 0) this.#deactivate(id);
     else narrow(fault, { ...spec, links });
@@ -410,14 +455,16 @@ export class FaultManager {
   }
 
   /** Keeps a fault whose healing failed, until it is healed again. */
-  #reactivate({ id, ...fields }: FaultRecord, spec: Fault): void {
+  #reactivate({ record, facts }: ActiveFault, spec: Fault): void {
+    const { id } = record;
     const previous = this.#active.get(id);
-    const record = { id, ...fields, spec, until: previous?.record.until ?? null };
+    const until = previous?.record.until ?? null;
     this.#active.set(id, {
-      record,
+      record: { ...record, spec, until, reach: decideReach(spec, facts) },
       at: this.#options.clock.wallTime(),
-      facts: previous?.facts,
+      facts,
       timer: previous?.timer,
+      hasFailedToHeal: true,
     });
     this.#options.recordEvent?.({ kind: 'fault', fault: id, spec });
   }
@@ -443,7 +490,7 @@ export class FaultManager {
 
   async #apply(spec: Fault): Promise<void> {
     if ('node' in spec) {
-      await Promise.all(getAffectedNodes(spec).map((node) => this.#machines.update(node, spec)));
+      await waitForAll(getAffectedNodes(spec).map((node) => this.#machines.update(node, spec)));
       return;
     }
     const links = this.#affectedLinks(spec);
@@ -453,8 +500,8 @@ export class FaultManager {
   }
 
   async #applyLinks(links: readonly DirectedLink[]): Promise<void> {
-    await Promise.all(
-      links.map((link) => this.#options.runtime.setLink(link, this.#combinedRule(link))),
+    await waitForAll(
+      links.map(async (link) => this.#options.runtime.setLink(link, this.#combinedRule(link))),
     );
   }
 
@@ -503,7 +550,7 @@ export class FaultManager {
 /** Reduces a partly healed fault to `spec`. */
 function narrow(fault: ActiveFault, spec: Fault): void {
   const { record, facts } = fault;
-  fault.record = { ...record, spec, ...(facts && { reach: decideReach(spec, facts) }) };
+  fault.record = { ...record, spec, reach: decideReach(spec, facts) };
 }
 
 async function requireRunning(handle: NodeHandle, { kind, node }: NodeFault): Promise<void> {

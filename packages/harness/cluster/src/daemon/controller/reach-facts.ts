@@ -17,6 +17,7 @@ import { isCentral } from '../../model/status/status.js';
 import { currentClientPorts, currentDataDirs } from '../../model/store-settings/observed-store.js';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
+import { planClientProxy } from '../../nodes/client-proxy/proxy-plan.js';
 
 const queryTimeoutMs = 5_000;
 
@@ -57,6 +58,7 @@ export async function collectNodeFacts(
     name: node.name,
     slot: slotOf(node),
     dataDir: usesDisks && isCentral(node) ? currentDataDirs(node).dataDir : undefined,
+    lacksClientProxy: planClientProxy(plan, node) === undefined,
     publishedPorts: [...new Set(selectRules(plan.publish, node).map(({ port }) => port))].filter(
       (port) => !includedPorts.includes(port),
     ),

@@ -20,7 +20,9 @@ export type ResetContext = Omit<BootContext, 'steps' | 'emit'> & {
 /** Throws ClusterError, for example if the store requires a password and `user` is missing or wrong. */
 export async function resetCluster(context: ResetContext): Promise<void> {
   const { plan, getHandle, clock, signal } = context;
-  await context.healAll();
+  // A fault that cannot be healed fails the reset, but only after the nodes have been started.
+  const healing = context.healAll();
+  await healing.catch(() => undefined);
   const roster = new BootRoster({
     ...context,
     // `start` leaves out the removed nodes itself, except that it resumes them.
@@ -30,7 +32,7 @@ export async function resetCluster(context: ResetContext): Promise<void> {
       if (state !== 'running') await context.start(name);
     },
   });
-  await roster.waitForStarts(plan.nodes, 'the nodes to start');
+  await roster.waitForStarts(plan.nodes, 'the nodes to start').finally(() => healing);
   const isExpected = ({ name }: NodeStatus): boolean => roster.includes(name);
   const status = await poll(
     async () => {

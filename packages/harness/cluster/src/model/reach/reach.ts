@@ -29,6 +29,8 @@ export type NodeFacts = {
   readonly slot: string;
   /** Present if the node runs a member. */
   readonly dataDir?: string | undefined;
+  /** Whether the node has no client proxy, usually because it runs no etcd. */
+  readonly lacksClientProxy?: boolean;
   readonly publishedPorts: readonly number[];
   readonly programs: readonly UserProgram[];
   /** Present for disk faults and power losses. */
@@ -143,8 +145,11 @@ function decideClientLinks(
 ): FaultReach {
   const peers = listClientPeers(links);
   if (peers.length === 0) return { reached: [], missed: [] };
+  const proxied = peers.filter((peer) =>
+    nodes.every(({ name, lacksClientProxy }) => name !== peer || lacksClientProxy !== true),
+  );
   const reached = [
-    `the host's clients of etcd on ${formatList(peers)}`,
+    ...(proxied.length > 0 ? [`the host's clients of etcd on ${formatList(proxied)}`] : []),
     ...(runtime === 'docker' ? ['client containers'] : []),
   ];
   const publishers = nodes.filter(

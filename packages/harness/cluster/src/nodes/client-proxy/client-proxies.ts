@@ -97,11 +97,9 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     return !isNodeName && (from === clientEndpoint || to === clientEndpoint);
   }
 
-  /** Applies to one direction only. Throws ClusterError E_FAULT_UNAVAILABLE if the node has no client proxy. */
-  async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
+  /** Applies to one direction only. A node without etcd has no proxy, and keeps the rule until it gets one. */
+  setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     const node = nodeOnLink(link);
-    if (this.#findProxyPlan(node) === undefined)
-      throw new ClusterError('E_FAULT_UNAVAILABLE', noProxyMessage(node));
     return this.#updateState(node, link.from === clientEndpoint ? { there: rule } : { back: rule });
   }
 
@@ -216,8 +214,4 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
 
 function nodeOnLink({ from, to }: DirectedLink): string {
   return from === clientEndpoint ? to : from;
-}
-
-function noProxyMessage(node: string): string {
-  return `${node} has no client proxy, so faults cannot be injected between it and clients`;
 }

@@ -1,0 +1,239 @@
+// Tests faults that cannot be injected or healed, and faults on `client` for a node without etcd.
+import { linksBetween } from '@corral/check';
+import type { Fault } from '@corral/check';
+import { ClusterError } from '@corral/kit';
+import { RecordingLog } from '@corral/kit/testing';
+import { describe, expect, it } from 'vitest';
+import { healthyLinkRule } from '../../../src/model/runtime/runtime.js';
+import { ClientProxies } from '../../../src/nodes/client-proxy/client-proxies.js';
+import { createFaultFixture } from '../../support/fault-fixture.js';
+import type { FaultFixture } from '../../support/fault-fixture.js';
+
+const cut = { kind: 'cut', links: [{ from: 'n1', to: 'n2' }] } as const;
+const reject = (message: string) => () => Promise.reject(new Error(message));
+
+/** Makes every change to the links from `from` fail. Returns a function that repairs them. */
+function breakLinks({ runtime }: FaultFixture, from: string): () => void {
+  const setLink = runtime.setLink.bind(runtime);
+  runtime.setLink = (link, rule) =>
+    link.from === from
+      ? Promise.reject(new Error(rule === healthyLinkRule ? 'cannot clear' : 'cannot set'))
+      : setLink(link, rule);
+  return () => void (runtime.setLink = setLink);
+}
+
+describe('a fault on `client` for a worker without etcd', () => {
+  const publish = [{ target: 'w1', port: 80 }] as const;
+  const links = [{ from: 'client', to: 'w1' }];
+
+  it('is accepted by the client proxies, although none serves that node', async () => {
+    const { plan } = await createFaultFixture();
+    const proxies = new ClientProxies({ plan, logger: new RecordingLog() });
+
+    await expect(proxies.setRule(links[0]!, healthyLinkRule)).resolves.toBeUndefined();
+  });
+
+  it.for([
+    { runtime: 'process', published: true, reached: ['the published ports of w1'], missed: [] },
+    { runtime: 'docker', published: false, reached: ['client containers'], missed: ['w1'] },
+    {
+      runtime: 'docker',
+      published: true,
+      reached: ['client containers', 'the published ports of w1'],
+      missed: [],
+    },
+  ] as const)('reaches $reached on $runtime nodes', async ({ runtime, published, ...expected }) => {
+    const { faults } = await createFaultFixture({ runtime, publish });
+
+    const { reach } = await faults.inject({ kind: 'refuse', links, published }, 0);
+
+    expect({ ...reach, missed: reach?.missed.map(({ node }) => node) }).toEqual(expected);
+  });
+
+  it('names only the nodes whose etcd it reaches', async () => {
+    const { faults } = await createFaultFixture();
+
+    await faults.inject({ kind: 'cut', links: linksBetween(['client'], ['n1', 'n2', 'w1']) }, 0);
+    await faults.healNode('n1');
+
+    expect(faults.list()[0]?.reach?.reached).toEqual(["the host's clients of etcd on n2"]);
+  });
+
+  it.for([
+    { kind: 'cut', overrides: { publish }, remedy: 'add --published, or' },
+    { kind: 'reset', overrides: {}, remedy: 'after publishing the port' },
+  ] as const)('is rejected if a $kind would reach nothing', async ({ kind, overrides, remedy }) => {
+    const { faults, runtime } = await createFaultFixture(overrides);
+
+    await expect(faults.inject({ kind, links }, 0)).rejects.toMatchObject({
+      code: 'E_FAULT_UNAVAILABLE',
+      message: expect.stringContaining('no etcd serves clients on w1') as unknown,
+      remedies: [expect.stringContaining(remedy)],
+    });
+
+    expect([...faults.list(), ...runtime.rules, ...runtime.resets]).toEqual([]);
+  });
+});
+
+describe('a fault whose injection fails', () => {
+  it('is not listed even if its rollback fails too, and reports both errors', async () => {
+    const fixture = await createFaultFixture();
+    const { faults, runtime } = fixture;
+    breakLinks(fixture, 'n1');
+
+    await expect(
+      faults.inject({ kind: 'cut', links: linksBetween(['n1'], ['n2']) }, 0),
+    ).rejects.toThrow(/^cannot set\nthe rollback failed too, .*: cannot clear$/);
+
+    expect(faults.list()).toEqual([]);
+    expect(runtime.rules.get('n2>n1')).toEqual(healthyLinkRule);
+  });
+
+  it('is rolled back on the nodes whose clock it has shifted', async () => {
+    const { faults, node } = await createFaultFixture();
+    node('n2').machine.setRule = reject('read-only');
+
+    await expect(faults.inject({ kind: 'clock', node: 'n1,n2', offsetMs: 5 }, 0)).rejects.toThrow(
+      'read-only',
+    );
+
+    expect(faults.list()).toEqual([]);
+    expect(node('n1').machine.rule.clockOffsetMs).toBe(0);
+  });
+
+  it.for(['kill', 'pause', 'stop'] as const)(
+    'starts the nodes that a %s took down',
+    async (kind) => {
+      const { faults, node, states } = await createFaultFixture();
+      const error = new Error('not permitted');
+      Object.assign(node('n2'), { [kind]: () => Promise.reject(error) });
+
+      await expect(faults.inject({ kind, node: 'n1,n2' }, 0)).rejects.toBe(error);
+
+      expect(faults.list()).toEqual([]);
+      expect(states()).toBe('running running running running');
+    },
+  );
+
+  it('starts a node whose unsynced data could not be dropped', async () => {
+    const { faults, node } = await createFaultFixture();
+    node('n1').machine.loseUnsyncedData = reject('no journal');
+
+    await expect(faults.inject({ kind: 'power-loss', node: 'n1' }, 0)).rejects.toThrow(
+      'no journal',
+    );
+
+    expect([faults.list(), node('n1').state]).toEqual([[], 'running']);
+  });
+
+  it('stays listed for a node that was down before, or that does not start', async () => {
+    const { faults, node, states, listSpecs } = await createFaultFixture();
+    await faults.inject({ kind: 'pause', node: 'n1' }, 0);
+    node('n2').startError = new Error('no such program');
+    node('w1').kill = reject('not permitted');
+
+    await expect(faults.inject({ kind: 'kill', node: 'n1,n2,n3,w1' }, 0)).rejects.toThrow(
+      /not permitted\nthe rollback failed too.*no such program/,
+    );
+
+    expect(listSpecs()).toEqual([{ kind: 'kill', node: 'n1,n2' }]);
+    expect(states()).toBe('killed killed running running');
+  });
+});
+
+describe('a fault that cannot be healed', () => {
+  const cases: readonly { spec: Fault; breakHealing: (fixture: FaultFixture) => unknown }[] = [
+    { spec: cut, breakHealing: (fixture) => breakLinks(fixture, 'n1') },
+    { spec: { kind: 'no-leader' }, breakHealing: (fixture) => breakLinks(fixture, 'n1') },
+    {
+      spec: { kind: 'discovery' },
+      breakHealing: ({ runtime }) => (runtime.discovery.start = reject('cannot listen')),
+    },
+    {
+      spec: { kind: 'kill', node: 'n1' },
+      breakHealing: ({ node }) => (node('n1').start = reject('cannot start')),
+    },
+    {
+      spec: { kind: 'clock', node: 'n1', offsetMs: 1 },
+      breakHealing: ({ node }) => (node('n1').machine.setRule = reject('cannot write')),
+    },
+    {
+      spec: { kind: 'pause', node: 'n1', unit: 'a.service' },
+      breakHealing: ({ node }) => (node('n1').unitFaults.resume = reject('cannot resume')),
+    },
+  ];
+
+  it.for(cases)('fails only two calls, and spares the other faults: $spec', async (testCase) => {
+    const fixture = await createFaultFixture();
+    const { controller, node, listSpecs } = fixture;
+    await controller.inject(testCase.spec, 0);
+    await controller.inject({ kind: 'kill', node: 'w1' }, 0);
+    testCase.breakHealing(fixture);
+
+    await expect(controller.heal({})).rejects.toThrow(/^cannot/);
+    expect([listSpecs(), node('w1').state]).toEqual([[testCase.spec], 'running']);
+
+    await expect(controller.heal({})).rejects.toThrow(/^fault 1 .* effect may remain: cannot/);
+    expect(listSpecs()).toEqual([]);
+    await controller.heal({});
+  });
+
+  it('is reported beside the others, with the code and remedies of the first', async () => {
+    const { faults, node } = await createFaultFixture();
+    const fields = { details: { log: [] }, remedies: ['free the port'] as const };
+    node('n1').startError = new ClusterError('E_PORT_TAKEN', 'first', fields);
+    node('n2').startError = new Error('second');
+    await faults.inject({ kind: 'kill', node: 'n1' }, 0);
+    await faults.inject({ kind: 'kill', node: 'n2' }, 0);
+
+    await expect(faults.healAll()).rejects.toMatchObject({
+      code: 'E_PORT_TAKEN',
+      message: 'first\nsecond',
+      ...fields,
+    });
+  });
+
+  it('does not keep a reset from starting the killed nodes', async () => {
+    const fixture = await createFaultFixture();
+    const { controller, states, listSpecs } = fixture;
+    await controller.inject(cut, 0);
+    await controller.inject({ kind: 'kill', node: 'w1' }, 0);
+    breakLinks(fixture, 'n1');
+
+    await expect(controller.reset(new AbortController().signal)).rejects.toThrow('cannot clear');
+
+    expect([listSpecs(), states()]).toEqual([[cut], 'running running running running']);
+  });
+
+  it('keeps its place in the list, loses its expiry, and heals once the cause is gone', async () => {
+    const fixture = await createFaultFixture();
+    const { faults, runtime } = fixture;
+    await faults.inject(cut, 1_000);
+    await faults.inject({ kind: 'pause', node: 'w1' }, 0);
+    const repair = breakLinks(fixture, 'n1');
+
+    await expect(faults.heal(1)).rejects.toThrow('cannot clear');
+    expect(faults.list()).toMatchObject([{ id: 1, until: null }, { id: 2 }]);
+
+    repair();
+    await faults.healAll();
+    expect(runtime.rules.get('n1>n2')).toEqual(healthyLinkRule);
+  });
+
+  it('is listed only for the nodes that could not be healed', async () => {
+    const fixture = await createFaultFixture();
+    const { faults, node } = fixture;
+    const links = linksBetween(['n1', 'n2'], ['client'], { oneWay: true });
+    await faults.inject({ kind: 'cut', links }, 0);
+    await faults.inject({ kind: 'pause', node: 'n3,w1' }, 0);
+    breakLinks(fixture, 'n1');
+    node('w1').startError = new Error('cannot resume');
+
+    await Promise.allSettled([faults.healNode('n1'), faults.healNode('n2'), faults.heal(2)]);
+
+    expect(faults.list()).toMatchObject([
+      { spec: { links: [links[0]] }, reach: { reached: ["the host's clients of etcd on n1"] } },
+      { spec: { node: 'w1' }, reach: { reached: ['all processes of w1'] } },
+    ]);
+  });
+});
