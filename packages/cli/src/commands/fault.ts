@@ -282,13 +282,13 @@ export async function heal(
   await reportAction(cluster, status, message, flags, context);
 }
 
-/** Undefined means all faults. Throws UsageError if `target` is an ID that no active fault has. */
+/** `{}` means all faults. Throws UsageError if `target` is an ID that no active fault has. */
 async function resolveHealTarget(
   cluster: Cluster,
   target: string | undefined,
 ): Promise<Parameters<Cluster['heal']>[0]> {
   const isNodeName = cluster.plan.nodes.some(({ name }) => name === target);
-  if (target === undefined || (target === 'all' && !isNodeName)) return undefined;
+  if (target === undefined || (target === 'all' && !isNodeName)) return {};
   const id = /^#?(\d+)$/.exec(target)?.[1];
   if (target === clientEndpoint) return { node: target };
   if (id === undefined)

@@ -53,8 +53,9 @@ export class ClusterWaiter<View extends ClusterView> {
   ): Promise<View['nodes'][number]> {
     const excluded = typeof options.not === 'object' ? options.not.name : options.not;
     const description = excluded === undefined ? 'a leader' : `a leader other than ${excluded}`;
-    return this.until(
+    return this.#poll(
       description,
+      this.#fetchStatus,
       (status) => {
         const { nodes, leader } = status;
         const candidate = nodes.find(({ name }) => name === leader && name !== excluded);
@@ -69,8 +70,9 @@ export class ClusterWaiter<View extends ClusterView> {
    * E_CONFIG if there are fewer than three.
    */
   async roles(options: WaitOptions = {}): Promise<MemberRoles> {
-    const [leader, first, second, ...others] = await this.until(
+    const [leader, first, second, ...others] = await this.#poll(
       'all members to follow one leader',
+      this.#fetchStatus,
       ({ nodes, leader: name }) => {
         const voters = votersOf(nodes);
         const term = voters.find((node) => node.name === name)?.raft?.term;
@@ -113,8 +115,9 @@ export class ClusterWaiter<View extends ClusterView> {
     let difference: ClusterError | undefined;
     let differentSince = 0;
     const description = 'all members to converge';
-    return this.until(
+    return this.#poll(
       description,
+      this.#fetchStatus,
       async (status) => {
         const comparison = await compareMembers(status, api);
         const previous = difference;

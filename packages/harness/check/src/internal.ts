@@ -6,3 +6,10 @@ export { IdSequence } from './workload/id-sequence.js';
 export type { SetWorkloadOptions } from './workload/set-service.js';
 export { SetWorkload } from './workload/set-workload.js';
 export type { WaitOptions } from './cluster-waiter.js';
+export {
+  checkMethodArguments,
+  formatArgument,
+  warnOfIgnored,
+  withArgumentCheck,
+} from './ignored-arguments.js';
+export type { MethodRules, OptionKeys } from './ignored-arguments.js';

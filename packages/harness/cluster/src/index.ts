@@ -29,6 +29,7 @@ export { localPortError, requireLocalPorts, bindLocalPort } from './nodes/host/l
 export { findInstallation } from './model/installation/installation.js';
 export type { RequestFaultClient } from './client/request-fault-client.js';
 export type { PendingRequestFault, RequestFaultKind } from './client/fault-proxy.js';
+export type { HealSelector } from './client/heal-selection.js';
 export type { FaultOptions } from './client/fault-shorthands.js';
 export type { Fleet, FleetWaitOptions } from './client/fleet/fleet.js';
 export type { FleetPlacement, FleetStatus, FleetUnit } from './client/fleet/units.js';

@@ -146,7 +146,8 @@ async function runChosen(
 ): Promise<Run> {
   const { faults, api = cluster.plan.etcd === undefined ? 'v2' : 'v3' } = options;
   const workload = options.workload ?? defaultWorkloads(api);
-  const run = await runCheck(cluster, { ...options, workload }, () =>
+  const { isDefault: _isDefault, ...checkOptions } = options;
+  const run = await runCheck(cluster, { ...checkOptions, workload }, () =>
     announce(describeCheck(options)),
   );
   return {

@@ -39,14 +39,15 @@ export async function createExternalTarget(
     throw new UsageError(
       `--endpoints with --${conflict[0].replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}: ${conflict[1]}`,
     );
-  const connectionOptions = { ...(await readConnectionOptions(flags, context)), api: params.api };
+  const { api, ...checkParams } = params;
+  const connectionOptions = { ...(await readConnectionOptions(flags, context)), api };
   const { signal, environment } = context;
   const nemesis = flags.nemesis;
   return {
     async run() {
       let clusterInfo: ExternalCheckInfo | undefined;
       const options = {
-        ...params,
+        ...checkParams,
         signal,
         onProgress: progress.on,
         nemesis:

@@ -28,6 +28,18 @@ export type CheckOptions = {
   readonly hasCrashed?: (() => Promise<boolean>) | undefined;
 };
 
+/** The options that also apply to an external cluster. */
+export const commonCheckKeys = {
+  workload: true,
+  timeMs: true,
+  seed: true,
+  rate: true,
+  clients: true,
+  onProgress: true,
+  signal: true,
+  hasCrashed: true,
+} as const;
+
 /** All operations stay in memory until the history is checked. */
 const operationsMax = 5_000_000;
 const timeMsMin = 1_000;

@@ -2,12 +2,13 @@
 // check's keys are deleted afterward.
 import type { TimelineEvent } from '@corral/history-checker';
 import { ClusterError } from '@corral/kit';
-import { validateCheckOptions } from '../check/options.js';
+import { commonCheckKeys, validateCheckOptions } from '../check/options.js';
 import type { CheckOptions } from '../check/options.js';
 import { runCheck } from '../check/run.js';
 import type { CheckRun } from '../check/run.js';
 import { defaultWorkloads } from '../check/workloads.js';
 import type { WorkloadName } from '../check/workloads.js';
+import { withArgumentCheck } from '../ignored-arguments.js';
 import { validateCommand } from './validate-command.js';
 import type { ClusterInfo } from './resolve-cluster.js';
 import type { CommandOptions } from './command.js';
@@ -45,7 +46,27 @@ export type ExternalCheckRun = CheckRun & {
  * Throws `ClusterError` before writing anything if the cluster cannot be checked. Later errors are
  * returned in the result. `onStart` is called once all preconditions are met.
  */
-export async function checkEndpoints(
+export const checkEndpoints = withArgumentCheck(
+  'checkEndpoints',
+  [
+    {
+      endpoints: true,
+      api: true,
+      prefix: true,
+      ca: true,
+      cert: true,
+      key: true,
+      ciphers: true,
+      username: true,
+      password: true,
+    },
+    { ...commonCheckKeys, nemesis: { command: true, log: true, folder: true, environment: true } },
+    true,
+  ],
+  checkExternalCluster,
+);
+
+async function checkExternalCluster(
   access: ExternalClusterOptions,
   options: ExternalCheckOptions,
   onStart: (info: ExternalCheckInfo) => void = () => undefined,

@@ -11,3 +11,4 @@ export { readFromLaggingFollower } from '../check/sequences/lagging-follower.js'
 export { loseResponseToWorker } from '../check/sequences/lost-response.js';
 export { runSequence } from '../check/sequences/sequence.js';
 export type { Sequence, SequenceResult } from '../check/sequences/sequence.js';
+export { commonCheckKeys } from '../check/options.js';

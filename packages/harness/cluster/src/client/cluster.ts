@@ -11,12 +11,17 @@ import { ClusterError, backoff, hasErrorCode, systemClock } from '@corral/kit';
 import { checkNodeVersion } from '@corral/kit/needed-node';
 import type { ExportedCluster } from '@corral/export';
 import { checkRemovable } from '@corral/kit/internal';
-import { IdSequence, RecordingClient, SetWorkload } from '@corral/check/internal';
+import {
+  IdSequence,
+  RecordingClient,
+  SetWorkload,
+  checkMethodArguments,
+} from '@corral/check/internal';
 import type { SetWorkloadOptions } from '@corral/check/internal';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
 import { seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';
 import { Fleet } from './fleet/fleet.js';
-import type { HealTarget, NodeAction, InspectOptions } from '../model/runtime/runtime.js';
+import type { NodeAction, InspectOptions } from '../model/runtime/runtime.js';
 import { withValidators } from './dev/cluster-code.js';
 import { deployCode, fetchUpgradePlan, runUpgrade } from './rollouts.js';
 import type { DevOptions, UpgradeOptions } from './rollouts.js';
@@ -87,6 +92,10 @@ import { checkNewCluster, createCluster } from './create-cluster.js';
 import { explainSource, resolvePartialSpec } from './resolve-spec.js';
 import { applyUp, planUp, requireApplicable } from './up-changes.js';
 import { listJoinedContainers, rejoinContainers } from './client-network.js';
+import { clusterRules, clusterStaticRules, fleetRules, waiterRules } from './argument-rules.js';
+import { resolveHealTargets } from './heal-selection.js';
+import type { HealSelector } from './heal-selection.js';
+import { waitForAll } from '../daemon/controller/fault-errors.js';
 
 // Fail at import time on an outdated Node version. It cannot run a daemon, and would report a
 // running daemon as stopped.
@@ -94,6 +103,13 @@ const versionProblem = checkNodeVersion();
 if (versionProblem !== undefined) throw new ClusterError('E_UNSUPPORTED_SYSTEM', versionProblem);
 
 export class Cluster extends FaultShorthands {
+  static {
+    checkMethodArguments('Cluster', this, clusterStaticRules);
+    checkMethodArguments('cluster', this.prototype, clusterRules);
+    checkMethodArguments('waitFor', ServiceWaiter.prototype, waiterRules);
+    checkMethodArguments('fleet', Fleet.prototype, fleetRules);
+  }
+
   readonly name: string;
   /**
    * The cluster's events since this object was created. Updated after calls such as `act`, `inject`
@@ -110,6 +126,8 @@ export class Cluster extends FaultShorthands {
   nodeTimeoutMs: number | undefined;
   #workloads: readonly (Workload | SetWorkload)[] = [];
   readonly #workloadIds = new IdSequence();
+  /** `heal` accepts the IDs of these faults even after they have ended, for example through `forMs`. */
+  readonly #injectedIds = new Set<number>();
   #resetAt = -Infinity;
   readonly #faultProxy = new LazyFaultProxy((url) => killAsLeader(this, url));
   /**
@@ -430,7 +448,9 @@ export class Cluster extends FaultShorthands {
     });
     await this.#eventReader.syncTimeline(false);
     if (result?.reach !== undefined) this.reportReach(result.reach, options);
-    return result?.id === undefined ? undefined : result;
+    if (result?.id === undefined) return undefined;
+    this.#injectedIds.add(result.id);
+    return result;
   }
 
   /** Throws the error that `inject` would throw for a fault before it changes anything. */
@@ -455,18 +475,23 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Heals one fault, the faults of some nodes (such as `n1,n2`), or all faults. Killed nodes are
-   * restarted and paused nodes resume. Healing all faults includes those of `failNext`.
+   * Heals some faults, or the faults of some nodes. Killed nodes are restarted and paused nodes
+   * resume. Without an argument, heals all faults, including those of `failNext`. Throws ClusterError,
+   * and heals nothing, if the argument is undefined or names no fault or node.
    */
-  async heal(target: HealTarget = {}): Promise<ClusterStatus> {
-    const { node, id } = target;
-    // This comes first, so that a leader that a request fault is killing gets healed too.
-    if (node === undefined && id === undefined) await this.#faultProxy.heal();
-    const names =
-      node === undefined || node === clientEndpoint ? [node] : await this.#namesOf(node);
+  async heal(...args: readonly [selector?: HealSelector]): Promise<ClusterStatus> {
+    const targets = await resolveHealTargets(args.length === 0 ? {} : args[0], {
+      plan: () => this.plan,
+      resolveNames: (nodes) => this.#namesOf(nodes),
+      isKnownId: async (id) =>
+        this.#injectedIds.has(id) || (await this.faults()).some((fault) => fault.id === id),
+    });
+    // Heal request faults first. One of them may be killing the leader, and the calls below must heal that kill too.
+    if (targets.some(({ id, node }) => (id ?? node) === undefined)) await this.#faultProxy.heal();
     // The calls run concurrently, because a member that starts waits for a quorum.
-    const calls = names.map((name) => this.#daemon.call('heal', { ...target, node: name }));
-    const [first, ...others] = await withNodeTimeout(this, 'heal', Promise.all(calls));
+    const calls = targets.map((target) => this.#daemon.call('heal', target));
+    await withNodeTimeout(this, 'heal', waitForAll(calls));
+    const [first, ...others] = await Promise.all(calls);
     const status = first !== undefined && others.length === 0 ? first : await this.status();
     await this.#eventReader.syncTimeline(false);
     return status;

@@ -10,15 +10,17 @@ import type { InspectOptions } from '../model/runtime/runtime.js';
 
 export type FaultOptions = {
   /** The fault heals automatically after this time. */
-  readonly forMs?: number;
+  readonly forMs?: number | undefined;
   /** Receives what the fault reached and missed. Without it, each miss is printed on stderr once. */
-  readonly onReach?: (reach: FaultReach) => void;
+  readonly onReach?: ((reach: FaultReach) => void) | undefined;
 };
 
 type LinkFaultOptions = FaultOptions & {
   /** Makes a fault on a link of `client` include the node's ports from `publish`. */
   readonly published?: boolean | undefined;
 };
+
+type PartitionOptions = LinkFaultOptions & { readonly oneWay?: boolean };
 
 type UnitFaultOptions = FaultOptions & {
   /** Hits only this unit and its containers, and leaves the node running. */
@@ -48,7 +50,7 @@ export abstract class FaultShorthands {
     node: Targets,
     { unit, ...options }: UnitFaultOptions = {},
   ): Promise<FaultRecord | undefined> {
-    return this.inject(
+    return this.#injectWith(
       { kind: 'kill', node: toList(node), ...(unit !== undefined && { unit }) },
       options,
     );
@@ -59,7 +61,7 @@ export abstract class FaultShorthands {
     node: Targets,
     { unit, ...options }: UnitFaultOptions = {},
   ): Promise<FaultRecord | undefined> {
-    return this.inject(
+    return this.#injectWith(
       { kind: 'pause', node: toList(node), ...(unit !== undefined && { unit }) },
       options,
     );
@@ -70,7 +72,10 @@ export abstract class FaultShorthands {
     node: Targets,
     options: FaultOptions & { readonly seed?: number } = {},
   ): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'power-loss', node: toList(node), seed: options.seed }, options);
+    return this.#injectWith(
+      { kind: 'power-loss', node: toList(node), seed: options.seed },
+      options,
+    );
   }
 
   /** Makes each sync on a node take `delayMs`, which is approximate on a real disk. */
@@ -78,17 +83,20 @@ export abstract class FaultShorthands {
     node: Targets,
     options: FaultOptions & { readonly delayMs: number },
   ): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'disk', node: toList(node), delayMs: options.delayMs }, options);
+    return this.#injectWith(
+      { kind: 'disk', node: toList(node), delayMs: options.delayMs },
+      options,
+    );
   }
 
   /** Fails a node's writes with ENOSPC. */
   fillDisk(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'disk', node: toList(node), full: true }, options);
+    return this.#injectWith({ kind: 'disk', node: toList(node), full: true }, options);
   }
 
   /** Fails a node's writes with EIO. */
   failDisk(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'disk', node: toList(node), error: true }, options);
+    return this.#injectWith({ kind: 'disk', node: toList(node), error: true }, options);
   }
 
   /** Adds `offsetMs`, which may be negative, to the wall clock of Corral's programs on a node. */
@@ -96,7 +104,10 @@ export abstract class FaultShorthands {
     node: Targets,
     options: FaultOptions & { readonly offsetMs: number },
   ): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'clock', node: toList(node), offsetMs: options.offsetMs }, options);
+    return this.#injectWith(
+      { kind: 'clock', node: toList(node), offsetMs: options.offsetMs },
+      options,
+    );
   }
 
   /**
@@ -107,7 +118,7 @@ export abstract class FaultShorthands {
   async partition(
     a: string | readonly string[],
     b: string | readonly string[],
-    options: LinkFaultOptions & { readonly oneWay?: boolean } = {},
+    options: PartitionOptions = {},
   ): Promise<FaultRecord | undefined> {
     const [sideA, sideB] = await Promise.all([this.#resolveLinkEnds(a), this.#resolveLinkEnds(b)]);
     return this.#injectOnLinks(
@@ -151,7 +162,7 @@ export abstract class FaultShorthands {
       this.reportReach(reach, options);
     };
     const links = await this.#resolveLinks(from, to);
-    await this.#injectOnLinks({ kind: 'reset', links }, { ...options, onReach });
+    await this.#injectOnLinks({ kind: 'reset', links }, { published: options.published, onReach });
     return result;
   }
 
@@ -173,15 +184,18 @@ export abstract class FaultShorthands {
 
   /** Keeps the cluster leaderless while all members keep running, so that no write succeeds. */
   loseLeader(options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    return this.inject({ kind: 'no-leader' }, options);
+    return this.#injectWith({ kind: 'no-leader' }, options);
   }
 
   /** Partitions a node from all other nodes. */
-  async isolate(target: string, options: LinkFaultOptions = {}): Promise<FaultRecord | undefined> {
+  async isolate(target: string, options: PartitionOptions = {}): Promise<FaultRecord | undefined> {
     const node = await this.linkEnd(target);
     const { nodes } = await this.status({ units: false });
     const peers = nodes.map((peer) => peer.name).filter((name) => name !== node);
-    return this.partition([node], peers, options);
+    return this.#injectOnLinks(
+      { kind: 'cut', links: linksBetween([node], peers, options) },
+      options,
+    );
   }
 
   protected reportReach(reach: FaultReach, { onReach }: FaultOptions): void {
@@ -195,9 +209,14 @@ export abstract class FaultShorthands {
     process.stderr.write(`corral: warning: ${escapeControls(text)}\n`);
   }
 
+  /** Omits the shorthand's own options, which `inject` would report as ignored. */
+  #injectWith(spec: FaultSpec, { forMs, onReach }: FaultOptions): Promise<FaultRecord | undefined> {
+    return this.inject(spec, { forMs, onReach });
+  }
+
   #injectOnLinks(spec: LinkFault, options: LinkFaultOptions): Promise<FaultRecord | undefined> {
     const { published } = options;
-    return this.inject(published === undefined ? spec : { ...spec, published }, options);
+    return this.#injectWith(published === undefined ? spec : { ...spec, published }, options);
   }
 
   async #resolveLinks(

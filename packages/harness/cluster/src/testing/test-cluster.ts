@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { warnOfIgnored } from '@corral/check/internal';
 import { currentUserId } from '@corral/kit';
 import { Cluster } from '../client/cluster.js';
 import { removeAbandonedClusters } from '../client/garbage-collection.js';
@@ -28,6 +29,8 @@ export async function bootTestCluster(
   testSpec: TestSpec,
   environment: Environment,
 ): Promise<Cluster> {
+  if ('name' in testSpec)
+    warnOfIgnored('the cluster fixture', 'the option "spec.name": it chooses a random name');
   const name = `test-${randomBytes(4).toString('hex')}`;
   const resolved = await resolvePartialSpec('fixture', { ...testSpec, name }, environment);
   await removeAbandonedClusters(testHome);

@@ -74,7 +74,7 @@ export function abortWaitsOn(
       },
       status: (options) => cluster.status(options),
       inject: (fault, options) => cluster.inject(fault, options),
-      heal: (target) => cluster.heal(target),
+      heal: (...args) => cluster.heal(...args),
     },
     {
       get histories() {

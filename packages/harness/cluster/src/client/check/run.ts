@@ -13,6 +13,8 @@ import { parseFault } from '@corral/check';
 import { isLinkKind, isNodeKind, linkFaults, nodeFaults } from '@corral/check/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
+import { withArgumentCheck } from '@corral/check/internal';
+import { commonCheckKeys } from '@corral/check/internal/check';
 import { needsMachineControl } from '@corral/check/internal/faults';
 import type { Cluster } from '../cluster.js';
 import { findCrashes, readMemberLogs } from '../member-logs.js';
@@ -37,7 +39,13 @@ import { storeUnit } from '../../model/store-settings/store-unit.js';
  * Throws ClusterError if the cluster cannot be checked. Problems that occur later are reported in
  * the result. `onStart` is called once the preflight has passed.
  */
-export async function runCheck(
+export const runCheck = withArgumentCheck(
+  'runCheck',
+  [true, { ...commonCheckKeys, faults: true, api: true, loseQuorum: true }, true],
+  checkCluster,
+);
+
+async function checkCluster(
   cluster: Cluster,
   options: CheckOptions,
   onStart?: () => void,

@@ -1,0 +1,104 @@
+// Warns of the arguments and options that the library ignores, because test runners do not check
+// types. It never throws, so that a program with such a mistake keeps running.
+import { inspect } from 'node:util';
+import { escapeControls, nearestName } from '@corral/kit';
+
+/**
+ * Describes an argument or an option. `true` accepts any value, and `OptionKeys` describes an object
+ * of options. A function chooses between those, or returns the reason why the call ignores the value.
+ * Its `parent` is the object that has the option, or the call's arguments.
+ */
+type Rule<Value, Parent> =
+  | true
+  | OptionKeys<NonNullable<Value>>
+  | ((value: NonNullable<Value>, parent: Parent) => true | string | AnyKeys);
+
+/** The type checker requires a rule for every key of `Options`, and for no other. */
+export type OptionKeys<Options> = {
+  readonly [Key in keyof Required<Options>]: Rule<Options[Key], Partial<Options>>;
+};
+
+export type ArgumentRules<Args extends readonly unknown[]> = RulesOf<Required<Args>, Args>;
+type RulesOf<Values, Args> = { readonly [Index in keyof Values]: Rule<Values[Index], Args> };
+
+/** The type checker requires rules for every method of `Target`. */
+export type MethodRules<Target> = {
+  readonly [
+    Name in keyof Target & string as Target[Name] extends AnyFunction ? Name : never
+  ]: Target[Name] extends (...args: infer Args) => unknown ? ArgumentRules<Args> : never;
+};
+
+type AnyFunction = (...args: never[]) => unknown;
+type AnyKeys = Readonly<Record<string, unknown>>;
+
+const printedWarnings = new Set<string>();
+
+/** Wraps the methods of `target`. Warnings name them with `prefix`, such as `cluster`. */
+export function checkMethodArguments<Target extends object>(
+  prefix: string,
+  target: Target,
+  methods: NoInfer<MethodRules<Target>>,
+): void {
+  for (const [name, rules] of Object.entries<readonly unknown[]>(methods)) {
+    const value = wrap(`${prefix}.${name}`, Reflect.get(target, name) as AnyFunction, rules);
+    Object.defineProperty(target, name, { value, writable: true, configurable: true });
+  }
+}
+
+export function withArgumentCheck<Args extends readonly unknown[], Result>(
+  name: string,
+  rules: NoInfer<ArgumentRules<Args>>,
+  call: (...args: Args) => Result,
+): (...args: Args) => Result {
+  return wrap(name, call, rules);
+}
+
+/** Prints each warning only once, because a test may repeat a call many times. */
+export function warnOfIgnored(caller: string, what: string): void {
+  const text = `corral: warning: ${escapeControls(`${caller} ignores ${what}`)}\n`;
+  if (!printedWarnings.has(text)) process.stderr.write(text);
+  printedWarnings.add(text);
+}
+
+export function formatArgument(value: unknown): string {
+  return inspect(value, { depth: 0, breakLength: Infinity }).slice(0, 100);
+}
+
+function wrap<Call extends AnyFunction>(name: string, call: Call, rules: readonly unknown[]): Call {
+  return new Proxy(call, {
+    apply(target, receiver, args: unknown[]): unknown {
+      const ignored = args.flatMap((value, i) => {
+        const rule = rules[i] ?? `it takes ${rules.length === 0 ? 'none' : `only ${rules.length}`}`;
+        return listIgnored(value, rule, args, `argument ${i + 1}`, '');
+      });
+      for (const what of ignored) warnOfIgnored(`${name}()`, what);
+      return Reflect.apply(target, receiver, args);
+    },
+  });
+}
+
+/** `path` precedes the names of the value's own options, as in `spec.`. */
+function listIgnored(
+  value: unknown,
+  rule: unknown,
+  parent: object,
+  label: string,
+  path: string,
+): readonly string[] {
+  if (value === undefined) return [];
+  const keys: unknown =
+    typeof rule === 'function' ? Reflect.apply(rule, undefined, [value ?? {}, parent]) : rule;
+  if (keys === true) return [];
+  if (typeof keys === 'string') return [`${label}: ${keys}`];
+  const rules = new Map(Object.entries(keys as AnyKeys));
+  const names = [...rules.keys()];
+  const expected = `its options are ${names.join(', ')}`;
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    return [`${label}: ${formatArgument(value)} is not an object; ${expected}`];
+  return Object.entries(value).flatMap(([key, option]: [string, unknown]) => {
+    const nearest = rules.has(key) ? undefined : nearestName(key, names);
+    const optionRule =
+      rules.get(key) ?? (nearest === undefined ? expected : `did you mean "${nearest}"?`);
+    return listIgnored(option, optionRule, value, `the option "${path}${key}"`, `${path}${key}.`);
+  });
+}

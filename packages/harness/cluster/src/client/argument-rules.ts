@@ -1,0 +1,209 @@
+// Lists the arguments and options that the library's methods use, so that they can warn of any other.
+import { isLinkKind, isNodeKind } from '@corral/check/faults';
+import type { FaultSpec, WorkloadOptions } from '@corral/check';
+import { isClusterKind, listParameters } from '@corral/check/internal/faults';
+import type { MethodRules, OptionKeys, WaitOptions } from '@corral/check/internal';
+import type { ClusterSpec } from '../model/plan/cluster-plan.js';
+import type { UpOptions } from '../model/planner/up-options.js';
+import type { InspectOptions } from '../model/runtime/runtime.js';
+import type { FaultOptions } from './fault-shorthands.js';
+import type { Fleet } from './fleet/fleet.js';
+import type { UpgradeOptions } from './rollouts.js';
+import type { ServiceWaiter } from './services/service-waiter.js';
+import type { ClientOptions } from './store-clients.js';
+
+const spec: OptionKeys<ClusterSpec> = {
+  name: true,
+  runtime: true,
+  isBare: true,
+  central: true,
+  workers: true,
+  cloudConfigs: true,
+  preset: true,
+  kept: true,
+  store: true,
+  enableV3: true,
+  failover: true,
+  outsideEtcd: true,
+  set: true,
+  from: true,
+  ports: true,
+  devCodeDir: true,
+  publish: true,
+  mount: true,
+  disk: true,
+  loadImage: true,
+  clusterFile: true,
+  memberPorts: { client: true, peer: true },
+  ignoreUnknown: true,
+  openDoors: true,
+};
+
+const up: OptionKeys<Omit<UpOptions, 'spec'>> = {
+  home: true,
+  onProgress: true,
+  signal: true,
+  pull: true,
+  keepOnFailure: true,
+  isTemporary: true,
+  environment: true,
+};
+
+const inspect: OptionKeys<InspectOptions> = {
+  units: true,
+  fresh: true,
+  asTold: true,
+  pidOf: () => "the status always has the PID of a node's etcd",
+};
+
+const workload: OptionKeys<WorkloadOptions> = {
+  clients: true,
+  keys: true,
+  watchers: true,
+  leaseTtlSeconds: (_, { keys }) => keys === 'lock' || "it needs keys: 'lock'",
+  mix: true,
+  rate: true,
+  seed: true,
+  through: true,
+  directory: true,
+  api: true,
+  timeoutMs: true,
+  probeTimeoutMs: (_, { through }) => through !== undefined || 'it needs "through"',
+};
+
+const fault: OptionKeys<FaultOptions> = { forMs: true, onReach: true };
+const linkFault = { ...fault, published: true } as const;
+const resetFault: OptionKeys<FaultOptions> = {
+  ...fault,
+  forMs: (forMs) => forMs === 0 || 'a reset is over at once',
+};
+const client: OptionKeys<ClientOptions> = { role: true, node: true, timeoutMs: true };
+const wait: OptionKeys<WaitOptions> = { within: true, signal: true };
+const upgrade: OptionKeys<UpgradeOptions> = {
+  to: true,
+  from: true,
+  onProgress: true,
+  signal: true,
+  pull: true,
+};
+
+const callback = (value: unknown) => typeof value === 'function' || 'it must be a function';
+
+/** `Cluster` passes this table and the next to `checkMethodArguments`, whose types keep them complete. */
+export const clusterStaticRules = {
+  up: [{ ...up, spec: { ...spec, config: true } }],
+  ensure: [{ ...up, spec }],
+  check: [true, spec, true],
+  attach: [true, true],
+  list: [true],
+} as const;
+
+export const clusterRules = {
+  checkSame: [spec],
+  pageFile: [],
+  start: [callback, true],
+  replaceOutdatedDaemon: [callback],
+  stop: [callback],
+  down: [],
+  isRunning: [],
+  status: [inspect],
+  watch: [{ after: true, signal: true }],
+  events: [true],
+  resolve: [true, inspect],
+  resolveAll: [true],
+  linkEnd: [true],
+  act: [true, true, callback],
+  inject: [
+    listFaultKeys,
+    (_: unknown, [request]: readonly [FaultSpec | undefined, unknown?]) =>
+      request?.kind === 'reset' ? resetFault : fault,
+  ],
+  checkFault: [listFaultKeys],
+  faults: [],
+  heal: [true],
+  reset: [{ user: true }],
+  contents: [],
+  settle: [{ lost: true, withinMs: true, signal: true }],
+  addNode: [
+    true,
+    { cloudConfig: true, ignoreUnknown: true, user: true, onProgress: true, signal: true },
+  ],
+  moveLeader: [true],
+  metric: [true, true, true],
+  dev: [
+    {
+      component: true,
+      text: true,
+      nodes: true,
+      inspect: true,
+      bootLater: true,
+      onProgress: true,
+      signal: true,
+    },
+  ],
+  upgrade: [upgrade],
+  upgradePlan: [upgrade],
+  removeNode: [true, callback, { user: true }],
+  endpoints: [true],
+  witnessed: [],
+  failNext: [true, true, true],
+  client: [client],
+  etcd3: [{ ...client, username: true, password: true }],
+  // A workload for the user's service rejects unknown options itself.
+  workload: [
+    (options: unknown) => 'add' in Object(options) || 'read' in Object(options) || workload,
+  ],
+  recordingClient: [{ apis: true }],
+  fleet: [],
+  exec: [true, true, { input: true, timeoutMs: true }],
+  published: [true, true],
+  access: [true, true],
+  runHere: [true, true, true],
+  exported: [{ store: true }],
+  exportData: [{ folder: true, store: true, isAlone: true, signal: true }, true],
+  keeperLog: [true],
+  kill: [true, { ...fault, unit: true }],
+  pause: [true, { ...fault, unit: true }],
+  powerLoss: [true, { ...fault, seed: true }],
+  slowDisk: [true, { ...fault, delayMs: true }],
+  fillDisk: [true, fault],
+  failDisk: [true, fault],
+  shiftClock: [true, { ...fault, offsetMs: true }],
+  partition: [true, true, { ...linkFault, oneWay: true }],
+  slow: [true, true, { ...linkFault, delayMs: true, jitterMs: true, bytesPerSecond: true }],
+  refuse: [true, true, linkFault],
+  resetConnections: [true, true, { onReach: true, published: true }],
+  drop: [true, true, { ...linkFault, lossRatio: true }],
+  loseLeader: [fault],
+  isolate: [true, { ...linkFault, oneWay: true }],
+} as const;
+
+export const waiterRules: MethodRules<ServiceWaiter> = {
+  leader: [{ ...wait, not: true }],
+  roles: [wait],
+  healthy: [wait],
+  converged: [{ ...wait, api: true }],
+  until: [true, true, wait],
+  unit: [true, { ...wait, nodes: true, state: true }],
+  port: [true, true, wait],
+};
+
+export const fleetRules: MethodRules<Fleet> = {
+  status: [true],
+  unit: [true],
+  nodeOf: [true],
+  submit: [true, true],
+  start: [true, true],
+  stop: [true],
+  destroy: [true],
+  waitFor: [true, true, wait],
+};
+
+/** `parseFault` rejects an unknown kind, and a `unit` or `published` that does not fit the kind. */
+function listFaultKeys({ kind }: FaultSpec): true | Readonly<Record<string, true>> {
+  if (isClusterKind(kind)) return { kind: true };
+  if (!isNodeKind(kind) && !isLinkKind(kind)) return true;
+  const targetKeys = isNodeKind(kind) ? ['node', 'on', 'unit'] : ['links', 'published'];
+  const keys = ['kind', ...targetKeys, ...listParameters(kind).map(([name]) => name)];
+  return Object.fromEntries(keys.map((key) => [key, true]));
+}

@@ -1,0 +1,87 @@
+// Reads the argument of `Cluster.heal`. An argument that names nothing is an error, because healing
+// everything instead would let a test pass without the faults that it meant to keep.
+import type { FaultRecord } from '@corral/check';
+import { clientEndpoint } from '@corral/check/faults';
+import { formatArgument, warnOfIgnored } from '@corral/check/internal';
+import { ClusterError } from '@corral/kit';
+import type { ClusterPlan } from '../model/plan/cluster-plan.js';
+import type { HealTarget } from '../model/runtime/runtime.js';
+import type { NodeStatus } from '../model/status/status.js';
+
+/** A fault or its ID, or nodes as for `corral fault heal`, such as `w1`, `n1,n2`, `leader` or `client`. */
+type Selector = HealTarget | FaultRecord | number | string | Pick<NodeStatus, 'name'> | undefined;
+
+export type HealSelector = Selector | readonly Selector[];
+
+type HealContext = {
+  readonly plan: () => ClusterPlan;
+  readonly resolveNames: (targets: string) => Promise<readonly string[]>;
+  /** Whether the fault is active, or is known to have ended. */
+  readonly isKnownId: (id: number) => Promise<boolean>;
+};
+
+/**
+ * Returns a target for each call to the daemon, in which `{}` stands for all faults. Throws
+ * ClusterError E_CONFIG or E_UNKNOWN_NODE.
+ */
+export async function resolveHealTargets(
+  selector: unknown,
+  context: HealContext,
+): Promise<readonly HealTarget[]> {
+  const selectors: readonly unknown[] = Array.isArray(selector) ? selector : [selector];
+  const targets = await Promise.all(selectors.map((item) => toTarget(item, context)));
+  if (targets.some(({ id, node }) => id === undefined && node === undefined)) return [{}];
+  const ids = new Set(targets.flatMap(({ id }) => id ?? []));
+  const ends = targets.flatMap(({ node }) => node?.split(',') ?? []);
+  const nodes = ends.filter((end) => end !== clientEndpoint);
+  const names = [
+    ...(nodes.length > 0 ? await context.resolveNames(nodes.join(',')) : []),
+    ...(ends.includes(clientEndpoint) ? [clientEndpoint] : []),
+  ];
+  return [...[...ids].map((id) => ({ id })), ...names.map((node) => ({ node }))];
+}
+
+async function toTarget(selector: unknown, { plan, isKnownId }: HealContext): Promise<HealTarget> {
+  if (typeof selector !== 'string' && typeof selector !== 'number') return readObject(selector);
+  const text = String(selector);
+  const digits = /^#?(\d+)$/.exec(text)?.[1];
+  if (digits !== undefined) {
+    if (await isKnownId(Number(digits))) return { id: Number(digits) };
+    throw new ClusterError(
+      'E_CONFIG',
+      `cannot heal ${text}: no active fault has that ID; faults() lists the active ones`,
+    );
+  }
+  if (typeof selector === 'number') throw createSelectorError(selector);
+  return text === 'all' && plan().nodes.every(({ name }) => name !== text) ? {} : { node: text };
+}
+
+function readObject(selector: unknown): HealTarget {
+  // A promise has no keys, and must not pass for `{}`.
+  if (Object.prototype.toString.call(selector) !== '[object Object]')
+    throw createSelectorError(selector);
+  const fields = selector as Readonly<Record<string, unknown>>;
+  const { id, node, name, spec } = fields;
+  const keys = Object.keys(fields);
+  if (id === undefined && node === undefined) {
+    if (typeof name === 'string') return { node: name };
+    // `{ id: fault?.id }` means one fault, whereas `{ id, node }` passes on an optional selection.
+    if (['', 'id,node'].includes(keys.sort().join())) return {};
+  }
+  const target = Number.isSafeInteger(id)
+    ? { id: Number(id) }
+    : id === undefined && typeof node === 'string' && { node };
+  if (target === false) throw createSelectorError(selector);
+  const isFaultRecord = spec !== undefined;
+  const ignored = keys.filter((key) => !(key in target) && fields[key] !== undefined);
+  for (const key of isFaultRecord ? [] : ignored)
+    warnOfIgnored('cluster.heal()', `the option "${key}": it takes either "id" or "node"`);
+  return target;
+}
+
+function createSelectorError(selector: unknown): ClusterError {
+  return new ClusterError(
+    'E_CONFIG',
+    `cannot heal ${formatArgument(selector)}: expected a fault, its ID, a node, or a list of those; to heal all faults, call heal() without an argument`,
+  );
+}

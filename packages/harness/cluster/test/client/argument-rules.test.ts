@@ -1,0 +1,134 @@
+// Tests that the library warns of the options and arguments that it ignores, and of no others.
+import { checkEndpoints } from '@corral/check/check';
+import { linksBetween } from '@corral/check';
+import { expect, it } from 'vitest';
+import { runCheck } from '../../src/client/check/run.js';
+import { Cluster } from '../../src/client/cluster.js';
+import { bootTestCluster } from '../../src/testing/test-cluster.js';
+import { callUnchecked, createMemoryCluster } from '../support/memory-cluster.js';
+
+const links = linksBetween(['n1'], ['n2']);
+const service = { add: () => Promise.resolve(), read: () => Promise.resolve([]) };
+
+it.for([
+  ['pause', ['n1', { forMS: 5 }], 'the option "forMS": did you mean "forMs"?'],
+  ['kill', ['n1', { seed: 1 }], 'the option "seed": its options are forMs, onReach, unit'],
+  ['kill', ['n1', 'n2'], "argument 2: 'n2' is not an object; its options are forMs,"],
+  ['pause', ['n1', ['n2']], "argument 2: [ 'n2' ] is not an object"],
+  ['loseLeader', [5_000], 'argument 1: 5000 is not an object'],
+  ['fillDisk', ['n1', { unit: 'a' }], 'the option "unit"'],
+  ['slow', ['n1', 'n2', { delayMs: 1, oneWay: false }], 'the option "oneWay"'],
+  ['refuse', ['n1', 'n2', {}, 5], 'argument 4: it takes only 3'],
+  ['resetConnections', ['n1', 'n2', { forMs: 5 }], 'the option "forMs"'],
+  ['inject', [{ kind: 'reset', links }, { forMs: 5 }], 'the option "forMs": a reset is over'],
+  ['inject', [{ kind: 'kill', node: 'n1', forMs: 5 }], 'the option "forMs": its options are kind'],
+  ['inject', [{ kind: 'cut', links, delayMs: 5 }], 'the option "delayMs"'],
+  ['inject', [{ kind: 'no-leader', node: 'n1' }], 'the option "node"'],
+  ['faults', ['n1'], 'argument 1: it takes none'],
+  ['heal', ['n1', 'n2'], 'argument 2: it takes only 1'],
+  ['status', [{ pidOf: 'a' }], 'the option "pidOf": the status always has'],
+  ['workload', [{ client: 2 }], 'the option "client": did you mean "clients"?'],
+  ['workload', [{ leaseTtlSeconds: 2 }], `the option "leaseTtlSeconds": it needs keys: 'lock'`],
+  ['workload', [{ probeTimeoutMs: 2 }], 'the option "probeTimeoutMs": it needs "through"'],
+  ['replaceOutdatedDaemon', [{}], 'argument 1: it must be a function'],
+] as const)('cluster.%s(...%j) succeeds with a warning', async ([method, args, warning]) => {
+  const { cluster, warnings } = await createMemoryCluster();
+
+  await callUnchecked(cluster, method, ...args);
+
+  expect(warnings).toEqual([
+    expect.stringContaining(`corral: warning: cluster.${method}() ignores ${warning}`),
+  ]);
+});
+
+it('warns only once of a repeated mistake, and still injects the fault', async () => {
+  const { cluster, warnings, states } = await createMemoryCluster();
+
+  for (const node of ['n1', 'n2']) await callUnchecked(cluster, 'kill', node, { duration: 1 });
+
+  expect(warnings).toHaveLength(1);
+  expect(states()).toBe('killed killed running running');
+});
+
+it('also checks waits, commands, specs and checks', async () => {
+  const { cluster, home, warnings } = await createMemoryCluster();
+  const invalidSpec = { config: `${home}/missing.yaml` };
+
+  await callUnchecked(cluster.waitFor, 'healthy', { timeout: 5 });
+  // These calls fail before they reach a node, but after their arguments were checked.
+  await Promise.allSettled([
+    callUnchecked(cluster.fleet(), 'waitFor', 'a', 'no state', { whithin: 1 }),
+    callUnchecked(cluster, 'exec', 'n9', 'true', { timeout: 5 }),
+    callUnchecked(Cluster, 'up', { home, central: 1, spec: { ...invalidSpec, worker: 1 } }),
+    callUnchecked({ bootTestCluster }, 'bootTestCluster', { ...invalidSpec, name: 'a' }, {}),
+    callUnchecked({ runCheck }, 'runCheck', cluster, { time: 1 }),
+    callUnchecked({ checkEndpoints }, 'checkEndpoints', {}, { faults: ['kill'] }),
+  ]);
+
+  expect(warnings.map((text) => text.split(': ')[2])).toEqual([
+    'waitFor.healthy() ignores the option "timeout"',
+    'fleet.waitFor() ignores the option "whithin"',
+    'cluster.exec() ignores the option "timeout"',
+    'Cluster.up() ignores the option "central"',
+    'Cluster.up() ignores the option "spec.worker"',
+    'the cluster fixture ignores the option "spec.name"',
+    'runCheck() ignores the option "time"',
+    'checkEndpoints() ignores the option "faults"',
+  ]);
+});
+
+it('does not warn of options that apply, or that are undefined', async () => {
+  const { cluster, warnings } = await createMemoryCluster();
+
+  await cluster.waitFor.leader({ not: 'n1', within: 1 }).catch(() => undefined);
+  await cluster.waitFor.converged({ api: 'v2', within: 1 }).catch(() => undefined);
+  await cluster.inject({ kind: 'reset', links }, { forMs: 0 });
+  await callUnchecked(cluster, 'inject', { kind: 'clock', on: 'n1', offsetMs: 1 });
+  await cluster.replaceOutdatedDaemon(() => undefined);
+  await callUnchecked(cluster, 'pause', 'n1', { other: undefined }, undefined);
+  cluster.workload({ keys: 'lock', api: 'v3', leaseTtlSeconds: 3 });
+  cluster.workload({ through: ['n1'], probeTimeoutMs: 1 });
+  cluster.workload(service);
+
+  expect(warnings).toEqual([]);
+});
+
+const options = { forMs: 1_000 };
+const forward = [{ from: 'n1', to: 'n2' }];
+
+it.for([
+  ['kill', [['n1', 'leader'], options], { kind: 'kill', node: 'n1,n2' }],
+  ['pause', ['w1', { ...options, unit: 'a' }], { kind: 'pause', node: 'w1', unit: 'a.service' }],
+  ['powerLoss', ['n1', { ...options, seed: 7 }], { kind: 'power-loss', node: 'n1', seed: 7 }],
+  ['slowDisk', ['n1', { ...options, delayMs: 7 }], { kind: 'disk', node: 'n1', delayMs: 7 }],
+  ['fillDisk', ['n1', options], { kind: 'disk', node: 'n1', full: true }],
+  ['failDisk', ['n1', options], { kind: 'disk', node: 'n1', error: true }],
+  ['shiftClock', ['n1', { ...options, offsetMs: 7 }], { kind: 'clock', node: 'n1', offsetMs: 7 }],
+  ['partition', ['n1', 'leader', options], { kind: 'cut', links }],
+  ['partition', ['n1', 'n2', { ...options, oneWay: true }], { kind: 'cut', links: forward }],
+  ['refuse', ['n1', 'n2', options], { kind: 'refuse', links: forward }],
+  [
+    'slow',
+    ['n1', 'n2', { ...options, delayMs: 1, jitterMs: 2, bytesPerSecond: 3_000 }],
+    { kind: 'slow', links: forward, delayMs: 1, jitterMs: 2, bytesPerSecond: 3_000 },
+  ],
+  [
+    'drop',
+    ['n1', 'n2', { ...options, lossRatio: 0.5 }],
+    { kind: 'drop', links: forward, lossRatio: 0.5 },
+  ],
+  ['loseLeader', [options], { kind: 'no-leader' }],
+  [
+    'isolate',
+    ['leader', options],
+    { kind: 'cut', links: linksBetween(['n2'], ['n1', 'n3', 'w1']) },
+  ],
+] as const)('cluster.%s(...%j) applies all its options', async ([method, args, spec]) => {
+  const { cluster, clock, faults, warnings } = await createMemoryCluster({ runtime: 'docker' });
+
+  await callUnchecked(cluster, method, ...args);
+
+  const until = new Date(clock.wallTime() + options.forMs).toISOString();
+  expect(faults.list()).toEqual([expect.objectContaining({ spec, until })]);
+  expect(warnings).toEqual([]);
+});
