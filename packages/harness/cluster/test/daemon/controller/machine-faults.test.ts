@@ -244,7 +244,8 @@ describe('a power loss', () => {
     await expect(inject({ kind: 'power-loss', node: 'n1,n2' })).rejects.toThrow('cannot kill');
 
     expect(node('n2').machine.seeds).toEqual([]);
-    expect(controller.faults.list()).toMatchObject([{ losses: [{ node: 'n1' }] }]);
+    expect(node('n1').machine.seeds).toHaveLength(1);
+    expect(controller.faults.list()).toEqual([]);
   });
 
   it('touches no disk before all nodes are dead', async () => {
