@@ -76,9 +76,9 @@ export async function runMutationCommand(
 }
 
 /**
- * Mutation-tests all files in one run. Each file that has new survivors or outdated accepted
- * entries is then retested on its own. This is needed because with many files instrumented, long
- * tests hit the step limit before they finish.
+ * Mutation-tests all files in one run. With many files instrumented, long tests may hit the step
+ * limit before they finish. In that case, each file that has new survivors or outdated accepted
+ * entries is retested on its own.
  */
 async function testAllFiles(
   files: readonly string[],
@@ -86,7 +86,7 @@ async function testAllFiles(
   getAccepted: (file: string) => readonly AcceptedSurvivor[],
 ): Promise<MutationReport> {
   const combined = await runMutationTests(files, options);
-  if (files.length === 1) return combined;
+  if (files.length === 1 || !combined.hitStepLimit) return combined;
   const unresolvedFiles = files.filter((file) => {
     const survivors = combined.survivors.filter((mutation) => mutation.file === file);
     const keys = new Set(survivors.map(mutationKey));
@@ -103,7 +103,7 @@ async function testAllFiles(
   ];
   for (const file of unresolvedFiles) results.push(await runMutationTests([file], options));
   return {
-    testedCount: combined.testedCount,
+    ...combined,
     survivors: results.flatMap(({ survivors }) => survivors),
     unreliableTests: [...new Set(results.flatMap(({ unreliableTests }) => unreliableTests))],
     killed: results.flatMap(({ killed }) => killed),

@@ -23,6 +23,8 @@ export type MutationReport = {
    */
   readonly unreliableTests: readonly string[];
   readonly killed: readonly (Kill & { readonly mutation: FileMutation })[];
+  /** Whether a test was stopped at the step limit, so that it could not detect later effects. */
+  readonly hitStepLimit: boolean;
 };
 
 export type MutationOptions = {
@@ -93,6 +95,7 @@ export async function runMutationTests(
     const visited = new Set(reliable.flatMap((test) => [...test.reached, ...test.visited]));
     return {
       testedCount: reached.size,
+      hitStepLimit: reliable.some(({ isOver }) => isOver),
       survivors: [
         ...labeled.filter(({ id }) => reached.has(id) && !killed.has(id)),
         ...findUnreachedLines(labeled, visited),
