@@ -7,7 +7,7 @@ import { Readable, Writable } from 'node:stream';
 import { chooseRuntime } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
 import { runCommand } from '../src/program.js';
-import type { InterruptNotice } from '../src/context/context.js';
+import type { Context, InterruptNotice } from '../src/context/context.js';
 import type { Terminal } from '../src/context/terminal.js';
 
 export type RunResult = {
@@ -38,22 +38,33 @@ export function createTempHome(onCleanup: (cleanup: () => void) => void): string
   return home;
 }
 
+export type InProcessOptions = {
+  readonly home: string;
+  /** Defaults to `home`. */
+  readonly cwd?: string;
+  readonly environment?: Record<string, string>;
+  readonly terminal?: Partial<Terminal>;
+  readonly ask?: (question: string) => Promise<string>;
+  readonly signal?: AbortSignal;
+  readonly stdin?: Buffer;
+  readonly onLeave?: (notice: InterruptNotice | undefined) => void;
+  readonly onStdout?: (text: string) => void;
+  readonly onStderr?: (text: string) => void;
+};
+
 export async function runInProcess(
   args: readonly string[],
-  options: {
-    readonly home: string;
-    /** Defaults to `home`. */
-    readonly cwd?: string;
-    readonly environment?: Record<string, string>;
-    readonly terminal?: Partial<Terminal>;
-    readonly ask?: (question: string) => Promise<string>;
-    readonly signal?: AbortSignal;
-    readonly stdin?: Buffer;
-    readonly onLeave?: (notice: InterruptNotice | undefined) => void;
-    readonly onStdout?: (text: string) => void;
-    readonly onStderr?: (text: string) => void;
-  },
+  options: InProcessOptions,
 ): Promise<RunResult> {
+  const { context, readOutput } = createContext(options);
+  return { code: await runCommand(args, context), ...readOutput() };
+}
+
+/** Creates the context of a command that runs in this process, and captures what it prints. */
+export function createContext(options: InProcessOptions): {
+  readonly context: Context;
+  readonly readOutput: () => Omit<RunResult, 'code'>;
+} {
   let stdout = '';
   let stderr = '';
   const collect = (append: (text: string) => void): Writable =>
@@ -63,7 +74,7 @@ export async function runInProcess(
         done();
       },
     });
-  const code = await runCommand(args, {
+  const context: Context = {
     ends: {
       stdin: options.stdin === undefined ? undefined : Readable.from([options.stdin]),
       stdout: collect((text) => (stdout += text)),
@@ -90,8 +101,8 @@ export async function runInProcess(
     },
     home: options.home,
     signal: options.signal ?? new AbortController().signal,
-  });
-  return { code, stdout, stderr };
+  };
+  return { context, readOutput: () => ({ stdout, stderr }) };
 }
 
 const bin = join(import.meta.dirname, '../bin/corral.js');

@@ -88,10 +88,7 @@ export async function selectCluster(
 ): Promise<Cluster> {
   const explicit = explicitName(argument, options);
   if (explicit !== undefined) {
-    // A cluster whose state directory was lost may still exist in Docker.
-    if (!Cluster.list(context.home).includes(explicit)) {
-      await recoverClusters(context.home, context.environment);
-    }
+    await recoverIfUnknown(explicit, context);
     if (explicit === 'default') await warnOfUnnamedHints(options, context);
     return Cluster.attach(context.home, explicit);
   }
@@ -240,11 +237,15 @@ function explicitName(argument: string | undefined, options: CommonOptions): str
   return argument ?? name;
 }
 
+/** A cluster whose state directory was lost may still exist in Docker. */
+async function recoverIfUnknown(name: string, { home, environment }: Context): Promise<void> {
+  if (!Cluster.list(home).includes(name)) await recoverClusters(home, environment);
+}
+
 async function chooseName(context: Context): Promise<Choice> {
   const fromEnvironment = context.environment[nameVariable] ?? '';
   if (fromEnvironment !== '') {
-    if (listSelectableClusters(context).length === 0)
-      await recoverClusters(context.home, context.environment);
+    await recoverIfUnknown(fromEnvironment, context);
     return { name: fromEnvironment, reason: nameVariable };
   }
   const { project, names } = await findCandidates(context);
