@@ -128,6 +128,24 @@ it.each(['shop', '.'])(
   },
 );
 
+it("names the project of a cluster that has the name in this project's file", async () => {
+  const { at, corral } = createProjects({ clusters: { shop: blog } });
+
+  const { stderr } = await corral('stop');
+
+  expect(stderr).toContain(`; "shop" was created from ${at(blog)}`);
+  expect(stderr).toMatch(/fix +corral up\n/);
+});
+
+it('does not blame another project for a temporary cluster from its own file', async () => {
+  const { corral } = createProjects({
+    files: { [shop]: 'name: temporary' },
+    clusters: { temporary: shop },
+  });
+
+  expect((await corral('stop')).stderr).not.toContain('"temporary" was created from');
+});
+
 it('removes no other cluster when down --if-exists is repeated', async () => {
   const { home, select } = createProjects();
   await select('down', '--if-exists');
@@ -237,6 +255,17 @@ describe('a project at a new path', () => {
     renameSync(at('shop'), at('new'));
 
     expect(await select('stop')).toBe('shop');
+  });
+
+  it('is pointed out when its cluster is selected', async () => {
+    const { at, options, corral } = createProjects(layout);
+    const { stderr } = await runInProcess(['stop'], { ...options, cwd: at('shop') });
+    renameSync(at('shop'), at('new'));
+
+    expect(stderr).toContain('cluster "shop" (from corral.yaml)\n');
+    expect((await corral('stop')).stderr).toContain(
+      'which has moved; to update its paths: corral up',
+    );
   });
 
   it('does not lose its cluster to a new checkout at the old path, or to another file', async () => {

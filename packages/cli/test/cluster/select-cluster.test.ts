@@ -270,6 +270,15 @@ describe('a name', () => {
   });
 });
 
+it('takes an argument for a node if any node of any cluster has that name', async () => {
+  const { home, context } = await createClusters({ w1: stopped, shop: stopped });
+  const { plan } = new Cluster(home, 'shop');
+  const nodes = ['n1', 'w1'].map((name) => ({ ...plan.nodes[0], name }));
+  writeFileSync(join(home, 'clusters/shop/plan.json'), JSON.stringify({ ...plan, nodes }));
+
+  expect(extractClusterName(['w1'], {}, context)).toStrictEqual({ rest: ['w1'], options: {} });
+});
+
 describe('a cluster whose state directory was lost', () => {
   it.each<[string, Record<string, FakeCluster>, Setup, string?]>([
     ['its name', { a: lost, b: stopped }, {}, 'a'],
