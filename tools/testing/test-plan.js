@@ -251,6 +251,7 @@ export const gateTests = [
   'packages/harness/cluster/test/nodes/machine/power-loss',
   'packages/harness/cluster/test/nodes/process/',
   'packages/harness/cluster/test/nodes/runtimes',
+  'packages/try/test-environment/test/etcd-protocol/store-and-hold',
   // The installed package.
   'e2e/tests/install/corral',
   'e2e/tests/install/npm-package',

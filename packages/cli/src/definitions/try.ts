@@ -47,8 +47,8 @@ Examples:
   corral try --kubernetes -- go test ./controllers/...
 
 Exit codes:
-  0  every fault was survived, or its error was propagated to the test;
-     or this shard has no fault to try
+  0  every fault was survived or undecided, or its error was propagated to
+     the test; or this shard has no fault to try
   1  the tests fail without faults, or never connect to the cluster
   6  some runs need review, or too few faults produced a result
   9  there is a finding that is not accepted in corral-try.json`;

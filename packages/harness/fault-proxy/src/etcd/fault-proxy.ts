@@ -70,6 +70,11 @@ export class FaultProxy {
     return this.#run.requests;
   }
 
+  /** Why `seen` lacks the messages of a stream, as a clause for the user. Undefined if it lacks none. */
+  get unrecordedStream(): string | undefined {
+    return this.#run.unrecordedStream;
+  }
+
   /**
    * The outage that a `late-start` or `unavailable` fault caused, or undefined if none has started.
    * For `late-start`, `from` is the time of the first connection attempt, in milliseconds since

@@ -50,6 +50,24 @@ it.each(sizes)('inspects a gRPC request only up to the limit (%i MiB)', (size, i
   expect(run.requests).toHaveLength(inspectedCount);
 });
 
+it.each([
+  ['watch', 1, false],
+  ['watch', 65, true],
+  ['range', 65, false],
+] as const)(
+  'knows whether it still inspects a %s call after %i MiB of one response',
+  (name, size, isUninspected) => {
+    const { run, head } = createRun('/');
+    const stream = new GrpcStream(1, name, createCallObserver(name, run, head), 'application/grpc');
+
+    // This prefix announces a message of 80 MiB.
+    stream.onResponseData(Buffer.from([0, 5, 0, 0, 0]));
+    sendMebibytes(size, (chunk) => stream.onResponseData(chunk));
+
+    expect(stream.isUninspectedStream).toBe(isUninspected);
+  },
+);
+
 it.each(sizes)('decompresses a message only up to the limit (%i MiB)', (size, inspectedCount) => {
   const message = gzipSync(Buffer.alloc(size * 2 ** 20), { level: 1 });
 

@@ -35,10 +35,12 @@ it('forwards WebSocket bytes unchanged after the 101 response, including those i
   const upgradeResponse = 'HTTP/1.1 101 Switching Protocols\r\n\r\n\x81\x02{}';
 
   client.emit('data', Buffer.from(upgradeRequest, 'latin1'));
+  expect(run.unrecordedStream).toBeUndefined();
   member.emit('data', Buffer.from(upgradeResponse, 'latin1'));
   client.emit('data', Buffer.from('\x81\x80mask', 'latin1'));
   member.emit('data', Buffer.from('\x88\x00', 'latin1'));
 
   expect(received.get(member)).toBe(`${upgradeRequest}\x81\x80mask`);
   expect(received.get(client)).toBe(`${upgradeResponse}\x88\x00`);
+  expect(run.unrecordedStream).toBe('a client used a WebSocket, whose messages are not recorded');
 });

@@ -2,6 +2,7 @@
 // and a test command whose output those steps need.
 import { basename } from 'node:path';
 import { systemClock } from '@corral/kit';
+import { observeKeys } from '../runs/final-state.js';
 import type { RunOptions, RunResult } from '../runs/test-environment.js';
 import type { ShimCall } from '../wrapper/shim-server.js';
 import { formatCall } from '../wrapper/wrapper.js';
@@ -80,8 +81,10 @@ export async function runWithoutFaults(
  * Whether steps of a wrapper did more than check or empty the store. They may then prepare data or start a service
  * for the tests, or be tests themselves.
  */
-export function usesStore({ hasOwnServer, store, seen: requests, usesDirect }: RunResult): boolean {
-  if (hasOwnServer === true || (store === undefined ? usesDirect === true : store.length > 0))
-    return true;
+export function usesStore(run: RunResult): boolean {
+  const { hasOwnServer, seen: requests, usesDirect } = run;
+  const keys = observeKeys(run, () => true);
+  const mayHaveKeys = keys.kind === 'missing' ? usesDirect === true : keys.value.length > 0;
+  if (hasOwnServer === true || mayHaveKeys) return true;
   return requests.some(({ sort: type, text }) => type !== 'read' && !/^delete /i.test(text));
 }

@@ -1,6 +1,6 @@
 // One run of a test or command, with its output and its requests.
 import { haveCommonKeys } from '@corral/fault-proxy';
-import type { RequestFault, ProtocolName, RecordedRequest } from '@corral/fault-proxy';
+import type { KeyRange, RequestFault, ProtocolName, RecordedRequest } from '@corral/fault-proxy';
 import type { ObjectChange, Pause } from '@corral/fault-proxy/kubernetes';
 import type { Observation } from '@corral/kit/internal';
 import type { TestResult } from '../runners/runner.js';
@@ -19,6 +19,13 @@ export type StoredKey = {
   readonly digest: string;
   /** The revision of the key's last change. */
   readonly revision: number;
+};
+
+/** The contents of etcd at the end of a run. Of an etcd that the test started, it has the keys that the run wrote. */
+export type FinalState = {
+  readonly keys: readonly StoredKey[];
+  /** The key ranges whose contents are unknown, each with the reason as a clause for the user. */
+  readonly gaps: readonly { readonly range: KeyRange; readonly reason: string }[];
 };
 
 export type TestRun = {
@@ -41,7 +48,11 @@ export type TestRun = {
   readonly hasOwnServer?: boolean;
   /** Whether the test asked for a new server and was given one that earlier runs had used. */
   readonly hasReusedServer?: boolean;
-  /** The contents of etcd when the run ended. Undefined if they could not be read completely. */
+  /** The contents of etcd when the run ended, or why they are unknown. Read them with `observeKeys`. */
+  readonly finalState?: Observation<FinalState> | undefined;
+  /** Why `seen` lacks the messages of a stream, such as a watch. Undefined if it lacks none. */
+  readonly unrecordedStream?: string | undefined;
+  /** @deprecated Use `finalState`. This field only counts if a test environment does not set that one. */
   readonly store?: readonly StoredKey[] | undefined;
   /** The changes to the objects in a Kubernetes API server, in order. */
   readonly objectChanges?: Observation<readonly ObjectChange[]>;

@@ -22,6 +22,7 @@ import type {
   RequestFaultKind,
   RequestType,
 } from '@corral/fault-proxy';
+import { observed } from '@corral/kit/internal';
 import type { TestFailure } from '../../src/runners/runner.js';
 import type { StoredKey, TestRun } from '../../src/runs/test-run.js';
 
@@ -88,7 +89,7 @@ export function recordRun({ trace, failure, output = [], callers, overrides }: R
     lengthMs,
     output: output.map((text) => ({ at: startedAt + lengthMs, text })),
     seen: requests,
-    store: [...etcd.store.values()].map(({ key, digest, revision }) => ({ key, digest, revision })),
+    finalState: observed({ keys: [...etcd.store.values()], gaps: [] }),
     result: {
       status: failure === undefined ? 'passed' : 'failed',
       ...(failure && { failure: { ...failure, ...(failedAt && { at: startedAt + failedAt }) } }),

@@ -37,6 +37,10 @@ export class BoundedStream<Message> {
     this.#parse = parse;
   }
 
+  get hasExceededLimit(): boolean {
+    return this.#parse === undefined;
+  }
+
   read(chunk: Buffer): readonly Message[] {
     this.#byteCount += chunk.length;
     // Dropping the parser also frees its buffered data.

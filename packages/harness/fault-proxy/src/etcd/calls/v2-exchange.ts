@@ -19,6 +19,8 @@ type V2Node = {
   readonly key?: string;
   readonly value?: string;
   readonly dir?: boolean;
+  /** In seconds. */
+  readonly ttl?: number;
   readonly modifiedIndex?: number;
 };
 
@@ -153,7 +155,11 @@ export class V2Exchange implements Exchange {
 /** Deleting a directory also deletes the keys below it, which form a second range. */
 function describeWrites(method: string, node: V2Node): readonly KeyWrite[] {
   const key = getNodeKey(node);
-  const write = { keys: singleKeyRange(key), isDelete: method === 'DELETE' };
+  const write = {
+    keys: singleKeyRange(key),
+    isDelete: method === 'DELETE',
+    ...(node.ttl !== undefined && { ttlMs: node.ttl * 1000 }),
+  };
   if (node.dir === true) {
     const keysBelow = { from: `${key}/`, to: `${key}0` };
     return write.isDelete ? [write, { keys: keysBelow, isDelete: true }] : [write];

@@ -34,6 +34,11 @@ export class GrpcStream {
     this.#call = call;
   }
 
+  /** Whether this is a streaming call whose responses are no longer inspected, because one was too large. */
+  get isUninspectedStream(): boolean {
+    return rpcs[this.name].streams !== 'none' && this.#responses.hasExceededLimit;
+  }
+
   onRequestData(data: Buffer): FaultAction | undefined {
     return inspectMessages(this.#requests.read(data), rpcs[this.name].request, (message) =>
       this.#call.onRequest(message),

@@ -185,6 +185,8 @@ export class Http1Relay {
     if (part.head !== undefined) request.status = parseStatus(part.head.startLine);
     if (request.status < 200) {
       this.#isUpgraded = request.status === 101;
+      if (this.#isUpgraded)
+        this.#run.unrecordedStream = 'a client used a WebSocket, whose messages are not recorded';
       this.#connection.send(client, part.raw);
       return;
     }

@@ -301,6 +301,8 @@ export class Http2Relay {
       return;
     }
     const action = stream.onResponseData(getPayload(frame));
+    if (stream.isUninspectedStream)
+      this.#run.unrecordedStream = 'a stream was not recorded after a message that was too large';
     if (stream.dropsResponse) {
       this.#creditMember(frame);
       this.#toMember.push(buildWindowUpdate(frame.id, frame));

@@ -50,6 +50,8 @@ export class EtcdRun extends Run {
   readonly restartOutage: RestartOutage;
   /** Undefined if the run does not record requests. */
   readonly details: DetailRecorder | undefined;
+  /** Why the messages of a stream are missing from the recorded requests. Undefined if none are. */
+  unrecordedStream: string | undefined;
   readonly #storeAdmin: StoreAdmin;
   readonly #hasPlannedFault: boolean;
   readonly #leaseLosses: LeaseLossTracker | undefined;
@@ -89,7 +91,13 @@ export class EtcdRun extends Run {
     if (this.isIdle) return super.intercept(request);
     const parts = mapKeys(request.label.parts, (key) => this.leases.maskLeaseIds(key));
     const connection = this.#getConnectionNumber(request.source.connection);
-    const extraFields = { connection, leases: this.leases.size, isV2: request.isV2 ?? false };
+    const isToOwnServer = this.#storeAdmin.appServers.has(request.source.connection.url);
+    const extraFields = {
+      connection,
+      leases: this.leases.size,
+      isV2: request.isV2 ?? false,
+      ...(isToOwnServer && { isToOwnServer }),
+    };
     // The faulted request that starts the hold is not delayed by it.
     const wasHolding = this.#hold?.isActive === true;
     const [entry, initialAction] = super.intercept({ ...request, parts, extraFields });

@@ -17,6 +17,8 @@ export type EtcdRequestRecord = RecordedRequest & {
   readonly connection?: number;
   /** Whether the request used the v2 API, whose events cannot be compacted. */
   readonly isV2?: boolean;
+  /** Set if the request went to an etcd that the application started itself. See `FaultProxy.standBefore`. */
+  readonly isToOwnServer?: boolean;
   /** When the member's response arrived at the proxy, in milliseconds since the start of the run. */
   readonly respondedAt?: number;
   /**
@@ -69,6 +71,8 @@ export type KeyWrite = {
   readonly isDelete: boolean;
   /** The hexadecimal ID of the lease that a put attached to the key. */
   readonly lease?: string;
+  /** The time to live that a write of the v2 API gave the key or directory. */
+  readonly ttlMs?: number;
   /** A hash of the value that a put wrote. */
   readonly digest?: string;
 };

@@ -2,9 +2,11 @@
 // of the run.
 import { haveCommonKeys, outageMs } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, KeyRange, RequestFaultKind } from '@corral/fault-proxy';
+import type { Observation } from '@corral/kit/internal';
+import { observeKeys } from '../../runs/final-state.js';
 import { getCallSite } from '../../runs/request-shapes.js';
 import { findFaultedRequest, findRetry } from '../../runs/test-run.js';
-import type { TestRun } from '../../runs/test-run.js';
+import type { StoredKey, TestRun } from '../../runs/test-run.js';
 
 export type FaultEffect =
   /** One request fails. */
@@ -139,6 +141,15 @@ export function findSuccessfulRetry(
     (findRetry(request, run) !== undefined && !isNextStep(trace, request, next));
   if (!isRetry) return undefined;
   return hasSucceeded(next) ? next : findSuccessfulRetry(trace, next);
+}
+
+/** Returns the final state of the first key that the request wrote: one entry if it still exists, and otherwise none. */
+export function observeWrittenKey(
+  run: TestRun,
+  { writes = [] }: EtcdRequestRecord,
+): Observation<readonly StoredKey[]> {
+  const written = writes.slice(0, 1).map(({ keys }) => keys);
+  return observeKeys(run, (range) => haveCommonKeys(written, [range]));
 }
 
 export function countNamed(

@@ -1,6 +1,8 @@
 // Analyzes a watch that a fault has closed. Finds the watch that replaced it, and the changes that it missed.
 import { singleKeyRange } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, KeyRange } from '@corral/fault-proxy';
+import type { MissingObservation } from '@corral/kit/internal';
+import { observeKeys } from '../../runs/final-state.js';
 import { countNamed, coversKey, findInBaseline } from './fault-trace.js';
 import type { FaultTrace } from './fault-trace.js';
 
@@ -22,6 +24,15 @@ export type Change = {
    * visible in the final contents of etcd.
    */
   readonly request?: EtcdRequestRecord;
+};
+
+export type UndeliveredChanges = {
+  readonly changes: readonly Change[];
+  /**
+   * Set if the final contents of etcd are unknown, so that a write which bypassed the proxy would not be in `changes`.
+   * It describes the latest such write that the client could have missed.
+   */
+  readonly possibleChange?: Change & { readonly missingEvidence: MissingObservation };
 };
 
 export function findClosedWatches(trace: FaultTrace): readonly ClosedWatch[] {
@@ -69,17 +80,16 @@ function isOfOtherClient(
  */
 export function findUndeliveredChanges(
   trace: FaultTrace,
-  { watch }: ClosedWatch,
-): readonly Change[] {
+  { watch, replacement }: ClosedWatch,
+): UndeliveredChanges {
   const { run, requests, baseline } = trace;
   const listDelivered = (all: readonly EtcdRequestRecord[]): readonly EtcdRequestRecord[] =>
     all.filter(({ name, answer }) => answer === 'delivered' && name.startsWith(`${watch.name}: `));
   const delivered = listDelivered(requests);
-  if (delivered.length >= listDelivered(baseline).length) return [];
+  if (delivered.length >= listDelivered(baseline).length) return { changes: [] };
   const ownEvents = delivered.filter((event) => event.watch === watch.watch);
-  const firstRevision = watch.startRevision ?? (watch.revision ?? Infinity) + 1;
   const nextRevision = Math.max(
-    firstRevision,
+    getFirstRevision(watch),
     ...ownEvents.map(({ revision = 0 }) => revision + 1),
   );
   const dropped = requests.flatMap((request): readonly Change[] => {
@@ -88,15 +98,26 @@ export function findUndeliveredChanges(
       ? [{ key, revision, request }]
       : [];
   });
+  const stored = observeKeys(run, (range) => coversKey(watch, range));
+  const storedKeys = stored.kind === 'present' ? stored.value : [];
   const written = [
     ...requests.flatMap((request) =>
       (request.wrote ?? []).map((key) => ({ key, revision: request.revision ?? 0, request })),
     ),
-    ...(run.store ?? []).map(({ key, revision }) => ({ key: singleKeyRange(key), revision })),
+    ...storedKeys.map(({ key, revision }) => ({ key: singleKeyRange(key), revision })),
   ].filter(({ key, revision }) => revision >= nextRevision && coversKey(watch, key));
   const isDeliveredLater = ({ revision }: Change): boolean =>
     delivered.some((event) => event.revision === revision && event.at >= trace.faultStartAt);
-  return [...dropped, ...written].filter((change) => !isDeliveredLater(change));
+  const changes = [...dropped, ...written].filter((change) => !isDeliveredLater(change));
+  const [key] = watch.keys ?? [];
+  if (stored.kind === 'present' || key === undefined) return { changes };
+  const revision = Math.max(nextRevision, replacement ? getFirstRevision(replacement) - 1 : 0);
+  return { changes, possibleChange: { key, revision, missingEvidence: stored } };
+}
+
+/** Returns the revision of the first change that the watch would deliver, or Infinity if etcd never confirmed it. */
+export function getFirstRevision({ startRevision, revision }: EtcdRequestRecord): number {
+  return startRevision ?? (revision ?? Infinity) + 1;
 }
 
 /**

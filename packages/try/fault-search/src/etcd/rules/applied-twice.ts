@@ -1,6 +1,11 @@
 // The application retried a write whose response was lost, and the write was not idempotent.
-import type { EtcdRequestRecord } from '@corral/fault-proxy';
-import type { Rule } from '../../classifier/rule.js';
+import { haveCommonKeys, singleKeyRange } from '@corral/fault-proxy';
+import type { EtcdRequestRecord, KeyRange } from '@corral/fault-proxy';
+import { notObserved, observed } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit/internal';
+import { skipCheck } from '../../classifier/rule.js';
+import type { Evidence, Rule } from '../../classifier/rule.js';
+import { observeKeys } from '../../runs/final-state.js';
 import type { StoredKey } from '../../runs/test-run.js';
 import {
   coversKey,
@@ -11,22 +16,25 @@ import {
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { hasFailedOnResult } from '../analysis/test-failure.js';
 
-type Store = readonly StoredKey[];
+/** The final keys in one range, in the run with the fault and in at least one baseline run. */
+type Comparison = {
+  readonly actual: readonly StoredKey[];
+  readonly usual: readonly (readonly StoredKey[])[];
+};
 
 export const appliedTwice: Rule = {
   name: 'applied-twice',
-  check({ run, baselines }) {
+  check(evidence) {
+    const { run } = evidence;
     const trace = readTrace(run);
     const { faulted } = trace;
     const retry = findAppliedRetry(trace);
     if (!faulted || !retry || isIdempotent(faulted, retry)) return undefined;
-    const { store } = run;
     const key = faulted.writes?.[0]?.keys.from ?? '';
     const differs = retry.writes?.[0]?.keys.from === key ? hasOtherValue : hasOtherKeyCount;
-    const usualStores = baselines.flatMap((baseline) => (baseline.store ? [baseline.store] : []));
-    const isDifferent =
-      store !== undefined && usualStores.length > 0 && differs(key, store, usualStores);
-    if (!isDifferent) return undefined;
+    const isDifferent = differs(key, evidence);
+    if (isDifferent.kind === 'missing') return skipCheck(isDifferent);
+    if (!isDifferent.value) return undefined;
     return {
       // If the test passes, the second write may be harmless, like a gap in a sequence of numbers.
       category: run.code === 0 ? 'undecided' : 'finding',
@@ -87,17 +95,36 @@ function isIdempotent(first: EtcdRequestRecord, retry: EtcdRequestRecord): boole
  * Whether the key's value differs from its value in the baseline runs. Returns false if the value also varies
  * between baseline runs, as a timestamp does.
  */
-function hasOtherValue(key: string, store: Store, usualStores: readonly Store[]): boolean {
-  const getDigest = (keys: Store): string | undefined =>
-    keys.find((other) => other.key === key)?.digest;
-  const [usualDigest, ...otherDigests] = new Set(usualStores.map(getDigest));
-  const isStable = usualDigest !== undefined && otherDigests.length === 0 && usualStores.length > 1;
-  return isStable && getDigest(store) !== usualDigest;
+function hasOtherValue(key: string, evidence: Evidence): Observation<boolean> {
+  const comparison = compareRange(singleKeyRange(key), evidence);
+  if (comparison.kind === 'missing') return comparison;
+  const { actual, usual } = comparison.value;
+  const [usualDigest, ...otherDigests] = new Set(usual.map(([stored]) => stored?.digest));
+  if (usualDigest === undefined || otherDigests.length > 0 || actual[0]?.digest === usualDigest)
+    return observed(false);
+  return usual.length > 1
+    ? observed(true)
+    : notObserved('a single run without a fault cannot show whether a value varies between runs');
 }
 
-function hasOtherKeyCount(key: string, store: Store, usualStores: readonly Store[]): boolean {
+function hasOtherKeyCount(key: string, evidence: Evidence): Observation<boolean> {
   const directory = key.slice(0, key.lastIndexOf('/') + 1);
-  const countSiblings = (keys: Store): number =>
-    keys.filter((other) => other.key.startsWith(directory)).length;
-  return usualStores.every((usual) => countSiblings(usual) !== countSiblings(store));
+  // `0` is the character after `/`.
+  const range = { from: directory, ...(directory !== '' && { to: `${directory.slice(0, -1)}0` }) };
+  const comparison = compareRange(range, evidence);
+  if (comparison.kind === 'missing') return comparison;
+  const { actual, usual } = comparison.value;
+  return observed(usual.every(({ length }) => length !== actual.length));
+}
+
+function compareRange(range: KeyRange, { run, baselines }: Evidence): Observation<Comparison> {
+  const isInRange = (other: KeyRange): boolean => haveCommonKeys([range], [other]);
+  const actual = observeKeys(run, isInRange);
+  if (actual.kind === 'missing') return actual;
+  const usual = baselines
+    .map((baseline) => observeKeys(baseline, isInRange))
+    .flatMap((keys) => (keys.kind === 'present' ? [keys.value] : []));
+  return usual.length > 0
+    ? observed({ actual: actual.value, usual })
+    : notObserved('the contents of etcd after the runs without a fault are unknown');
 }

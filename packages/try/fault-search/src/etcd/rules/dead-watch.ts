@@ -1,5 +1,6 @@
 // A watch was closed and never reopened.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
+import { skipCheck } from '../../classifier/rule.js';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { getOperation } from '../../runs/request-shapes.js';
 import { coversKey, findCleanupTime, findInBaseline, readTrace } from '../analysis/fault-trace.js';
@@ -23,11 +24,14 @@ export const deadWatch: Rule = {
   name: 'dead-watch',
   check(evidence) {
     const trace = readTrace(evidence.run);
-    const dead = findClosedWatches(trace).find(
-      (closed) =>
-        closed.replacement === undefined && findUndeliveredChanges(trace, closed).length > 0,
-    );
-    return dead && diagnose(evidence, dead);
+    const deadWatches = findClosedWatches(trace)
+      .filter(({ replacement }) => replacement === undefined)
+      .map((closed) => ({ closed, ...findUndeliveredChanges(trace, closed) }));
+    const dead = deadWatches.find(({ changes }) => changes.length > 0);
+    if (dead !== undefined) return diagnose(evidence, dead.closed);
+    const { possibleChange } =
+      deadWatches.find((other) => other.possibleChange && diagnose(evidence, other.closed)) ?? {};
+    return possibleChange && skipCheck(possibleChange.missingEvidence);
   },
 };
 
@@ -80,7 +84,7 @@ function diagnose(evidence: Evidence, dead: ClosedWatch): Diagnosis | undefined 
     isRunning: ({ seen }, at) => findBaselineWatchEnd({ ...trace, baseline: seen }, watch) >= at,
   });
   if (recovery.status === 'late') return run.code === 0 ? undefined : slowRecovery;
-  const [change] = findUndeliveredChanges(trace, dead);
+  const [change] = findUndeliveredChanges(trace, dead).changes;
   const missed = change?.request;
   const details = {
     advice: 'Reopen the watch whenever it ends, from the revision after the last event.',

@@ -13,6 +13,7 @@ import { noFailover } from './no-failover.js';
 import { ownWrite } from './own-write.js';
 import { crashed, hung, timedOut } from './process-failures.js';
 import { swallowedError } from './swallowed-error.js';
+import { requireRecordedStreams } from './unrecorded-streams.js';
 import { wrongResult } from './wrong-result.js';
 
 /** Outages and expired leases also affect the application, whichever request starts them. */
@@ -74,7 +75,8 @@ export const etcdRules: readonly Rule[] = [
   crashed,
   injectedError,
   // These only apply if the injected error did not reach the test.
-  ...[ignoredLeaseError, lostRegistration, deadWatch, missedEvents].map(requireEvidence),
+  requireEvidence(ignoredLeaseError),
+  ...[lostRegistration, deadWatch, missedEvents].map(requireEvidence).map(requireRecordedStreams),
   appliedTwice,
   ...[swallowedError, hung].map(requireEvidence),
   repeatedWrite,

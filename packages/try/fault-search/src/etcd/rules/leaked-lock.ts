@@ -1,6 +1,8 @@
 // Detects a leaked lock: an application call acquired a lock, failed, and did not try to release the lock. Either a
 // later request failed, or the response to the acquisition was lost.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
+import { notObserved } from '@corral/kit/internal';
+import { skipCheck } from '../../classifier/rule.js';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';
 import { getCallSite } from '../../runs/request-shapes.js';
@@ -12,6 +14,7 @@ import {
   findCleanupTime,
   findInBaseline,
   hasSucceeded,
+  observeWrittenKey,
   readTrace,
 } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
@@ -37,16 +40,38 @@ export const leakedLock: Rule = {
     // Ignore outages. During an outage, an attempt to release the lock would not reach the proxy, so Corral could
     // not see it.
     if (trace.effect !== 'error') return undefined;
-    return checkLaterFailure(evidence, trace) ?? checkLostResponse(evidence, trace);
+    const { run } = evidence;
+    const acquisition = findUnreleasedLock(trace);
+    return (
+      requireStored(run, acquisition, acquisition && checkLaterFailure(evidence, acquisition)) ??
+      requireStored(run, trace.faulted, checkLostResponse(evidence, trace))
+    );
   },
 };
 
-function checkLaterFailure(evidence: Evidence, trace: FaultTrace): Diagnosis | undefined {
+/** If the test passed, the requests only show a leak if the lock's key still exists at the end of the run. */
+function requireStored(
+  run: TestRun,
+  acquisition: EtcdRequestRecord | undefined,
+  leak: Diagnosis | undefined,
+): Diagnosis | undefined {
+  if (acquisition === undefined || leak === undefined || run.code !== 0) return leak;
+  const stored = observeWrittenKey(run, acquisition);
+  if (stored.kind === 'missing') return skipCheck(stored);
+  return stored.value.length > 0 ? leak : undefined;
+}
+
+function findUnreleasedLock(trace: FaultTrace): EtcdRequestRecord | undefined {
   const failed = findAbandonedRequest(trace);
-  const acquisition = trace.requests
+  return trace.requests
     .slice(0, failed === undefined ? 0 : trace.requests.indexOf(failed))
     .findLast((request) => isUnreleasedLock(trace, request));
-  if (acquisition === undefined) return undefined;
+}
+
+function checkLaterFailure(
+  evidence: Evidence,
+  acquisition: EtcdRequestRecord,
+): Diagnosis | undefined {
   const leak = diagnoseLeak(evidence, acquisition);
   if (leak === undefined || leak.next !== undefined || !isOwnedByLease(acquisition)) return leak;
   // Letting its lease expire is a normal way to give up such a lock, so weak evidence is not worth a review.
@@ -64,8 +89,7 @@ function diagnoseLeak(
     proof: [{ request: acquisition, label: 'acquired, and never released' }],
     cause: `release of ${getCallSite(acquisition, run.test)}`,
   };
-  if (run.code === 0)
-    return isStored(run, acquisition) ? { ...details, category: 'to-review' } : undefined;
+  if (run.code === 0) return { ...details, category: 'to-review' };
 
   // The test itself may have acquired the lock, and been aborted before it could release it. To find out, request
   // a run in which the acquisition fails instead. If the test fails on the same line in that run, a single
@@ -92,7 +116,7 @@ function checkLostResponse(evidence: Evidence, trace: FaultTrace): Diagnosis | u
   const grant = findOrigin(run, acquisition);
   if (!isLock || grant.name !== 'LeaseGrant') return undefined;
   // Other rules explain a test that failed in another way.
-  if (run.code === 0 ? !isStored(run, acquisition) : !isErrorPropagated(trace)) return undefined;
+  if (run.code !== 0 && !isErrorPropagated(trace)) return undefined;
   // A cleanup that normally releases the lock has also done so here. Any other cleanup only shuts the application down.
   const reaction = findReleaseOrTakeover(requests, acquisition);
   const isKeptUntilShutdown =
@@ -110,7 +134,12 @@ function checkLostResponse(evidence: Evidence, trace: FaultTrace): Diagnosis | u
     run.code === 0 || isKeptUntilShutdown || isLeaseReused
       ? suspectLeaseOwner(grant)
       : blameLeaseOwner(evidence, grant, acquisition);
-  if (blame === undefined) return undefined;
+  if (blame === undefined) {
+    // If the test passed, only the lease's caller can show whether the session is the application's or the test's.
+    const isOwnerUnknown = run.code === 0 && grant.caller?.isTest !== true;
+    const skip = skipCheck(notObserved('it is unknown which code requested the lease of a lock'));
+    return isOwnerUnknown && requireRenewal(evidence, acquisition, skip) ? skip : undefined;
+  }
   const leak = {
     ...blame,
     message: 'etcd granted a lock, but the response was lost, and the lock was not released.',
@@ -221,10 +250,6 @@ function findReleaseInBaseline(
 ): EtcdRequestRecord | undefined {
   const inBaseline = looksLikeLock(request) ? findInBaseline(trace, request) : undefined;
   return inBaseline && findRelease(trace.baseline, inBaseline);
-}
-
-function isStored({ store = [] }: TestRun, acquisition: EtcdRequestRecord): boolean {
-  return store.some(({ key }) => key === getAcquiredKey(acquisition)?.keys.from);
 }
 
 /**

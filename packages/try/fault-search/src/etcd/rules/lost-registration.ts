@@ -1,9 +1,16 @@
 // The application kept a key alive with a lease, lost the lease, and never wrote the key again.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
+import type { MissingObservation } from '@corral/kit/internal';
+import { skipCheck } from '../../classifier/rule.js';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';
 import { findOrigin } from '../analysis/callers.js';
-import { findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
+import {
+  findInBaseline,
+  hasSucceeded,
+  observeWrittenKey,
+  readTrace,
+} from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { removesKey } from '../analysis/locks.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
@@ -14,7 +21,15 @@ const noticeMaxMs = 15_000;
 
 export const lostRegistration: Rule = {
   name: 'lost-registration',
-  check: (evidence) => diagnose(evidence, isLost),
+  check(evidence) {
+    const diagnosis = diagnose(evidence, isLost);
+    if (diagnosis !== undefined) return diagnosis;
+    const trace = readTrace(evidence.run);
+    const [missing] = listRegistrations(trace).flatMap(
+      (put) => findMissingEvidence(trace, put) ?? [],
+    );
+    return missing && skipCheck(missing);
+  },
 };
 
 /** Often stays undecided, so it must come after the rules that can prove another bug. */
@@ -27,13 +42,7 @@ export const unnoticedLostRegistration: Rule = {
 function diagnose(evidence: Evidence, isAffected: typeof isLost): Diagnosis | undefined {
   const { run, repetitions, findProbe } = evidence;
   const trace = readTrace(run);
-  const registrations = trace.requests.filter(
-    (request) =>
-      isRegistration(trace, request) &&
-      !isReplacedBeforeFault(trace, request) &&
-      findOrigin(run, request).caller?.isTest !== true,
-  );
-  const put = registrations.find((request) => isAffected(trace, request));
+  const put = listRegistrations(trace).find((request) => isAffected(trace, request));
   const inBaseline = put && findInBaseline(trace, put);
   const renewal = inBaseline && findRenewals(trace.baseline, inBaseline)[0];
   if (!put || !inBaseline || !renewal) return undefined;
@@ -90,6 +99,15 @@ function diagnose(evidence: Evidence, isAffected: typeof isLost): Diagnosis | un
   };
 }
 
+function listRegistrations(trace: FaultTrace): readonly EtcdRequestRecord[] {
+  return trace.requests.filter(
+    (request) =>
+      isRegistration(trace, request) &&
+      !isReplacedBeforeFault(trace, request) &&
+      findOrigin(trace.run, request).caller?.isTest !== true,
+  );
+}
+
 /** Whether the baseline run still renews the key's lease at the given time. A renewal is due within half of the TTL. */
 function isKeptAlive(trace: FaultTrace, put: EtcdRequestRecord, at: number): boolean {
   const usual = findInBaseline(trace, put);
@@ -123,26 +141,39 @@ function isReplacedBeforeFault(
 }
 
 function isLost(trace: FaultTrace, put: EtcdRequestRecord): boolean {
-  const { run, requests, effect } = trace;
+  if (isWrittenAgain(trace, put) || trace.effect === 'interleaving') return false;
   const notice = findExpiryNotice(trace, put);
+  if (notice !== undefined) return (findRemoval(trace.requests, put)?.at ?? Infinity) > notice.at;
+  // etcd has not told the application that the lease expired, so check whether the key is missing at the end. That
+  // alone is not enough, because many tests delete all keys at their end.
+  const stored = observeWrittenKey(trace.run, put);
+  return stored.kind === 'present' && stored.value.length === 0 && isAbandoned(trace, put);
+}
+
+/** Returns why it is unknown whether the key is missing at the end, if `isLost` depends on that. */
+function findMissingEvidence(
+  trace: FaultTrace,
+  put: EtcdRequestRecord,
+): MissingObservation | undefined {
+  const stored = observeWrittenKey(trace.run, put);
+  const matters =
+    !isWrittenAgain(trace, put) &&
+    trace.effect !== 'interleaving' &&
+    findExpiryNotice(trace, put) === undefined &&
+    isAbandoned(trace, put);
+  return matters && stored.kind === 'missing' ? stored : undefined;
+}
+
+/**
+ * Whether the application has stopped renewing the key's lease, without removing the key. This does not apply to an
+ * injected expiry (`lease-loss`), which the application cannot notice before its next renewal.
+ */
+function isAbandoned(trace: FaultTrace, put: EtcdRequestRecord): boolean {
+  const { run, requests, effect } = trace;
   const removedAt = findRemoval(requests, put)?.at ?? Infinity;
-  if (isWrittenAgain(trace, put) || effect === 'interleaving') return false;
-  if (notice !== undefined) return removedAt > notice.at;
-  // etcd has not told the application that the lease expired, so check whether the key is missing at the end. This
-  // does not apply to an injected expiry (`lease-loss`), which the application cannot notice before its next
-  // renewal.
-  const isMissing = run.store?.every(({ key }) => key !== put.writes?.[0]?.keys.from) === true;
   const isRemoved = removedAt <= trace.testEndAt || (run.code === 0 && removedAt < Infinity);
-  // A missing key is not enough, because many tests delete all keys at their end. The application must also have
-  // stopped renewing the lease.
   const isRenewed = findRenewals(trace.later, put).some(hasSucceeded);
-  return (
-    effect !== 'lease-loss' &&
-    isMissing &&
-    !isRemoved &&
-    !isRenewed &&
-    isRenewedLessOften(trace, put)
-  );
+  return effect !== 'lease-loss' && !isRemoved && !isRenewed && isRenewedLessOften(trace, put);
 }
 
 /**

@@ -1,12 +1,17 @@
 // Detects missed watch events: the application reopened a watch at a later revision than where it had stopped, and
 // did not read the keys to catch up.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
-import type { Rule } from '../../classifier/rule.js';
+import { skipCheck } from '../../classifier/rule.js';
+import type { Diagnosis, Rule } from '../../classifier/rule.js';
 import { getOperation } from '../../runs/request-shapes.js';
 import { coversKey, findInBaseline, hasSucceeded, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
-import { findClosedWatches, findUndeliveredChanges } from '../analysis/watches.js';
+import {
+  findClosedWatches,
+  findUndeliveredChanges,
+  getFirstRevision,
+} from '../analysis/watches.js';
 import type { Change, ClosedWatch } from '../analysis/watches.js';
 
 /** How long an application may take to read the current state after it has reopened its watch. */
@@ -24,7 +29,7 @@ export const missedEvents: Rule = {
     const { run } = evidence;
     const trace = readTrace(run);
     const [gap] = findGaps(trace);
-    if (gap === undefined) return undefined;
+    if (gap === undefined) return skipIfUnobserved(trace);
     const { watch, replacement, change } = gap;
     const details = {
       message: 'A watch was reopened, but a change in between was neither delivered nor read.',
@@ -59,11 +64,21 @@ export const missedEvents: Rule = {
 function findGaps(trace: FaultTrace): readonly Gap[] {
   return findClosedWatches(trace).flatMap((closed) => {
     const { watch, replacement } = closed;
-    const change = findUndeliveredChanges(trace, closed).find((other) =>
+    const change = findUndeliveredChanges(trace, closed).changes.find((other) =>
       isSkipped(trace, closed, other),
     );
     return replacement && change ? { watch, replacement, change } : [];
   });
+}
+
+/** Skips the check if a reopened watch may have missed a change that only the final contents of etcd would show. */
+function skipIfUnobserved(trace: FaultTrace): Diagnosis | undefined {
+  for (const closed of findClosedWatches(trace)) {
+    const { possibleChange } = findUndeliveredChanges(trace, closed);
+    if (possibleChange !== undefined && isSkipped(trace, closed, possibleChange))
+      return skipCheck(possibleChange.missingEvidence);
+  }
+  return undefined;
 }
 
 /**
@@ -89,7 +104,6 @@ function isSkipped(
   { key, revision }: Change,
 ): boolean {
   if (replacement === undefined) return false;
-  const resumedAt = replacement.startRevision ?? (replacement.revision ?? Infinity) + 1;
   // Check whether the application caught up by reading the key. If the test failed, ignore reads that also occur in
   // the baseline run, because they may come from the test.
   const isRead = trace.later.some(
@@ -100,5 +114,5 @@ function isSkipped(
       coversKey(request, key) &&
       (request.revision ?? Infinity) >= revision,
   );
-  return revision < resumedAt && !isRead;
+  return revision < getFirstRevision(replacement) && !isRead;
 }

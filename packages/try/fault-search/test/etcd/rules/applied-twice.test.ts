@@ -52,12 +52,6 @@ describe('the applied-twice rule, which detects a write that a retry applies a s
     expect(classifyRun({ ...counter, trace }).verdict).not.toContain('applied-twice');
   });
 
-  it('does not match when the final contents of etcd are unknown', () => {
-    expect(classifyRun({ ...counter, overrides: { store: undefined } }).verdict).not.toContain(
-      'applied-twice',
-    );
-  });
-
   it('stays undecided when the test passes, because a skipped counter value may be harmless', () => {
     const { baseline, trace } = counter;
 

@@ -18,6 +18,8 @@ export type Scenario = RunScript & {
   /** A run of the same test with a different fault. Some rules request one for comparison. */
   readonly comparisonRun?: RunScript;
   readonly isStrict?: boolean;
+  /** The number of baseline runs. Default: 2. */
+  readonly baselineCount?: number;
 };
 
 export type ScenarioResult = {
@@ -33,6 +35,8 @@ export type ScenarioResult = {
    * failure are omitted.
    */
   readonly next: FollowUp | undefined;
+  /** Each skipped check as `RULE: REASON`. Undefined if there are none. */
+  readonly skippedChecks: readonly string[] | undefined;
 };
 
 export const injectedError: TestFailure = {
@@ -65,7 +69,7 @@ export function classifyRun(scenario: Scenario): ScenarioResult {
   const comparisonFaultId = comparison?.failure && formatFaultId(comparison.failure);
   const evidence: Evidence = {
     run,
-    baselines: [baseline, baseline],
+    baselines: Array.from({ length: scenario.baselineCount ?? 2 }, () => baseline),
     repetitions: longerRun === undefined ? [] : [{ ...record(longerRun), isHeld: true }],
     heldControl:
       scenario.heldControl === undefined ? undefined : recordRun({ trace: scenario.heldControl }),
@@ -75,7 +79,7 @@ export function classifyRun(scenario: Scenario): ScenarioResult {
   };
   const tallies = { all: { total: 2, failed: 0 }, controls: { total: 0, failed: 0 } };
   const { outcome, next } = classify(run.failure, evidence, etcdRules, tallies);
-  const { rank: category, evidence: rule, proof = [] } = outcome.classification;
+  const { rank: category, evidence: rule, proof = [], skippedChecks } = outcome.classification;
   const verdict = rule === category ? category : `${category} ${rule}`;
   return {
     // Reports print the category `passed-up` as "propagated", so the tests use that word too.
@@ -83,5 +87,6 @@ export function classifyRun(scenario: Scenario): ScenarioResult {
     proof: proof.map(({ request, label }) => `${request.text} (${label})`),
     // `isUrgent` marks a run that a rule needs for its decision, as opposed to a routine rerun.
     next: next?.isUrgent === true ? next : undefined,
+    skippedChecks: skippedChecks?.map((check) => `${check.rule}: ${check.reason}`),
   };
 }

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { clearStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import type { TestRun, RunOptions, DefaultPort } from '@corral/fault-search';
+import type { CommandResult, TestRun, RunOptions, DefaultPort } from '@corral/fault-search';
 import { PassThroughProxy, FaultProxy } from '@corral/fault-proxy';
-import type { ProxyTlsOptions } from '@corral/fault-proxy';
+import type { EtcdRequestRecord, ProxyTlsOptions } from '@corral/fault-proxy';
 import { hasAddress } from '../../options/env-templates.js';
 import { directMemberUrls, etcdClientPort } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
@@ -17,12 +17,14 @@ import type {
 } from '../../temporary-cluster/test-environment.js';
 import { chooseAddresses, withTemplates } from './addresses.js';
 import type { Addresses } from './addresses.js';
+import { determineFinalState } from './final-state/final-state.js';
+import { deleteHiddenPaths, listHiddenPaths } from './final-state/hidden-keys.js';
+import { readStoredKeys } from './final-state/stored-keys.js';
 import { provideCertificates } from './tls.js';
 import type { ClusterCertificates } from './tls.js';
 import { LeaderKiller } from './leader-killer.js';
 import { LocalPorts } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
-import { readStoredKeys } from './stored-keys.js';
 import { TestHold } from './test-hold.js';
 
 const recoveryTimeoutMs = 60_000;
@@ -53,6 +55,8 @@ export class EtcdTestEnvironment implements TestEnvironment {
   readonly #ports: LocalPorts;
   #resources: Resources;
   #hasRun = false;
+  /** The hidden v2 keys and directories that the previous run's requests named. */
+  #hiddenPaths: readonly string[] = [];
   #isClosed = false;
   /**
    * True between the start of `run` and the start of the command, while the proxies' counts are
@@ -100,8 +104,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
     this.#isPreparing = true;
     await this.#reset();
     await this.#ports.reopen();
-    const { cluster, faultProxy, directProxy, shim, certificates, members, endpoints } =
-      this.#resources;
+    const { cluster, faultProxy, directProxy, shim, certificates, endpoints } = this.#resources;
     const hold =
       options.hold &&
       new TestHold(options.hold, join(cluster.folder, 'hold'), faultProxy, directProxy);
@@ -129,17 +132,19 @@ export class EtcdTestEnvironment implements TestEnvironment {
     }).finally(() => hold?.end());
     faultProxy.endWatches();
     const hasOwnServer = shim.startedCount > 0;
+    const hasUnproxiedServer = shim.startedCount > shim.proxiedCount;
     await shim.stopServers();
     await faultProxy.end();
-    const store = hasOwnServer ? undefined : await readStoredKeys(members, faultProxy.seen);
-    const { outage, seen: requests } = faultProxy;
+    const finalState = await this.#observeFinalState(result, hasUnproxiedServer);
+    const { outage, unrecordedStream, seen: requests } = faultProxy;
     return {
       ...result,
       protocol: 'etcd',
       ...(outage && { outage }),
       failure: fault,
       hasOwnServer,
-      store,
+      finalState,
+      unrecordedStream,
       usesDirect: directProxy.isUsed,
       // Copy the records, because the proxy keeps updating them until their connections are closed.
       seen: requests.map((request) => ({ ...request })),
@@ -154,7 +159,41 @@ export class EtcdTestEnvironment implements TestEnvironment {
     return Math.max(faultProxy.connections, shim.proxiedCount) + directProxy.connections;
   }
 
-  /** Restores the cluster to its state right after the boot. The v2 API's hidden keys and users are not cleared. */
+  async #observeFinalState(
+    { from, lengthMs }: CommandResult,
+    hasUnproxiedServer: boolean,
+  ): Promise<TestRun['finalState']> {
+    const { cluster, faultProxy, directProxy, shim, members } = this.#resources;
+    const requests: readonly EtcdRequestRecord[] = faultProxy.seen;
+    const clusterRequests = requests.filter(({ isToOwnServer }) => isToOwnServer !== true);
+    this.#hiddenPaths = listHiddenPaths(clusterRequests);
+    const clusterKeys = await readStoredKeys(members, clusterRequests);
+    const { unrecordedStream } = faultProxy;
+    const imported =
+      cluster.plan.data === undefined ? undefined : 'the cluster started with imported data';
+    return determineFinalState(
+      clusterKeys,
+      {
+        requests: clusterRequests,
+        endAt: lengthMs,
+        unrecordedWrites: directProxy.isUsed
+          ? 'requests to CORRAL_DIRECT_ENDPOINTS are not recorded'
+          : (imported ?? unrecordedStream),
+      },
+      {
+        requests: requests.filter(({ isToOwnServer }) => isToOwnServer === true),
+        endAt: Math.min(lengthMs, shim.lastExitWallTime - from),
+        unrecordedWrites: hasUnproxiedServer
+          ? 'the test started an etcd whose requests Corral cannot record'
+          : unrecordedStream,
+      },
+    );
+  }
+
+  /**
+   * Restores the cluster to its state right after the boot. The v2 API's users are not cleared, and neither are hidden
+   * keys that no recorded request has named.
+   */
   async #reset(): Promise<void> {
     const { cluster, faultProxy, leaderKiller, members, memberIds } = this.#resources;
     const wasLeaderKilled = await leaderKiller.restore();
@@ -172,10 +211,12 @@ export class EtcdTestEnvironment implements TestEnvironment {
       await faultProxy.ready();
       return;
     }
-    const isClean = await clearStore(members).then(
-      async () => (await fetchMemberIds(members)) === memberIds,
-      () => false,
-    );
+    const isClean = await clearStore(members)
+      .then(() => deleteHiddenPaths(members[0] ?? '', this.#hiddenPaths))
+      .then(
+        async () => (await fetchMemberIds(members)) === memberIds,
+        () => false,
+      );
     if (isClean) return;
     // Authentication and membership changes cannot be undone, so boot a new cluster.
     await this.#closeResources();

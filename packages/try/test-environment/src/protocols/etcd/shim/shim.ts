@@ -17,6 +17,7 @@ import {
   etcdShimDirectory,
   findTool,
   prependToSearchPath,
+  systemClock,
 } from '@corral/kit';
 import { withUserPath } from '@corral/kit/internal';
 import { findFreePort } from '@corral/fault-proxy';
@@ -68,6 +69,8 @@ export class EtcdShim {
   startedCount = 0;
   /** How many of the started servers are behind the fault proxy. */
   proxiedCount = 0;
+  /** The wall-clock time at which a server behind the fault proxy last exited. */
+  lastExitWallTime = 0;
 
   private constructor(options: ShimOptions) {
     const { cluster, templates } = options;
@@ -194,7 +197,10 @@ export class EtcdShim {
     const port = await findFreePort();
     // Like etcd, accept connections early and hold them until the server is ready.
     const listener = await Listener.open(addresses);
-    void server.exited.then(() => listener.close());
+    void server.exited.then(() => {
+      this.lastExitWallTime = systemClock.wallTime();
+      listener.close();
+    });
     const url = `http://127.0.0.1:${port}`;
     void server.waitUntilListening(port).then(async (isUp) => {
       if (!isUp) return;

@@ -1,0 +1,50 @@
+// Determines the contents of etcd at the end of a run, from a read of the cluster or from the recorded writes.
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
+import type { StoredKey, TestRun } from '@corral/fault-search';
+import { notObserved, observed } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit/internal';
+import { replayWrites } from './replay.js';
+import type { FinalState } from './replay.js';
+
+/** What the fault proxy has recorded for one store: the cluster, or the servers that the test started. */
+export type Recording = {
+  readonly requests: readonly EtcdRequestRecord[];
+  /** When the store stopped or the run ended, in milliseconds since the start of the run. */
+  readonly endAt: number;
+  /** Why the store may have had writes that are not in `requests`. Undefined if it had none. */
+  readonly unrecordedWrites: string | undefined;
+};
+
+/** The cluster keeps this directory between runs, so its keys do not follow from one run's writes. */
+const keptRange = { from: '/v2/keys/coreos.com/', to: '/v2/keys/coreos.com0' };
+
+/**
+ * `clusterKeys` is the result of reading the cluster. The servers that the test started cannot be read, because they
+ * are gone by now, and often their data too.
+ */
+export function determineFinalState(
+  clusterKeys: Observation<readonly StoredKey[]>,
+  cluster: Recording,
+  ownServers: Recording,
+): NonNullable<TestRun['finalState']> {
+  const clusterState = completeClusterState(clusterKeys, cluster);
+  // The rules only look at keys that recorded requests name.
+  if (ownServers.requests.length === 0) return clusterState;
+  if (ownServers.unrecordedWrites !== undefined) return notObserved(ownServers.unrecordedWrites);
+  const ownState = replayWrites(ownServers.requests, ownServers.endAt);
+  if (clusterState.kind === 'missing')
+    return cluster.requests.length === 0 ? observed(ownState) : clusterState;
+  const { keys, gaps } = clusterState.value;
+  return observed({ keys: [...keys, ...ownState.keys], gaps: [...gaps, ...ownState.gaps] });
+}
+
+function completeClusterState(
+  clusterKeys: Observation<readonly StoredKey[]>,
+  { requests, endAt, unrecordedWrites }: Recording,
+): Observation<FinalState> {
+  if (clusterKeys.kind === 'present') return observed({ keys: clusterKeys.value, gaps: [] });
+  const { reason } = clusterKeys;
+  if (unrecordedWrites !== undefined) return notObserved(`${reason}, and ${unrecordedWrites}`);
+  const { keys, gaps } = replayWrites(requests, endAt);
+  return observed({ keys, gaps: [...gaps, { range: keptRange, reason }] });
+}

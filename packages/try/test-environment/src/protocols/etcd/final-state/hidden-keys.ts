@@ -1,0 +1,33 @@
+// The v2 API does not list keys and directories whose name starts with an underscore. This file finds them through
+// the requests that name them.
+import type { EtcdRequestRecord } from '@corral/fault-proxy';
+
+/** The cluster's own programs keep their data in these directories. */
+const systemPaths = new Set(['/v2/keys/_coreos.com', '/v2/keys/_etcd']);
+const deleteTimeoutMs = 10_000;
+
+/** Returns the URL path of each hidden key or directory that a request names, or that contains a key which it names. */
+export function listHiddenPaths(requests: readonly EtcdRequestRecord[]): readonly string[] {
+  const paths = requests
+    .flatMap(({ isV2, keys = [] }) => (isV2 === true ? keys : []))
+    .flatMap(({ from }) => {
+      const names = Buffer.from(from, 'latin1').toString().split('/').filter(Boolean);
+      const segments = names.map(encodeURIComponent);
+      return names.flatMap((name, i) =>
+        name.startsWith('_') ? `/${segments.slice(0, i + 1).join('/')}` : [],
+      );
+    });
+  return [...new Set(paths)];
+}
+
+/** Deletes what clearing the listed keys leaves behind: the hidden paths in the root directory. Throws if that fails. */
+export async function deleteHiddenPaths(member: string, paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    if (!/^\/v2\/keys\/[^/]+$/.test(path) || systemPaths.has(path)) continue;
+    const signal = AbortSignal.timeout(deleteTimeoutMs);
+    const response = await fetch(`${member}${path}?recursive=true`, { method: 'DELETE', signal });
+    await response.arrayBuffer();
+    if (!response.ok && response.status !== 404)
+      throw new Error(`cannot delete ${path} at ${member}: status ${response.status}`);
+  }
+}
