@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { Cluster } from '@corral/cluster';
+import type { ClusterStatus } from '@corral/cluster';
 import {
   checkBeforeBoot,
   defaultWorkloads,
@@ -94,24 +95,36 @@ export async function createCorralTarget(
       ].join(' ');
       const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
       const violations = [...(run.violations ?? []), ...crashes];
-      const notCovered = [
-        ...(run.notCovered ?? []),
-        ...(expectsExits ? ['crashes (a member exits on purpose if its disk fails)'] : []),
-        ...describeUncomparedMembers(
-          (status.otherMembers ?? []).map(({ name, id }) => name || id),
-          'on no node',
-        ),
-      ];
-      const unitNames = status.nodes.flatMap(({ userUnits = [] }) =>
-        userUnits.map(({ name }) => name),
-      );
-      const scope = { notCovered, userUnits: [...new Set(unitNames)], code: testedCode };
-      return { ...run, ...scope, trouble, violations, reproduceCommand };
+      const scope = describeScope(status, { expectsExits, notCovered: run.notCovered ?? [] });
+      return { ...run, ...scope, trouble, violations, reproduceCommand, code: testedCode };
     },
     writeLogs: (dir) => writeLogs(dir, cluster, environment),
     async close() {
       if (isFresh) await cluster.down();
     },
+  };
+}
+
+/** Lists what a check leaves out on the cluster with this status, in addition to `run.notCovered`. */
+export function describeScope(
+  {
+    nodes,
+    otherMembers = [],
+  }: {
+    readonly nodes: readonly Pick<ClusterStatus['nodes'][number], 'userUnits'>[];
+    readonly otherMembers?: readonly { readonly id: string; readonly name: string }[];
+  },
+  run: { readonly expectsExits: boolean; readonly notCovered: readonly string[] },
+): Pick<CheckOutcome, 'notCovered' | 'userUnits'> {
+  const otherMemberNames = otherMembers.map(({ name, id }) => name || id);
+  const unitNames = nodes.flatMap(({ userUnits = [] }) => userUnits.map(({ name }) => name));
+  return {
+    notCovered: [
+      ...run.notCovered,
+      ...(run.expectsExits ? ['crashes (a member exits on purpose if its disk fails)'] : []),
+      ...describeUncomparedMembers(otherMemberNames, 'on no node'),
+    ],
+    userUnits: [...new Set(unitNames)],
   };
 }
 

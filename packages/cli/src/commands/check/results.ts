@@ -6,6 +6,7 @@ import { evaluateHistory, readResults, writeReport, writeResults } from '@corral
 import { mergeResults } from '@corral/cluster/internal/check';
 import type { CheckResult } from '@corral/cluster/check';
 import type { CheckMetadata } from '../../render/verdict.js';
+import { joinWithAnd } from './target.js';
 import type { CheckOutcome } from './target.js';
 
 export type Evaluation = {
@@ -13,6 +14,35 @@ export type Evaluation = {
   /** The report that explains the verdict, relative to the results directory. */
   readonly report: string;
 };
+
+const serviceTestAdvice =
+  'to test your service, give cluster.workload() your own add and read functions: see docs/test-your-service.md';
+
+export function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
+  const { workload, faults, skippedFaults, tookMs, equalAfterMs, trouble, reproduceCommand, code } =
+    outcome;
+  const { apis, notCovered = [], userUnits = [], violations = [] } = outcome;
+  const faultCounts = Object.entries(faults).map(([kind, count]) => `${kind} ${count}`);
+  const skippedNote =
+    skippedFaults.length === 0 ? '' : ` (no time left for ${joinWithAnd(skippedFaults)})`;
+  return {
+    tested: 'etcd',
+    ...(userUnits.length === 0
+      ? {}
+      : { notTested: userUnits.join(', '), advice: serviceTestAdvice }),
+    workload: workload.join(','),
+    ...(apis === undefined ? {} : { apis: apis.join(',') }),
+    seed,
+    faults: `${faultCounts.join(', ') || 'none'}${skippedNote}`,
+    tookMs: Math.round(tookMs),
+    ...(equalAfterMs === undefined ? {} : { equalAfterMs }),
+    ...(trouble === undefined ? {} : { trouble: trouble.message, troubleId: trouble.code }),
+    ...(violations.length === 0 ? {} : { violation: [...new Set(violations)].join('; ') }),
+    ...(notCovered.length === 0 ? {} : { notCovered: notCovered.join(', ') }),
+    repeat: reproduceCommand,
+    ...(code === undefined ? {} : { code }),
+  };
+}
 
 /** `histories` are in the order of `metadata.apis`. */
 export function saveHistories(

@@ -18,12 +18,8 @@ import { readDuration, readChoice, createProgress, readInteger } from '../../opt
 import { withClusterName } from '../../options/select-cluster.js';
 import { createExternalTarget } from './external-target.js';
 import { createCorralTarget } from './corral-target.js';
-import { reevaluateHistories, saveHistories } from './results.js';
-import { joinWithAnd } from './target.js';
-import type { CheckParams, CheckFlags, CheckOutcome } from './target.js';
-
-const serviceTestAdvice =
-  'to test your service, give cluster.workload() your own add and read functions: see docs/test-your-service.md';
+import { reevaluateHistories, saveHistories, toCheckMetadata } from './results.js';
+import type { CheckParams, CheckFlags } from './target.js';
 
 export async function runCheckRun(
   argument: string | undefined,
@@ -97,32 +93,6 @@ async function printVerdict(
 ): Promise<void> {
   if (format === 'table') printOut(context, renderVerdict(result, metadata, reportPath, context));
   else await printObject(context, format, toVerdictJson(result, metadata, reportPath));
-}
-
-function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
-  const { workload, faults, skippedFaults, tookMs, equalAfterMs, trouble, reproduceCommand, code } =
-    outcome;
-  const { apis, notCovered = [], userUnits = [], violations = [] } = outcome;
-  const faultCounts = Object.entries(faults).map(([kind, count]) => `${kind} ${count}`);
-  const skippedNote =
-    skippedFaults.length === 0 ? '' : ` (no time left for ${joinWithAnd(skippedFaults)})`;
-  return {
-    tested: 'etcd',
-    ...(userUnits.length === 0
-      ? {}
-      : { notTested: userUnits.join(', '), advice: serviceTestAdvice }),
-    workload: workload.join(','),
-    ...(apis === undefined ? {} : { apis: apis.join(',') }),
-    seed,
-    faults: `${faultCounts.join(', ') || 'none'}${skippedNote}`,
-    tookMs: Math.round(tookMs),
-    ...(equalAfterMs === undefined ? {} : { equalAfterMs }),
-    ...(trouble === undefined ? {} : { trouble: trouble.message, troubleId: trouble.code }),
-    ...(violations.length === 0 ? {} : { violation: [...new Set(violations)].join('; ') }),
-    ...(notCovered.length === 0 ? {} : { notCovered: notCovered.join(', ') }),
-    repeat: reproduceCommand,
-    ...(code === undefined ? {} : { code }),
-  };
 }
 
 /** A workload that needs the v3 API implies `--api v3`. */
