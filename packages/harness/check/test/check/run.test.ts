@@ -1,12 +1,13 @@
-// After a violation, or after a fault's recovery has timed out, a check must not wait for the cluster again.
+// Tests what a check reports about the cluster's recovery. After a violation, or after a fault's recovery
+// has timed out, it must not wait for the cluster again.
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { CheckedCluster } from '../../src/check/checked-cluster.js';
 import { runCheck, runClients } from '../../src/check/run.js';
 import type { Workload } from '../../src/workload/workload.js';
 
-function createBrokenCluster(): {
+function createBrokenCluster(workloadOverrides: Partial<Workload> = {}): {
   readonly waits: readonly string[];
   readonly cluster: CheckedCluster;
 } {
@@ -20,6 +21,7 @@ function createBrokenCluster(): {
     progress: () => Promise.resolve(void waits.push('progress')),
     stop: (ms: number) => Promise.resolve(void waits.push(`stop within ${ms}`)),
     halt: () => Promise.resolve(),
+    ...workloadOverrides,
   };
   const cluster = {
     workload: () => workload as unknown as Workload,
@@ -67,4 +69,49 @@ it('after a violation, only makes the final reads, and does not claim that the c
 
   expect(waits).toEqual(['stop within 10000']);
   expect(run).toMatchObject({ equalAfterMs: undefined, trouble: undefined });
+});
+
+describe('after the last fault', () => {
+  const error = new ClusterError('E_TIMEOUT', 'a step failed');
+  const fail = (): Promise<never> => Promise.reject(error);
+  const fault = { kind: 'kill', victims: [0], restMs: 0, holdMs: 0, degree: 0 } as const;
+  const plan = { first: [fault, fault], nameOf: () => 'kill', strike: () => Promise.resolve('') };
+
+  function run(failingStep?: 'heal' | 'progress' | 'v2' | 'v3' | 'stop' | 'finish') {
+    const step = (name: string | undefined): Promise<never> =>
+      name === failingStep ? fail() : Promise.resolve(undefined as never);
+    const { cluster } = createBrokenCluster({
+      progress: () => step('progress'),
+      stop: () => step('stop'),
+    });
+    return runClients(
+      {
+        ...cluster,
+        heal: () => step('heal'),
+        waitFor: { converged: (options) => step(options?.api) },
+      },
+      { clients: 1, timeMs: 0 },
+      plan,
+      { workloads: [cluster.workload({})], apis: ['v2', 'v3'], finish: () => step('finish') },
+    );
+  }
+
+  it('reports the injected faults, and that the members converged', async () => {
+    expect(await run()).toMatchObject({
+      faults: { kill: 2 },
+      equalAfterMs: expect.any(Number) as number,
+      trouble: undefined,
+    });
+  });
+
+  it.each([
+    ['healing fails', 'heal'],
+    ['writes do not resume', 'progress'],
+    ['the v2 data does not converge', 'v2'],
+    ['the v3 data does not converge', 'v3'],
+    ['the final reads fail', 'stop'],
+    ['the final requests of other clients fail', 'finish'],
+  ] as const)('reports no recovery if %s', async (_name, failingStep) => {
+    expect(await run(failingStep)).toMatchObject({ equalAfterMs: undefined, trouble: error });
+  });
 });

@@ -1,11 +1,22 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { History } from '@corral/history-checker';
+import type { History, Operation } from '@corral/history-checker';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { assertEmptyDir, readResults, writeResults } from '../../src/check/results-dir.js';
+import {
+  assertEmptyDir,
+  readResults,
+  writeReport,
+  writeResults,
+} from '../../src/check/results-dir.js';
 import { shiftToZero } from '../../src/check/histories.js';
-import { describeLost, evaluateHistory, explainFailure } from '../../src/check/verdict.js';
+import {
+  describeLost,
+  evaluateHistory,
+  explainFailure,
+  mergeResults,
+} from '../../src/check/verdict.js';
+import type { CheckResult } from '../../src/check/verdict.js';
 import { recordHistory } from '../support/record-history.js';
 
 function createTempDir(): string {
@@ -63,6 +74,125 @@ describe('evaluateHistory', () => {
 
     expect(result.verdict).toBe('undecided');
     expect(explainFailure(result)).toBe('no write was acknowledged, so the history proves nothing');
+  });
+});
+
+const write: Operation = {
+  client: 1,
+  key: '/a',
+  action: { kind: 'set', value: 'v' },
+  invokedAt: 1,
+  returnedAt: 2,
+  outcome: { kind: 'ok', node: undefined, previous: undefined },
+};
+const passed: CheckResult = {
+  verdict: 'passed',
+  linearizable: { kind: 'linearizable', operations: 2, keys: 1, open: 0, steps: 2 },
+  lost: [],
+  acknowledged: 1,
+  unread: 0,
+  unknown: 0,
+  notTaken: 0,
+  gap: undefined,
+};
+const searchGaveUp = { kind: 'unknown', key: '/a', steps: 9 } as const;
+
+it('counts indeterminate writes, and reads and writes that had no effect', () => {
+  const read: Operation = { ...write, action: { kind: 'get', quorum: true } };
+  const operations = [write, write, read].flatMap((operation): Operation[] => [
+    { ...operation, outcome: { kind: 'unknown' } },
+    { ...operation, outcome: { kind: 'not-taken' } },
+  ]);
+  const slowWrite = { ...write, invokedAt: 10, returnedAt: 30 };
+
+  expect(
+    evaluateHistory({
+      operations: [...operations, { ...write, returnedAt: 3 }, slowWrite],
+      marks: [],
+    }),
+  ).toMatchObject({
+    acknowledged: 2,
+    unknown: 2,
+    notTaken: 3,
+    gap: { milliseconds: 20 },
+  });
+});
+
+it('describes a lost write with only the details that its history has', () => {
+  const outcome = { kind: 'ok', node: undefined, previous: undefined, index: 5 } as const;
+  const deletion: Operation = { ...write, action: { kind: 'delete' }, node: 'n2', outcome };
+
+  expect(describeLost([write])).toBe('an acknowledged write was lost: /a = v');
+  expect(describeLost([deletion, write])).toBe(
+    '2 acknowledged writes were lost; the first: the deletion of /a, index 5, written via n2',
+  );
+});
+
+describe('mergeResults', () => {
+  const watch = { kind: 'complete', watchers: 2, changes: 3 } as const;
+  const locks = { kind: 'exclusive', locks: 1, holds: 1 } as const;
+  const gap = (milliseconds: number) => ({
+    from: 0,
+    to: milliseconds,
+    milliseconds,
+    fault: undefined,
+  });
+
+  it.each<[string, Partial<CheckResult>, CheckResult['verdict'], string]>([
+    ['a search that gave up', { linearizable: searchGaveUp }, 'undecided', 'gave up'],
+    [
+      'unread writes',
+      { unread: 2 },
+      'undecided',
+      '2 acknowledged writes could not be verified: their keys were',
+    ],
+    ['a lost write', { lost: [write] }, 'violation', 'was lost'],
+    [
+      'a lost write, although the search gave up',
+      { lost: [write], linearizable: searchGaveUp },
+      'violation',
+      'was lost',
+    ],
+    [
+      'a missed event',
+      { watch: { kind: 'violation', watcher: 'w', index: 1, reason: 'missed' } },
+      'violation',
+      'missed',
+    ],
+    [
+      'a broken lock',
+      { locks: { kind: 'violation', lock: '/l', client: 1, reason: 'wrote' } },
+      'violation',
+      '/l: wrote',
+    ],
+  ])('keeps %s from either history', (_name, findings, verdict, reason) => {
+    const [good, bad] = [
+      { ...passed, watch, locks },
+      { ...passed, ...findings },
+    ];
+
+    for (const merged of [mergeResults(good, bad), mergeResults(bad, good)]) {
+      expect(merged.verdict).toBe(verdict);
+      expect(explainFailure(merged)).toContain(reason);
+    }
+  });
+
+  it('adds up the counts, and keeps the longer gap', () => {
+    const a = { ...passed, watch, unknown: 1, notTaken: 2, gap: gap(0.5) };
+    const b = { ...passed, watch, locks, unknown: 3, notTaken: 4, gap: gap(0.75) };
+    const totals = { verdict: 'passed', acknowledged: 2, unknown: 4, notTaken: 6, gap: b.gap };
+
+    for (const merged of [mergeResults(a, b), mergeResults(b, a)])
+      expect(merged).toMatchObject({ ...totals, locks, watch: { watchers: 4, changes: 6 } });
+    expect(mergeResults(passed, a)).toMatchObject({ gap: a.gap, watch });
+    expect(mergeResults(a, passed)).toMatchObject({ gap: a.gap, watch });
+  });
+
+  it('is undecided if either history has no acknowledged write', () => {
+    const empty = evaluateHistory({ operations: [], marks: [] });
+
+    expect(mergeResults(passed, empty).verdict).toBe('undecided');
+    expect(mergeResults(empty, passed).verdict).toBe('undecided');
   });
 });
 
@@ -128,6 +258,13 @@ describe('results directory', () => {
     expect(readFileSync(reportPath, 'utf8')).toMatch(
       /✗<\/b> Watcher 1 missed.*✗<\/b> \/l: client 1 wrote/s,
     );
+  });
+
+  it('shows a lost write on the page if the linearizability search gave up', () => {
+    const result = { ...passed, linearizable: searchGaveUp, lost: [write] };
+    const path = writeReport(createTempDir(), result, { operations: [write], marks: [] });
+
+    expect(readFileSync(path, 'utf8')).toContain('✗</b> An acknowledged write was lost');
   });
 
   it('throws a descriptive error for an unusable directory or history file', async () => {

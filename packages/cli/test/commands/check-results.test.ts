@@ -1,0 +1,124 @@
+// Tests that everything which `corral check run` observed, or left out, reaches its saved results.
+import { ClusterError } from '@corral/kit';
+import { expect, it, onTestFinished } from 'vitest';
+import { describeScope } from '../../src/commands/check/corral-target.js';
+import {
+  reevaluateHistories,
+  saveHistories,
+  toCheckMetadata,
+} from '../../src/commands/check/results.js';
+import type { CheckOutcome } from '../../src/commands/check/target.js';
+import { createTempHome } from '../run-cli.js';
+
+type History = CheckOutcome['histories'][number];
+
+const outcome: CheckOutcome = {
+  histories: [],
+  workload: ['watch', 'lock'],
+  faults: {},
+  skippedFaults: [],
+  tookMs: 1_000.4,
+  equalAfterMs: undefined,
+  trouble: undefined,
+  reproduceCommand: 'corral check run',
+};
+const metadata = {
+  tested: 'etcd',
+  workload: 'watch,lock',
+  seed: 7,
+  faults: 'none',
+  tookMs: 1_000,
+  repeat: 'corral check run',
+};
+
+function writeAndRead(valueRead: string): History {
+  const request = (invokedAt: number, value: string) => {
+    const node = { value, modifiedIndex: 0, createdIndex: 0 };
+    const response = { kind: 'ok', node, previous: undefined } as const;
+    return { client: 1, key: '/a', invokedAt, returnedAt: invokedAt + 1, outcome: response };
+  };
+  return {
+    operations: [
+      { ...request(0, 'x'), action: { kind: 'set', value: 'x' } },
+      { ...request(2, valueRead), action: { kind: 'get', quorum: true } },
+    ],
+    marks: [],
+  };
+}
+
+it.each<[string, Partial<CheckOutcome>, object]>([
+  ['no convergence, violation or service unless there was one', {}, {}],
+  ['the time until the members converged', { equalAfterMs: 0 }, { equalAfterMs: 0 }],
+  [
+    'the faults that were injected, and those that were not',
+    { faults: { kill: 2, pause: 1 }, skippedFaults: ['slow', 'drop'] },
+    { faults: 'kill 2, pause 1 (no time left for slow and drop)' },
+  ],
+  [
+    'a failed recovery',
+    { trouble: new ClusterError('E_TIMEOUT', 'no leader') },
+    { trouble: 'no leader', troubleId: 'E_TIMEOUT' },
+  ],
+  ['a single violation', { violations: ['n1 crashed'] }, { violation: 'n1 crashed' }],
+  ['each violation once', { violations: ['a', 'b', 'a'] }, { violation: 'a; b' }],
+  ['what was not covered', { notCovered: ['power loss'] }, { notCovered: 'power loss' }],
+  ['the APIs and the code', { apis: ['v2', 'v3'], code: 'abc' }, { apis: 'v2,v3', code: 'abc' }],
+  [
+    'the untested services, and how to test them',
+    { userUnits: ['app.service'] },
+    { notTested: 'app.service', advice: expect.stringContaining('test-your-service.md') as string },
+  ],
+])('records %s', (_name, changes, expected) => {
+  expect(toCheckMetadata({ ...outcome, ...changes }, 7)).toStrictEqual({
+    ...metadata,
+    ...expected,
+  });
+});
+
+it.each([
+  ['x', 'x', 'passed', 'timeline.html'],
+  ['y', 'x', 'violation', 'timeline.html'],
+  ['x', 'y', 'violation', 'v3/timeline.html'],
+])(
+  'evaluates the history of each API, also after saving it (v2 reads %s, v3 reads %s)',
+  async (v2, v3, verdict, report) => {
+    const dir = createTempHome(onTestFinished);
+    const histories = [writeAndRead(v2), writeAndRead(v3)];
+    const expected = { result: { verdict, acknowledged: 2 }, report };
+
+    expect(saveHistories(dir, { ...outcome, histories }, { apis: 'v2,v3' })).toMatchObject(
+      expected,
+    );
+    expect(await reevaluateHistories(dir)).toMatchObject(expected);
+  },
+);
+
+it('leaves out nothing on a cluster without services or other members', () => {
+  const scope = describeScope({ nodes: [{}] }, { expectsExits: false, notCovered: [] });
+
+  expect(scope).toEqual({ notCovered: [], userUnits: [] });
+});
+
+it('names the services of all nodes, and the crashes and members that are not checked', () => {
+  const unit = (name: string) => ({ name, state: 'running' }) as const;
+  const status = {
+    nodes: [
+      {},
+      { userUnits: [unit('app.service')] },
+      { userUnits: [unit('app.service'), unit('db.service')] },
+    ],
+    otherMembers: [
+      { id: 'a1', name: 'extra' },
+      { id: 'b2', name: '' },
+    ],
+  };
+
+  expect(describeScope(status, { expectsExits: true, notCovered: ['power loss'] })).toEqual({
+    userUnits: ['app.service', 'db.service'],
+    notCovered: [
+      'power loss',
+      'crashes (a member exits on purpose if its disk fails)',
+      'the data of extra and b2 (on no node)',
+    ],
+  });
+});

@@ -1,0 +1,164 @@
+// Tests the verdicts of the aimed sequences with scripted responses. A sequence passes only if its
+// situation arose, and the default schedule lists every other one as not covered.
+import { ClusterError } from '@corral/kit';
+import { describe, expect, it } from 'vitest';
+import type { BreakableCluster } from '../../src/check/checked-cluster.js';
+import { DefaultSchedule } from '../../src/check/default-schedule.js';
+import { readFromDeposedLeader } from '../../src/check/sequences/deposed-leader.js';
+import { writeToIsolatedLeader } from '../../src/check/sequences/isolated-leader.js';
+import { readFromLaggingFollower } from '../../src/check/sequences/lagging-follower.js';
+import { loseResponseToWorker } from '../../src/check/sequences/lost-response.js';
+import type {
+  Sequence,
+  SequenceClient,
+  SequenceCluster,
+} from '../../src/check/sequences/sequence.js';
+
+/** How the fake store deviates from a correct one in which each situation arises. */
+type Script = {
+  /** What linearizable reads return while a fault is active. */
+  readonly tryGet?: 'previous' | 'nothing';
+  readonly get?: 'previous';
+  readonly tryLocalGet?: 'latest' | 'nothing';
+  readonly acknowledgesTryPut?: true;
+  readonly stepsDown?: 'at once' | 'never';
+};
+
+function createFakes(script: Script): [SequenceCluster & BreakableCluster, SequenceClient] {
+  const valuesByKey = new Map<string, string[]>();
+  const put = (key: string, value: string): Promise<unknown> =>
+    Promise.resolve(valuesByKey.set(key, [value, ...(valuesByKey.get(key) ?? [])]));
+  const read = (key: string, age: 'latest' | 'previous' | 'nothing'): readonly string[] => {
+    const [latest = '', previous = latest] = valuesByKey.get(key) ?? [];
+    return { latest: [latest], previous: [previous], nothing: [] }[age];
+  };
+  const session = {
+    put,
+    tryPut(key: string, value: string) {
+      return put(key, value).then(() => script.acknowledgesTryPut === true);
+    },
+    get: (key: string) => Promise.resolve(read(key, script.get ?? 'latest')[0]),
+    tryGet: (key: string) => Promise.resolve(read(key, script.tryGet ?? 'latest')),
+    tryLocalGet: (key: string) => Promise.resolve(read(key, script.tryLocalGet ?? 'previous')),
+  };
+  const view = (role: string) => ({
+    nodes: [
+      { name: 'n1', role: 'central', raft: { role } },
+      { name: 'w1', role: 'worker' },
+    ],
+  });
+  const cluster = {
+    plan: { nodes: [] },
+    status: () => Promise.resolve(view(script.stepsDown === 'at once' ? 'follower' : 'leader')),
+    inject: () => Promise.resolve({ id: 1 }),
+    heal: () => Promise.resolve(),
+    waitFor: {
+      healthy: () => Promise.resolve(),
+      roles: () => Promise.resolve({ leader: 'n1', followers: ['n2', 'n3'] }),
+      leader: () => Promise.resolve({ name: 'n2' }),
+      until(_what: string, check: (status: object) => unknown) {
+        const result = check(view(script.stepsDown === 'never' ? 'leader' : 'follower'));
+        return result === undefined
+          ? Promise.reject(new ClusterError('E_TIMEOUT', 'timed out'))
+          : Promise.resolve(result);
+      },
+    },
+  };
+  const client = { histories: new Map([['v2', {}]]), via: () => session };
+  return [
+    cluster as unknown as SequenceCluster & BreakableCluster,
+    client as unknown as SequenceClient,
+  ];
+}
+
+describe.each<[string, Sequence, readonly (readonly [Script, RegExp])[]]>([
+  [
+    'deposed-leader',
+    readFromDeposedLeader,
+    [
+      [{}, /^passed/],
+      [{ tryGet: 'nothing' }, /^passed/],
+      [{ tryGet: 'previous' }, /^violation: .*deposed leader n1 returned "old"/],
+      [{ stepsDown: 'at once' }, /^not-covered: n1 stepped down/],
+      [{ tryLocalGet: 'nothing' }, /^not-covered: n1 did not respond/],
+    ],
+  ],
+  [
+    'isolated-leader',
+    writeToIsolatedLeader,
+    [
+      [{}, /^passed/],
+      [{ acknowledgesTryPut: true }, /^violation: n1 acknowledged a write/],
+      [{ stepsDown: 'never' }, /^violation: n1 was still leader/],
+      [{ get: 'previous' }, /^violation: .*former leader n1 returned "old"/],
+      [{ stepsDown: 'at once' }, /^not-covered/],
+      [{ tryLocalGet: 'nothing' }, /^not-covered/],
+    ],
+  ],
+  [
+    'lagging-follower',
+    readFromLaggingFollower,
+    [
+      [{}, /^passed/],
+      [{ tryGet: 'previous' }, /^violation: .*lagging follower n2 returned "old-0"/],
+      [{ get: 'previous' }, /^violation: .*returned "new-0" after a write of "old-1"/],
+      [{ tryGet: 'nothing' }, /^not-covered/],
+      [{ tryLocalGet: 'latest' }, /^not-covered/],
+    ],
+  ],
+  [
+    'lost-response',
+    loseResponseToWorker,
+    [
+      [{}, /^passed/],
+      [{ get: 'previous' }, /^violation: a write via w1 .* took effect twice/],
+      [{ acknowledgesTryPut: true }, /^not-covered: the response still reached w1/],
+    ],
+  ],
+])('%s', (_name, sequence, cases) => {
+  it.each(cases)('with the responses %j has the result %s', async (script, expected) => {
+    const result = await sequence(...createFakes(script));
+
+    expect('reason' in result ? `${result.kind}: ${result.reason}` : result.kind).toMatch(expected);
+  });
+});
+
+describe('DefaultSchedule', () => {
+  async function runSequences(script: Script, timeMs = 12_000): Promise<DefaultSchedule> {
+    const options = {
+      seed: 1,
+      timeMs,
+      faults: [],
+      central: 3,
+      faultyNodesMax: 1,
+      canRunSequences: true,
+      workers: [],
+    };
+    const schedule = new DefaultSchedule(...createFakes(script), options);
+    for (const { run } of schedule.plan.steps ?? []) await run(new AbortController().signal);
+    return schedule;
+  }
+
+  it('lists only the loss of quorum as not covered after all sequences have passed', async () => {
+    const { notCovered, violations } = await runSequences({});
+
+    expect({ notCovered, violations }).toEqual({ notCovered: ['loss of quorum'], violations: [] });
+  });
+
+  it('lists the sequences whose situation did not arise, or for which there was no time', async () => {
+    const { notCovered } = await runSequences({ stepsDown: 'at once' }, 8_000);
+
+    expect(notCovered).toEqual([
+      'deposed-leader (n1 stepped down before it could be paused)',
+      'isolated-leader (did not run)',
+      'loss of quorum',
+    ]);
+  });
+
+  it('reports a violation, and ends the check', async () => {
+    const { violations, signal } = await runSequences({ acknowledgesTryPut: true });
+
+    expect(violations).toEqual(['n1 acknowledged a write while it was isolated']);
+    expect(signal.aborted).toBe(true);
+  });
+});
