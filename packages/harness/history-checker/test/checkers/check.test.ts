@@ -277,3 +277,221 @@ describe('checkHistory', () => {
     expect(check(operations)).toMatchObject({ kind: 'violation', reason });
   });
 });
+
+describe('the verdict', () => {
+  const writes = [operation([0, 1], set('a'), ok('a', 5)), operation([2, 3], set('b'), ok('b', 6))];
+
+  it('is unknown for a set history', () => {
+    expect(checkHistory({ operations: writes, marks: [], set: {} })).toMatchObject({
+      kind: 'unknown',
+    });
+  });
+
+  it('counts indeterminate writes but not such reads, and the steps on all keys', () => {
+    const operations = [...writes, operation([4], set('c'), unknown), operation([4], get, unknown)];
+    const otherKeyRead = { ...operation([5, 6], nonQuorumGet, { kind: 'not-taken' }), key: '/b' };
+    const expected = { kind: 'linearizable', open: 1, steps: 2 };
+
+    expect(check(operations)).toMatchObject(expected);
+    expect(check([...operations, otherKeyRead])).toMatchObject(expected);
+    expect(check(operations, { stepsMax: 2 })).toMatchObject(expected);
+  });
+
+  it('does not depend on the order in which the operations are listed', () => {
+    const operations = [
+      operation([0, 0.1], set('a'), ok('a', 0)),
+      operation([0.2, 0.3], set('b'), ok('b', 0)),
+      operation([0.4, 0.5], get, ok('b', 0)),
+    ];
+
+    expect(check(operations.toReversed())).toMatchObject({ kind: 'linearizable' });
+  });
+
+  it.each([
+    [[-2, -1], 0],
+    [[1.2, 1.5], 1],
+    [[1.2, 2], 2],
+    [[4, 5], 2],
+  ] as const)('shows the writes up to a read of an unwritten value at %j', (times, count) => {
+    const verdict = check([...writes, operation(times, get, ok('x', 9), 1)]);
+
+    expect(verdict).toMatchObject({ kind: 'violation', order: writes.slice(0, count) });
+  });
+});
+
+describe('the order of indexes across keys', () => {
+  const onOtherKey = (request: Operation): Operation => ({ ...request, key: '/b' });
+  const notFound = (index: number): Outcome => ({ kind: 'refused', reason: 'not-found', index });
+  const absent = (index: number): Outcome => ({
+    kind: 'ok',
+    node: undefined,
+    previous: undefined,
+    index,
+  });
+  const write = operation([0, 0.1], set('a'), ok('a', 9));
+
+  it.each<[string, Action, Outcome, string]>([
+    ['a write with the same index', set('x'), ok('x', 9), 'violation'],
+    ['a write with the next index', set('x'), ok('x', 10), 'linearizable'],
+    ['a read at the same index', get, absent(9), 'linearizable'],
+    ['a read at an older index', get, absent(8), 'violation'],
+    ['a rejected write at the same index', { kind: 'delete' }, notFound(9), 'linearizable'],
+    ['a rejected read at an older index', get, notFound(8), 'violation'],
+    ['a non-quorum read at an older index', nonQuorumGet, absent(8), 'linearizable'],
+  ])('checks %s after a write, in any order of the list', (_name, action, outcome, kind) => {
+    const later = onOtherKey(operation([0.2, 0.3], action, outcome, 1));
+    const pending = operation([0], get, unknown, 2);
+
+    expect(check([pending, write, later])).toMatchObject({ kind });
+    expect(check([later, pending, write])).toMatchObject({ kind });
+  });
+
+  it('compares with the first response that had the highest index so far', () => {
+    const sameIndex = operation([0, 0.2], get, ok('a', 9), 1);
+    const unindexed = operation([0, 0.3], get, ok('a', 0), 2);
+    const stale = onOtherKey(operation([1, 2], set('x'), ok('x', 8)));
+    const operations = [write, sameIndex, unindexed, stale];
+
+    expect(check(operations)).toMatchObject({ operations: [write, stale] });
+    expect(check(operations, { stepsMax: 0 })).toMatchObject({ kind: 'violation' });
+  });
+
+  it('prefers a violation on one key, which shows the state of that key', () => {
+    const stale = operation([1, 2], set('x'), ok('x', 8), 1);
+    const firstWrite = operation([-2, -1], set('z'), ok('z', 2));
+
+    expect(check([firstWrite, write, stale])).toMatchObject({ order: [firstWrite] });
+  });
+});
+
+describe('a non-quorum read', () => {
+  const at = (index: number | undefined, outcome: Outcome): Outcome =>
+    index === undefined ? outcome : ({ ...outcome, index } as Outcome);
+  const absent: Outcome = { kind: 'refused', reason: 'not-found', index: undefined };
+  const deleted: Outcome = { kind: 'ok', node: undefined, previous: undefined };
+  const remove: Action = { kind: 'delete' };
+  const read = (outcome: Outcome, index?: number): Operation =>
+    operation([20, 21], nonQuorumGet, at(index, outcome), 1);
+  /** Shows the reading client that its member has reached `index`. */
+  const earlierRead = (index: number, time = 10): Operation => ({
+    ...operation([time, time + 1], nonQuorumGet, at(index, absent), 1),
+    key: '/other',
+  });
+  const first = operation([2, 3], set('a'), ok('a', 5));
+  const second = operation([4, 5], set('b'), ok('b', 6));
+  const indexedDelete = operation([4, 5], remove, at(8, deleted));
+
+  it.each<[string, readonly Operation[]]>([
+    [
+      'returns a version until its member has applied the next',
+      [first, second, earlierRead(5), read(ok('a', 5), 5)],
+    ],
+    [
+      'stays at the same index over several requests',
+      [first, earlierRead(5), earlierRead(5, 12), read(ok('a', 5), 5)],
+    ],
+    [
+      'is stale at another member',
+      [first, second, { ...earlierRead(6), node: 'n2' }, read(ok('a', 5))],
+    ],
+    ['fails with no effect', [first, earlierRead(5), read({ kind: 'not-taken' })]],
+    ['misses a key that is created later', [first, earlierRead(4), read(absent)]],
+    [
+      'has no index, and may follow a later delete',
+      [first, indexedDelete, earlierRead(5), read(absent)],
+    ],
+    [
+      'may follow a delete without an index',
+      [first, operation([4, 5], remove, deleted), read(absent, 5)],
+    ],
+    [
+      'may follow a delete that returned as the write started',
+      [
+        operation([0, 0.5], set('z'), ok('z', 2)),
+        operation([1, 2], remove, deleted),
+        first,
+        read(absent, 5),
+      ],
+    ],
+    [
+      'returns the value of one of several indeterminate writes',
+      [operation([0], set('x'), unknown), operation([0], set('y'), unknown), read(ok('x', 0))],
+    ],
+  ])('is valid if it %s', (_name, operations) => {
+    expect(check(operations)).toMatchObject({ kind: 'linearizable' });
+  });
+
+  it.each<[string, readonly Operation[], string]>([
+    [
+      'reports an older index than before',
+      [read(absent, 4), earlierRead(5)],
+      'had already returned index 5',
+    ],
+    [
+      'reports an older index than before a failed request',
+      [earlierRead(5), operation([12, 13], get, { kind: 'not-taken' }, 1), read(absent, 4)],
+      'had already returned index 5',
+    ],
+    [
+      'returns a version that is overwritten at its own index',
+      [first, second, read(ok('a', 5), 6)],
+      'index 6 had overwritten',
+    ],
+    [
+      'misses a key at the index that created it',
+      [first, read(absent, 5)],
+      'the key was set at index 5',
+    ],
+    [
+      'misses a key that its member had',
+      [first, earlierRead(5), read(absent)],
+      'the key was set at index 5',
+    ],
+    [
+      'misses a key before its deletion',
+      [first, indexedDelete, read(absent, 7)],
+      'the key was set at index 5',
+    ],
+    [
+      'misses a key that was only overwritten',
+      [first, operation([4, 5], set('b'), ok('b', 0)), read(absent, 5)],
+      'the key was set at index 5',
+    ],
+    [
+      'misses a key that was deleted only before it was set',
+      [
+        operation([0, 0.5], set('z'), ok('z', 2)),
+        operation([1, 1.5], remove, deleted),
+        first,
+        read(absent, 5),
+      ],
+      'the key was set at index 5',
+    ],
+    ['returns a value that nobody wrote', [first, read(ok('x', 0))], 'no client had written'],
+    [
+      'returns a version before its write starts',
+      [first, operation([22, 23], set('b'), ok('b', 6)), read(ok('b', 6))],
+      'got "b" (index 6)',
+    ],
+  ])('is a violation if it %s', (_name, operations, reason) => {
+    expect(check(operations)).toMatchObject({
+      kind: 'violation',
+      reason: expect.stringContaining(reason) as string,
+    });
+  });
+});
+
+describe('a compare that failed', () => {
+  it.each([
+    [{ value: 'a' }, 'violation'],
+    [{ value: 'x' }, 'linearizable'],
+    [{ modifiedIndex: 5 }, 'violation'],
+    [{ modifiedIndex: 4 }, 'linearizable'],
+    [{ value: 'a', modifiedIndex: 4 }, 'linearizable'],
+  ])('with the precondition %j on "a" at index 5 is %s', (previous, kind) => {
+    const refused: Outcome = { kind: 'refused', reason: 'compare-failed', index: undefined };
+    const compare = operation([2, 3], { kind: 'compareAndDelete', previous }, refused);
+
+    expect(check([operation([0, 1], set('a'), ok('a', 5)), compare])).toMatchObject({ kind });
+  });
+});

@@ -69,6 +69,24 @@ it.each<{
     lost: [0],
   },
   {
+    title: 'a write without an index may be the final version',
+    operations: [set([0, 1], '1'), read([4, 5], '1', 5)],
+  },
+  {
+    title: 'a write without an index is lost if an earlier value is read',
+    operations: [set([0, 1], '1', 5), set([2, 3], '2'), read([4, 5], '1', 5)],
+    lost: [1],
+  },
+  {
+    title: 'the later of two writes of the final value counts, wherever it is listed',
+    operations: [set([4, 5], '1'), set([0, 1], '1'), set([2, 3], '2'), read([6, 7], '1')],
+  },
+  {
+    title: 'the read that is listed last decides between simultaneous ones',
+    operations: [set([0, 1], '1'), read([4, 5], '1'), read([4, 6])],
+    lost: [0],
+  },
+  {
     title: 'a write is lost if its key is absent',
     operations: [set([0, 1], '1'), read([4, 5])],
     lost: [0],

@@ -65,6 +65,47 @@ describe('checkLocks', () => {
     expect(summarize(holds)).toBe(reason);
   });
 
+  it('accepts a write at the very revision at which the lock was lost or passed on', () => {
+    expect(summarize([hold({ heldFrom: 11, lastWrite: 20, goneFrom: 20 }), nextHolder])).toBe(
+      '2 on 1',
+    );
+  });
+
+  it('names the lock and the client of a violation', () => {
+    expect(checkLocks({ holds: [hold({ client: 7, goneAt: 11_999 })], marks: [] })).toMatchObject({
+      lock: '/locks/a',
+      client: 7,
+    });
+  });
+
+  it.each<[string, readonly TimelineEvent[], number]>([
+    ['its last renewal', [], 12_001],
+    ['a fault', [{ at: 100, until: 500, kind: 'fault', text: 'cut' }], 12_500],
+    [
+      'a fault, whatever happens later',
+      [
+        { at: 100, until: 500, kind: 'fault', text: 'cut' },
+        { at: 12_502, kind: 'election', text: '' },
+      ],
+      12_500,
+    ],
+  ])('lets a lease outlive its TTL by exactly 10 s after %s', (_name, marks, deadline) => {
+    const summarizeAt = (seenAt: number): string =>
+      summarize([hold({ ...stoppedRenewing, seenAt })], marks);
+
+    expect(summarizeAt(deadline)).toBe('0 on 1');
+    expect(summarizeAt(deadline + 1)).toMatch(/existed 10001 ms after/);
+  });
+
+  it('counts an election at the moment at which a lease was last seen', () => {
+    expect(
+      summarize(
+        [hold({ ...stoppedRenewing, seenAt: 30_000 })],
+        [{ at: 30_000, kind: 'election', text: '' }],
+      ),
+    ).toBe('0 on 1');
+  });
+
   it('gives a lease more time to expire after a fault or an election', () => {
     const overdueHold = hold({ ...stoppedRenewing, seenAt: 30_000 });
     const fault = { at: 2_000, until: 17_000, kind: 'fault', text: 'cut' } as const;

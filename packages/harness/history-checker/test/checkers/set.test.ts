@@ -42,6 +42,21 @@ describe('checkSet', () => {
     expect(check([add('1', 1, { kind: 'not-taken' }), add('1')], ['1'])).toMatch(/^complete/);
   });
 
+  it('reports IDs that were read although their adds had no effect', () => {
+    const rejected = ['2', '3'].map((id) => add(id, 1, { kind: 'not-taken' }));
+
+    expect(check([add('1'), ...rejected], ['1', '2', '3'])).toBe(
+      'violation: 2 IDs were read although the add had failed with no effect (2, 3)',
+    );
+  });
+
+  it('cannot decide without a final read', () => {
+    expect(checkSet({ operations: [add('1')], marks: [], set: {} })).toMatchObject({
+      kind: 'unknown',
+      lost: [],
+    });
+  });
+
   it('does not take a read for an add', () => {
     const read: Operation = { ...add('all'), action: { kind: 'get', quorum: true } };
 

@@ -101,3 +101,81 @@ describe('checkWatch', () => {
     expect(verdict).toMatchObject({ kind: 'complete' });
   });
 });
+
+describe('the changes that a watcher must see', () => {
+  const [first, second, third] = changes as [Change, Change, Change];
+  const findViolationIndex = (overrides: Partial<Watcher>, known = changes): number | undefined => {
+    const verdict = checkWatch([watcher([], overrides)], known);
+    return verdict.kind === 'violation' ? verdict.index : undefined;
+  };
+  const compacted = (after: number, next: number) => ({ after, next, isKept: false });
+
+  it.each<[string, Partial<Watcher>, number | undefined]>([
+    ['start at its first index', { changes: [second, third], from: 5 }, 5],
+    ['do not start before its first index', { changes: [second, third], from: 6 }, undefined],
+    ['end at its last index', { changes: [first], until: 7 }, 7],
+    ['do not end after its last index', { changes: [first], until: 6 }, undefined],
+    ['may begin at exactly its first index', { changes, from: 5 }, undefined],
+    ['are none if it has no start and saw nothing', { until: 9 }, undefined],
+    ['are none if it has no end and saw nothing', { from: 1 }, undefined],
+    [
+      'include those of the watched key itself',
+      { key: '/a/y', recursive: false, from: 1, until: 9 },
+      7,
+    ],
+    [
+      'exclude the keys below a key that is not watched recursively',
+      { recursive: false, from: 1, until: 9 },
+      undefined,
+    ],
+    ['include the keys below a name that ends with a slash', { key: '/a/', from: 1, until: 9 }, 5],
+    [
+      'include the last one before a compaction',
+      { from: 1, until: 9, cleared: [compacted(5, 10)] },
+      5,
+    ],
+    [
+      'include the one at which it resumed',
+      { changes: [first], until: 9, cleared: [compacted(5, 9)] },
+      9,
+    ],
+    [
+      'exclude those in the longer of two compactions',
+      { from: 1, until: 9, cleared: [compacted(1, 10), compacted(2, 3)] },
+      undefined,
+    ],
+    [
+      'include the one after the longer of two compactions',
+      { from: 1, until: 9, cleared: [compacted(1, 9), compacted(2, 3)] },
+      9,
+    ],
+    [
+      'include one that was compacted but is still readable',
+      { cleared: [{ after: 5, next: 9, isKept: true }] },
+      6,
+    ],
+    ['include the last 1,000 changes', { cleared: [{ after: 600, next: 1_600 }] }, 601],
+    [
+      'exclude what is older than 1,000 changes',
+      { cleared: [{ after: 600, next: 1_601 }] },
+      undefined,
+    ],
+    ['have the key that other clients saw', { changes: [first, { ...second, key: '/a/z' }] }, 7],
+  ])('%s', (_name, overrides, index) => {
+    expect(findViolationIndex(overrides)).toBe(index);
+  });
+
+  it('exclude a sibling whose name starts with the watched one', () => {
+    expect(findViolationIndex({ from: 1, until: 9 }, [{ ...first, key: '/ab' }])).toBeUndefined();
+  });
+
+  it('are checked in index order', () => {
+    expect(findViolationIndex({ from: 1, until: 9 }, changes.toReversed())).toBe(5);
+  });
+
+  it('must not come back after a later change', () => {
+    expect(checkWatch([watcher([first, second, first])])).toMatchObject({
+      reason: 'watcher w1 saw index 5 after index 7',
+    });
+  });
+});

@@ -34,6 +34,15 @@ describe('lostWrites', () => {
     expect(findLostWrites({ operations, marks: [] }, new Map())).toEqual(operations);
   });
 
+  it('reports neither a read nor an indeterminate write', () => {
+    const read: Operation = { ...write(0, 'a', 5), action: { kind: 'get', quorum: true } };
+    const indeterminate: Operation = { ...write(2, 'b', 7), outcome: { kind: 'unknown' } };
+
+    expect(
+      findLostWrites({ operations: [read, indeterminate], marks: [] }, finalState('c', 1)),
+    ).toEqual([]);
+  });
+
   it('does not report a missing key that a delete may have removed', () => {
     const unknownDelete: Operation = {
       ...write(4, '', 0),
@@ -62,6 +71,38 @@ describe('findWriteGaps', () => {
 
     expect(longest).toEqual({ from: 1_400, to: 2_900, milliseconds: 1_500, fault: killFault });
     expect(next?.milliseconds).toBe(1);
+  });
+
+  it('spans failed writes and reads, from the last acknowledged write to the next', () => {
+    const failedWrite: Operation = {
+      ...write(0.5, 'b', 0),
+      returnedAt: 50,
+      outcome: { kind: 'unknown' },
+    };
+    const read: Operation = { ...write(60, 'a', 5), action: { kind: 'get', quorum: true } };
+    const operations = [write(0, 'a', 5), failedWrite, read, write(100, 'c', 8)];
+
+    expect(findWriteGaps({ operations, marks: [] }).map(({ from, to }) => [from, to])).toEqual([
+      [1, 101],
+      [0, 1],
+    ]);
+    expect(findWriteGaps({ operations, marks: [] }, 1)).toHaveLength(1);
+  });
+
+  it('finds no gap in a history without writes', () => {
+    expect(findWriteGaps({ operations: [], marks: [] })).toEqual([]);
+  });
+
+  it.each<[TimelineEvent, boolean]>([
+    [{ ...killFault, at: 0, until: 9.5 }, false],
+    [{ ...killFault, at: 0, until: 10 }, true],
+    [{ ...killFault, at: 11 }, true],
+    [{ ...killFault, at: 11.5 }, false],
+    [{ ...killFault, at: 10, kind: 'election' }, false],
+  ])('names the event %j for a gap from 10 to 11 ms: %s', (mark, isNamed) => {
+    const [gap] = findWriteGaps({ operations: [write(10, 'a', 5)], marks: [mark] });
+
+    expect(gap?.fault).toBe(isNamed ? mark : undefined);
   });
 
   it('ends a gap at the last failed write if no later write succeeds', () => {
