@@ -198,8 +198,9 @@ describe('the source code', () => {
   });
 
   it('has no focused, statically skipped or retried tests', () => {
-    // This input of a test checks that a retry does not hide a violation.
-    const files = testFiles.filter((path) => !path.endsWith('/stories/failures.story.ts'));
+    // These files test how Corral reports failed and retried tests.
+    const exempt = ['/stories/failures.story.ts', '/check/failed-tests.test.ts'];
+    const files = testFiles.filter((path) => !exempt.some((suffix) => path.endsWith(suffix)));
     expect(grep(files, /\b(it|test|describe)\.(only|skip|todo|fails)\b|retry: *[1-9]/)).toEqual([]);
   });
 

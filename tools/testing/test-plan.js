@@ -252,6 +252,7 @@ export const gateTests = [
   'packages/harness/cluster/test/nodes/process/',
   'packages/harness/cluster/test/nodes/runtimes',
   'packages/try/test-environment/test/etcd-protocol/store-and-hold',
+  'packages/harness/cluster/test/testing/fail',
   // The installed package.
   'e2e/tests/install/corral',
   'e2e/tests/install/npm-package',

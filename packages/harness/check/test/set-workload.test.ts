@@ -1,18 +1,18 @@
 // Tests set workloads and their matchers against in-memory services with planted bugs.
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import type { History } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
-import { afterEach, describe, it, onTestFinished } from 'vitest';
+import { describe, it, onTestFinished } from 'vitest';
 import { readResults } from '../src/check/results-dir.js';
 import { evaluateHistory } from '../src/check/verdict.js';
-import { expect, locateTestResults } from '../src/check/vitest.js';
+import { locateTestResults } from '../src/check/test-location.js';
+import { expect } from '../src/check/vitest.js';
 import { IdSequence } from '../src/workload/id-sequence.js';
 import type { SetWorkloadOptions } from '../src/workload/set-service.js';
 import { SetWorkload } from '../src/workload/set-workload.js';
+import { removeResultsAfterAll } from './support/test-results.js';
 
-afterEach(({ task }) => {
-  rmSync(locateTestResults(task.file.filepath, task).dir, { recursive: true, force: true });
-});
+removeResultsAfterAll(import.meta.filename);
 
 const hang = (): Promise<never> => new Promise(() => undefined);
 

@@ -5,7 +5,7 @@ import type { Cluster } from './client/cluster.js';
 import { createFailoverTest } from './testing/failover-test.js';
 import { bootTestCluster, defaultSpec } from './testing/test-cluster.js';
 import type { TestSpec } from './testing/test-cluster.js';
-import { createLogSaver } from './testing/test-failure.js';
+import { createEvidenceSaver } from './testing/test-failure.js';
 import { locateClusterFile, raiseDefaultTimeouts } from './testing/vitest-defaults.js';
 
 raiseDefaultTimeouts();
@@ -13,14 +13,15 @@ raiseDefaultTimeouts();
 /**
  * vitest's `test` with a `cluster` fixture, which is booted when a test uses it and removed
  * afterwards. Configure it through the `spec` fixture: `test.override('spec', { central: 5 })`. The
- * `seed` fixture seeds workloads; set CORRAL_SEED to repeat a run. A failed test saves all units' logs.
+ * `seed` fixture seeds workloads; set CORRAL_SEED to repeat a run. A failed test saves all units' logs,
+ * and the histories of its workloads.
  */
 export const test = base
   .extend('spec', defaultSpec)
   .extend('cluster', async ({ spec, task }, { onCleanup }) => {
     const cluster = await boot(spec);
-    const saveLogsIfFailed = createLogSaver(cluster, task, process.env);
-    onCleanup(() => saveLogsIfFailed().finally(() => cluster.down()));
+    const saveEvidenceIfFailed = createEvidenceSaver(cluster, task, process.env);
+    onCleanup(() => saveEvidenceIfFailed().finally(() => cluster.down()));
     return cluster;
   });
 
@@ -36,12 +37,12 @@ export const sharedTest = base
     return cluster;
   })
   .extend('cluster', async ({ booted, task }, { onCleanup }) => {
-    const saveLogsIfFailed = createLogSaver(booted, task, process.env);
+    const saveEvidenceIfFailed = createEvidenceSaver(booted, task, process.env);
     await booted.reset().catch(async (error: unknown) => {
-      if (error instanceof Error) await saveLogsIfFailed(error);
+      if (error instanceof Error) await saveEvidenceIfFailed(error);
       throw error;
     });
-    onCleanup(() => saveLogsIfFailed());
+    onCleanup(() => saveEvidenceIfFailed());
     return booted;
   });
 

@@ -24,7 +24,7 @@ import { getCheckStatuses } from './verdict.js';
 import type { CheckResult } from './verdict.js';
 
 const reportFileName = 'timeline.html';
-const historyFileName = 'history.ndjson';
+export const historyFileName = 'history.ndjson';
 
 /** A history is checked entirely in memory. The line limit fits two of etcd's largest values. */
 const historyLimits = { bytesMax: 2 * 1024 ** 3, lineBytesMax: 16 * 1024 ** 2 };
@@ -98,13 +98,14 @@ export function writeResults(
 
 /**
  * Returns the report's path. In the metadata, `violation` is one that the history does not show, such
- * as a crash, and `trouble` is the error that kept the cluster from recovering.
+ * as a crash, and `trouble` is the error that kept the cluster from recovering. `testFailure` is the
+ * error of the test that saved the history.
  */
 export function writeReport(
   dir: string,
   result: CheckResult,
   history: History,
-  { violation, trouble }: HistoryMetadata = {},
+  { violation, trouble, testFailure }: HistoryMetadata = {},
 ): string {
   const path = join(dir, reportFileName);
   const { set, linearizability, durability, watches, locks } = getCheckStatuses(result);
@@ -113,7 +114,8 @@ export function writeReport(
   const statuses = [isDurabilityShown ? undefined : durability, watches, locks];
   const listReasons = (kind: 'violated' | 'skipped'): readonly string[] =>
     statuses.flatMap((status) => (status?.kind === kind ? [status.reason] : []));
-  const violations = [...listReasons('violated'), violation, trouble].filter(
+  const headline = typeof testFailure === 'string' ? `the test failed: ${testFailure}` : undefined;
+  const violations = [headline, ...listReasons('violated'), violation, trouble].filter(
     (reason) => typeof reason === 'string',
   );
   const page = renderHistory(result.linearizable, history, violations, listReasons('skipped'));

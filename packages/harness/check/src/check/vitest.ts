@@ -1,37 +1,38 @@
-// Vitest matchers for workload histories. A failed assertion saves the history, its HTML report and
-// the command that reproduces the test.
-import { randomInt } from 'node:crypto';
-import { join, relative } from 'node:path';
-import type { History } from '@corral/history-checker';
-import { ClusterError, shellQuote, toMilliseconds } from '@corral/kit';
+// Vitest matchers for workload histories. A failed assertion saves the history, an HTML report of
+// that failure, and the command that reproduces the test.
+import type { History, Operation } from '@corral/history-checker';
+import { toMilliseconds } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { expect, test as base } from 'vitest';
-import { writeResults } from './results-dir.js';
+import type { RunnerTestCase } from 'vitest';
 import { shiftToZero } from './histories.js';
 import { lostWriteMsMax, suggestQuickFailover } from '../store/failover-advice.js';
 import type { WorkloadHistory } from '../store/failover-advice.js';
+import { seed } from './test-location.js';
+import { openTestResults } from './test-results.js';
+import { findTestOf, trackWorkloads } from './test-workloads.js';
 import { describeLost, describeUnread, evaluateHistory, explainFailure } from './verdict.js';
 import type { CheckResult } from './verdict.js';
 
-const seed = readSeed(process.env['CORRAL_SEED']);
+/** Shorter runs of failed writes at the end of a history also occur while a service is available. */
+const outageMin = { writes: 10, ms: 1_000 };
 
-/** Vitest's `test` with a `seed` fixture for workloads. Set CORRAL_SEED to reproduce a run. */
-export const test = base.extend('seed', seed);
+/**
+ * Vitest's `test` with a `seed` fixture for workloads. Set CORRAL_SEED to reproduce a run. A failed
+ * test saves the histories of its workloads.
+ */
+export const test = base
+  .extend('seed', seed)
+  .extend('corralWorkloads', { auto: true }, ({ task }) => void trackWorkloads(task));
 
-/** Returns a random seed if `text` is empty. Throws `ClusterError` E_CONFIG if it is invalid. */
-function readSeed(text = ''): number {
-  if (text === '') return randomInt(1_000_000);
-  if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new ClusterError('E_CONFIG', `CORRAL_SEED=${text}: expected a non-negative integer`);
-}
-
-/** A test or a suite of vitest. */
-type Task = { readonly name: string; readonly suite?: Task | undefined };
-/** `task` is undefined outside of a test, for example in `beforeAll`. */
 type MatcherContext = {
   readonly isNot?: boolean;
   readonly testPath?: string;
-  readonly task?: Task | undefined;
+  /** Undefined outside of a test, for example in `beforeAll`. */
+  readonly task?: RunnerTestCase | undefined;
+  /** `expect.poll` calls the matcher again and again, with the same `assertion`. */
+  readonly poll?: boolean;
+  readonly assertion?: unknown;
 };
 type MatcherResult = { readonly pass: boolean; readonly message: () => string };
 
@@ -50,8 +51,7 @@ function createMatcher(
     if (!Array.isArray((received as Partial<History> | undefined)?.operations)) {
       throw new TypeError('this matcher expects a history, as returned by stop() of a workload');
     }
-    const history = shiftToZero(received);
-    const result = evaluateHistory(history);
+    const result = evaluateHistory(shiftToZero(received));
     const { kind, reason }: Finding =
       result.acknowledged === 0 || result.set?.kind === 'unknown'
         ? { kind: 'undecided', reason: explainFailure(result) }
@@ -60,10 +60,12 @@ function createMatcher(
     const expectation = `expected a history that is ${isNot ? 'not ' : ''}${property}`;
     return {
       pass: kind === 'undecided' ? isNot : kind === 'holds',
-      message: () =>
-        reason === undefined
-          ? expectation
-          : `${expectation}, but ${reason}\n${saveResults(this, result, history)}`,
+      message: () => {
+        const message = reason === undefined ? expectation : `${expectation}, but ${reason}`;
+        const results = openTestResults(findTestOf(received, this.task) ?? this.testPath ?? 'test');
+        const key = this.poll === true ? this.assertion : undefined;
+        return message + results.save(received, { message, result, key }) + results.reproduceLine;
+      },
     };
   };
 }
@@ -92,79 +94,56 @@ function checkNoLostWrite({ lost, unread, set }: CheckResult): Finding {
   };
 }
 
-/** An outage that lasts until the end of a set history may be longer than any limit. */
-function checkRecovery({ set, marks, operations }: History): Finding {
+/** An outage that lasts until the end of a history may be longer than any limit. */
+function checkRecovery({ marks, operations }: History): Finding {
+  const writes = operations.filter(({ action }) => action.kind !== 'get');
   const fault = marks.findLast(({ kind }) => kind === 'fault');
-  if (set === undefined || fault === undefined) return { kind: 'holds' };
-  // A fault is marked before it takes effect, so writes can still succeed after its mark.
-  const adds = operations.filter(({ invokedAt }) => invokedAt > fault.at);
-  const failedAt = adds.find(({ outcome }) => outcome.kind !== 'ok')?.invokedAt ?? fault.at;
-  if (adds.some(({ outcome, invokedAt }) => outcome.kind === 'ok' && invokedAt > failedAt))
+  if ((fault === undefined || hasResumed(writes, fault.at)) && !endsInOutage(writes))
     return { kind: 'holds' };
-  const reason = `the workload stopped before writes resumed after "${fault.text}"; call progress() first`;
+  const after = fault === undefined ? '' : ` after "${fault.text}"`;
+  const reason = `the workload stopped before writes resumed${after}; call progress() first`;
   return { kind: 'undecided', reason };
 }
 
-/** Saves the results, and returns the message lines that point to them. */
-function saveResults(context: MatcherContext, result: CheckResult, history: History): string {
-  const { testPath = 'test', task } = context;
-  const { dir, reproduceCommand } = locateTestResults(testPath, task);
-  const reportPath = writeResults(dir, {
-    history,
-    judgement: result,
-    meta: { seed },
-    repeat: reproduceCommand,
-  });
-  return `  report     ${reportPath}\n  reproduce  ${reproduceCommand}`;
+/** A fault is marked before it takes effect, so writes can still succeed after its mark. */
+function hasResumed(writes: readonly Operation[], faultAt: number): boolean {
+  const laterWrites = writes.filter(({ invokedAt }) => invokedAt > faultAt);
+  const failedAt = laterWrites.find(hasFailed)?.invokedAt ?? faultAt;
+  return laterWrites.some(
+    ({ outcome, invokedAt }) => outcome.kind === 'ok' && invokedAt > failedAt,
+  );
 }
 
-/**
- * Returns the directory for the results of a failed test, and the command that repeats the test.
- * Without a `task`, the command repeats the whole file.
- */
-export function locateTestResults(
-  testPath: string,
-  task: Task | undefined,
-): { readonly dir: string; readonly reproduceCommand: string } {
-  const file = relative(process.cwd(), testPath);
-  const toFileName = (text: string): string => text.replace(/[^\w.]+/g, '-').slice(0, 80);
-  const titles = listTitles(task);
-  const dir = join('test-results', toFileName(file), toFileName(titles.join(' ') || 'test'));
-  const filter = task === undefined ? '' : ` -t ${shellQuote(toNamePattern(titles))}`;
-  const selection = ['CORRAL_RUNTIME', 'CORRAL_STORE', 'CORRAL_API']
-    .filter((variable) => /^\w+$/.test(process.env[variable] ?? ''))
-    .map((variable) => `${variable}=${process.env[variable] ?? ''} `)
-    .join('');
-  // In Corral's own repository, tests load the sources, but the nodes run the last build.
-  const rebuild = import.meta.url.endsWith('.ts') ? 'npm run package && ' : '';
-  const reproduceCommand = `${rebuild}${selection}CORRAL_SEED=${seed} npx vitest run ${shellQuote(file)}${filter}`;
-  return { dir, reproduceCommand };
+/** A service can also fail long after a fault, or without one. */
+function endsInOutage(writes: readonly Operation[]): boolean {
+  const endTime = ({ invokedAt, returnedAt = invokedAt }: Operation): number => returnedAt;
+  const lastAcknowledgedAt = writes
+    .filter(({ outcome }) => outcome.kind === 'ok')
+    .reduce((latest, write) => Math.max(latest, endTime(write)), -Infinity);
+  const failures = writes.filter(hasFailed);
+  return (
+    failures.filter(({ invokedAt }) => invokedAt > lastAcknowledgedAt).length >= outageMin.writes ||
+    failures.some((write) => endTime(write) - lastAcknowledgedAt >= outageMin.ms)
+  );
 }
 
-function listTitles(task: Task | undefined): readonly string[] {
-  return task === undefined ? [] : [...listTitles(task.suite), task.name];
-}
-
-/** Returns a regular expression for a test's full name. vitest 4 joins the titles with " ", and vitest 5 with " > ". */
-function toNamePattern(titles: readonly string[]): string {
-  const escape = (title: string): string =>
-    title
-      .replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
-      .replace(/\p{Cc}/gu, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`);
-  return `^${titles.map(escape).join(' (> )?')}$`;
+function hasFailed({ outcome }: Operation): boolean {
+  return outcome.kind === 'unknown' || outcome.kind === 'not-taken';
 }
 
 expect.extend({
   toBeLinearizable: createMatcher('linearizable', checkLinearizable),
   toHaveLostNoAcknowledgedWrite: createMatcher('free of lost writes', checkNoLostWrite),
   toHaveWriteGapBelow(received: History, limit: Duration): MatcherResult {
+    const limitMs = toMilliseconds(limit);
+    // Every gap would exceed such a limit, which would satisfy `.not`.
+    if (!(limitMs >= 0)) throw new RangeError(`the limit must be a duration, not ${limit}`);
     const property = `free of write gaps of ${limit} or longer`;
     const matcher = createMatcher(property, ({ gap }) => {
-      if (gap === undefined || gap.milliseconds < toMilliseconds(limit))
-        return checkRecovery(received);
+      if (gap === undefined || gap.milliseconds < limitMs) return checkRecovery(received);
       const during = gap.fault === undefined ? '' : `, during ${gap.fault.text}`;
       const { couldBeQuicker } = received as WorkloadHistory;
-      const advice = suggestQuickFailover(toMilliseconds(limit), couldBeQuicker, lostWriteMsMax);
+      const advice = suggestQuickFailover(limitMs, couldBeQuicker, lostWriteMsMax);
       const reason = `no write was acknowledged for ${Math.round(gap.milliseconds)} ms${during}${advice}`;
       return { kind: 'violated', reason };
     });
@@ -184,7 +163,7 @@ declare module 'vitest' {
     toHaveLostNoAcknowledgedWrite: () => void;
     /**
      * Asserts that clients that were trying to write never went `limit` or longer without an
-     * acknowledged write.
+     * acknowledged write, and that writes had resumed when the workload stopped.
      */
     toHaveWriteGapBelow: (limit: Duration) => void;
   }

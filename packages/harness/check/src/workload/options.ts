@@ -55,4 +55,6 @@ export type WorkloadEnvironment = {
   readonly marks?: () => readonly TimelineEvent[];
   /** Resolves when `marks` includes everything that has happened so far. */
   readonly catchUp?: () => Promise<void>;
+  /** Identifies the cluster, by which concurrent tests recognize their own workloads. */
+  readonly cluster?: object;
 };

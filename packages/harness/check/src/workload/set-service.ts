@@ -98,8 +98,9 @@ function formatValue(value: unknown): string {
 
 /** `fetch` and `cluster.exec` resolve on a failure too, which must not count as an acknowledgment. */
 export function requireSuccess(result: unknown): void {
-  if (result instanceof Response && !result.ok) throw new Error(`HTTP status ${result.status}`);
-  const { code, stdout, stderr } = (result ?? {}) as Readonly<Record<string, unknown>>;
+  const { ok, status, code, stdout, stderr } = (result ?? {}) as Readonly<Record<string, unknown>>;
+  // The responses of packages such as undici and node-fetch are not instances of `Response`.
+  if (ok === false && typeof status === 'number') throw new Error(`HTTP status ${status}`);
   if (typeof code !== 'number' || typeof stdout !== 'string' || typeof stderr !== 'string') return;
   if (code !== 0) throw new Error(`exit code ${code}: ${stderr.trim() || stdout.trim()}`);
 }

@@ -1,13 +1,15 @@
 // Runs Jepsen's set test against the user's own service: clients add unique IDs, and a final read
 // returns the IDs that the service kept. It sends no request to etcd.
-import type { History } from '@corral/history-checker';
+import type { History, Operation } from '@corral/history-checker';
 import { ClusterError, PollTimeoutError, backoff, poll, systemClock } from '@corral/kit';
+import { listEventsSince } from './cluster-events.js';
 import type { IdSequence } from './id-sequence.js';
 import type { WorkloadEnvironment } from './options.js';
 import { Recorder } from './recorder.js';
 import type { OperationCounts } from './recorder.js';
 import { callService, parseIds, requireSuccess, resolveSetOptions } from './set-service.js';
 import type { SetWorkloadOptions } from './set-service.js';
+import { announceStart } from './started-workloads.js';
 
 /** Longer than for etcd, because services commonly take 30 s to detect a failed primary. */
 const defaultWaitMs = 60_000;
@@ -16,8 +18,11 @@ const pauseMs = 1;
 const retryBackoff = { firstMs: 5, maxMs: 100 };
 const failuresMax = 100;
 const acknowledgedOutcome = { kind: 'ok', node: undefined, previous: undefined } as const;
+const unknownOutcome = { kind: 'unknown' } as const;
 
-type SetEnvironment = Pick<WorkloadEnvironment, 'marks' | 'catchUp'> & { readonly ids: IdSequence };
+type SetEnvironment = Pick<WorkloadEnvironment, 'marks' | 'catchUp' | 'cluster'> & {
+  readonly ids: IdSequence;
+};
 
 export class SetWorkload {
   readonly #options: Required<SetWorkloadOptions>;
@@ -28,6 +33,7 @@ export class SetWorkload {
   readonly #failures = new Map<string, string>();
   /** Aborting one ends the retries of that final read. */
   readonly #activeReads = new Set<AbortController>();
+  readonly #inFlight = new Set<Omit<Operation, 'returnedAt' | 'outcome'>>();
   #running: Promise<unknown> | undefined;
   #startedAt = 0;
   #haltedAt = Infinity;
@@ -52,22 +58,29 @@ export class SetWorkload {
   }
 
   get history(): History {
-    const now = systemClock.now();
-    const events = this.#environment.marks?.() ?? [];
     return {
       operations: this.#recorder.operations,
-      // A fault without an end is still active.
-      marks: events
-        .map((event) => (event.kind === 'fault' ? { until: now, ...event } : event))
-        .filter(({ at, until = at }) => until >= this.#startedAt),
+      marks: listEventsSince(this.#startedAt, this.#environment),
       set: this.#finalRead === undefined ? {} : { finalRead: this.#finalRead },
     };
+  }
+
+  /** Unlike `history`, this includes the adds in flight, as indeterminate ones. */
+  get settledHistory(): History {
+    const returnedAt = Math.min(systemClock.now(), this.#haltedAt);
+    const inFlight = [...this.#inFlight].map((request) => ({
+      ...request,
+      returnedAt,
+      outcome: unknownOutcome,
+    }));
+    return { ...this.history, operations: [...this.#recorder.operations, ...inFlight] };
   }
 
   /** Starts the clients, and resolves when the first write has been acknowledged. */
   async start(withinMs?: number): Promise<void> {
     if (this.#running !== undefined)
       throw new ClusterError('E_USAGE', 'this workload has already been started');
+    announceStart(this, this.#environment);
     this.#startedAt = systemClock.now();
     const { clients } = this.#options;
     this.#running = Promise.all(Array.from({ length: clients }, () => this.#runClient()));
@@ -159,10 +172,12 @@ export class SetWorkload {
     const key = String(id);
     const action = { kind: 'create', value: key } as const;
     const request = { client, key, action, invokedAt: systemClock.now() };
+    this.#inFlight.add(request);
     const result = await callService(
       async (context) => requireSuccess(await add(id, context)),
       timeoutMs,
     );
+    this.#inFlight.delete(request);
     const now = systemClock.now();
     if (result.kind === 'ok') {
       this.#recorder.add({ ...request, returnedAt: now, outcome: acknowledgedOutcome });
@@ -170,7 +185,7 @@ export class SetWorkload {
     }
     // The wait counts toward a write gap, but only while the other clients were writing too.
     const returnedAt = Math.min(now, this.#haltedAt);
-    this.#recorder.add({ ...request, returnedAt, outcome: { kind: 'unknown' } });
+    this.#recorder.add({ ...request, returnedAt, outcome: unknownOutcome });
     this.#recordFailure(key, result.failure);
     return false;
   }

@@ -18,6 +18,7 @@ import { lostWriteMsMax, suggestQuickFailover } from '../store/failover-advice.j
 import type { WorkloadHistory } from '../store/failover-advice.js';
 import type { StoreAccess, StoreApi, StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
+import { listEventsSince } from './cluster-events.js';
 import { readFinalValues } from './final-reads.js';
 import { settleOperations } from './in-flight.js';
 import { performOperation } from './job.js';
@@ -26,6 +27,7 @@ import { validateApi, createJob } from './create-job.js';
 import type { WorkloadOptions, WorkloadEnvironment } from './options.js';
 import { Recorder } from './recorder.js';
 import type { OperationCounts } from './recorder.js';
+import { announceStart } from './started-workloads.js';
 import { WatcherGroup } from './watchers.js';
 
 /** For reading the revision at which the watchers start. */
@@ -84,12 +86,11 @@ export class Workload {
   }
 
   get history(): WorkloadHistory {
-    const events = this.#environment.marks?.() ?? [];
     const { lockAttempts } = this.#job;
     const watchers = this.#watchers?.records;
     return {
       operations: this.#recorder.operations,
-      marks: events.filter(({ at, until = at }) => until >= this.#startedAt),
+      marks: listEventsSince(this.#startedAt, this.#environment),
       ...(lockAttempts === undefined ? {} : { holds: lockAttempts }),
       ...(watchers === undefined ? {} : { watchers }),
       ...(this.#environment.couldBeQuicker === true ? { couldBeQuicker: true } : {}),
@@ -109,6 +110,7 @@ export class Workload {
   async start(withinMs?: number): Promise<void> {
     if (this.#running !== undefined)
       throw new ClusterError('E_USAGE', 'this workload has already been started');
+    announceStart(this, this.#environment);
     const addresses = await this.#environment.stores();
     this.#nodeNamesByUrl = new Map(addresses.map(({ name, url }) => [url, name]));
     this.#startedAt = systemClock.now();

@@ -1,7 +1,10 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { describe, onTestFinished } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { describe } from 'vitest';
 import { expect, test } from '../../src/check/vitest.js';
 import { recordHistory } from '../support/record-history.js';
+import { getErrorMessage, removeResultsAfterAll } from '../support/test-results.js';
+
+removeResultsAfterAll(import.meta.filename);
 
 describe('expect matchers', () => {
   test('passes a history from a correct store', async () => {
@@ -14,7 +17,6 @@ describe('expect matchers', () => {
   });
 
   test('fails a history that has no acknowledged or verified writes', async () => {
-    onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const emptyHistory = { operations: [], marks: [] };
     const { operations, marks } = await recordHistory('healthy');
     const unread = { operations: operations.filter(({ action }) => action.kind !== 'get'), marks };
@@ -34,7 +36,6 @@ describe('expect matchers', () => {
   test('includes the report path and the reproduce command in a failure message', async ({
     seed,
   }) => {
-    onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
     const history = await recordHistory('lose-writes');
     const message = getErrorMessage(() => expect(history).toBeLinearizable());
 
@@ -53,34 +54,4 @@ describe('expect matchers', () => {
       /but no write was acknowledged for \d+ ms\n/,
     );
   });
-
-  test("keeps the user's files next to a report", () => {
-    onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
-    const fail = (): string =>
-      getErrorMessage(() => expect({ operations: [], marks: [] }).toBeLinearizable());
-    const [, reportPath = ''] = /\n {2}report {5}(\S+)\n/.exec(fail()) ?? [];
-    writeFileSync(`${reportPath}.saved`, 'mine');
-
-    fail();
-
-    expect(readFileSync(`${reportPath}.saved`, 'utf8')).toBe('mine');
-  });
-
-  test("suggests `failover: 'quick'` if the write gap limit is shorter than an etcd election", async () => {
-    onTestFinished(() => rmSync('test-results', { recursive: true, force: true }));
-    const history = { ...(await recordHistory('healthy')), couldBeQuicker: true };
-
-    expect(getErrorMessage(() => expect(history).toHaveWriteGapBelow(0))).toMatch(
-      /no write was acknowledged for \d+ ms\. As with etcd, .* failover: 'quick' in the cluster spec/,
-    );
-  });
 });
-
-function getErrorMessage(run: () => void): string {
-  try {
-    run();
-  } catch (error) {
-    return (error as Error).message;
-  }
-  return '';
-}

@@ -669,6 +669,7 @@ export class Cluster extends FaultShorthands {
   workload(options: WorkloadOptions | SetWorkloadOptions = {}): Workload | SetWorkload {
     const resetAt = this.#resetAt;
     const events = {
+      cluster: this,
       marks: () => this.timeline.marks.filter(({ at }) => at >= resetAt),
       catchUp: () => this.#eventReader.syncTimeline(true),
     };

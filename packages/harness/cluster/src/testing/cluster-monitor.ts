@@ -60,6 +60,11 @@ export class ClusterMonitor {
     return this.#convergenceMs;
   }
 
+  /** The workloads from `startWorkload`. */
+  get workloads(): readonly Workload[] {
+    return this.#workloads;
+  }
+
   /** Starts a workload with the test's seed and API. Its history is checked after the test. */
   async startWorkload(options: WorkloadOptions = {}): Promise<Workload> {
     const { apis, seed } = this.#options;
@@ -120,8 +125,12 @@ export class ClusterMonitor {
       : [indentBelow('the last requests:', listEvidence(shifted, result))];
   }
 
-  /** Saves the timelines and the members' logs in `dir`, and returns the lines that point to them. */
-  async saveResults(dir: string, reproduceCommand: string): Promise<readonly string[]> {
+  /** Saves the timelines and the members' logs in `dir`, and returns the lines that point to them. `testFailure` heads each timeline. */
+  async saveResults(
+    dir: string,
+    reproduceCommand: string,
+    testFailure?: string,
+  ): Promise<readonly string[]> {
     const { seed } = this.#options;
     const histories = this.#histories;
     // Without requests, the timeline still shows the faults and the elections.
@@ -131,7 +140,7 @@ export class ClusterMonitor {
       writeResults(join(dir, name.replaceAll(' ', '-')), {
         history,
         judgement: evaluateHistory(history),
-        meta: { seed },
+        meta: { seed, ...(testFailure === undefined ? {} : { testFailure }) },
         repeat: reproduceCommand,
       }),
     );
@@ -148,14 +157,14 @@ export class ClusterMonitor {
 
   get #histories(): Map<string, History> {
     const entries = [
-      ...[...this.client.histories].map(([api, history]) => [`${api} client`, history] as const),
-      ...this.#workloads.map(({ history }, i) => [`workload ${i + 1}`, history] as const),
-    ];
-    return new Map(
-      entries
+      ...[...this.client.histories]
         .filter(([, { operations }]) => operations.length > 0)
-        .map(([name, history]) => [name, shiftToZero(history)]),
-    );
+        .map(([api, history]) => [`${api} client`, history] as const),
+      ...this.#workloads.map(
+        ({ settledHistory }, i) => [`workload ${i + 1}`, settledHistory] as const,
+      ),
+    ];
+    return new Map(entries.map(([name, history]) => [name, shiftToZero(history)]));
   }
 
   async #recover(): Promise<void> {

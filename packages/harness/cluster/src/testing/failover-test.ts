@@ -2,7 +2,13 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import { apiNames } from '@corral/check';
 import type { ApiName, WorkloadOptions } from '@corral/check';
-import { locateTestResults } from '@corral/check/internal/vitest';
+import {
+  appendToError,
+  openTestResults,
+  toHeadline,
+  trackWorkloads,
+} from '@corral/check/internal/vitest';
+import type { TestWorkloads } from '@corral/check/internal/vitest';
 import { test as base } from '@corral/check/vitest';
 import type { TestContext } from 'vitest';
 import type { StoreKind } from '../model/plan/cluster-plan.js';
@@ -11,7 +17,7 @@ import { listServedApis } from '../model/store-settings/v3-setting.js';
 import { ClusterMonitor } from './cluster-monitor.js';
 import { ClusterPool } from './cluster-pool.js';
 import { bootTestCluster, defaultSpec, withFileStore } from './test-cluster.js';
-import { appendToError, createLogSaver } from './test-failure.js';
+import { createEvidenceSaver } from './test-failure.js';
 import { locateClusterFile } from './vitest-defaults.js';
 
 export function createFailoverTest(testEnvironment: Environment) {
@@ -58,21 +64,20 @@ export function createFailoverTest(testEnvironment: Environment) {
             skip(`the cluster of this test does not serve the ${api ?? testApis.join(' or ')} API`);
           }
           const monitor = new ClusterMonitor(cluster, { apis, seed, environment });
-          // After a retry, the task still has the errors of its earlier attempts.
-          const earlierErrorCount = task.result?.errors?.length ?? 0;
-          const saveLogsIfFailed = createLogSaver(cluster, task, environment);
+          const saveEvidenceIfFailed = createEvidenceSaver(cluster, task, environment);
+          const workloads = trackWorkloads(task);
           let failure: Error | undefined;
           // vitest would report an error from the cleanup twice.
           onTestFinished(() => {
             if (failure !== undefined) throw failure;
           });
           onCleanup(async () => {
-            const verdict = await checkInvariants(monitor, task, earlierErrorCount).catch(
+            const verdict = await checkInvariants(monitor, task, workloads).catch(
               (error: unknown) =>
                 new Error(`cannot check the invariants: ${errorMessage(error)}`, { cause: error }),
             );
             if (verdict instanceof Error) failure = verdict;
-            await saveLogsIfFailed(failure);
+            await saveEvidenceIfFailed(failure);
             if (verdict === true && monitor.isReusable) pool.release(spec, cluster);
             else await cluster.down();
           });
@@ -97,11 +102,11 @@ export function createFailoverTest(testEnvironment: Environment) {
 async function checkInvariants(
   monitor: ClusterMonitor,
   task: TestContext['task'],
-  earlierErrorCount: number,
+  workloads: TestWorkloads,
 ): Promise<boolean | Error> {
   const { result } = task;
-  const testError = result?.errors?.[earlierErrorCount];
-  if (result !== undefined && testError?.['code'] === 'E_FAULT_UNAVAILABLE') {
+  const [testError] = workloads.errors;
+  if (result !== undefined && testError?.code === 'E_FAULT_UNAVAILABLE') {
     // Such a test has proven nothing, but the host is the cause.
     Object.assign(result, {
       state: 'skip',
@@ -116,10 +121,15 @@ async function checkInvariants(
   const isSkipped = result?.state === 'skip';
   const violations = await monitor.finish(testError === undefined && !isSkipped);
   if (testError === undefined && violations.length === 0) return !isSkipped;
-  const { dir, reproduceCommand } = locateTestResults(task.file.filepath, task);
-  const links = await monitor
-    .saveResults(dir, reproduceCommand)
-    .catch((error: unknown) => [`cannot save the results: ${errorMessage(error)}`]);
+  const { dir, reproduceCommand } = openTestResults(task);
+  const headline = toHeadline(testError?.message ?? violations.join('\n'));
+  const links = await monitor.saveResults(dir, reproduceCommand, headline).then(
+    (lines) => {
+      workloads.forget(monitor.workloads);
+      return lines;
+    },
+    (error: unknown) => [`cannot save the results: ${errorMessage(error)}`],
+  );
   const lastRequests = testError === undefined ? [] : monitor.describeLastRequests();
   const details = [...violations, ...lastRequests, ...links].join('\n  ');
   if (testError === undefined) return new Error(`an invariant was violated: ${details}`);

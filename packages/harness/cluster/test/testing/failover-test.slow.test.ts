@@ -1,48 +1,10 @@
 // Runs failover tests that must fail in a vitest of their own, and checks what that reports.
-import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { runStoryBeforeAll } from './run-story.js';
 
-type Result = {
-  readonly title: string;
-  readonly status: string;
-  readonly failureMessages: readonly string[];
-};
-
-const root = join(import.meta.dirname, '../../../../..');
-const dir = mkdtempSync(join(tmpdir(), 'corral-failover-test-'));
-let results: readonly Result[] = [];
-
-function findResult(title: string): {
-  readonly status: string | undefined;
-  readonly message: string;
-} {
-  const result = results.find((candidate) => candidate.title === title);
-  return { status: result?.status, message: result?.failureMessages.join('\n') ?? '' };
-}
-
-beforeAll(async () => {
-  const config = join(import.meta.dirname, 'stories/vitest.config.js');
-  const report = join(dir, 'report.json');
-  const args = [
-    join(root, 'node_modules/vitest/vitest.mjs'),
-    'run',
-    '--config',
-    config,
-    '--reporter=json',
-    `--outputFile=${report}`,
-  ];
-  const env = { ...process.env, CORRAL_RUNTIME: '', CORRAL_STORE: 'corral', CORRAL_API: 'v2' };
-  await new Promise((resolve) => execFile(process.execPath, args, { cwd: dir, env }, resolve));
-  const { testResults } = JSON.parse(readFileSync(report, 'utf8')) as {
-    testResults: { assertionResults: Result[] }[];
-  };
-  results = testResults.flatMap(({ assertionResults }) => assertionResults);
-});
-
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
+const { dir, findResult } = runStoryBeforeAll('failures.story.ts');
 
 describe('failoverTest', () => {
   it('fails a test in which a member crashed, unless the test allowed that', () => {

@@ -1,0 +1,146 @@
+// Tracks the workloads of each vitest test, and saves their histories if the test fails for any reason.
+import type { History } from '@corral/history-checker';
+import { TestRunner } from 'vitest';
+import type { RunnerTestCase } from 'vitest';
+import { onWorkloadStart } from '../workload/started-workloads.js';
+import type { StartedWorkload } from '../workload/started-workloads.js';
+import { openTestResults } from './test-results.js';
+
+type Workload = StartedWorkload['workload'];
+/** A test can also throw an object that has no message. */
+type Failure = {
+  readonly message?: string;
+  readonly stack?: string | undefined;
+  readonly code?: unknown;
+};
+
+const runningTests = new Map<RunnerTestCase, TestWorkloads>();
+/** The test that last claimed each cluster. */
+const owners = new WeakMap<object, TestWorkloads>();
+/** The workloads of clusters that no test has claimed. They may run through several tests. */
+const sharedWorkloads = new Set<StartedWorkload>();
+
+onWorkloadStart((started) => {
+  const owner = [...runningTests.values()].find((test) => test.hasClaimed(started.cluster));
+  for (const test of owner === undefined ? findUsers(started) : [owner]) test.add(started);
+  for (const other of sharedWorkloads) if (other.workload.isHalted) sharedWorkloads.delete(other);
+  if (owner === undefined) sharedWorkloads.add(started);
+});
+
+/** Returns the tests that may have started a workload on a cluster that no test has claimed. */
+function findUsers({ cluster }: StartedWorkload): readonly TestWorkloads[] {
+  const current = TestRunner.getCurrentTest<RunnerTestCase | undefined>();
+  if (current !== undefined && current.concurrent !== true) return [trackWorkloads(current)];
+  // Among concurrent tests, vitest's current test is just the one that started last.
+  return [...runningTests.values()].filter((test) => test.hasFixture(cluster));
+}
+
+/** Returns the workloads of the test's current attempt, and starts to track them if necessary. */
+export function trackWorkloads(task: RunnerTestCase): TestWorkloads {
+  const existing = runningTests.get(task);
+  if (existing !== undefined) return existing;
+  const workloads = new TestWorkloads(task);
+  runningTests.set(task, workloads);
+  task.context.onTestFinished(() => void runningTests.delete(task));
+  task.context.onTestFailed(() => workloads.save());
+  if (task.concurrent !== true)
+    for (const started of sharedWorkloads) if (!started.workload.isHalted) workloads.add(started);
+  return workloads;
+}
+
+/**
+ * Returns the test whose workload recorded `history`, or else `presumedTest`. The global `expect`
+ * cannot tell which of several concurrent tests has called it.
+ */
+export function findTestOf(
+  history: History,
+  presumedTest: RunnerTestCase | undefined,
+): RunnerTestCase | undefined {
+  const tests = [...runningTests].filter(([, workloads]) => workloads.hasRecorded(history));
+  return tests.length === 1 ? tests[0]?.[0] : presumedTest;
+}
+
+/** Some reporters print the message, and others the stack. */
+export function appendToError(error: Failure, details: string): void {
+  const { message = '', stack } = error;
+  Object.assign(error, {
+    message: message + details,
+    stack: stack?.replace(message, () => message + details),
+  });
+}
+
+export class TestWorkloads {
+  readonly #task: RunnerTestCase;
+  /** After a retry, the task still has the errors of its earlier attempts. */
+  readonly #earlierErrorCount: number;
+  readonly #unsaved = new Map<Workload, StartedWorkload>();
+
+  constructor(task: RunnerTestCase) {
+    this.#task = task;
+    this.#earlierErrorCount = task.result?.errors?.length ?? 0;
+  }
+
+  /** The errors of this attempt. */
+  get errors(): readonly Failure[] {
+    return this.#task.result?.errors?.slice(this.#earlierErrorCount) ?? [];
+  }
+
+  /** Declares that no other test uses `cluster` now, and that its workloads end with this test. */
+  claim(cluster: object): void {
+    owners.set(cluster, this);
+  }
+
+  hasClaimed(cluster: object | undefined): boolean {
+    return cluster !== undefined && owners.get(cluster) === this;
+  }
+
+  hasFixture(cluster: object | undefined): boolean {
+    return cluster !== undefined && Object.values(this.#task.context).includes(cluster);
+  }
+
+  hasRecorded({ operations }: History): boolean {
+    return [...this.#unsaved.keys()].some(({ history }) => history.operations === operations);
+  }
+
+  add(started: StartedWorkload): void {
+    this.#unsaved.set(started.workload, started);
+  }
+
+  /** Excludes workloads whose histories the caller has saved. */
+  forget(workloads: readonly Workload[]): void {
+    for (const workload of workloads) this.#unsaved.delete(workload);
+  }
+
+  /**
+   * Saves each history once, and adds its location to an error of the failed test. `fixtureError` is
+   * one that a fixture is about to throw.
+   */
+  async save(fixtureError?: Error): Promise<void> {
+    const errors: readonly Failure[] = [
+      ...this.errors,
+      ...(fixtureError === undefined ? [] : [fixtureError]),
+    ];
+    const [firstError] = errors;
+    if (firstError === undefined) return;
+    const results = openTestResults(this.#task);
+    const workloads = [...this.#unsaved.values()];
+    this.#unsaved.clear();
+    await Promise.all(workloads.map((started) => this.#settle(started)));
+    // A failed matcher has saved its own report, which does not show any other failure.
+    const unreported = errors.find(({ message = '' }) => !message.includes(results.reproduceLine));
+    const error = unreported ?? firstError;
+    const links = workloads.flatMap(({ workload }, i) => {
+      if (unreported === undefined && results.isSaved(workload.history)) return [];
+      const heading = workloads.length > 1 ? `\n  workload ${i + 1} of ${workloads.length}:` : '';
+      return heading + results.save(workload.settledHistory, { message: error.message ?? '' });
+    });
+    if (links.length > 0)
+      appendToError(error, links.join('') + (unreported ? results.reproduceLine : ''));
+  }
+
+  /** Waits for the last responses and events. A workload that later tests may need keeps running. */
+  async #settle({ workload, cluster, catchUp }: StartedWorkload): Promise<void> {
+    if (workload.isHalted || this.hasClaimed(cluster)) await workload.halt();
+    await catchUp?.();
+  }
+}

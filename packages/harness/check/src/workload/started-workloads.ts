@@ -1,0 +1,27 @@
+// Announces each workload that starts, so that a test runner can save its history if the test fails.
+// A diagnostics channel also connects two copies of Corral's modules in one process.
+import { channel, subscribe } from 'node:diagnostics_channel';
+import type { History } from '@corral/history-checker';
+import type { WorkloadEnvironment } from './options.js';
+
+export type StartedWorkload = Pick<WorkloadEnvironment, 'cluster' | 'catchUp'> & {
+  readonly workload: {
+    readonly history: History;
+    readonly settledHistory: History;
+    readonly isHalted: boolean;
+    halt(): Promise<void>;
+  };
+};
+
+const starts = channel('corral:workload:start');
+
+export function announceStart(
+  workload: StartedWorkload['workload'],
+  environment: Omit<StartedWorkload, 'workload'>,
+): void {
+  starts.publish({ ...environment, workload } satisfies StartedWorkload);
+}
+
+export function onWorkloadStart(listener: (started: StartedWorkload) => void): void {
+  subscribe(starts.name, (message) => listener(message as StartedWorkload));
+}
