@@ -1,6 +1,6 @@
 // Tracks the workloads of each vitest test, and saves their histories if the test fails for any reason.
 import type { History } from '@corral/history-checker';
-import { TestRunner } from 'vitest';
+import { TestRunner, expect } from 'vitest';
 import type { RunnerTestCase } from 'vitest';
 import { onWorkloadStart } from '../workload/started-workloads.js';
 import type { StartedWorkload } from '../workload/started-workloads.js';
@@ -17,14 +17,15 @@ type Failure = {
 const runningTests = new Map<RunnerTestCase, TestWorkloads>();
 /** The test that last claimed each cluster. */
 const owners = new WeakMap<object, TestWorkloads>();
-/** The workloads of clusters that no test has claimed. They may run through several tests. */
-const sharedWorkloads = new Set<StartedWorkload>();
+/** The workloads of clusters that no test has claimed. Each may run through several tests of the file that it maps to. */
+const sharedWorkloads = new Map<StartedWorkload, string | undefined>();
 
 onWorkloadStart((started) => {
   const owner = [...runningTests.values()].find((test) => test.hasClaimed(started.cluster));
   for (const test of owner === undefined ? findUsers(started) : [owner]) test.add(started);
-  for (const other of sharedWorkloads) if (other.workload.isHalted) sharedWorkloads.delete(other);
-  if (owner === undefined) sharedWorkloads.add(started);
+  for (const other of sharedWorkloads.keys())
+    if (other.workload.isHalted) sharedWorkloads.delete(other);
+  if (owner === undefined) sharedWorkloads.set(started, expect.getState().testPath);
 });
 
 /** Returns the tests that may have started a workload on a cluster that no test has claimed. */
@@ -43,8 +44,9 @@ export function trackWorkloads(task: RunnerTestCase): TestWorkloads {
   runningTests.set(task, workloads);
   task.context.onTestFinished(() => void runningTests.delete(task));
   task.context.onTestFailed(() => workloads.save());
-  if (task.concurrent !== true)
-    for (const started of sharedWorkloads) if (!started.workload.isHalted) workloads.add(started);
+  if (task.concurrent === true) return workloads;
+  for (const [started, testPath] of sharedWorkloads)
+    if (testPath === task.file.filepath && !started.workload.isHalted) workloads.add(started);
   return workloads;
 }
 

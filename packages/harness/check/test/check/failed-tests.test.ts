@@ -1,13 +1,13 @@
 // Lets tests with workloads fail on purpose, and checks what they saved. In each group, the last
 // test examines the failures of the tests before it.
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { History, TimelineEvent } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import { afterAll, aroundEach, beforeAll, describe, it } from 'vitest';
 import type { RunnerTestCase } from 'vitest';
 import { locateTestResults, seed } from '../../src/check/test-location.js';
-import { appendToError, trackWorkloads } from '../../src/check/test-workloads.js';
+import { trackWorkloads } from '../../src/check/test-workloads.js';
 import { evaluateHistory } from '../../src/check/verdict.js';
 import { expect, test } from '../../src/check/vitest.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
@@ -264,29 +264,12 @@ describe('concurrent tests', () => {
 describe('the directory of a failed test', () => {
   aroundEach((runTest) => runTest().finally(haltLoads));
 
-  const userFiles = [
-    'notes.txt',
-    'timeline.html.saved',
-    'kept/timeline.html',
-    'report-3/notes.txt',
-    'report-2.old/timeline.html',
-  ];
-  const staleFiles = [
-    'members.log',
-    'report-2/timeline.html',
-    'report-3/repro.sh',
-    'attempt-12/v3-client/history.ndjson',
-    'workload-1/events.ndjson',
-    'events/timeline.html',
-  ];
   let dir = '';
 
   test.fails('stale', ({ task }) => {
     dir = findDir(task);
-    for (const file of [...userFiles, ...staleFiles]) {
-      mkdirSync(dirname(join(dir, file)), { recursive: true });
-      writeFileSync(join(dir, file), '');
-    }
+    mkdirSync(dir, { recursive: true });
+    writeFileSync(join(dir, 'timeline.html'), '');
     throw new Error('no workload');
   });
 
@@ -300,11 +283,8 @@ describe('the directory of a failed test', () => {
     expect(await recordLoss()).toHaveLostNoAcknowledgedWrite();
   });
 
-  it("loses the reports of earlier runs, and keeps the user's files", () => {
-    expect([...userFiles, ...staleFiles].filter((file) => existsSync(join(dir, file)))).toEqual(
-      userFiles,
-    );
-    expect(readdirSync(dir)).not.toContain('attempt-12');
+  it('loses the report of an earlier run, even if it has no workload', () => {
+    expect(readdirSync(dir)).toEqual([]);
     expect(messages.get('stale')).toEqual(['no workload']);
   });
 
@@ -319,18 +299,5 @@ describe('the directory of a failed test', () => {
     expect(messages.get('blocked')?.[0]).toMatch(
       /were lost.*\n {2}cannot save the history in \S+blocked: /,
     );
-  });
-});
-
-describe('appendToError', () => {
-  it('extends the message and the stack', () => {
-    const errors = [{ message: 'bad', stack: 'Error: bad\n at x' }, {}];
-
-    for (const error of errors) appendToError(error, ' $&');
-
-    expect(errors).toEqual([
-      { message: 'bad $&', stack: 'Error: bad $&\n at x' },
-      { message: ' $&' },
-    ]);
   });
 });

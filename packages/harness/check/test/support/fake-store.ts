@@ -27,6 +27,9 @@ export class FakeStore {
   readonly keys = new Map<string, StoredKey>();
   index = 0;
   mode: StoreMode = 'healthy';
+  failsReads = false;
+  /** A write is held until the returned promise resolves. */
+  beforeWrite: (() => Promise<void>) | undefined;
   url = '';
   /** The highest number of concurrent requests so far. */
   concurrencyMax = 0;
@@ -59,6 +62,8 @@ export class FakeStore {
     const key = url.pathname.replace(/^\/v2\/keys/, '');
     const value = new URLSearchParams(body).get('value') ?? '';
     const isWrite = request.method !== 'GET';
+    if (isWrite) await this.beforeWrite?.();
+    if (!isWrite && this.failsReads) return void request.socket.destroy();
     const { mode } = this;
     if (isWrite && mode === 'drop-request') return void request.socket.destroy();
     if (isWrite && mode === 'leaderless') {
