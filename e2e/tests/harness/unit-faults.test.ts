@@ -2,6 +2,7 @@
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { dockerSwitches } from '@corral/cluster/internal';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
 import { describeEachRuntime } from '../../support/each-runtime.js';
@@ -21,7 +22,7 @@ const services = {
     app: `User=core\nExecStart=/bin/sh -c 'docker run --user 99 ${container}; exit 1'`,
     named: `ExecStart=/usr/bin/docker run --rm --name named ${container}`,
     started: `ExecStartPre=-/usr/bin/docker create --name started ${container}\nExecStart=/usr/bin/docker start -a started`,
-    detached: `ExecStartPre=/usr/bin/docker run -d --rm --name detached ${container}\nExecStart=/usr/bin/docker wait detached`,
+    detached: `ExecStartPre=@/usr/bin/docker client -l warn container run -e "A=b --name named" \\\n  -itdeB=1 --rm --name=%N ${container} --name started\nExecStart=/usr/bin/docker wait detached`,
   },
 };
 
@@ -119,6 +120,28 @@ describeEachRuntime('faults on one unit of %s nodes', { timeout: 120_000 }, (run
       expect(await waitForBeats('app')).not.toContain(start);
     },
   );
+
+  if (runtime === 'docker') {
+    it.for([
+      ['global', ''],
+      ['run', ' run'],
+      ['start', ' start'],
+    ] as const)(
+      "knows which %s options of the node's Docker take a value",
+      async ([group, command]) => {
+        const help = await corral(`exec n1 -- docker${command} --help`);
+        const options = [...help.matchAll(/^ {2,6}(?:-(\w), )?--([\w-]+) (\S?)/gm)];
+        const misread = options.flatMap(([, short, long = '', valueType]) =>
+          [short ?? long, long].filter(
+            (name) => dockerSwitches[group].includes(name) !== (valueType === ''),
+          ),
+        );
+
+        expect(options.length).toBeGreaterThan(2);
+        expect(misread).toEqual([]);
+      },
+    );
+  }
 
   it('lists the running units if the unit is unknown', async () => {
     await expect(corral('fault kill n1 --unit ap')).rejects.toThrow(/running units: app.service/);

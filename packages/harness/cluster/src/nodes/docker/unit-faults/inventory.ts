@@ -1,4 +1,6 @@
 // Finds the running services of a container node, and the containers that each one runs. Does no I/O.
+import { findDockerHost, findDockerStarts } from './docker-command.js';
+import type { DockerStart } from './docker-command.js';
 
 type Container = { readonly id: string; readonly name: string };
 
@@ -13,23 +15,44 @@ export type Service = {
 /**
  * Docker does not record which client started a container, and two units may run the same command.
  * But an attached client has a request for /containers/ID/wait pending, which its heap still holds.
+ * The units' commands come from D-Bus, because `systemctl show` prints arguments without their quotes.
  */
 export const inventoryScript = String.raw`cd /proc
-systemctl show --property=Id,InvocationID,ActiveState,ControlGroup,ExecStartPre,ExecStart,ExecStartPost '*.service' || exit
+systemctl show --property=Id,InvocationID,ActiveState,ControlGroup '*.service' || exit
 echo
+bus() { verb=$1; shift; busctl --timeout=5 --json=short $verb org.freedesktop.systemd1 "$@"; }
+bus call /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager ListUnitsByPatterns asas 3 active activating reloading 1 '*.service' |
+  jq -r '.data[0][] | "\(.[0]) \(.[6])"' | while read -r name path; do
+  bus get-property $path org.freedesktop.systemd1.Service Environment ExecStartPre ExecStart ExecStartPost |
+    jq -sr --arg name "$name" '"unit \({$name, environment: (.[0].data // []), commands: [.[1:][].data[] | [.[0]] + .[1][1:]]})"'
+done
 grep -sHE '^(0:|[0-9]+:name=systemd):' [0-9]*/cgroup
-for file in /var/lib/docker/containers/*/config.v2.json; do jq -r '"container \(.ID) \(.Name)"' "$file"; done
+for file in /var/lib/docker/containers/*/config.v2.json; do
+  jq -r '"container \({id: .ID, name: .Name[1:], image: .Config.Image})"' "$file"
+done
 for pid in $(pgrep -x docker); do
   id=$(sed -n 's/-\([0-9a-f]*\) rw-p 00000000 .*/ \1/p' $pid/maps | while read -r start end; do
     dd if=$pid/mem bs=1M iflag=skip_bytes,count_bytes skip=$((0x$start)) count=$((0x$end - 0x$start)) 2>/dev/null |
       tr -s '\0' '\n' | LC_ALL=C grep -aoE -m1 '/containers/[0-9a-f]{64}/wait' && break
   done | head -n1 | cut -d/ -f3)
-  printf 'client %s %s %s\n' $pid "$id" "$(tr '\0\n' '  ' <$pid/cmdline)"
-done`;
+  jq -Rsr --arg pid $pid --arg id "$id" '"client \({$pid, $id, args: (rtrimstr("\u0000") | split("\u0000"))[1:]})"' $pid/cmdline
+done
+exit 0`;
 
-/** Captures the subcommand and its arguments. */
-const startPattern =
-  /\bdocker(?: +-\S+(?: +(?!run |start |exec )[^-\s]\S*)?)* +(?:container +)?(run|start)( [^;&|\n]*)/g;
+type UnitRecord = {
+  readonly name: string;
+  /** Each command has the program's path, and then its arguments. */
+  readonly commands: readonly (readonly string[])[];
+  readonly environment: readonly string[];
+};
+/** `id` is empty if the client is not attached to a container, or if its memory cannot be read. */
+type ClientRecord = { readonly pid: string; readonly id: string; readonly args: readonly string[] };
+type ContainerRecord = Container & { readonly image: string };
+type Records = {
+  readonly unit: UnitRecord;
+  readonly client: ClientRecord;
+  readonly container: ContainerRecord;
+};
 
 /** Parses the output of `inventoryScript`. */
 export function parseInventory(output: string): {
@@ -39,9 +62,9 @@ export function parseInventory(output: string): {
   const processes = [...output.matchAll(/^(\d+)\/cgroup:\d+:[^:]*:(.*)$/gm)].map(
     ([, pid = '', path = '']) => ({ pid, path: `${path}/` }),
   );
-  const clients = [...output.matchAll(/^client (\d+) (\w*) (.*)$/gm)]
-    .map(([, pid = '', id = '', command = '']) => ({ pid, id, command }))
-    .filter(({ command }) => command.search(startPattern) >= 0);
+  const clients = readRecords(output, 'client')
+    .map(({ pid, id, args }) => ({ pid, id, starts: findDockerStarts(['docker', ...args]) }))
+    .filter(({ starts }) => starts.length > 0);
   const units = output.split('\n\n').flatMap((block) => {
     const read = (key: string): string => new RegExp(`^${key}=(.*)$`, 'm').exec(block)?.[1] ?? '';
     if (!['active', 'activating', 'reloading'].includes(read('ActiveState'))) return [];
@@ -52,17 +75,19 @@ export function parseInventory(output: string): {
       service: { name: read('Id'), invocation: read('InvocationID'), cgroup },
       hasProcess: own.length > 0,
       attachedIds: ownClients.map(({ id }) => id),
-      names: [
-        ...listContainerNames(block, true),
+      starts: [
+        ...listConfiguredStarts(output, read('Id')),
         // A node without SYS_PTRACE may be unable to read a client's heap.
-        ...ownClients.flatMap(({ id, command }) => (id === '' ? listContainerNames(command) : [])),
+        ...ownClients.flatMap(({ id, starts }) => (id === '' ? starts : [])),
       ],
     };
   });
-  const containers = listContainers(output, processes).map((container) => {
+  const containers = listContainers(output, processes).map(({ image, ...container }) => {
+    const namesContainer = ({ names, requiredImage = image }: DockerStart): boolean =>
+      names.includes(container.name) && requiredImage === image;
     const owners = clients.some(({ id }) => id === container.id)
       ? units.filter(({ attachedIds }) => attachedIds.includes(container.id))
-      : units.filter(({ names }) => names.includes(container.name));
+      : units.filter(({ starts }) => starts.some(namesContainer));
     return { container, owner: owners.length === 1 ? owners[0] : undefined };
   });
   const listOwned = (unit: (typeof units)[number] | undefined): readonly Container[] =>
@@ -78,23 +103,30 @@ export function parseInventory(output: string): {
 function listContainers(
   output: string,
   processes: readonly { readonly pid: string; readonly path: string }[],
-): readonly Container[] {
+): readonly ContainerRecord[] {
+  const records = readRecords(output, 'container');
   const findIds = ({ path }: { readonly path: string }) => path.match(/[\da-f]{64}/g) ?? [];
   // Without a cgroup namespace, every path has the ID of the node's own container.
   const nodeIds = new Set(processes.filter(({ pid }) => pid === '1').flatMap(findIds));
   return [...new Set(processes.flatMap(findIds))]
     .filter((id) => !nodeIds.has(id))
-    .map((id) => ({
-      id,
-      name: new RegExp(`^container ${id} /(.*)$`, 'm').exec(output)?.[1] ?? id.slice(0, 12),
-    }));
+    .map(
+      (id) =>
+        records.find((record) => record.id === id) ?? { id, name: id.slice(0, 12), image: '' },
+    );
 }
 
-/** Returns the names in the `docker run` and `docker start` commands in `text`. */
-function listContainerNames(text: string, skipsAttachedRuns = false): readonly string[] {
-  return [...text.replaceAll(/["']/g, '').matchAll(startPattern)].flatMap(([, verb, args = '']) => {
-    if (verb === 'start') return args.split(' ');
-    if (skipsAttachedRuns && !/ (-[it]*d[it]*|--detach(=true)?) /.test(args)) return [];
-    return / --name[= ]+(\S+)/.exec(args)?.[1] ?? [];
-  });
+/** Returns the commands in the unit's file that start a container, and return while it runs. */
+function listConfiguredStarts(output: string, unit: string): readonly DockerStart[] {
+  const { commands = [], environment = [] } =
+    readRecords(output, 'unit').find(({ name }) => name === unit) ?? {};
+  return commands
+    .flatMap((argv) => findDockerStarts(argv, findDockerHost(environment)))
+    .filter(({ isAttachedRun }) => !isAttachedRun);
+}
+
+/** Parses the lines that consist of `label` and a JSON value. */
+function readRecords<L extends keyof Records>(output: string, label: L): readonly Records[L][] {
+  const lines = output.split('\n').filter((line) => line.startsWith(`${label} {`));
+  return lines.map((line) => JSON.parse(line.slice(label.length)) as Records[L]);
 }
