@@ -21,7 +21,7 @@ import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { readDuration, createProgress } from '../options/options.js';
 import { extractClusterName, openCluster } from '../options/select-cluster.js';
-import { loadStatusView } from '../status-view/report.js';
+import { confirmHealth, loadStatusView } from '../status-view/report.js';
 
 export type WaitFlags = CommonOptions & { readonly for: string; readonly timeout: string };
 
@@ -85,7 +85,8 @@ export async function runWait(
       );
     });
   if (format === 'table') printOut(context, `${flags.for}\n`);
-  else await printObject(context, format, status);
+  else if (flags.for === 'ready') await printObject(context, format, status);
+  else await printObject(context, format, await confirmHealth(cluster, status));
 }
 
 function parseCondition(condition: string, cluster: Cluster): Condition {

@@ -20,6 +20,7 @@ import {
   formatNodeRanges,
   formatUserUnitState,
   groupUserUnits,
+  isUnchecked,
   labelInstances,
   summarizeUserUnits,
   unfoldedRowsMax,
@@ -298,6 +299,7 @@ function formatState(node: NodeStatus): string {
   if (unreachable !== undefined) return 'unreachable';
   if (slowToAnswer === true) return 'slow';
   if (waitsForQuorum === true) return 'waiting';
+  if (isUnchecked(node)) return 'unchecked';
   if (hasProblem(node)) return 'impaired';
   return state === 'running' ? 'up' : state;
 }

@@ -32,8 +32,12 @@ export function formatServiceProblems({ nodes }: Pick<ClusterStatus, 'nodes'>): 
       ...(remedy === undefined ? [] : [`    fix: ${remedy}`]),
     ]);
   const limitLines = reports.filter(({ isLimit }) => isLimit).map(({ summary }) => `  ${summary}`);
+  const unconfirmedLines = reportProblems(
+    nodes.map(({ name, unconfirmed = [] }) => ({ name, problems: unconfirmed })),
+  ).map(({ summary }) => `  ${summary}`);
   return [
     ...(problemLines.length === 0 ? [] : ['problems', ...problemLines]),
+    ...(unconfirmedLines.length === 0 ? [] : ['not confirmed', ...unconfirmedLines]),
     ...(limitLines.length === 0 ? [] : ['limits', ...limitLines]),
   ];
 }

@@ -41,9 +41,17 @@ export type FaultReport = PowerLossReport & {
   readonly reach?: FaultReach | undefined;
 };
 
-export async function reportAction(
+/** Replaces a quick status that looks healthy with the full status, because only that one checks the services. */
+export async function confirmHealth(
   cluster: Cluster,
   status: ClusterStatus,
+): Promise<ClusterStatus> {
+  return status.state === 'healthy' ? cluster.status({ fresh: true }) : status;
+}
+
+export async function reportAction(
+  cluster: Cluster,
+  settledStatus: ClusterStatus,
   action: string | FaultReport,
   flags: CommonOptions,
   context: Context,
@@ -51,6 +59,8 @@ export async function reportAction(
   const format = readOutputFormat(flags);
   const { description, reach, losses, unsyncedData }: FaultReport =
     typeof action === 'string' ? { description: action } : action;
+  const showsStatus = format !== 'table' || flags.quiet !== true;
+  const status = showsStatus ? await confirmHealth(cluster, settledStatus) : settledStatus;
   if (format !== 'table')
     return printObject(context, format, {
       ...status,
@@ -58,10 +68,9 @@ export async function reportAction(
       ...(losses && { losses, unsyncedData }),
     });
   const reachLine = reach === undefined ? '' : ` reached ${reach.reached.join('; ')}\n`;
-  const text =
-    flags.quiet === true ? '' : renderStatus(await loadStatusView(cluster, status), context);
+  const text = showsStatus ? renderStatus(await loadStatusView(cluster, status), context) : '';
   printOut(context, ` ${description}\n${reachLine}${text}`);
-  if (flags.quiet !== true && !isSettled(status, undefined)) {
+  if (showsStatus && !isSettled(status, undefined)) {
     const command: Remedy = `corral status --watch${nameFlag(cluster.name)}`;
     printErr(context, `the cluster has not settled yet; to watch it: ${command}\n`);
   }

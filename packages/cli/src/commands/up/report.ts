@@ -15,6 +15,7 @@ import {
   urlsForClients,
 } from '@corral/cluster';
 import { summarizeProblems, noProxyChanges, findProxyVariable } from '@corral/cluster/internal';
+import { summarizeUnconfirmed } from '@corral/cluster/internal/status';
 import type { UpChanges } from '@corral/cluster/internal';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import type { Context } from '../../context/context.js';
@@ -99,8 +100,9 @@ function describeHealth(status: ClusterStatus): string {
   const slow = listSlowNodes(status);
   if (slow.length > 0) return `State: ${status.state}; slow to respond: ${slow.join(' ')}.`;
   const failureSuffix = formatFailureCount(status);
+  const details = [`${describeTolerance(status)}${failureSuffix}`, ...summarizeUnconfirmed(status)];
   return status.state === 'healthy'
-    ? `Healthy: ${describeTolerance(status)}${failureSuffix}.`
+    ? `Healthy: ${details.join('; ')}.`
     : `State: ${status.state}${failureSuffix}.`;
 }
 

@@ -9,3 +9,5 @@ export {
   labelInstances,
   summarizeUserUnits,
 } from '../model/status/user-units.js';
+export { summarizeUnconfirmed } from '../model/status/problems.js';
+export { isUnchecked } from '../model/status/status.js';

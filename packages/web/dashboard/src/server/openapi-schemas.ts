@@ -147,10 +147,16 @@ export const schemas: Readonly<Record<string, Schema>> = {
           cause: string,
           'remedy?': string,
           'isLimit?': { const: true },
+          'isUnchecked?': { const: true },
         }),
       ),
       description:
-        'The stack services that do not work. Unless all are limits of the runtime, `state` is not `healthy`.',
+        'The stack services that do not work, and the checks that failed. Unless all are limits of the runtime, `state` is not `healthy`.',
+    },
+    'unconfirmed?': {
+      ...list(objectSchema({ service: string, cause: string })),
+      description:
+        'What was not seen to work, but leaves `state` at `healthy`, such as a service that is still recovering from a fault.',
     },
     'unreachable?': {
       ...string,

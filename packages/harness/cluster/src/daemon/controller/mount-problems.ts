@@ -4,6 +4,7 @@ import { systemErrorCode } from '@corral/kit';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
+import { uncheckedProblem } from '../../model/status/problems.js';
 import type { NodeProblem } from '../../model/status/status.js';
 
 export async function findMountProblems(
@@ -13,8 +14,9 @@ export async function findMountProblems(
 ): Promise<readonly NodeProblem[]> {
   const mounts = selectRules(plan.mount, handle.plan);
   if (mounts.length === 0) return [];
-  const replaced = (await handle.listReplacedMounts?.(isThorough)) ?? [];
-  return mounts.flatMap(({ source, path }): NodeProblem[] => {
+  const observation = await handle.listReplacedMounts?.(isThorough);
+  const replaced = observation?.kind === 'present' ? observation.value : [];
+  const problems = mounts.flatMap(({ source, path }): NodeProblem[] => {
     const isGone = isMissing(source);
     if (!isGone && !replaced.some((mount) => mount.path === path)) return [];
     return [
@@ -28,6 +30,9 @@ export async function findMountProblems(
       },
     ];
   });
+  // A quick status does not wait for the node's response.
+  if (observation?.kind !== 'missing' || !isThorough) return problems;
+  return [...problems, uncheckedProblem('mounts', observation)];
 }
 
 function isMissing(path: string): boolean {

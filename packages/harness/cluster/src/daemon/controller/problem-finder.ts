@@ -1,23 +1,26 @@
 // Finds what does not work on nodes that are running: their stack services and mounts, a worker's proxy, and
 // members that are stalled or lead another cluster. It leaves out the consequences of a boot, a
 // fault or a lost quorum, which pass by themselves.
+import { notObserved, observed } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeInfo } from '../../model/runtime/runtime.js';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 import type { PollResult } from '../../model/status/member-poller.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
+import { uncheckedProblem } from '../../model/status/problems.js';
 import { findServiceProblems, startUnitCommand, unitLogsCommand } from './service-problems.js';
 import type { ProblemCandidate } from './service-problems.js';
 import { StallDetector, explainStall } from '../../model/status/stall-detector.js';
 import { hasQuorum, isCentral, leaderOf, withExternalVoters } from '../../model/status/status.js';
-import type { NodeProblem, NodeStatus, OtherMember } from '../../model/status/status.js';
+import type { NodeStatus, OtherMember } from '../../model/status/status.js';
 import { httpProbeWithReason, parseErrorMessage } from '../../model/store-adapters/http-probe.js';
 import type { RaftStatus, StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { findMountProblems } from './mount-problems.js';
 
-export type Observation = {
+export type NodeObservation = {
   readonly handle: NodeHandle;
   readonly info: NodeInfo;
   readonly result: PollResult;
@@ -30,7 +33,7 @@ export type ProblemFinderOptions = {
 };
 
 type Survey = {
-  readonly observations: readonly Observation[];
+  readonly observations: readonly NodeObservation[];
   readonly nodes: readonly NodeStatus[];
   /** Whether checks that take further requests or time are made. */
   readonly isThorough: boolean;
@@ -39,6 +42,8 @@ type Survey = {
   /** Whether it has also been undisturbed for `recoveryMs`. */
   readonly hasRecovered: boolean;
 };
+
+type Findings = Required<Pick<NodeStatus, 'problems' | 'unconfirmed'>>;
 
 /** Covers the five seconds for which a proxy avoids a failed member, and the services' next retry. */
 const recoveryMs = 10_000;
@@ -70,7 +75,7 @@ export class ProblemFinder {
       readonly nodes: readonly NodeStatus[];
       readonly otherMembers: readonly OtherMember[];
     },
-    observations: readonly Observation[],
+    observations: readonly NodeObservation[],
     isThorough: boolean,
   ): Promise<readonly NodeStatus[]> {
     const { nodes } = status;
@@ -88,18 +93,22 @@ export class ProblemFinder {
     const survey = { observations, nodes, isThorough, isUndisturbed, hasRecovered };
     return Promise.all(
       nodes.map(async (node) => {
-        const problems = await this.#findProblems(node, survey);
-        return problems.length === 0 ? node : { ...node, problems };
+        const { problems, unconfirmed } = await this.#findProblems(node, survey);
+        return {
+          ...node,
+          ...(problems.length > 0 && { problems }),
+          ...(unconfirmed.length > 0 && { unconfirmed }),
+        };
       }),
     );
   }
 
-  async #findProblems(node: NodeStatus, survey: Survey): Promise<readonly NodeProblem[]> {
+  async #findProblems(node: NodeStatus, survey: Survey): Promise<Findings> {
     const observation = survey.observations.find(({ handle }) => handle.plan.name === node.name);
     if (observation === undefined || node.state !== 'running') {
       this.#stalls.forget(node.name);
       this.#brokenServices.delete(node.name);
-      return [];
+      return { problems: [], unconfirmed: [] };
     }
     const { handle, info, result } = observation;
     // The services of a removed node are expected to have lost their member.
@@ -113,20 +122,39 @@ export class ProblemFinder {
         ? undefined
         : await this.#checkProxy(node, survey);
     const brokenBefore = this.#brokenServices.get(node.name) ?? [];
-    const problems = [...(storeProblem === undefined ? [] : [storeProblem]), ...serviceProblems]
-      .filter(
-        ({ service, mayBeTransient }) =>
-          mayBeTransient !== true || survey.hasRecovered || brokenBefore.includes(service),
-      )
+    const candidates = [...(storeProblem === undefined ? [] : [storeProblem]), ...serviceProblems];
+    const excused = candidates.filter(
+      ({ service, mayBeTransient, isUnconfirmed }) =>
+        isUnconfirmed === true ||
+        (mayBeTransient === true && !survey.hasRecovered && !brokenBefore.includes(service)),
+    );
+    const problems = candidates
+      .filter((candidate) => !excused.includes(candidate))
       .map(({ mayBeTransient: _mayBeTransient, ...problem }) => problem);
     if (survey.isThorough)
       this.#brokenServices.set(
         node.name,
-        problems.flatMap(({ service, isLimit }) => (isLimit === true ? [] : service)),
+        problems.flatMap(({ service, isLimit, isUnchecked }) =>
+          isLimit === true || isUnchecked === true ? [] : service,
+        ),
       );
-    if (node.removed === true) return problems;
-    const plan = this.#options.getPlan();
-    return [...problems, ...(await findMountProblems(plan, handle, survey.isThorough))];
+    if (node.removed === true) return { problems, unconfirmed: [] };
+    const { missingUnits } = info;
+    const allProblems = [
+      ...problems,
+      ...(await findMountProblems(this.#options.getPlan(), handle, survey.isThorough)),
+      ...(missingUnits === undefined ? [] : [uncheckedProblem('units', missingUnits)]),
+    ];
+    // A disturbed cluster is not healthy anyway, and the disturbance may be why a check failed.
+    if (!survey.isUndisturbed)
+      return {
+        problems: allProblems.filter(({ isUnchecked }) => isUnchecked !== true),
+        unconfirmed: [],
+      };
+    return {
+      problems: allProblems,
+      unconfirmed: excused.map(({ service, cause }) => ({ service, cause })),
+    };
   }
 
   async #checkMember(
@@ -143,15 +171,17 @@ export class ProblemFinder {
         ? { service: storeUnit, cause: 'is a learner that is not responding', remedy }
         : undefined;
     }
-    if (await this.#leadsOtherCluster(node, result, survey)) {
+    const leadsOtherCluster = await this.#leadsOtherCluster(node, result, survey);
+    if (leadsOtherCluster.kind === 'missing') return uncheckedProblem(storeUnit, leadsOtherCluster);
+    if (leadsOtherCluster.value) {
       return {
         service: storeUnit,
         cause: 'leads a separate etcd cluster, whose data diverges (split brain)',
         remedy: `corral node stop ${node.name}${nameFlag(cluster)}  # unless its data is the one to keep`,
       };
     }
-    const stalledMember = await this.#findStall(node, result, survey);
-    return stalledMember && { service: storeUnit, cause: explainStall(stalledMember), remedy };
+    const stall = await this.#findStall(node, result, survey);
+    return stall && { ...stall, remedy };
   }
 
   /** `--force-new-cluster` keeps the IDs of the member and its cluster, so only the member lists differ. */
@@ -159,15 +189,18 @@ export class ProblemFinder {
     node: NodeStatus,
     member: RaftStatus,
     { nodes }: Survey,
-  ): Promise<boolean> {
-    if (member.role !== 'leader') return false;
+  ): Promise<Observation<boolean>> {
+    if (member.role !== 'leader') return observed(false);
     const rival = leaderOf(nodes.filter(({ name }) => name !== node.name));
-    if (rival === undefined) return false;
+    if (rival === undefined) return observed(false);
     const list = await this.#options.store.listMembers(node.clientUrls[0] ?? '', probeTimeoutMs);
     const ids = list?.kind === 'done' ? list.value.map(({ id }) => id) : undefined;
-    if (ids?.includes(rival.memberId ?? '') === false) return true;
+    if (ids?.includes(rival.memberId ?? '') === false) return observed(true);
     // A leader that was cut off has not learned of its removal, and cannot commit anything.
-    return node.removed === true && node.faults.length === 0;
+    if (node.removed === true) return observed(node.faults.length === 0);
+    return ids === undefined && rival.raft?.term === member.term
+      ? notObserved(`${rival.name} is the leader too, and the member list cannot be read`)
+      : observed(false);
   }
 
   /** A thorough check watches a member that is behind until it makes progress, which usually takes a moment. */
@@ -175,7 +208,7 @@ export class ProblemFinder {
     node: NodeStatus,
     first: RaftStatus,
     { nodes, isThorough, isUndisturbed, hasRecovered }: Survey,
-  ): Promise<RaftStatus | undefined> {
+  ): Promise<ProblemCandidate | undefined> {
     const { store, clock } = this.#options;
     const commit = leaderOf(nodes)?.raft?.commit;
     if (!isUndisturbed || commit === undefined || node.removed === true) {
@@ -188,12 +221,16 @@ export class ProblemFinder {
       return undefined;
     for (let member: PollResult = first; isRaftStatus(member);) {
       const progress = this.#stalls.record(node.name, member, commit);
-      if (progress === 'stalled') return member;
-      if (progress === 'working' || !isThorough || member.applied !== first.applied) break;
+      if (progress === 'stalled') return { service: storeUnit, cause: explainStall(member) };
+      if (progress === 'working' || !isThorough || member.applied !== first.applied)
+        return undefined;
       await clock.sleep(resampleIntervalMs);
       member = await store.getRaftStatus(node.clientUrls[0] ?? '', clock);
     }
-    return undefined;
+    return uncheckedProblem(
+      storeUnit,
+      notObserved('it is behind the leader, and stopped responding'),
+    );
   }
 
   async #checkProxy(node: NodeStatus, survey: Survey): Promise<ProblemCandidate | undefined> {
@@ -219,8 +256,11 @@ export class ProblemFinder {
       return { service: storeUnit, cause: `is running, but does not respond at ${url}`, remedy };
     }
     const response = await forwarded;
-    if (response === 'rejected' || (typeof response !== 'string' && response.status < 500))
-      return undefined;
+    if (response === 'rejected') {
+      const cause = `rejects TLS connections to ${url}, probably because Corral has no client certificate`;
+      return { service: storeUnit, cause, isUnconfirmed: true };
+    }
+    if (typeof response !== 'string' && response.status < 500) return undefined;
     const reason = typeof response === 'string' ? 'no response' : parseErrorMessage(response.body);
     return {
       service: storeUnit,

@@ -15,6 +15,8 @@ import type { NodeProblem } from '../../model/status/status.js';
 export type ProblemCandidate = NodeProblem & {
   /** Set if a boot, a fault or an election has the same effect for a while. */
   readonly mayBeTransient?: boolean;
+  /** Set if Corral lacks the credentials to check the service, which may well work. */
+  readonly isUnconfirmed?: true;
 };
 
 type Cluster = Pick<ClusterPlan, 'name' | 'runtime' | 'etcd'>;

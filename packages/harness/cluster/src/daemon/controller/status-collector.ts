@@ -7,8 +7,19 @@ import type { NodeHandle, NodeInfo, NodeRuntime } from '../../model/runtime/runt
 import { MemberPoller, collectAlarms, emptyView } from '../../model/status/member-poller.js';
 import type { MemberView } from '../../model/status/member-poller.js';
 import { findMemberOfNode, withMembership } from '../../model/status/membership.js';
-import type { MembershipTracker } from '../../model/status/membership-tracker.js';
-import { isCentral, assessHealth, leaderOf } from '../../model/status/status.js';
+import type {
+  MembershipTracker,
+  MissingMemberList,
+} from '../../model/status/membership-tracker.js';
+import { uncheckedProblem } from '../../model/status/problems.js';
+import {
+  isCentral,
+  assessHealth,
+  hasProblem,
+  isUnchecked,
+  leaderOf,
+  withoutProblems,
+} from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { getStoreInfo } from '../../model/status/store-info.js';
 import { toUnitStatus } from '../../model/status/unit-status.js';
@@ -20,7 +31,7 @@ import type { DamageTracker } from './node-damage.js';
 import { findDiskProblem } from './node-disks.js';
 import type { DiskFault } from './node-disks.js';
 import { ProblemFinder } from './problem-finder.js';
-import type { Observation } from './problem-finder.js';
+import type { NodeObservation } from './problem-finder.js';
 import { UserUnitTracker } from './user-unit-tracker.js';
 
 export type StatusCollectorOptions = {
@@ -41,11 +52,16 @@ export type StatusCollectorOptions = {
 
 type Inspect = (handle: NodeHandle) => Promise<NodeInfo>;
 
+/** A check that times out on a busy host gets this many attempts before the status reports that. */
+const checkAttemptsMax = 5;
+
 export class StatusCollector {
   readonly #options: StatusCollectorOptions;
   readonly #members: MemberPoller;
   readonly #problems: ProblemFinder;
   readonly #userUnits = new UserUnitTracker();
+  /** Whether the last thorough status reported a failed check. */
+  #hasReportedFailedCheck = false;
 
   constructor(options: StatusCollectorOptions) {
     this.#options = options;
@@ -58,11 +74,36 @@ export class StatusCollector {
     this.#problems.markDisturbed();
   }
 
-  /** With `isThorough`, also probes the workers' proxies, and watches members that are behind. */
+  /**
+   * With `isThorough`, also probes the workers' proxies, and watches members that are behind. It then
+   * also retries if only failed checks keep the cluster from being healthy, unless they have already
+   * been reported.
+   */
   async collect(
     handles: readonly NodeHandle[],
     inspect: Inspect,
     isThorough = false,
+  ): Promise<ClusterStatus> {
+    let status = await this.#collectOnce(handles, inspect, isThorough);
+    if (!isThorough) return { ...status, isQuick: true };
+    const attemptsMax = this.#hasReportedFailedCheck ? 1 : checkAttemptsMax;
+    for (let attempt = 1; attempt < attemptsMax && hasOnlyFailedChecks(status); attempt += 1) {
+      const names = status.nodes.filter(isUnchecked).map(({ name }) => name);
+      const inspectAgain: Inspect = (handle) =>
+        handle.inspect({
+          units: true,
+          ...(names.includes(handle.plan.name) ? { fresh: true } : { asTold: true }),
+        });
+      status = await this.#collectOnce(handles, inspectAgain, true);
+    }
+    this.#hasReportedFailedCheck = status.nodes.some(isUnchecked);
+    return status;
+  }
+
+  async #collectOnce(
+    handles: readonly NodeHandle[],
+    inspect: Inspect,
+    isThorough: boolean,
   ): Promise<ClusterStatus> {
     const { runtime, membership, getPlan } = this.#options;
     const observations = await Promise.all(
@@ -79,6 +120,7 @@ export class StatusCollector {
         this.#nodeStatus(handle, info, predatesBuild(handle), views.get(handle.plan.name)),
       ),
     );
+    let missingList: MissingMemberList | undefined;
     // Use the current plan, because a node may have been added or deleted during the queries.
     const otherMembers = await membership.refresh(
       getPlan()
@@ -87,14 +129,23 @@ export class StatusCollector {
           const node = queriedNodes.find(({ name }) => name === plan.name);
           return { clientUrls: [], peerUrls: [], ...emptyView, ...node, plan };
         }),
+      (missing) => void (missingList = missing),
     );
     const listedNodes = queriedNodes.map((node) => withMembership(node, membership.current));
-    const nodes = await this.#problems.addProblems(
+    const checkedNodes = await this.#problems.addProblems(
       { nodes: listedNodes, otherMembers },
       observations,
       isThorough,
     );
     const alarms = collectAlarms(views);
+    // Where the cluster is not healthy anyway, an unreadable member list is only a consequence.
+    const needsList =
+      isThorough && assessHealth(checkedNodes, otherMembers, alarms).state === 'healthy';
+    const nodes = checkedNodes.map((node) =>
+      needsList && node === (leaderOf(checkedNodes) ?? checkedNodes[0])
+        ? withMissingList(node, missingList)
+        : node,
+    );
     const { token, size } = getPlan();
     const { kind, discovery } = runtime;
     const notes = runtime.notes?.() ?? [];
@@ -128,7 +179,7 @@ export class StatusCollector {
    * Queries the node's member. If the result does not fit what is known about the node, its etcd may have been
    * reconfigured. The node is then inspected with its units, which is too slow to do for every poll.
    */
-  async #observe(handle: NodeHandle, info: NodeInfo): Promise<Observation> {
+  async #observe(handle: NodeHandle, info: NodeInfo): Promise<NodeObservation> {
     if (info.state !== 'running') return { handle, info, result: 'none' };
     const memberUrl = (): string | undefined =>
       isCentral(handle.plan) ? handle.clientUrls[0] : undefined;
@@ -209,6 +260,23 @@ export class StatusCollector {
       ...(predatesBuild && info.state === 'running' && { predatesBuild }),
     };
   }
+}
+
+function hasOnlyFailedChecks(status: ClusterStatus): boolean {
+  return (
+    status.state === 'degraded' &&
+    withoutProblems(status).state === 'healthy' &&
+    status.nodes.filter(hasProblem).every(isUnchecked)
+  );
+}
+
+function withMissingList(node: NodeStatus, missing: MissingMemberList | undefined): NodeStatus {
+  if (missing === undefined) return node;
+  const problem = uncheckedProblem('member list', missing);
+  const { service, cause } = problem;
+  return missing.isPermanent === true
+    ? { ...node, unconfirmed: [...(node.unconfirmed ?? []), { service, cause }] }
+    : { ...node, problems: [...(node.problems ?? []), problem] };
 }
 
 function isStoreActive({ state, units }: NodeInfo): boolean {

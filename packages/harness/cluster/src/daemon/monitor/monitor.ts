@@ -1,11 +1,13 @@
 // Polls a cluster for its status, its elections and its write rate, as long as anyone is watching.
 // The daemon reports faults and node actions to it as they happen.
-import { errorFields } from '@corral/kit/internal';
+import { errorMessage } from '@corral/kit';
+import { errorFields, notObserved } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import type { FaultRecord } from '@corral/check';
 import { takesDown } from '@corral/check/internal/faults';
 import type { InspectOptions } from '../../model/runtime/runtime.js';
 import { SharedQuery } from '../../model/runtime/shared-query.js';
+import { uncheckedProblem } from '../../model/status/problems.js';
 import { isCentral, isElecting } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { findElections, findOutageStart, parseElectionLog } from './elections.js';
@@ -180,17 +182,28 @@ export class ClusterMonitor {
   async #pollNow(): Promise<void> {
     const allowCached = this.#pollCount % pollsPerUnitRefresh !== 0;
     this.#pollCount += 1;
-    const status = await this.#source.status({ units: true, asTold: allowCached });
+    const status = await this.#source
+      .status({ units: true, asTold: allowCached })
+      .catch((error: unknown) => {
+        // Watchers must not keep showing a health that can no longer be observed.
+        const last = this.#lastStatus?.status;
+        if (last?.state === 'healthy') this.#publish(markUnchecked(last, errorMessage(error)));
+        throw error;
+      });
     for (const { memberId, name } of status.nodes) {
       if (memberId !== null) this.#namesById.set(memberId, name);
     }
     this.#detectNodeChanges(status);
+    this.#publish(status);
+    await Promise.all([this.#detectElections(status), this.#updateRates(status)]);
+  }
+
+  #publish(status: ClusterStatus): void {
     const faults = this.#source.faults();
     this.#lastStatus = { kind: 'status', status, faults };
     const statusJson = JSON.stringify([status, faults]);
     if (statusJson !== this.#lastStatusJson) this.#broadcast(this.#lastStatus);
     this.#lastStatusJson = statusJson;
-    await Promise.all([this.#detectElections(status), this.#updateRates(status)]);
   }
 
   #broadcast(update: ClusterUpdate): void {
@@ -291,6 +304,15 @@ export class ClusterMonitor {
     const rates = { at: wallTime, ...computeRates(previous, current) };
     this.#broadcast({ kind: 'rates', rates });
   }
+}
+
+function markUnchecked(status: ClusterStatus, reason: string): ClusterStatus {
+  const problems = [uncheckedProblem('status', notObserved(reason))];
+  return {
+    ...status,
+    state: 'degraded',
+    nodes: status.nodes.map((node) => ({ ...node, problems })),
+  };
 }
 
 /** Whether the node is in `state` because of a recent fault, healed fault or action such as `stop`. */

@@ -2,6 +2,7 @@
 // daemon's `Controller` and `FaultManager` use only these interfaces. Every implementation passes
 // test/nodes/runtime.contract.ts.
 import type { Duplex, Readable, Writable } from 'node:stream';
+import type { MissingObservation, Observation } from '@corral/kit/internal';
 import type { DirectedLink } from '@corral/check';
 import type { MachineFaultControl } from './machine-faults.js';
 import type { RequestFaultInjector } from './request-faults.js';
@@ -59,6 +60,8 @@ export type NodeInfo = {
   /** The hash of the installed code that the node's etcd started with, or of the code in its image. */
   readonly code?: string | undefined;
   readonly units: readonly NodeUnitInfo[];
+  /** Set if the last query for the units failed. `units` is then outdated or empty. */
+  readonly missingUnits?: MissingObservation | undefined;
   /** Warnings from the node's last start, such as the parts of the cloud-config that could not be applied. */
   readonly warnings?: readonly string[];
 };
@@ -197,7 +200,7 @@ export interface NodeHandle {
    * Lists the mounts in which the running node still sees a source that the host has replaced.
    * Without `isThorough`, the call is cheap enough to poll, but may miss a recent replacement.
    */
-  listReplacedMounts?(isThorough: boolean): Promise<readonly MountRule[]>;
+  listReplacedMounts?(isThorough: boolean): Promise<Observation<readonly MountRule[]>>;
   /** Returns the last lines of a unit's log, oldest first. The unit defaults to etcd. */
   lastLogLines(count: number, unit?: string): Promise<readonly string[]>;
 }

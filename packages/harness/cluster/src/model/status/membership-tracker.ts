@@ -1,5 +1,7 @@
 // Follows etcd's member list, and queries the members that run on no node. The last known list stays
 // in force while no member can provide a newer one.
+import { notObserved } from '@corral/kit/internal';
+import type { MissingObservation } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import type { Member, RaftStatus, StoreAdapter } from '../store-adapters/store-adapter.js';
@@ -22,6 +24,9 @@ type Source = Pick<
   NodeStatus,
   'role' | 'state' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum' | 'removed' | 'learner'
 > & { readonly url: string | undefined };
+
+/** `isPermanent` means that a retry would not help, for example because the list needs a password. */
+export type MissingMemberList = MissingObservation & { readonly isPermanent?: boolean };
 
 /** The same timeout as for a node's status request. */
 const listTimeoutMs = 1_000;
@@ -68,9 +73,16 @@ export class MembershipTracker {
     this.#set({ ...this.#current, nodes });
   }
 
-  /** Reads the member list again, and returns the members that run on none of the central `nodes`. */
-  async refresh(nodes: readonly QueriedNode[]): Promise<readonly OtherMember[]> {
-    await this.#updateList(nodes);
+  /**
+   * Reads the member list again, and returns the members that run on none of the central `nodes`. If
+   * the list cannot be read, calls `onMissingList`, and uses the last known list.
+   */
+  async refresh(
+    nodes: readonly QueriedNode[],
+    onMissingList?: (missing: MissingMemberList) => void,
+  ): Promise<readonly OtherMember[]> {
+    const missing = await this.#updateList(nodes);
+    if (missing !== undefined) onMissingList?.(missing);
     return Promise.all(
       this.#current.others.map(async (member) => {
         const raft = await this.#queryExternal(member);
@@ -79,17 +91,19 @@ export class MembershipTracker {
     );
   }
 
-  async #updateList(nodes: readonly QueriedNode[]): Promise<void> {
+  async #updateList(nodes: readonly QueriedNode[]): Promise<MissingMemberList | undefined> {
     const indexBefore = this.#listIndex;
     const source = await this.#findSource(nodes);
-    if (source?.url === undefined) return;
+    if (source?.url === undefined) return notObserved('no member has a current list');
     const list = await this.#readList(source.url, nodes);
+    if ('reason' in list) return list;
     const index = appliedIndexOf(source);
     // An overlapping refresh may have stored a newer list in the meantime.
     const isOutdated = this.#listIndex !== indexBefore && index < this.#listIndex;
-    if (list === undefined || isOutdated) return;
+    if (isOutdated) return undefined;
     this.#listIndex = index;
     this.#set(matchMembers(this.#current, list, nodes, this.#store));
+    return undefined;
   }
 
   /**
@@ -144,15 +158,17 @@ export class MembershipTracker {
   async #readList(
     url: string,
     nodes: readonly QueriedNode[],
-  ): Promise<readonly ListedMember[] | undefined> {
+  ): Promise<readonly ListedMember[] | MissingMemberList> {
+    const noResponse = notObserved(`no response within ${listTimeoutMs / 1000} s`);
     const list = await this.#store.listMembers(url, listTimeoutMs);
-    if (list?.kind !== 'done') return undefined;
+    if (list === undefined) return noResponse;
+    if (list.kind === 'refused') return { ...notObserved(list.reason), isPermanent: list.isFinal };
     // Usually every member has already reported that it votes, which saves a request.
     const areAllVoters = list.value.every(({ id }) =>
       nodes.some(({ memberId, raft }) => memberId === id && raft !== null && !raft.learner),
     );
     const learners = areAllVoters ? [] : await this.#store.listLearners(url, listTimeoutMs);
-    if (learners === undefined) return undefined;
+    if (learners === undefined) return noResponse;
     return list.value.map((member) =>
       learners.includes(member.id) ? { ...member, learner: true } : member,
     );

@@ -1,6 +1,7 @@
 // Describes the problems of the nodes' services, and the members that Corral cannot query. Pure, so
 // it also runs in a browser.
 import type { Remedy } from '@corral/kit/page';
+import type { MissingObservation } from '@corral/kit/internal';
 import type { ClusterStatus, NodeProblem, NodeStatus } from './status.js';
 import { formatNodeList } from './node-names.js';
 
@@ -18,6 +19,11 @@ type NodeFields = Pick<NodeStatus, 'name' | 'problems' | 'unreachable'>;
 
 export const unreachableRemedy: Remedy =
   "keep a client URL on the node's address that needs no client certificate";
+
+/** Returns the problem that keeps a cluster from being healthy while a check has no result. */
+export function uncheckedProblem(service: string, { reason }: MissingObservation): NodeProblem {
+  return { service, cause: `could not be checked: ${reason}`, isUnchecked: true };
+}
 
 /** Nodes with the same problem share a report. Limits come last. */
 export function reportProblems(nodes: readonly NodeFields[]): readonly ProblemReport[] {
@@ -49,14 +55,40 @@ export function describeProblems({ nodes }: Pick<ClusterStatus, 'nodes'>): reado
 
 /** Like `describeProblems`, but short enough for a headline, and without the unreachable members. */
 export function summarizeProblems({ nodes }: Pick<ClusterStatus, 'nodes'>): readonly string[] {
+  const summarize = (verb: string, isUnchecked: true | undefined): readonly string[] =>
+    summarizeByService(nodes, verb, ({ problems = [] }) =>
+      problems.filter((problem) => problem.isLimit !== true && problem.isUnchecked === isUnchecked),
+    );
+  return [...summarize('does not work', undefined), ...summarize('could not be checked', true)];
+}
+
+/** Lists what a healthy cluster was not seen to do, for its headline. */
+export function summarizeUnconfirmed(
+  status: Pick<ClusterStatus, 'nodes' | 'isQuick'>,
+): readonly string[] {
+  return [
+    ...summarizeByService(status.nodes, 'not confirmed', ({ unconfirmed = [] }) => unconfirmed),
+    ...(status.isQuick === true ? ['services not checked'] : []),
+  ];
+}
+
+/** Returns one text for each service, such as "fleet does not work on n1 n2". */
+function summarizeByService(
+  nodes: readonly NodeStatus[],
+  verb: string,
+  select: (node: NodeStatus) => readonly Pick<NodeProblem, 'service'>[],
+): readonly string[] {
   const namesByService = new Map<string, Set<string>>();
-  for (const { name, problems = [] } of nodes) {
-    for (const { service } of problems.filter(({ isLimit }) => isLimit !== true))
-      namesByService.set(service, (namesByService.get(service) ?? new Set<string>()).add(name));
+  for (const node of nodes) {
+    for (const { service } of select(node))
+      namesByService.set(
+        service,
+        (namesByService.get(service) ?? new Set<string>()).add(node.name),
+      );
   }
   return [...namesByService].map(
     ([service, names]) =>
-      `${service.replace('.service', '')} does not work on ${formatNodeList([...names])}`,
+      `${service.replace('.service', '')} ${verb} on ${formatNodeList([...names])}`,
   );
 }
 

@@ -30,13 +30,15 @@ export type DiskProblem = {
 
 /** Why a stack service or a mount on a running node does not do its job. */
 export type NodeProblem = {
-  /** The service's unit, such as `fleet.service`, or `mount PATH`. */
+  /** The service's unit, such as `fleet.service`, or `mount PATH`. With `isUnchecked`, also the subject of a check, such as `units`. */
   readonly service: string;
   /** For example "is stopped". */
   readonly cause: string;
   readonly remedy?: Remedy;
   /** Set for a documented limit of the runtime or of the chosen etcd. It leaves the cluster `healthy`. */
   readonly isLimit?: true;
+  /** Set if a check failed or timed out, so that it is unknown whether `service` works. */
+  readonly isUnchecked?: true;
   /** Set for a `--mount` whose source was replaced or removed on the host. */
   readonly mount?: { readonly source: string; readonly path: string };
 };
@@ -132,6 +134,11 @@ export type NodeStatus = {
   readonly disk?: DiskProblem;
   /** Omitted if there are none. With `units: false`, only those that are cheap to find are listed. */
   readonly problems?: readonly NodeProblem[];
+  /**
+   * What was not seen to work, but leaves the cluster `healthy`: a service that still has time to recover
+   * from a boot or a fault, or a check that needs credentials. Omitted if there is nothing.
+   */
+  readonly unconfirmed?: readonly Pick<NodeProblem, 'service' | 'cause'>[];
   /** Set if the node's etcd cannot start. The node itself stays up if it can, so that it can be repaired. */
   readonly damage?: NodeDamage;
   readonly units: readonly UnitStatus[];
@@ -187,9 +194,11 @@ export type ClusterStatus = {
   readonly runtime: 'process' | 'docker';
   /**
    * `degraded` also covers an active alarm, a problem of a disk or a service, and the case where Corral cannot tell
-   * whether there is a quorum. `healthy` and `no-quorum` are only reported when certain.
+   * whether there is a quorum or a problem. `healthy` and `no-quorum` are only reported when certain.
    */
   readonly state: 'healthy' | 'degraded' | 'no-quorum' | 'stopped';
+  /** Set with `units: false`. `state` then ignores the services of container nodes, and the workers' proxies. */
+  readonly isQuick?: true;
   /** How many more central nodes can safely fail without losing quorum. */
   readonly tolerates: number;
   readonly leader: string | null;
@@ -364,6 +373,12 @@ export function assessHealth(
 /** Limits do not count. */
 export function hasProblem({ problems = [] }: Pick<NodeStatus, 'problems'>): boolean {
   return problems.some(({ isLimit }) => isLimit !== true);
+}
+
+/** Whether the node has problems, and all of them are failed checks. */
+export function isUnchecked({ problems = [] }: Pick<NodeStatus, 'problems'>): boolean {
+  const failures = problems.filter(({ isLimit }) => isLimit !== true);
+  return failures.length > 0 && failures.every((problem) => problem.isUnchecked === true);
 }
 
 /** Returns the status as it would be if all services worked, for operations that cannot repair them. */

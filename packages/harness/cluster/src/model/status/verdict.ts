@@ -3,7 +3,7 @@
 import type { FaultRecord } from '@corral/check';
 import { describeWriteProblems } from './disks.js';
 import { countReachable, countVoters } from './missing-nodes.js';
-import { summarizeProblems } from './problems.js';
+import { summarizeProblems, summarizeUnconfirmed } from './problems.js';
 import {
   isCentral,
   hasConnectedLeader,
@@ -13,6 +13,7 @@ import {
 } from './status.js';
 import type { ClusterStatus } from './status.js';
 import { hasQuorumOnlyWithoutUnstarted } from './unstarted-members.js';
+import { affectsOnlyWorkers, describeWorkers } from './workers.js';
 
 export type VerdictView = {
   readonly status: ClusterStatus;
@@ -36,7 +37,7 @@ export type Verdict = {
 export function describeVerdict(view: VerdictView): Verdict {
   const { title, words: text } = describeMembers(view);
   const problems = describeWriteProblems(view.status);
-  const serviceProblems = summarizeProblems(view.status);
+  const serviceProblems = [...describeWorkers(view), ...summarizeProblems(view.status)];
   if (problems.length + serviceProblems.length === 0) return { title, words: text };
   if (title === 'NO QUORUM')
     return { title, words: [text, ...problems, ...serviceProblems].join(' · ') };
@@ -85,7 +86,7 @@ function describeHealthy(status: ClusterStatus): Verdict {
     status.tolerates === 0 && total > 1
       ? `${total} of ${total} ${noun} · one failure loses quorum (fault tolerance needs 3)`
       : describeTolerance(status);
-  return { title: 'HEALTHY', words };
+  return { title: 'HEALTHY', words: [words, ...summarizeUnconfirmed(status)].join(' · ') };
 }
 
 /** If the cluster tolerates no failure, the text names the nodes that writes depend on. */
@@ -98,7 +99,8 @@ export function describeTolerance(status: ClusterStatus): string {
 }
 
 /** Members that are merely slow to respond or unreachable are reported as such, not as missing. */
-function describeDegraded({ status, faults }: VerdictView): Verdict {
+function describeDegraded(view: VerdictView): Verdict {
+  const { status, faults } = view;
   const members = withExternalVoters(status);
   const { total, noun } = countVoters(status);
   const writable = writableVoters(members).length;
@@ -118,6 +120,8 @@ function describeDegraded({ status, faults }: VerdictView): Verdict {
       : 'the leader cannot reach a majority · writes are impossible';
     return { title: 'DEGRADED', words };
   }
+  if (silent.length === 0 && writable === total && affectsOnlyWorkers(view))
+    return { title: 'DEGRADED', words: `${servingText} up` };
   if (silent.length === 0) {
     const toleranceText =
       status.tolerates === 0

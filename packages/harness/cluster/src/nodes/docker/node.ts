@@ -1,5 +1,7 @@
 // A node that runs as a container with systemd as PID 1. The node's state is always read from
 // Docker, so that a new Corral daemon can take over from a previous one.
+import { observed } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit/internal';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type Docker from 'dockerode';
 import { engineStatusCode } from '@corral/images/engine';
@@ -322,12 +324,15 @@ export class DockerNode implements NodeHandle {
     const { file } = this.plan.cloudConfig;
     const warnings = parseConfigFailures(text).map((failure) => prefixWithFile(file, failure));
     warnings.push(...this.#imageWarnings);
-    return { state, ...info, pid, root: null, units: parseUnits(text), warnings };
+    const missingUnits = state === 'running' ? this.#unitCache.failure : undefined;
+    return { state, ...info, pid, root: null, units: parseUnits(text), missingUnits, warnings };
   }
 
-  async listReplacedMounts(isThorough: boolean): Promise<readonly MountRule[]> {
+  async listReplacedMounts(isThorough: boolean): Promise<Observation<readonly MountRule[]>> {
     const { state, startedAt } = await this.stateCache.read();
-    return state === 'running' ? this.#mountProbe.listReplaced(startedAt, isThorough) : [];
+    return state === 'running'
+      ? this.#mountProbe.listReplaced(startedAt, isThorough)
+      : observed([]);
   }
 
   async lastLogLines(count: number, unit = storeUnit): Promise<readonly string[]> {

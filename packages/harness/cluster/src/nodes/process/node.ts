@@ -1,6 +1,8 @@
 // A node that runs as host processes. A directory serves as its root file system, its cloud-config
 // is applied there, and a supervisor runs its units.
 import { basename, dirname, join } from 'node:path';
+import { observed } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit/internal';
 import { errorMessage } from '@corral/kit';
 import type { CallServer } from '@corral/kit';
 import {
@@ -273,8 +275,8 @@ export class ProcessNode implements NodeHandle {
     });
   }
 
-  listReplacedMounts(): Promise<readonly MountRule[]> {
-    return Promise.resolve(this.#mounts.filter((mount) => this.#sandbox.isStale(mount)));
+  listReplacedMounts(): Promise<Observation<readonly MountRule[]>> {
+    return Promise.resolve(observed(this.#mounts.filter((mount) => this.#sandbox.isStale(mount))));
   }
 
   lastLogLines(count: number, unit = storeUnit): Promise<readonly string[]> {

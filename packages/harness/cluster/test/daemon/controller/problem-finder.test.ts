@@ -4,7 +4,7 @@ import type { Clock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { ProblemFinder } from '../../../src/daemon/controller/problem-finder.js';
 import type { NodeUnitInfo } from '../../../src/model/runtime/runtime.js';
-import { describeProblems } from '../../../src/model/status/problems.js';
+import { describeProblems, summarizeUnconfirmed } from '../../../src/model/status/problems.js';
 import { assessHealth } from '../../../src/model/status/status.js';
 import type { NodeStatus } from '../../../src/model/status/status.js';
 import { toUnitStatus } from '../../../src/model/status/unit-status.js';
@@ -19,10 +19,12 @@ type FakeNode = {
   member?: Partial<RaftStatus> | null;
   status?: Partial<NodeStatus>;
   units?: readonly NodeUnitInfo[];
-  /** The IDs in the member's own list. */
-  list?: readonly string[];
+  /** The IDs in the member's own list, or null if that request times out. */
+  list?: readonly string[] | null;
   /** How many entries the member applies between two requests. */
   progress?: number;
+  /** Whether the member stops responding after the next request. */
+  isFailing?: boolean;
 };
 
 /** The cluster has the members n1 (the leader), n2 and n3, and the worker w1. Sleeping advances its time. */
@@ -41,10 +43,12 @@ function createFixture(fakes: Record<string, FakeNode>) {
     if (fake.member === null || name === 'w1') return 'none';
     const { applied = 50, ...member } = fake.member ?? {};
     fake.member = { ...member, applied: applied + (fake.progress ?? 0) };
+    if (fake.isFailing === true) fake.member = null;
     const role = name === 'n1' ? 'leader' : 'follower';
     return { role, term: 2, commit: 50, applied, memberId: name, leaderId: 'n1', ...member };
   };
   const listMembers = (name: string) => {
+    if (fakes[name]?.list === null) return Promise.resolve(undefined);
     const ids = fakes[name]?.list ?? ['n1', 'n2', 'n3'];
     const value = ids.map((id) => ({ id, name: id, peerUrls: [], clientUrls: [] }));
     return Promise.resolve({ kind: 'done', value } as const);
@@ -78,7 +82,11 @@ function createFixture(fakes: Record<string, FakeNode>) {
       observations,
       true,
     );
-    return [assessHealth(nodes).state, ...describeProblems({ nodes })];
+    return [
+      assessHealth(nodes).state,
+      ...describeProblems({ nodes }),
+      ...summarizeUnconfirmed({ nodes }),
+    ];
   };
   return { check, time, finder };
 }
@@ -97,6 +105,16 @@ describe('a member', () => {
       'leads although it is not in the member list',
       { member: { role: 'leader' }, status: { removed: true, raft: null } },
       /on n3 leads a separate etcd cluster/,
+    ],
+    [
+      'leads in the same term, and its member list cannot be read',
+      { member: { role: 'leader' }, list: null },
+      /on n3 could not be checked: n1 is the leader too/,
+    ],
+    [
+      'is behind, and stops responding',
+      { member: { applied: 40 }, isFailing: true },
+      /on n3 could not be checked: it is behind/,
     ],
   ])('is named by the first status if it %s', async (_title, n3, expected) => {
     expect(await createFixture({ n3 }).check()).toEqual([
@@ -138,7 +156,7 @@ describe('a service that cannot use etcd', () => {
 
     expect(await check()).toEqual(['no-quorum']);
     Object.assign(fakes, { n1: {}, n3: {} });
-    expect(await check()).toEqual(['healthy']);
+    expect(await check()).toEqual(['healthy', 'fleet not confirmed on n2']);
     time.ms += 10_000;
     expect(await check()).toEqual(degraded);
   });
@@ -161,7 +179,7 @@ describe('a service that cannot use etcd', () => {
     finder.markDisturbed();
     n2.units = units;
 
-    expect(await check()).toEqual(['healthy']);
+    expect(await check()).toEqual(['healthy', 'fleet not confirmed on n2']);
   });
 });
 

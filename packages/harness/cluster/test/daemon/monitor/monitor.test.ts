@@ -22,6 +22,7 @@ class Fixture {
   isChanging = false;
   injectingNode = '';
   metricsDelayMs = 0;
+  statusError: Error | undefined;
   readonly rates: WriteRates[] = [];
   #statusGate: Promise<void> | undefined;
   readonly monitor = new ClusterMonitor({
@@ -30,6 +31,7 @@ class Fixture {
     since: 0,
     source: {
       status: async () => {
+        if (this.statusError !== undefined) throw this.statusError;
         const status = this.#status();
         const gate = this.#statusGate;
         this.#statusGate = undefined;
@@ -126,6 +128,23 @@ describe('cluster monitor', () => {
       'status degraded',
       'n2 after n1',
       '25 writes/s',
+    ]);
+    unwatch();
+  });
+
+  it('stops reporting a healthy cluster while its status cannot be read', async () => {
+    const fixture = new Fixture();
+    const unwatch = await fixture.watch();
+
+    fixture.statusError = new Error('Docker does not respond');
+    await fixture.clock.advance(3_000);
+    fixture.statusError = undefined;
+    await fixture.clock.advance(1_000);
+
+    expect(fixture.updates.filter((update) => update.startsWith('status'))).toEqual([
+      'status healthy',
+      'status degraded',
+      'status healthy',
     ]);
     unwatch();
   });

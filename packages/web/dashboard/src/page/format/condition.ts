@@ -1,5 +1,5 @@
 // Describes each node's condition in a word or two, and the cluster's health as a headline. Does no I/O.
-import { isCentral, hasProblem } from '@corral/cluster/internal/status';
+import { isCentral, hasProblem, isUnchecked } from '@corral/cluster/internal/status';
 import { alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
 import type { ClusterStatus, DiskProblem, NodeStatus } from '@corral/cluster';
 import type { StatusResponse } from '../../server/api-types.js';
@@ -15,7 +15,7 @@ export type Condition =
   | `disk ${DiskProblem['problem']}`
   | 'cut off'
   | 'slow to respond'
-  /** The member is running, but Corral cannot query it. */
+  /** The node is running, but Corral cannot query it. */
   | 'unreachable'
   /** One of the node's stack services does not work. */
   | 'impaired'
@@ -58,6 +58,7 @@ function classifyNode(node: NodeStatus, absenceReason: string | undefined): Cond
   if (slowToAnswer === true) return 'slow to respond';
   if (waitsForQuorum === true) return 'waiting';
   if (absenceReason !== undefined) return 'unresponsive';
+  if (isUnchecked(node)) return 'unreachable';
   return hasProblem(node) ? 'impaired' : 'well';
 }
 

@@ -1,6 +1,9 @@
 // Finds the mounts of a container node whose source was replaced. The node itself is queried, so the
 // result also holds after it has rebooted by itself, or a new daemon has adopted it.
 import type { BigIntStats } from 'node:fs';
+import { errorMessage } from '@corral/kit';
+import { notObserved, observed } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 import { isReplaced, isReplacedInVm, tryStat } from '../../../model/mounts/mount-identity.js';
 import type { MountRule } from '../../../model/plan/cluster-plan.js';
@@ -18,7 +21,7 @@ type Query = {
   /** Identifies the boot and the sources for which `replaced` holds. */
   readonly key: string;
   readonly done: Promise<void>;
-  replaced: readonly MountRule[];
+  replaced: Observation<readonly MountRule[]>;
   hasFailed?: true;
 };
 
@@ -40,7 +43,7 @@ export class MountProbe {
   async listReplaced(
     startedAt: string | undefined,
     isThorough: boolean,
-  ): Promise<readonly MountRule[]> {
+  ): Promise<Observation<readonly MountRule[]>> {
     const { mounts, isEngineInVm, clock } = this.#options;
     const sources = mounts.map(({ source }) => tryStat(source));
     const key = [
@@ -55,10 +58,15 @@ export class MountProbe {
         ? cached
         : {
             key,
-            replaced: cached?.replaced ?? [],
+            replaced:
+              cached?.replaced ?? notObserved(`no response within ${queryTimeoutMs / 1000} s`),
             done: this.#compare(sources).then(
-              (replaced) => void (query.replaced = replaced),
-              () => void (query.hasFailed = true),
+              (replaced) => void (query.replaced = observed(replaced)),
+              (error: unknown) => {
+                query.hasFailed = true;
+                if (query.replaced.kind === 'missing')
+                  query.replaced = notObserved(errorMessage(error));
+              },
             ),
           };
     this.#lastQuery = query;
@@ -71,7 +79,8 @@ export class MountProbe {
     const paths = mounts.map(({ path }) => path);
     const { code, stdout, stderr } = await exec(['sh', '-c', statScript, 'sh', ...paths]);
     const rows = stdout.split('\n').filter(Boolean);
-    if (code !== 0 || rows.length !== mounts.length) throw new Error(stderr);
+    if (code !== 0 || rows.length !== mounts.length)
+      throw new Error(stderr.trim() || `exit code ${code}`);
     const isStale = isEngineInVm ? isReplacedInVm : isReplaced;
     return mounts.filter((_, i) => {
       const [dev = 0n, ino = 0n, nlink = 0n, mtime = 0n] = rows[i]?.split(' ').map(BigInt) ?? [];

@@ -1,4 +1,7 @@
 // Parses and caches the output of `/usr/lib/corral/units`, which lists the state of a node's units.
+import { errorMessage } from '@corral/kit';
+import { notObserved } from '@corral/kit/internal';
+import type { MissingObservation } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 import type { NodeUnitInfo } from '../../../model/runtime/runtime.js';
 import { isGlobalValue } from '../../../model/status/user-units.js';
@@ -125,11 +128,14 @@ const queryTimeoutMs = 2_000;
 export class UnitCache {
   readonly #clock: Clock;
   readonly #query: () => Promise<ExecResult>;
-  #lastQuery: { readonly startedAt: number; readonly done: Promise<void> } | undefined;
+  #lastQuery:
+    | { readonly startedAt: number; readonly number: number; readonly done: Promise<void> }
+    | undefined;
   #text = '';
   /** Queries are numbered in the order in which they start. */
   #lastNumber = 0;
   #textNumber = 0;
+  #failure: MissingObservation | undefined;
 
   constructor(clock: Clock, query: () => Promise<ExecResult>) {
     this.#clock = clock;
@@ -141,10 +147,20 @@ export class UnitCache {
     return this.#text;
   }
 
+  /** Why the last refresh left `text` outdated. Undefined once a unit list has arrived. */
+  get failure(): MissingObservation | undefined {
+    return this.#failure;
+  }
+
   /** For a unit list that came with the node's boot report or with the output of another command. */
   set(text: string): void {
     [this.#text, this.#textNumber] = [text, ++this.#lastNumber];
-    this.#lastQuery = { startedAt: this.#clock.now(), done: Promise.resolve() };
+    this.#failure = undefined;
+    this.#lastQuery = {
+      startedAt: this.#clock.now(),
+      number: this.#lastNumber,
+      done: Promise.resolve(),
+    };
   }
 
   /** For a node that boots again. Its old units may run elsewhere by now. */
@@ -159,7 +175,7 @@ export class UnitCache {
 
   /**
    * Queries the node if the cache has expired. If the query fails or times out, for example
-   * because the node was just paused, `text` keeps its previous value.
+   * because the node was just paused, `text` keeps its previous value, and `failure` is set.
    */
   async refresh(): Promise<void> {
     if (
@@ -167,18 +183,25 @@ export class UnitCache {
       this.#clock.now() - this.#lastQuery.startedAt > cacheTtlMs
     ) {
       const number = ++this.#lastNumber;
-      const done = this.#query().then(
-        ({ code, stdout }) => {
-          if (code !== 0) return;
-          // A slow query must not replace the result of a later one.
-          if (number < this.#textNumber) return;
-          [this.#text, this.#textNumber] = [stdout, number];
-        },
-        () => undefined,
-      );
-      this.#lastQuery = { startedAt: this.#clock.now(), done };
+      this.#lastQuery = { startedAt: this.#clock.now(), number, done: this.#runQuery(number) };
     }
-    const { done } = this.#lastQuery;
+    const { number, done } = this.#lastQuery;
+    const textNumberBefore = this.#textNumber;
     await waitAtMost(this.#clock, queryTimeoutMs, () => done);
+    // On a busy host, the response to an earlier query may arrive in the meantime. It is recent enough.
+    if (this.#textNumber === textNumberBefore && this.#textNumber < number)
+      this.#failure ??= notObserved(`no response within ${queryTimeoutMs / 1000} s`);
+  }
+
+  async #runQuery(number: number): Promise<void> {
+    const { code, stdout, stderr } = await this.#query().catch((error: unknown) => ({
+      code: 1,
+      stdout: '',
+      stderr: errorMessage(error),
+    }));
+    // A slow query must not replace the result of a later one.
+    if (number < this.#textNumber) return;
+    if (code === 0) [this.#text, this.#textNumber, this.#failure] = [stdout, number, undefined];
+    else this.#failure = notObserved(stderr.trim() || `exit code ${code}`);
   }
 }

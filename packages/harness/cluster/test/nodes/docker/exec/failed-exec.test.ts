@@ -9,7 +9,7 @@ import { UnitCache } from '../../../../src/nodes/docker/exec/units.js';
 
 const failure = { code: 126, stdout: 'cannot exec in a stopped container\r\n', stderr: '' };
 
-it('keeps the last unit list when a query fails', async () => {
+it('keeps the last unit list when a query fails, and says that it is outdated', async () => {
   const units = 'etcd2.service\tactive\trunning\tsuccess\tyes\t102\n';
   const cache = new UnitCache(new ManualClock(), () => Promise.resolve(failure));
   cache.set(units);
@@ -18,6 +18,23 @@ it('keeps the last unit list when a query fails', async () => {
   await cache.refresh();
 
   expect(cache.text).toBe(units);
+  expect(cache.failure?.reason).toBe('exit code 126');
+  cache.set(units);
+  expect(cache.failure).toBeUndefined();
+});
+
+it('accepts the late response to an earlier query for the units', async () => {
+  const clock = new ManualClock();
+  const cache = new UnitCache(clock, async () => {
+    await clock.sleep(3_000);
+    return { code: 0, stdout: 'units', stderr: '' };
+  });
+  const refresh = async (): Promise<string | undefined> => {
+    await Promise.all([cache.refresh(), clock.advance(2_000)]);
+    return cache.failure?.reason;
+  };
+
+  expect([await refresh(), await refresh()]).toEqual(['no response within 2 s', undefined]);
 });
 
 it('does not report a file as missing when the lookup fails', async () => {

@@ -1,5 +1,6 @@
 // Tests when a container is queried about its mounts, and how its response is interpreted.
 import { statSync } from 'node:fs';
+import { notObserved, observed } from '@corral/kit/internal';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { isReplacedInVm } from '../../../../src/model/mounts/mount-identity.js';
@@ -21,20 +22,40 @@ function createFixture(stdout: string, isEngineInVm = false) {
 it('queries the node once in each boot', async () => {
   const { node, probe } = createFixture(otherInode);
   for (const isThorough of [true, false, true])
-    expect(await probe.listReplaced('first', isThorough)).toEqual(mounts);
+    expect(await probe.listReplaced('first', isThorough)).toEqual(observed(mounts));
   node.stdout = `${dev} ${ino} 2 0`;
 
-  expect(await probe.listReplaced('second', true)).toEqual([]);
+  expect(await probe.listReplaced('second', true)).toEqual(observed([]));
   expect(node.queryCount).toBe(2);
 });
 
-it('reports nothing after a failed query, and repeats it for a thorough status', async () => {
+it('has no result after a failed query, and repeats it for a thorough status', async () => {
   const { node, probe } = createFixture(otherInode);
   node.code = 137;
-  expect(await probe.listReplaced('first', true)).toEqual([]);
+  expect(await probe.listReplaced('first', true)).toEqual(notObserved('exit code 137'));
   node.code = 0;
 
-  expect(await probe.listReplaced('first', true)).toEqual(mounts);
+  expect(await probe.listReplaced('first', true)).toEqual(observed(mounts));
+});
+
+it('keeps its result when a repeated query in a virtual machine fails', async () => {
+  const { node, probe } = createFixture(otherInode, true);
+  await probe.listReplaced('first', true);
+  node.code = 137;
+
+  expect(await probe.listReplaced('first', true)).toEqual(observed([]));
+});
+
+it('has no result until the node has responded', async () => {
+  const clock = new ManualClock();
+  const exec = () => new Promise<never>(() => undefined);
+  const listing = new MountProbe({ mounts, isEngineInVm: false, exec, clock }).listReplaced(
+    'first',
+    true,
+  );
+  await clock.advance(5_000);
+
+  expect(await listing).toEqual(notObserved('no response within 5 s'));
 });
 
 it.for([
@@ -44,7 +65,7 @@ it.for([
   ['a dangling mount in a virtual machine', '0 0 0 0', true, mounts],
 ] as const)('recognizes %s', async ([, stdout, isEngineInVm, replaced]) => {
   const { probe } = createFixture(stdout, isEngineInVm);
-  expect(await probe.listReplaced('first', true)).toEqual(replaced);
+  expect(await probe.listReplaced('first', true)).toEqual(observed(replaced));
 });
 
 it('distinguishes a new source from an edit that a virtual machine has not noticed yet', () => {
