@@ -229,6 +229,7 @@ export const gateTests = [
   'packages/cli/test/commands/access',
   'packages/cli/test/commands/all-commands',
   'packages/cli/test/commands/dev',
+  'packages/cli/test/commands/fault-signals',
   'packages/cli/test/commands/help',
   'packages/cli/test/commands/run',
   'packages/cli/test/logs/export',

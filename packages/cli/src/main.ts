@@ -60,6 +60,7 @@ async function main(): Promise<void> {
     signal: interrupts.signal,
     ask: stdinTty?.isTTY === true && !isCi(env) ? prompt : undefined,
     onLeave: interrupts.setNotice,
+    ignoreClosedPipes: interrupts.ignoreClosedPipes,
     hideWords: () => void (process.title = 'corral'),
   });
   interrupts.finish(exitCode);

@@ -48,6 +48,7 @@ export type InProcessOptions = {
   readonly signal?: AbortSignal;
   readonly stdin?: Buffer;
   readonly onLeave?: (notice: InterruptNotice | undefined) => void;
+  readonly ignoreClosedPipes?: () => void;
   readonly onStdout?: (text: string) => void;
   readonly onStderr?: (text: string) => void;
 };
@@ -94,6 +95,7 @@ export function createContext(options: InProcessOptions): {
     terminal: { ...nonInteractiveTerminal, ...options.terminal },
     ask: options.ask,
     onLeave: options.onLeave ?? (() => undefined),
+    ignoreClosedPipes: options.ignoreClosedPipes,
     environment: {
       CORRAL_RUNTIME: 'process',
       PATH: process.env['PATH'] ?? '',

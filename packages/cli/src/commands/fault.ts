@@ -41,7 +41,7 @@ import type { CommonOptions } from '../options/output-format.js';
 import { readDuration, findNode, createProgress } from '../options/options.js';
 import { openCluster, openRunningCluster } from '../options/select-cluster.js';
 import { reportAction, settleTimeoutMs, describeNewLeader } from '../status-view/report.js';
-import type { FaultReport } from '../status-view/report.js';
+import { healOnInterrupt } from './heal-on-interrupt.js';
 
 export type FaultFlags = CommonOptions & {
   readonly for?: string;
@@ -63,7 +63,7 @@ export async function injectNodeFault(
 ): Promise<void> {
   if (flags.unit !== undefined) return injectUnitFault(kind, target, flags, context);
   const { values } = readFaultParameters(kind, flags);
-  const cluster = await openRunningCluster(flags, context);
+  const cluster = await openFaultTarget(flags, context);
   if (nodeFaults[kind].acceptsDiscovery === true && target === 'discovery') {
     return injectAndReport(cluster, { ...flags, wait: false }, context, {
       inject: (options) => cluster.inject({ kind: 'discovery' }, options),
@@ -103,7 +103,7 @@ async function injectUnitFault(
     throw new UsageError(
       'a kill with --unit takes no --for, because the restart policy decides when the unit is back; omit --for, or pause the unit',
     );
-  const cluster = await openRunningCluster(flags, context);
+  const cluster = await openFaultTarget(flags, context);
   const names = (await cluster.resolveAll(target)).map(({ name }) => name);
   const spec = parseFault({ kind, node: names.join(','), unit: flags.unit });
   const note = kind === 'kill' ? ' · its restart policy now applies' : '';
@@ -115,12 +115,6 @@ async function injectUnitFault(
 
 function formatNodeWithRole({ name, role, raft }: NodeStatus): string {
   return `${name} (${raft === null ? role : `${raft.role}, term ${raft.term}`})`;
-}
-
-/** Also validates `--for`, which `--check` would otherwise skip. Throws UsageError. */
-function isValidateOnly(flags: FaultFlags): boolean {
-  readHealAfterMs(flags.for);
-  return flags.check === true;
 }
 
 /** Returns 0 (never heal) if `--for` is absent. Rejects an explicit zero. */
@@ -141,7 +135,7 @@ export async function partition(
   // Also accept a single `FROM:TO` link, like the other link faults.
   if (args.length === 1 && first.includes(':'))
     return injectLinkFault('cut', first, flags, context);
-  const cluster = await openRunningCluster(flags, context);
+  const cluster = await openFaultTarget(flags, context);
   const [a, b] = await readGroups(cluster, args, flags);
   const oneWay = flags.oneWay === true;
   const status = await cluster.status({ units: false });
@@ -214,7 +208,7 @@ function warnOfUnaffectedAddresses(
 
 export async function isolate(target: string, flags: FaultFlags, context: Context): Promise<void> {
   if (target === clientEndpoint) return partition([clientEndpoint], flags, context);
-  const cluster = await openRunningCluster(flags, context);
+  const cluster = await openFaultTarget(flags, context);
   const node = await findNode(cluster, target);
   const others = cluster.plan.nodes.map(({ name }) => name).filter((name) => name !== node.name);
   await createLinkFault(cluster, { kind: 'cut', links: linksBetween([node.name], others) }, flags);
@@ -227,16 +221,15 @@ export async function isolate(target: string, flags: FaultFlags, context: Contex
 }
 
 export async function loseLeader(flags: FaultFlags, context: Context): Promise<void> {
-  const cluster = await openRunningCluster(flags, context);
+  const cluster = await openFaultTarget(flags, context);
   listMemberLinks(cluster.plan);
   requireRelayedLinks(cluster.plan, { kind: 'no-leader' });
-  if (isValidateOnly(flags)) return;
-  const inject = (options: FaultOptions) => cluster.loseLeader(options);
-  const { status, reach, healedNote } = await injectAndSettle(cluster, flags, context, { inject });
-  const { leader } = status;
-  const leaderNote = leader === null ? ' · no leader' : ` · ${leader} has not stepped down yet`;
-  const message = `cut all links between central nodes${healedNote === '' ? leaderNote : healedNote}`;
-  await reportFault(cluster, status, { description: message, reach }, flags, context);
+  await injectAndReport(cluster, flags, context, {
+    inject: (options) => cluster.loseLeader(options),
+    description: 'cut all links between central nodes',
+    describeEffect: ({ leader }) =>
+      leader === null ? ' · no leader' : ` · ${leader} has not stepped down yet`,
+  });
 }
 
 export async function injectLinkFault(
@@ -246,7 +239,7 @@ export async function injectLinkFault(
   context: Context,
 ): Promise<void> {
   const { values, texts } = readFaultParameters(kind, flags);
-  const cluster = await openRunningCluster(flags, context);
+  const cluster = await openFaultTarget(flags, context);
   const links = await readLinks(cluster, text);
   const spec = await createLinkFault(cluster, { kind, links, values }, flags);
   const linkText = `${links[0]?.from ?? ''} -> ${links.map(({ to }) => to).join(',')}`;
@@ -268,18 +261,21 @@ export async function heal(
   if (target === undefined && flags.all !== true) {
     throw new UsageError('specify what to heal: a node, a fault ID, or --all');
   }
-  const cluster = await openRunningCluster(flags, context);
+  const cluster = await openFaultTarget(flags, context);
   // With `--check`, accept any fault ID, because that fault may not have been injected yet.
   if (flags.check === true && /^#?\d+$/.test(target ?? '')) return;
   const healTarget = await resolveHealTarget(cluster, target);
   if (flags.check === true) return;
   const hasFaults = (await cluster.faults()).length > 0;
+  const { signal } = context;
+  signal.throwIfAborted();
   const status = await withSettlingProgress(flags, context, async () => {
     await cluster.heal(healTarget);
-    return cluster.settle({ withinMs: settleTimeoutMs });
+    return cluster.settle({ withinMs: settleTimeoutMs, signal });
   });
   const message = hasFaults ? `healed ${target ?? 'everything'}` : 'no active faults to heal';
   await reportAction(cluster, status, message, flags, context);
+  signal.throwIfAborted();
 }
 
 /** `{}` means all faults. Throws UsageError if `target` is an ID that no active fault has. */
@@ -303,44 +299,58 @@ type Injection = {
   readonly inject: (options: FaultOptions) => Promise<FaultRecord | undefined>;
   /** The node that the fault takes down or cuts off. The cluster has not settled while this node is the leader. */
   readonly lostNode?: string | undefined;
+  readonly losesLeader?: boolean;
+  readonly description: string | ((record: FaultRecord | undefined) => string);
+  /** Returns a suffix for the description, from the status while the fault is active. */
+  readonly describeEffect?: (status: ClusterStatus) => string;
 };
+
+/** A closed pipe, as in `corral fault kill leader | head -1`, is no request to undo the command. */
+function openFaultTarget(flags: FaultFlags, context: Context): Promise<Cluster> {
+  context.ignoreClosedPipes?.();
+  return openRunningCluster(flags, context);
+}
 
 async function injectAndReport(
   cluster: Cluster,
   flags: FaultFlags,
   context: Context,
-  fault: Injection & {
-    readonly description: string | ((record: FaultRecord | undefined) => string);
-    readonly losesLeader?: boolean;
-  },
+  fault: Injection,
 ): Promise<void> {
-  if (isValidateOnly(flags)) return;
+  const forMs = readHealAfterMs(flags.for);
+  if (flags.check === true) return;
+  const { description, lostNode } = fault;
   const startedAt = performance.now();
-  const { status, record, reach, healedNote } = await injectAndSettle(
-    cluster,
-    flags,
-    context,
-    fault,
-  );
-  const description =
-    typeof fault.description === 'string' ? fault.description : fault.description(record);
-  const leaderNote =
-    fault.losesLeader === true && flags.wait !== false
-      ? describeNewLeader(status, startedAt, fault.lostNode)
-      : '';
-  const message = `${description}${leaderNote}${healedNote}`;
-  await reportFault(cluster, status, { ...record, description: message, reach }, flags, context);
-}
-
-async function reportFault(
-  cluster: Cluster,
-  status: ClusterStatus,
-  fault: FaultReport,
-  flags: FaultFlags,
-  context: Context,
-): Promise<void> {
-  await reportAction(cluster, status, fault, flags, context);
-  warnOfMisses(fault.reach, context);
+  let reach: FaultReach | undefined;
+  await healOnInterrupt(cluster, flags, context, {
+    inject: () => fault.inject({ forMs, onReach: (result) => void (reach = result) }),
+    async report(record) {
+      const { status, isHealed } =
+        flags.wait === false
+          ? { status: await cluster.status(), isHealed: false }
+          : await withSettlingProgress(flags, context, () =>
+              settleAfterFault(cluster, record, lostNode, context.signal),
+            );
+      context.signal.throwIfAborted();
+      const message = [
+        typeof description === 'string' ? description : description(record),
+        fault.losesLeader === true && flags.wait !== false
+          ? describeNewLeader(status, startedAt, lostNode)
+          : '',
+        isHealed
+          ? ` · already healed automatically (--for ${flags.for ?? ''})`
+          : (fault.describeEffect?.(status) ?? ''),
+      ].join('');
+      await reportAction(
+        cluster,
+        status,
+        { ...record, description: message, reach },
+        flags,
+        context,
+      );
+      warnOfMisses(reach, context);
+    },
+  });
 }
 
 function warnOfMisses(reach: FaultReach | undefined, context: Context, prefix = ''): void {
@@ -348,47 +358,31 @@ function warnOfMisses(reach: FaultReach | undefined, context: Context, prefix = 
     printErr(context, `warning: ${prefix}${escapeControls(formatMiss(miss))}\n`);
 }
 
-/** `healedNote` is non-empty if the fault expired while the cluster was settling. */
-async function injectAndSettle(
+/** `isHealed` is true if the fault expired while the cluster was settling. */
+async function settleAfterFault(
   cluster: Cluster,
-  flags: FaultFlags,
-  context: Context,
-  { inject, lostNode }: Injection,
-): Promise<{
-  readonly status: ClusterStatus;
-  readonly record: FaultRecord | undefined;
-  readonly reach: FaultReach | undefined;
-  readonly healedNote: string;
-}> {
-  const forMs = readHealAfterMs(flags.for);
-  let healedNote = '';
-  let reach: FaultReach | undefined;
-  let record: FaultRecord | undefined;
-  const status = await withSettlingProgress(flags, context, async () => {
-    record = await inject({ forMs, onReach: (result) => void (reach = result) });
-    if (flags.wait === false) return cluster.status();
-    const until = record?.until ?? null;
-    const remainingMs =
-      until === null ? settleTimeoutMs : Date.parse(until) - systemClock.wallTime();
-    const settledStatus = await cluster.settle({
-      withinMs: Math.max(0, Math.min(settleTimeoutMs, remainingMs)),
-      ...(lostNode === undefined ? {} : { lost: lostNode }),
-    });
-    const isHealed =
-      until !== null && !(await cluster.faults()).some(({ id }) => id === record?.id);
-    if (isHealed) healedNote = ` · already healed automatically (--for ${flags.for ?? ''})`;
-    return settledStatus;
+  record: FaultRecord | undefined,
+  lostNode: string | undefined,
+  signal: AbortSignal,
+): Promise<{ readonly status: ClusterStatus; readonly isHealed: boolean }> {
+  const until = record?.until ?? null;
+  const remainingMs = until === null ? Infinity : Date.parse(until) - systemClock.wallTime();
+  const status = await cluster.settle({
+    withinMs: Math.min(settleTimeoutMs, remainingMs),
+    signal,
+    ...(lostNode === undefined ? {} : { lost: lostNode }),
   });
-  return { status, record, reach, healedNote };
+  const isHealed = until !== null && !(await cluster.faults()).some(({ id }) => id === record?.id);
+  return { status, isHealed };
 }
 
-/** Shows a spinner, because verifying a fault and waiting for an election take seconds. */
-function withSettlingProgress(
+/** Shows a spinner, because an election takes seconds. */
+function withSettlingProgress<T>(
   flags: FaultFlags,
   context: Context,
-  work: () => Promise<ClusterStatus>,
-): Promise<ClusterStatus> {
-  return createProgress(flags, context, 'corral fault').during('settling', work());
+  work: () => Promise<T>,
+): Promise<T> {
+  return createProgress(flags, context, 'corral fault', 'finishing').during('settling', work());
 }
 
 export async function runFaultList(

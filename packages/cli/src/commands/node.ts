@@ -19,6 +19,7 @@ import { readNodeFile } from '../options/cloud-configs.js';
 import { readRootCredentials } from '../options/credentials.js';
 import type { UserFlags } from '../options/credentials.js';
 import { reportAction, settleTimeoutMs, loadStatusView } from '../status-view/report.js';
+import { healOnInterrupt } from './heal-on-interrupt.js';
 
 export type AddFlags = UserFlags & {
   readonly role: string;
@@ -192,15 +193,20 @@ export async function runNodeAction(
   context: Context,
 ): Promise<void> {
   readOutputFormat(flags);
+  // A kill is a fault, which stays active if only the reader of the output has gone.
+  if (action === 'kill') context.ignoreClosedPipes?.();
   const cluster = await openRunningCluster(flags, context);
   const { name } = await cluster.resolve(target);
   const progress = createProgress(flags, context, `corral node ${action}`);
-  const perform = async () => {
-    if (action === 'kill') await cluster.kill(name);
-    else await cluster.act(name, action, progress.on);
+  const report = async (): Promise<void> => {
     const settleOptions = action === 'stop' || action === 'kill' ? { lost: name } : {};
-    return cluster.settle({ withinMs: settleTimeoutMs, ...settleOptions });
+    const settling = cluster.settle({ withinMs: settleTimeoutMs, ...settleOptions });
+    const status = await progress.during('settling', settling);
+    await reportAction(cluster, status, `${action}: ${name}`, flags, context);
   };
-  const status = await progress.during(`${action} ${name}`, perform());
-  await reportAction(cluster, status, `${action}: ${name}`, flags, context);
+  if (action === 'kill') {
+    return healOnInterrupt(cluster, flags, context, { inject: () => cluster.kill(name), report });
+  }
+  await progress.during(`${action} ${name}`, cluster.act(name, action, progress.on));
+  await report();
 }

@@ -41,6 +41,8 @@ export type Context = {
   readonly hideWords?: (() => void) | undefined;
   /** Sets the messages for Ctrl-C. Pass undefined when nothing is left to undo. */
   readonly onLeave: (notice: InterruptNotice | undefined) => void;
+  /** Lets the command go on if its stdout or stderr is a closed pipe, which otherwise aborts `signal`. */
+  readonly ignoreClosedPipes?: (() => void) | undefined;
   /** Rewords an error before it is reported, if another command runs this one. */
   readonly adaptError?: (error: unknown) => unknown;
 };

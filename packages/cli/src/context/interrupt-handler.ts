@@ -29,6 +29,7 @@ export class InterruptHandler {
   #notice: InterruptNotice | undefined;
   /** npm forwards a Ctrl-C that the terminal has already delivered. */
   #hasIgnoredDuplicate = false;
+  #ignoresClosedPipes = false;
 
   constructor({ process, ignoresHangUp }: InterruptHandlerOptions) {
     this.#process = process;
@@ -49,6 +50,10 @@ export class InterruptHandler {
 
   readonly setNotice = (notice: InterruptNotice | undefined): void => {
     this.#notice = notice;
+  };
+
+  readonly ignoreClosedPipes = (): void => {
+    this.#ignoresClosedPipes = true;
   };
 
   /** Forwards signals to a child process that owns the terminal, until the returned function is called. */
@@ -98,7 +103,8 @@ export class InterruptHandler {
     if (stream.isTTY === true) this.#onSignal('SIGHUP');
     else if (this.#childListeners.size > 0) this.#forwardSignal('SIGPIPE');
     // As in `corral logs | head`, a reader that closes stdout has all the output it wanted.
-    else this.#abort(stream === this.#process.stdout ? 'stdout closed' : 'stderr closed');
+    else if (!this.#ignoresClosedPipes)
+      this.#abort(stream === this.#process.stdout ? 'stdout closed' : 'stderr closed');
   }
 
   #abort(cause: InterruptCause | undefined): void {

@@ -363,8 +363,10 @@ async function runFaultCommand(
   const streams = { stdout: () => undefined, stderr: (text: string) => void (errorOutput += text) };
   const argv = ['fault', ...args, ...extraArgs, '-q', '-n', cluster.name];
   const adaptError = (error: unknown) => adaptRemedies(error, { name: 'run', flags, command });
-  const code = await runCli(argv, { ...context, streams, adaptError });
-  if (code !== 0)
+  // The fault must not change how `corral run` itself reacts to an interruption.
+  const interruptions = { onLeave: () => undefined, ignoreClosedPipes: undefined };
+  const code = await runCli(argv, { ...context, ...interruptions, streams, adaptError });
+  if (code !== 0 && !context.signal.aborted)
     printErr(context, `corral: cannot inject the fault "${args.join(' ')}": ${errorOutput}`);
   else printNewWarnings(errorOutput, context);
   return code;

@@ -1,0 +1,79 @@
+// Heals the fault of a command that is interrupted, and leaves all other faults as they were.
+import { nameFlag } from '@corral/cluster';
+import type { Cluster } from '@corral/cluster';
+import { getAffectedNodes } from '@corral/check/faults';
+import type { FaultRecord } from '@corral/check/faults';
+import { takesDown } from '@corral/check/internal/faults';
+import { ClusterError, systemClock } from '@corral/kit';
+import type { Hint } from '@corral/kit';
+import type { Context } from '../context/context.js';
+import { printErr } from '../context/context.js';
+import { createProgress } from '../options/options.js';
+import type { CommonOptions } from '../options/output-format.js';
+
+type Steps = {
+  /** Resolves with undefined for a one-shot fault. */
+  readonly inject: () => Promise<FaultRecord | undefined>;
+  /** The rest of the command. */
+  readonly report: (record: FaultRecord | undefined) => Promise<void>;
+};
+
+/**
+ * Runs both steps, and rejects if `context.signal` aborts before they have ended. An injection is
+ * never cut short, because only its result identifies the fault that has to be healed.
+ */
+export async function healOnInterrupt(
+  cluster: Cluster,
+  flags: CommonOptions,
+  context: Context,
+  { inject, report }: Steps,
+): Promise<void> {
+  const { signal } = context;
+  const earlierFaults = await cluster.faults();
+  signal.throwIfAborted();
+  const hint: Hint = `the fault may be active; to list the faults: corral fault ls${nameFlag(cluster.name)}`;
+  context.onLeave({ undoing: 'The fault is healed', hint });
+  const progress = createProgress(flags, context, 'corral fault', 'finishing');
+  try {
+    const record = await progress.during('injecting', inject());
+    try {
+      signal.throwIfAborted();
+      await report(record);
+    } finally {
+      if (signal.aborted && record === undefined)
+        printErr(context, 'the fault has already happened, and left nothing to heal\n');
+      else if (signal.aborted && record !== undefined)
+        await progress.during('healing', undoFault(cluster, record, earlierFaults));
+    }
+  } catch (error) {
+    // After an interruption, the CLI reports no error itself.
+    if (signal.aborted && error instanceof ClusterError)
+      printErr(context, `warning: ${error.message}\n${hint}\n`);
+    throw error;
+  }
+  signal.throwIfAborted();
+}
+
+/**
+ * A fault that takes a node down replaces the fault that already kept it down, so that earlier fault
+ * is injected again. This comes first where possible, so that the node does not start in between.
+ */
+async function undoFault(
+  cluster: Cluster,
+  record: FaultRecord,
+  earlierFaults: readonly FaultRecord[],
+): Promise<void> {
+  const restore = async ({ spec, until }: FaultRecord): Promise<void> => {
+    const nodes = getAffectedNodes(spec).filter(
+      (node) => takesDown(spec, node) && takesDown(record.spec, node),
+    );
+    const forMs = until === null ? 0 : Date.parse(until) - systemClock.wallTime();
+    if (!('node' in spec) || nodes.length === 0 || (until !== null && forMs <= 0)) return;
+    await cluster.inject({ ...spec, node: nodes.join(',') }, { forMs, onReach: () => undefined });
+  };
+  // Only a running node can be paused.
+  const pauses = earlierFaults.filter(({ spec }) => spec.kind === 'pause');
+  for (const fault of earlierFaults) if (!pauses.includes(fault)) await restore(fault);
+  await cluster.heal({ id: record.id });
+  for (const fault of pauses) await restore(fault);
+}
