@@ -5,10 +5,13 @@ import { Cluster } from '@corral/cluster';
 import type { ClusterPlan, ClusterStatus, FaultOptions, NodeStatus } from '@corral/cluster';
 import { getAffectedNodes } from '@corral/check/faults';
 import type { Fault, FaultRecord, FaultSpec } from '@corral/check/faults';
+import type { FaultReach } from '@corral/check/internal/faults';
 import { ClusterError } from '@corral/kit';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 import { writeStoppedCluster } from '../stopped-cluster.js';
+
+type HealTarget = { readonly id?: number; readonly node?: string };
 
 const names = ['n1', 'n2', 'n3', 'w1'];
 
@@ -22,6 +25,9 @@ class FakeDaemon {
   onCall: (call: 'status' | 'inject' | 'heal' | 'checkFault') => void = () => undefined;
   /** Only the full status shows these problems of w1. */
   problems: NonNullable<NodeStatus['problems']> = [];
+  /** Every fault's record gets these fields. */
+  recordFields: Partial<FaultRecord> = {};
+  reach: FaultReach = { reached: ['its target'], missed: [] };
   fixedLeader: string | null | undefined;
   #lastId = 0;
 
@@ -85,15 +91,21 @@ class FakeDaemon {
     this.changes.push(
       `inject ${spec.kind}${'node' in spec ? ` ${spec.node}` : ''}${forMs > 0 ? ' for a time' : ''}`,
     );
-    onReach?.({ reached: ['its target'], missed: [] });
+    onReach?.(this.reach);
     if (spec.kind === 'reset' || (spec.kind === 'kill' && 'unit' in spec)) return undefined;
     const until = forMs > 0 ? new Date(Date.now() + forMs).toISOString() : null;
-    const record = { id: ++this.#lastId, spec, since: new Date().toISOString(), until };
+    const record = {
+      id: ++this.#lastId,
+      spec,
+      since: new Date().toISOString(),
+      until,
+      ...this.recordFields,
+    };
     this.faults.push(record);
     return record;
   }
 
-  heal({ id, node }: Parameters<Cluster['heal']>[0] = {}): ClusterStatus {
+  heal({ id, node }: HealTarget): ClusterStatus {
     this.onCall('heal');
     this.changes.push(`heal ${id ?? node ?? 'all'}`);
     this.faults = this.faults.filter((fault) => id !== undefined && fault.id !== id);
@@ -114,7 +126,9 @@ function createFixture(planOverrides: Partial<ClusterPlan> = {}) {
   const daemon = new FakeDaemon();
   const respond = <T>(getResponse: () => T): Promise<T> => Promise.resolve().then(getResponse);
   const { prototype } = Cluster;
+  const settle = vi.spyOn(prototype, 'settle');
   const spies = [
+    settle,
     vi.spyOn(prototype, 'isRunning').mockResolvedValue(true),
     vi.spyOn(prototype, 'replaceOutdatedDaemon').mockResolvedValue(),
     vi
@@ -127,7 +141,9 @@ function createFixture(planOverrides: Partial<ClusterPlan> = {}) {
     vi
       .spyOn(prototype, 'inject')
       .mockImplementation((spec, options) => respond(() => daemon.inject(spec as Fault, options))),
-    vi.spyOn(prototype, 'heal').mockImplementation((target) => respond(() => daemon.heal(target))),
+    vi
+      .spyOn(prototype, 'heal')
+      .mockImplementation((target) => respond(() => daemon.heal(target as HealTarget))),
   ];
   onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
   const interruption = new AbortController();
@@ -144,7 +160,7 @@ function createFixture(planOverrides: Partial<ClusterPlan> = {}) {
       if (call === moment) interrupt();
     };
   };
-  return { daemon, corral, interrupt, interruptAt };
+  return { daemon, corral, settle, interrupt, interruptAt };
 }
 
 describe('an interruption', () => {
@@ -447,3 +463,99 @@ it.for([
   );
   expect(texts.join(' ')).toBe(expected);
 });
+
+it.for([
+  ['kill n1,n2', [{ lost: 'n1', withinMs: 5_000 }]],
+  ['kill w1,n2 --for 1h', [{ lost: 'n2', withinMs: 5_000 }]],
+  ['isolate n1', [{ lost: 'n1', withinMs: 5_000 }]],
+  ['partition n1', [{ lost: 'n1', withinMs: 5_000 }]],
+  ['partition n1 / n2', [{ withinMs: 5_000 }]],
+  ['partition n2,n3 / w1', [{ withinMs: 5_000 }]],
+  ['clock n1 --offset 1s', [{ withinMs: 5_000 }]],
+  ['refuse n1:n2', [{ withinMs: 5_000 }]],
+  ['heal --all', [{ withinMs: 5_000 }]],
+  ['refuse n1:n2 --no-wait', []],
+  ['slow n1:n2 --delay 1s', []],
+  ['kill discovery', []],
+] as const)(
+  'waits for an election after `%s` only if it may cause one',
+  async ([line, expected]) => {
+    const { daemon, corral, settle } = createFixture();
+    settle.mockImplementation(() => Promise.resolve(daemon.status()));
+
+    expect((await corral(`fault ${line}`)).code).toBe(0);
+
+    expect(settle.mock.calls.map(([{ lost, withinMs }]) => ({ lost, withinMs }))).toEqual(expected);
+  },
+);
+
+it('does not wait beyond the end of the fault', async () => {
+  const { daemon, corral, settle } = createFixture();
+  daemon.recordFields = { until: new Date(0).toISOString() };
+
+  await corral('fault kill n1 --for 1s');
+
+  expect(settle.mock.calls[0]?.[0].withinMs).toBeLessThanOrEqual(0);
+});
+
+it('reports what a fault missed and lost, when it is injected and in the list', async () => {
+  const { daemon, corral } = createFixture();
+  const miss = {
+    node: 'w1',
+    cause: 'node-down',
+    units: [],
+    message: 'missed db',
+    remedy: 'x',
+  } as const;
+  daemon.reach = { reached: ['a', 'b'], missed: [miss] };
+  const losses = [{ node: 'n2', lostWrites: 1, tornWrites: 2, keptWrites: 3 }];
+  daemon.recordFields = {
+    reach: daemon.reach,
+    losses,
+    spec: { kind: 'power-loss', node: 'n2', seed: 77 },
+  };
+
+  const injection = await corral('fault power-loss n2 -q');
+  const list = await corral('fault ls');
+
+  expect(injection.stdout).toMatch(/seed 77.* n2 lost 1, tore 2 and kept 3.*\n reached a; b\n$/);
+  expect(injection.stderr).toBe('warning: missed db; fix: x\n');
+  expect(list.stdout).toMatch(
+    /^ID +FAULT +WHERE +AGE +ENDS +REACHED\n1 +power-loss +n2 .* when healed +a; b · .* lost 1/,
+  );
+  expect(list.stderr).toBe('warning: #1: missed db; fix: x\n');
+  expect(JSON.parse((await corral('fault power-loss n2 -o json')).stdout)).toMatchObject({
+    losses,
+    reach: daemon.reach,
+  });
+});
+
+it('lists the faults in each format', async () => {
+  const { daemon, corral } = createFixture();
+  const list = async (format: string) => (await corral(`fault ls -o ${format}`)).stdout;
+  expect(await list('table')).toBe('none\n');
+  expect((await corral('fault heal --all -q')).stdout).toBe(' no active faults to heal\n');
+
+  const record = daemon.inject({ kind: 'kill', node: 'n2' }, { forMs: 3_600_000 });
+
+  expect(await list('name')).toBe('1\n');
+  expect(JSON.parse(await list('json'))).toEqual([record]);
+  expect(await list('yaml')).toContain('- id: 1\n');
+  expect((await list('wide')).split(/\s+/)).toEqual(
+    expect.arrayContaining(['SINCE', 'UNTIL', record?.since, record?.until]),
+  );
+});
+
+it.for([
+  ['docker', 'refuse client:n1', true],
+  ['docker', 'isolate client', true],
+  ['docker', 'refuse n2:n1', false],
+  ['process', 'refuse client:n1', false],
+] as const)(
+  'on %s nodes, `%s` warns of unaffected addresses: %s',
+  async ([runtime, line, expected]) => {
+    const { stderr } = await createFixture({ runtime }).corral(`fault ${line} -q`);
+
+    expect(stderr.includes('members advertise (such as 127.7.0.1)')).toBe(expected);
+  },
+);
