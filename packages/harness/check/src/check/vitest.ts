@@ -11,7 +11,13 @@ import type { WorkloadHistory } from '../store/failover-advice.js';
 import { seed } from './test-location.js';
 import { openTestResults } from './test-results.js';
 import { findTestOf, trackWorkloads } from './test-workloads.js';
-import { describeLost, describeUnread, evaluateHistory, explainFailure } from './verdict.js';
+import {
+  describeLost,
+  describeUnread,
+  evaluateHistory,
+  explainFailure,
+  getCheckStatuses,
+} from './verdict.js';
 import type { CheckResult } from './verdict.js';
 
 /** Shorter runs of failed writes at the end of a history also occur while a service is available. */
@@ -71,15 +77,13 @@ function createMatcher(
 }
 
 function checkLinearizable(result: CheckResult): Finding {
-  if (result.set !== undefined) {
-    const reason =
-      'this matcher cannot tell: a workload with add and read only reads at the end. ' +
-      'Use toHaveLostNoAcknowledgedWrite()';
-    return { kind: 'undecided', reason };
-  }
-  const { kind } = result.linearizable;
-  if (kind === 'linearizable') return { kind: 'holds' };
-  return { kind: kind === 'violation' ? 'violated' : 'undecided', reason: explainFailure(result) };
+  const status = getCheckStatuses(result).linearizability;
+  if (status.kind === 'passed') return { kind: 'holds' };
+  const reason =
+    result.set === undefined
+      ? status.reason
+      : `this matcher cannot tell: ${status.reason}. Use toHaveLostNoAcknowledgedWrite()`;
+  return { kind: status.kind === 'violated' ? 'violated' : 'undecided', reason };
 }
 
 function checkNoLostWrite({ lost, unread, set }: CheckResult): Finding {

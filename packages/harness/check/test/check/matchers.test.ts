@@ -1,6 +1,6 @@
 // Tests the matchers on small written histories, with and without `.not`.
 import type { History, Operation, Outcome, TimelineEvent } from '@corral/history-checker';
-import { describe, it } from 'vitest';
+import { beforeAll, describe, it } from 'vitest';
 import type { Assertion } from 'vitest';
 import { expect } from '../../src/check/vitest.js';
 import { getErrorMessage, readReports, removeResultsAfterAll } from '../support/test-results.js';
@@ -141,6 +141,13 @@ describe('the matchers', () => {
     );
   });
 
+  it('keep both reports of an assertion that fails twice', () => {
+    const assertion = expect(twoAdds);
+
+    expect(getErrorMessage(() => linearizable(assertion))).toContain('this matcher cannot tell');
+    expect(getErrorMessage(() => gapBelow(1)(assertion))).toContain('/report-2/');
+  });
+
   it('keep one report while `expect.poll` retries', async () => {
     const histories = [withRead(oneWrite, '1', succeed('1', 1)), oneWrite, oneWrite];
 
@@ -253,6 +260,46 @@ describe('toHaveWriteGapBelow', () => {
         [fault(10)],
         'violated',
       ],
+      [
+        'writes keep failing after the fault',
+        [
+          ['ok', 0],
+          ['unknown', 20],
+          ['unknown', 30],
+        ],
+        [fault(10)],
+        'undecided',
+      ],
+      [
+        'a write failed after one that failed as the fault began',
+        [
+          ['unknown', 10],
+          ['ok', 11],
+          ['unknown', 13],
+        ],
+        [fault(10)],
+        'undecided',
+      ],
+      [
+        'a write that was recorded earlier ended last',
+        [
+          ['ok', 0, 5],
+          ['ok', 0, 1],
+          ['unknown', 2, 1_004],
+        ],
+        [],
+        'holds',
+      ],
+      [
+        'a write hung for a second after the last response',
+        [
+          ['ok', 0, 5],
+          ['ok', 0, 1],
+          ['unknown', 2, 1_005],
+        ],
+        [],
+        'undecided',
+      ],
     ])('decides when %s', ([, writes, marks, expected]) => {
       expect(decide(toHistory(writes, marks), gapBelow(5_000))).toBe(expected);
     });
@@ -264,6 +311,12 @@ describe('toHaveWriteGapBelow', () => {
     expect(() => expect(history).toHaveWriteGapBelow('1m')).toThrow(
       'but the workload stopped before writes resumed after "kill at 10"; call progress() first',
     );
+  });
+
+  it('reports an open outage without a fault', () => {
+    expect(() =>
+      expect(setHistory([['ok', 0], ...failures(10, 5)])).toHaveWriteGapBelow('1m'),
+    ).toThrow('before writes resumed; call');
   });
 
   it('does not take a failed comparison for an outage', () => {
@@ -301,5 +354,16 @@ describe('toHaveWriteGapBelow', () => {
     expect(() => expect({ ...oneWrite, couldBeQuicker: true }).toHaveWriteGapBelow(0)).toThrow(
       /no write was acknowledged for 1 ms\. As with etcd, .* failover: 'quick' in the cluster spec/,
     );
+  });
+});
+
+describe('a matcher outside of a test', () => {
+  let message = '';
+  beforeAll(() => {
+    message = getErrorMessage(() => noLoss(expect(oneWrite)));
+  });
+
+  it('saves its report for the file', () => {
+    expect(message).toMatch(/matchers.test.ts\/test\/timeline.html\n[^]*matchers.test.ts$/);
   });
 });

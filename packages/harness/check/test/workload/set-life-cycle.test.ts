@@ -6,9 +6,14 @@ import { evaluateHistory } from '../../src/check/verdict.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import type { SetWorkloadOptions } from '../../src/workload/set-service.js';
 import { SetWorkload } from '../../src/workload/set-workload.js';
+import { listEventsSince } from '../../src/workload/cluster-events.js';
+import { onWorkloadStart } from '../../src/workload/started-workloads.js';
 import { createGate } from '../support/gate.js';
 
 type Environment = Partial<ConstructorParameters<typeof SetWorkload>[1]>;
+
+const clusters = new WeakMap<object, unknown>();
+onWorkloadStart(({ workload, cluster }) => clusters.set(workload, cluster));
 
 const hang = (): Promise<never> => new Promise(() => undefined);
 const nextTurn = (): Promise<void> => new Promise(setImmediate);
@@ -74,7 +79,7 @@ describe('stopping a set workload', () => {
     const load = createLoad({ read: () => Promise.resolve(reads.pop() ?? []) });
     await load.start();
 
-    expect(load.history.set).toEqual({});
+    expect(load.history.set).toStrictEqual({});
     expect((await load.stop()).set).toEqual({ finalRead: ['a', 'a'] });
     expect((await load.stop()).set).toEqual({ finalRead: ['a', 'a'] });
     expect(reads).toHaveLength(1);
@@ -229,6 +234,7 @@ describe('the history of a set workload', () => {
     const [active, ...others] = load.history.marks;
     expect(others).toEqual(events.slice(3));
     expect(active?.until).toBeGreaterThanOrEqual(until);
+    expect(listEventsSince(until, { marks: () => others })).toEqual(others);
     expect(createLoad().history.marks).toEqual([]);
   });
 });
@@ -257,11 +263,23 @@ describe('the errors of a set workload', () => {
     await load.start();
     await expect(load.start()).rejects.toThrow('has already been started');
     await expect(load.progress(1.5)).rejects.toThrow('needs a number of writes, not 1.5');
+    await expect(load.stop(-1)).rejects.toThrow('number of milliseconds, not -1');
     await expect(load.progress(1, -1)).rejects.toThrow('number of milliseconds, not -1');
     await expect(load.stop('5' as unknown as number)).rejects.toThrow(
       'number of milliseconds, not "5"',
     );
   });
+});
+
+it("a set workload announces its start, and takes its IDs from the cluster's sequence", async () => {
+  const [cluster, ids] = [{}, new IdSequence()];
+  const load = createLoad({}, { cluster, ids });
+
+  await load.start();
+  await load.halt();
+
+  expect(clusters.get(load)).toBe(cluster);
+  expect(load.history.operations.filter(({ key }) => !ids.has(key))).toEqual([]);
 });
 
 it('an ID sequence knows exactly the IDs that it has issued', () => {

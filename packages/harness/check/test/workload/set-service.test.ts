@@ -22,9 +22,9 @@ describe('resolveSetOptions', () => {
 
   it.for<[object, string]>([
     [{ add: { a: { b: 1 } } }, 'add must be a function that stores one ID, not { a: [Object] }'],
-    [{ clients: 1_001 }, 'clients must be an integer from 1 to 1000'],
+    [{ clients: 1_001 }, 'clients must be an integer from 1 to 1000, not 1001'],
     [{ clients: 1.5 }, 'clients must be an integer'],
-    [{ timeoutMs: 0 }, 'timeoutMs must be a positive number'],
+    [{ timeoutMs: 0 }, 'timeoutMs must be a positive number, not 0'],
     [{ timeoutMs: Infinity }, 'timeoutMs must be a positive number'],
   ])('rejects %o', ([options, message]) => {
     expect(() => resolveSetOptions({ ...service, ...options })).toThrow(message);
@@ -51,8 +51,25 @@ describe('callService', () => {
     expect(signals[0]?.aborted).toBe(isAborted);
   });
 
+  it('gives up when its signal aborts', async () => {
+    expect(await callService(hang, 600_000, AbortSignal.abort())).toMatchObject({
+      kind: 'timeout',
+    });
+  });
+
+  it('leaves no timer that would keep the process alive', async () => {
+    const countTimers = (): number =>
+      process.getActiveResourcesInfo().filter((type) => type === 'Timeout').length;
+    const timersBefore = countTimers();
+
+    await callService(() => 1, 600_000);
+
+    expect(countTimers()).toBeLessThanOrEqual(timersBefore);
+  });
+
   it.for<[unknown, string]>([
     ['text', 'text'],
+    [undefined, 'undefined'],
     [{ status: 5 }, '{ status: 5 }'],
     [Object.assign(new Error('EIO on read'), { code: 'EIO' }), 'EIO on read'],
     [new AggregateError([new Error('v4'), 'v6'], 'connect'), 'connect: v4: v6'],
