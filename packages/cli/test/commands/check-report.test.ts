@@ -127,6 +127,35 @@ describe('a register history', () => {
     });
   });
 
+  it('prints only the rows that its history has evidence for', async () => {
+    const { rows, json } = await report(indexedWriteAndRead);
+
+    expect(rows).toEqual({
+      'acknowledged writes lost': '0 of 1',
+      linearizable: 'yes',
+      'longest time without a write': '1 ms',
+      'indeterminate writes': '0; requests that failed with no effect: 0',
+      report: 'h/timeline.html',
+    });
+    expect(json).toMatchObject({ notTaken: 0, longestGap: { ms: 1, during: null } });
+  });
+
+  it('names the fault during the longest time without a write', async () => {
+    const fault = { t: 0, kind: 'mark', mark: 'fault', text: 'kill n1' };
+
+    expect(await report([...indexedWriteAndRead, fault], { faults: 'kill 1' })).toMatchObject({
+      rows: { 'longest time without a write': '1 ms, during kill n1', faults: 'kill 1' },
+      json: { longestGap: { during: 'kill n1' } },
+    });
+  });
+
+  it('is undecided for a history without any request', async () => {
+    expect(await report([])).toMatchObject({
+      code: 1,
+      json: { verdict: 'undecided', longestGap: null },
+    });
+  });
+
   it('counts the unread writes beside the lost ones', async () => {
     const { rows } = await report([set('1'), set('2'), get('1'), set('3')]);
 
@@ -140,7 +169,12 @@ describe('a register history', () => {
       code: 1,
       headline: `UNDECIDED  ${reason}`,
       rows: { 'acknowledged writes lost': 'not checked', linearizable: 'yes' },
-      json: { verdict: 'undecided', unread: 1, skippedChecks: [{ check: 'durability', reason }] },
+      json: {
+        verdict: 'undecided',
+        reason,
+        unread: 1,
+        skippedChecks: [{ check: 'durability', reason }],
+      },
       headings: [`? ${reason}`, '✓ Linearizable'],
     });
   });
@@ -319,6 +353,23 @@ describe('the results of `corral check run`', () => {
       expect(headings).toContain(heading);
     },
   );
+
+  it('put a lost write before a failed recovery', async () => {
+    const { code, headline } = await report([set('1'), set('2'), get('1')], {
+      trouble: 'no leader',
+      troubleId: 'E_TIMEOUT',
+    });
+
+    expect(code).toBe(9);
+    expect(headline).toMatch(/^FAIL {2}\/a: /);
+  });
+
+  it('are undecided after an error without a known code', async () => {
+    expect(await report(indexedWriteAndRead, { trouble: 'no log' })).toMatchObject({
+      code: 1,
+      headline: 'UNDECIDED  no log',
+    });
+  });
 
   it('are undecided if one of two APIs acknowledged no write', async () => {
     expect(await report(indexedWriteAndRead, run, [])).toMatchObject({

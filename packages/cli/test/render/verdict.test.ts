@@ -1,6 +1,7 @@
 // Tests that the headline of a check agrees with its exit code.
 import type { CheckResult } from '@corral/cluster/check';
 import { expect, it } from 'vitest';
+import { createColors } from '../../src/context/context.js';
 import type { Context } from '../../src/context/context.js';
 import { verdictExitCode, renderVerdict } from '../../src/render/verdict.js';
 import { nonInteractiveTerminal } from '../run-cli.js';
@@ -31,3 +32,14 @@ it.each([
     expect(text).toMatch(new RegExp(`\\n members converged +${converged}\\n`));
   },
 );
+
+it.each([
+  ['PASS', 'green', {}],
+  ['FAIL', 'red', { violation: 'n1 crashed' }],
+] as const)('prints %s in %s', (label, color, metadata) => {
+  const colour = { stdout: true, stderr: false };
+  const colorContext = { terminal: { ...nonInteractiveTerminal, colour } } as Context;
+  const coloredLabel = createColors(colorContext, 'stdout')[color](label);
+
+  expect(renderVerdict(passedResult, metadata, 'page', colorContext)).toContain(coloredLabel);
+});

@@ -128,6 +128,36 @@ it('describes a lost write with only the details that its history has', () => {
   );
 });
 
+describe('the check of watches', () => {
+  const indexed = (key: string): Operation => ({
+    ...write,
+    key,
+    outcome: { kind: 'ok', node: undefined, previous: undefined, index: 5 },
+  });
+  const changes = ['/d/a', '/d/b'].map((key) => ({ index: 5, key, value: 'v' }));
+  const watchers = [
+    { name: 'busy', key: '/d', recursive: true, changes },
+    { name: 'idle', key: '/idle', recursive: false, changes: [] },
+  ];
+
+  it.each([
+    ['is made although a write to a key that nobody watches has no index', '/a', false],
+    ['is skipped if one write to a watched key has no index', '/d/c', true],
+  ])('%s', (_name, key, isSkipped) => {
+    const operations = [indexed('/d/a'), { ...write, key }];
+    const { watch, skippedChecks } = evaluateHistory({ operations, marks: [], watchers });
+
+    expect(watch?.kind).toBe('complete');
+    expect(skippedChecks?.some(({ check }) => check === 'watches')).toBe(isSkipped);
+  });
+
+  it('is absent without watchers, like that of a set in a register history', () => {
+    const result = evaluateHistory({ operations: [write], marks: [] });
+
+    expect(['watch', 'locks', 'set'].filter((name) => name in result)).toEqual([]);
+  });
+});
+
 describe('mergeResults', () => {
   const watch = { kind: 'complete', watchers: 2, changes: 3 } as const;
   const locks = { kind: 'exclusive', locks: 1, holds: 1 } as const;
@@ -178,14 +208,22 @@ describe('mergeResults', () => {
   });
 
   it('adds up the counts, and keeps the longer gap', () => {
-    const a = { ...passed, watch, unknown: 1, notTaken: 2, gap: gap(0.5) };
-    const b = { ...passed, watch, locks, unknown: 3, notTaken: 4, gap: gap(0.75) };
-    const totals = { verdict: 'passed', acknowledged: 2, unknown: 4, notTaken: 6, gap: b.gap };
+    const a = { ...passed, watch, unread: 1, unknown: 1, notTaken: 2, gap: gap(0.5) };
+    const b = { ...passed, watch, locks, unread: 2, unknown: 3, notTaken: 4, gap: gap(0.75) };
+    const totals = { acknowledged: 2, unread: 3, unknown: 4, notTaken: 6, gap: b.gap };
 
     for (const merged of [mergeResults(a, b), mergeResults(b, a)])
       expect(merged).toMatchObject({ ...totals, locks, watch: { watchers: 4, changes: 6 } });
     expect(mergeResults(passed, a)).toMatchObject({ gap: a.gap, watch });
     expect(mergeResults(a, passed)).toMatchObject({ gap: a.gap, watch });
+  });
+
+  it('passes two passed histories, and adds no check that neither had', () => {
+    expect(mergeResults(passed, passed)).toStrictEqual({
+      ...passed,
+      acknowledged: 2,
+      skippedChecks: [],
+    });
   });
 
   it('is undecided if either history has no acknowledged write', () => {

@@ -17,7 +17,6 @@ export function assignWritersByValue(
   if (unmatchedVersions.length === 0) return unindexedWrites;
   const writesByValue = groupBy(unindexedWrites, (step) => step.newValue);
   const unmatchedVersionsByValue = groupBy(unmatchedVersions, (version) => version.value);
-  let hasAssigned = false;
   for (const version of unmatchedVersions) {
     if (version.value === undefined) {
       if (!unindexedWrites.some((step) => canWriteVersion(step, version))) return version;
@@ -31,9 +30,8 @@ export function assignWritersByValue(
     if (!canWriteVersion(candidate, version)) return version;
     version.writer = candidate;
     candidate.isIndexed = true;
-    hasAssigned = true;
   }
-  return hasAssigned ? unindexedWrites.filter((step) => !step.isIndexed) : unindexedWrites;
+  return unindexedWrites.filter((step) => !step.isIndexed);
 }
 
 /** Whether the value and createdIndex of `version` are consistent with `step` being its writer. */

@@ -297,6 +297,12 @@ describe('the verdict', () => {
     expect(check(operations, { stepsMax: 2 })).toMatchObject(expected);
   });
 
+  it('explains the first of two contradictions', () => {
+    const reads = [operation([4, 5], get, ok('x', 8)), operation([6, 7], get, ok('y', 9))];
+
+    expect(check([...writes, ...reads])).toMatchObject({ impossible: reads[0], order: [] });
+  });
+
   it('does not depend on the order in which the operations are listed', () => {
     const operations = [
       operation([0, 0.1], set('a'), ok('a', 0)),
@@ -344,6 +350,14 @@ describe('the order of indexes across keys', () => {
 
     expect(check([pending, write, later])).toMatchObject({ kind });
     expect(check([later, pending, write])).toMatchObject({ kind });
+  });
+
+  it('does not take the index of the version that a read returned for the index of the store', () => {
+    const oldWrite = onOtherKey(operation([-2, -1], set('x'), ok('x', 3)));
+
+    expect(check([oldWrite, write, onOtherKey(operation([1, 2], get, ok('x', 3)))])).toMatchObject({
+      kind: 'linearizable',
+    });
   });
 
   it('compares with the first response that had the highest index so far', () => {
@@ -414,6 +428,20 @@ describe('a non-quorum read', () => {
       ],
     ],
     [
+      'may follow the first of two indeterminate deletes',
+      [first, operation([4], remove, unknown), operation([5], remove, unknown), read(absent, 5)],
+    ],
+    [
+      'may follow an indeterminate delete, and the version has no certain writer',
+      [
+        operation([0], set('a'), unknown),
+        operation([0], set('a'), unknown),
+        operation([2, 3], get, ok('a', 5)),
+        operation([4], remove, unknown),
+        read(absent, 5),
+      ],
+    ],
+    [
       'returns the value of one of several indeterminate writes',
       [operation([0], set('x'), unknown), operation([0], set('y'), unknown), read(ok('x', 0))],
     ],
@@ -466,6 +494,21 @@ describe('a non-quorum read', () => {
         read(absent, 5),
       ],
       'the key was set at index 5',
+    ],
+    [
+      'misses a key that is later overwritten',
+      [first, second, earlierRead(5), read(absent)],
+      'the key was set at index 5',
+    ],
+    [
+      'misses a key that was deleted and set again',
+      [first, indexedDelete, operation([6, 7], set('c'), ok('c', 9)), earlierRead(9), read(absent)],
+      'the key was set at index 9',
+    ],
+    [
+      'returns an indeterminate write before that starts',
+      [first, operation([22], set('b'), unknown), read(ok('b', 6))],
+      'got "b" (index 6)',
     ],
     ['returns a value that nobody wrote', [first, read(ok('x', 0))], 'no client had written'],
     [

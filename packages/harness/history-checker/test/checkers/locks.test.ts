@@ -97,6 +97,14 @@ describe('checkLocks', () => {
     expect(summarizeAt(deadline + 1)).toMatch(/existed 10001 ms after/);
   });
 
+  it('is not misled by events after a lease was last seen, or before its last renewal', () => {
+    const marks = [0, 12_003, 12_004].map((at) => ({ at, kind: 'election', text: '' }) as const);
+
+    expect(summarize([hold({ ...stoppedRenewing, seenAt: 12_002 })], marks)).toMatch(
+      /existed 10001 ms/,
+    );
+  });
+
   it('counts an election at the moment at which a lease was last seen', () => {
     expect(
       summarize(

@@ -89,6 +89,15 @@ describe('findWriteGaps', () => {
     expect(findWriteGaps({ operations, marks: [] }, 1)).toHaveLength(1);
   });
 
+  it('starts a gap at the earliest request, even if a later one failed first', () => {
+    const slowWrite = { ...write(0, 'a', 5), returnedAt: 10 };
+    const failedWrite: Operation = { ...write(3, 'b', 0), outcome: { kind: 'not-taken' } };
+
+    expect(findWriteGaps({ operations: [slowWrite, failedWrite], marks: [] })).toMatchObject([
+      { from: 0, to: 10 },
+    ]);
+  });
+
   it('finds no gap in a history without writes', () => {
     expect(findWriteGaps({ operations: [], marks: [] })).toEqual([]);
   });
