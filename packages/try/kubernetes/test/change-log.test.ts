@@ -4,6 +4,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ChangeLog } from '../src/changes/change-log.js';
 import type { ObservedChanges } from '../src/changes/recording.js';
+import { crdKeyPrefix } from '../src/changes/stored-objects.js';
 import { TestRecorder } from '../src/test-recorder.js';
 import { FakeStore } from './fake-store.js';
 
@@ -51,6 +52,62 @@ describe('the changes of a run', () => {
     store.setWatchStalled(false);
 
     expect(summarize(await changes)).toEqual(['a']);
+  });
+
+  it('have the time of the flush that follows them, and include deletions', async () => {
+    const { store, clock, log } = await startLog();
+    const at = clock.wallTime();
+
+    await store.createConfigMap('a');
+    store.deleteLastKey();
+    await log.flush();
+    await clock.advance(100);
+
+    expect(await log.finish()).toMatchObject({
+      value: [
+        { at, type: 'created' },
+        { at, type: 'deleted' },
+      ],
+    });
+  });
+
+  it('are flushed only once the watch has delivered them', async () => {
+    const { store, clock, log } = await startLog();
+    await log.flush();
+    store.setWatchStalled(true);
+    const state = { isFlushed: false };
+
+    const flushed = log.flush().then(() => (state.isFlushed = true));
+    await clock.advance(29_999);
+    const wasFlushedEarly = state.isFlushed;
+    // The wait must end at the timeout, although the watch never resumes.
+    await clock.advance(1);
+    await flushed;
+
+    expect(wasFlushedEarly).toBe(false);
+  });
+
+  it('include the first CRD of the main server, but not that of a server from envtest', async () => {
+    const { store, log } = await startLog();
+    await log.include('/envtest/');
+
+    for (const name of log.prefixes) {
+      const crd = { apiVersion: 'v1', kind: 'CustomResourceDefinition', metadata: { name } };
+      await store.put(`${name}${crdKeyPrefix}a`, JSON.stringify(crd));
+    }
+
+    expect(summarize(await log.finish())).toEqual(['/registry/']);
+  });
+
+  it('start anew with the next run, whose watch replaces the previous one', async () => {
+    const { store, log } = await startLog();
+    await store.createConfigMap('a');
+
+    await log.start('/registry/');
+    await store.createConfigMap('b');
+
+    expect(summarize(await log.finish())).toEqual(['b']);
+    expect([store.isWatched, log.prefixes]).toEqual([false, []]);
   });
 
   it('are still recorded long after a flush', async () => {

@@ -14,6 +14,10 @@ export class FakeStore {
     return this as unknown as Etcd3Client;
   }
 
+  get isWatched(): boolean {
+    return this.#updates.listenerCount('update') > 0;
+  }
+
   list(): Promise<object> {
     return Promise.resolve({ revision: this.#events.length, kvs: [] });
   }
@@ -32,6 +36,13 @@ export class FakeStore {
     await this.put(`${prefix}configmaps/default/${name}`, JSON.stringify(object));
   }
 
+  /** Like etcd, the watch only delivers the deleted value if it has asked for previous values. */
+  deleteLastKey(): void {
+    const { kv: previous } = this.#events.at(-1)!;
+    this.#events.push({ type: 'delete', kv: { ...previous, value: '' }, previous });
+    this.#updates.emit('update');
+  }
+
   setWatchStalled(isStalled: boolean): void {
     this.#isStalled = isStalled;
     this.#updates.emit('update');
@@ -44,7 +55,11 @@ export class FakeStore {
 
   async *watch(
     _range: object,
-    { fromRevision, signal }: { fromRevision: number; signal: AbortSignal },
+    {
+      fromRevision,
+      previous,
+      signal,
+    }: { fromRevision: number; previous: boolean; signal: AbortSignal },
   ): AsyncGenerator<WatchEvent> {
     for (let revision = fromRevision; ;) {
       if (this.#watchError !== undefined) throw this.#watchError;
@@ -53,7 +68,7 @@ export class FakeStore {
         await once(this.#updates, 'update', { signal });
       } else {
         revision += 1;
-        yield event;
+        yield previous ? event : ({ type: event.type, kv: event.kv } as WatchEvent);
       }
     }
   }

@@ -1,7 +1,7 @@
 // Tests which object changes are recorded during a test run, and the limits on the size of a recording.
 import type { WatchEvent } from '@corral/etcd-client/v3';
 import { notObserved, observed } from '@corral/kit/internal';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { crdKeyPrefix, mainServerPrefix } from '../src/changes/stored-objects.js';
 import { Recording, toCompleteChanges } from '../src/changes/recording.js';
 
@@ -23,7 +23,7 @@ function recordPuts(key: string, object: object, times = 1, recording = startRec
 }
 
 it('records a CRD without its spec', () => {
-  const crd = { ...configMap, kind: 'CustomResourceDefinition', metadata: { name: 'a' } };
+  const crd = { ...configMap, kind: 'CustomResourceDefinition', metadata: { name: 'a', uid: '1' } };
 
   expect(recordPuts(`${crdKeyPrefix}a`, { ...crd, spec: {} })).toEqual(
     observed([{ at: 7, type: 'created', object: crd }]),
@@ -66,4 +66,70 @@ it.each([
   recording.invalidate('a later reason');
 
   expect(recordPuts('configmaps/a', configMap, 1, recording)).toEqual(notObserved(reason));
+});
+
+describe('the selection of changes', () => {
+  type Write = readonly [key: string, metadata?: object, kind?: string];
+
+  /** Describes the changes that are recorded for the writes. A write without metadata is a delete. */
+  function listRecorded(writes: readonly Write[], skipsFirstCrds = false): readonly string[] {
+    const recording = new Recording();
+    const values = new Map<string, { readonly value: string; readonly version: number }>();
+    for (const [name, fields, kind = 'Object'] of writes) {
+      recording.include(mainServerPrefix, { skipsFirstCrds });
+      const previous = values.get(name);
+      const value = JSON.stringify({ apiVersion: 'v1', kind, metadata: { name, ...fields } });
+      const kv = { key: mainServerPrefix + name, value, version: (previous?.version ?? 0) + 1 };
+      values.set(name, kv);
+      recording.add({ type: fields ? 'put' : 'delete', kv, previous } as WatchEvent, 7);
+    }
+    const changes = toCompleteChanges(recording.take())!;
+    return changes.map(({ type, object }) => `${type} ${object.metadata.name}`);
+  }
+
+  const [crdA, crdB] = [`${crdKeyPrefix}a`, `${crdKeyPrefix}b`];
+
+  it('tells creations, updates and deletions apart', () => {
+    expect(listRecorded([['pods/a', {}], ['pods/a', {}], ['pods/a']])).toEqual([
+      'created pods/a',
+      'changed pods/a',
+      'deleted pods/a',
+    ]);
+  });
+
+  it('leaves out what the server writes for itself, unless it is deleted', () => {
+    const writes: readonly Write[] = [
+      ['masterleases/a', {}],
+      ['ranges/serviceips', {}],
+      [
+        'apiservices/a',
+        { labels: { 'kube-aggregator.kubernetes.io/automanaged': 'true' } },
+        'APIService',
+      ],
+      ['services/a', { managedFields: [{ manager: 'kube-apiserver' }] }],
+      ['services/a'],
+    ];
+
+    expect(listRecorded(writes)).toEqual(['deleted services/a']);
+  });
+
+  it("leaves out an update of a CRD's status", () => {
+    const writes = [1, 1, 2].map((generation): Write => [crdA, { generation }]);
+
+    expect(listRecorded(writes)).toEqual([`created ${crdA}`, `changed ${crdA}`]);
+  });
+
+  it('leaves out the CRDs that envtest installs before any other object', () => {
+    const writes = [crdA, 'pods/a', crdB].map((key): Write => [key, {}]);
+
+    expect(listRecorded(writes, true)).toEqual(['created pods/a', `created ${crdB}`]);
+  });
+});
+
+it('has no complete changes if the fields of only some objects were omitted', () => {
+  const change = { at: 7, type: 'created', object: configMap } as const;
+
+  expect(
+    toCompleteChanges(observed([change, { ...change, omissionReason: 'too large' }])),
+  ).toBeUndefined();
 });

@@ -2,6 +2,7 @@
 import { systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { parseRequest } from '../../src/kubernetes/requests/api-request.js';
+import type { ApiRequest } from '../../src/kubernetes/requests/api-request.js';
 import { SenderDetector } from '../../src/kubernetes/injection/sender-detector.js';
 
 const podRequest = (method: string) => parseRequest(method, '/api/v1/namespaces/default/pods/a')!;
@@ -20,13 +21,13 @@ function stackWaitingIn(method: string): readonly string[] {
 const typedClientStack = (name: string): readonly string[] =>
   stackWaitingIn(`sigs.k8s.io/controller-runtime/pkg/client.(*typedClient).${name}`);
 
-/** Creates a detector whose inspections return `stacks` in order, repeating the last one. */
-function createDetector(...stacks: readonly (readonly string[])[]) {
+/** Creates a detector whose inspections return `stacks` in order, repeating the last one. Undefined is a failed one. */
+function createDetector(...stacks: readonly (readonly string[] | undefined)[]) {
   const inspections = { count: 0 };
   const detector = new SenderDetector(systemClock, () => {
-    const stack = stacks[Math.min(inspections.count, stacks.length - 1)] ?? [];
+    const stack = stacks[Math.min(inspections.count, stacks.length - 1)];
     inspections.count += 1;
-    return Promise.resolve({ phase: 'body', stacks: [stack] });
+    return Promise.resolve(stack && { phase: 'body', stacks: [stack] });
   });
   return { detector, inspections };
 }
@@ -107,4 +108,66 @@ it("inspects a polling test's stack less often, unless the operator reads the sa
   expect(await countInspections(['time.Sleep'], typedClientStack('Get'))).toBeGreaterThanOrEqual(
     50,
   );
+});
+
+/** Sends the requests one after the other, and returns how many inspections each one took. */
+async function listInspectionCounts(
+  { detector, inspections }: ReturnType<typeof createDetector>,
+  requests: readonly ApiRequest[],
+): Promise<readonly number[]> {
+  const counts = [];
+  for (const request of requests) {
+    const countBefore = inspections.count;
+    await detector.detectOrigin(request);
+    counts.push(inspections.count - countBefore);
+  }
+  return counts;
+}
+
+it.each([
+  ['Get', podRequest('GET'), [1, 2, 2, 0, 0, 0, 0, 0, 2, 0]],
+  ['List', parseRequest('GET', '/api/v1/pods')!, [1, 2, 2, 0, 0, 0, 0, 0, 2, 0]],
+  ['Update', podRequest('PUT'), [1, 2, 2, 2, 2, 2, 2, 2, 2, 2]],
+])(
+  'skips most inspections only for a repeated read, when the test repeats %s',
+  async (method, request, expected) => {
+    const requests = expected.map(() => request);
+
+    expect(await listInspectionCounts(createDetector(typedClientStack(method)), requests)).toEqual(
+      expected,
+    );
+  },
+);
+
+it("needs one inspection for the test's request after the operator's request with the same verb", async () => {
+  const fixture = createDetector(['time.Sleep'], typedClientStack('Update'));
+
+  expect(await listInspectionCounts(fixture, [podRequest('PUT'), podRequest('PUT')])).toEqual([
+    1, 1,
+  ]);
+});
+
+it('still recognizes polling after an inspection has failed', async () => {
+  const fixture = createDetector(undefined, typedClientStack('Get'));
+  const requests = Array<ApiRequest>(5).fill(podRequest('GET'));
+
+  expect(await listInspectionCounts(fixture, requests)).toEqual([1, 1, 2, 2, 0]);
+});
+
+it('inspects the stack again if another request with the same verb has arrived meanwhile', async () => {
+  const update = typedClientStack('Update');
+  const { detector } = createDetector(['time.Sleep'], update, update, ['time.Sleep']);
+  await detector.detectOrigin(podRequest('PUT'));
+
+  const origins = await Promise.all([1, 2].map(() => detector.detectOrigin(podRequest('PUT'))));
+
+  expect(origins.map(({ sender }) => sender)).toEqual(['operator', 'test']);
+});
+
+it('attributes a watch to the operator while the test waits for an unknown request', async () => {
+  const { detector } = createDetector(['k8s.io/client-go/rest.(*Request).Do']);
+
+  const origin = await detector.detectOrigin(parseRequest('GET', '/api/v1/pods?watch=1')!);
+
+  expect(origin.sender).toBe('operator');
 });

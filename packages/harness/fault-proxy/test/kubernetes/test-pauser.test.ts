@@ -1,5 +1,5 @@
 import { ManualClock } from '@corral/kit/testing';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { RequestFault } from '../../src/index.js';
 import type { Phase } from '../../src/kubernetes/requests/request-record.js';
 import type { Pause } from '../../src/kubernetes/injection/test-pauser.js';
@@ -12,8 +12,11 @@ const stacks = ['Get', 'Update', 'Delete'].map((method) => [
   `client.${method}`,
 ]);
 
-/** Starts a run in which the operator shares the test's process and has an open watch. */
-async function startRun(options: { pause?: Pause; failure?: RequestFault } = {}) {
+/** Starts a run in which the operator shares the test's process. By default, its first request opens a watch. */
+async function startRun(
+  options: { pause?: Pause; failure?: RequestFault } = {},
+  firstPath = 'pods?watch=1',
+) {
   const clock = new ManualClock();
   const test: { phase: Phase; isSending: boolean } = { phase: 'body', isSending: false };
   const inspectTest = () =>
@@ -38,7 +41,7 @@ async function startRun(options: { pause?: Pause; failure?: RequestFault } = {})
     }
     return { heldMs: clock.now() - startedAt, entry, call };
   };
-  const watch = await send('operator', 'GET', 'pods?watch=1');
+  const watch = await send('operator', 'GET', firstPath);
   return { run, test, send, watch };
 }
 
@@ -104,4 +107,76 @@ it('pauses the test once, at its first read after `afterWrites` writes and the i
   held.push(await read(), await read());
 
   expect(held).toEqual([0, 0, 1_000, 0]);
+});
+
+describe('a pause of 1 s after one write', () => {
+  const pause = { afterWrites: 1, quietMs: 1_000 };
+
+  it('starts at neither an earlier read, a write nor a background request, and ends all waiting', async () => {
+    const { test, send } = await startRun({ pause });
+    const held = [
+      await send('test', 'GET', 'pods/a'),
+      await send('test', 'PUT', 'pods/a'),
+      await send('test', 'PUT', 'pods/a'),
+      await send('test', 'GET', 'events/a'),
+      await send('test', 'GET', 'pods/b'),
+    ];
+
+    await send('operator', 'PUT', 'pods/a');
+    held.push(await send('test', 'GET', 'pods/c'));
+    test.phase = 'clean-up';
+    held.push(await send('test', 'DELETE', 'pods/a'));
+
+    expect(held.map(({ heldMs }) => heldMs)).toEqual([0, 0, 0, 0, 1_000, 0, 0]);
+  });
+
+  it("starts at the cleanup's first write at the latest", async () => {
+    const { test, send } = await startRun({ pause });
+
+    test.phase = 'clean-up';
+    const held = [await send('test', 'GET', 'pods/a'), await send('test', 'DELETE', 'pods/a')];
+
+    expect(held.map(({ heldMs }) => heldMs)).toEqual([0, 1_000]);
+  });
+
+  it('does not start before the operator has opened a watch', async () => {
+    const { send } = await startRun({ pause }, 'pods');
+    await send('test', 'PUT', 'pods/a');
+
+    const held = [await send('test', 'GET', 'pods/a')];
+    await send('operator', 'GET', 'pods?watch=1');
+    held.push(await send('test', 'GET', 'pods/a'));
+
+    expect(held.map(({ heldMs }) => heldMs)).toEqual([0, 1_000]);
+  });
+});
+
+it('does not hold the cleanup if no operator has opened a watch', async () => {
+  const { test, send } = await startRun({}, 'pods');
+
+  test.phase = 'clean-up';
+
+  expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(0);
+});
+
+it.each([
+  [undefined, 1_800],
+  [{ afterWrites: 0, quietMs: 1_000 }, 7_000],
+])('with the pause %j, stops waiting for a busy operator after %i ms', async (pause, heldMs) => {
+  const { run, test, send } = await startRun(pause && { pause });
+  // This request never gets a response.
+  run.interceptRequest(createApiCall('PUT', 'pods/a'));
+
+  test.phase = 'clean-up';
+
+  expect((await send('test', 'DELETE', 'pods/a')).heldMs).toBe(heldMs);
+});
+
+it('repeats the direct call of Reconcile that the pause names, as long as it writes', async () => {
+  const { run, send } = await startRun({ pause: { afterWrites: 0, quietMs: 0, reconcileCall: 1 } });
+  using call = run.directCalls.start('foreground');
+
+  await send('operator', 'PUT', 'pods/a');
+
+  expect(call.finishAttempt('done').retryAfterMs).toBeDefined();
 });

@@ -89,10 +89,7 @@ export class SenderDetector {
     const pollCount = this.#pollCounts.get(target) ?? 0;
     this.#requestCounts.set(verb, (this.#requestCounts.get(verb) ?? 0) + 1);
     const isPoll =
-      isRead &&
-      pollCount >= pollCountMin &&
-      pollCount % pollsPerInspection !== 0 &&
-      this.#held.size === 0;
+      pollCount >= pollCountMin && pollCount % pollsPerInspection !== 0 && this.#held.size === 0;
     this.#pendingDetectionCount += 1;
     const origin: RequestOrigin = isPoll
       ? { sender: 'test' }
