@@ -1,4 +1,5 @@
 // Tests searches of suites that call `Reconcile` directly, and the advice for suites without an operator.
+import { notObserved } from '@corral/kit/internal';
 import { describe, expect, it } from 'vitest';
 import { renderFindings } from '../../src/index.js';
 import { kubernetesProtocol } from '../../src/kubernetes/protocol.js';
@@ -32,6 +33,13 @@ function callOnce(reconcile: Reconciler, check?: (run: ScriptedRun) => boolean):
     run.reconcileCall = undefined;
     if (check?.(run) === false) run.fail('unexpected objects');
     run.cleanUp('Order tea', 0);
+  };
+}
+
+function loseRecordingIfPaused(script: Script): Script {
+  return (run) => {
+    script(run);
+    if (run.options.pause !== undefined) run.overrides = { objectChanges: notObserved('lost') };
   };
 }
 
@@ -128,6 +136,35 @@ describe('a test that calls Reconcile directly', () => {
     expect(result.findings).toEqual([]);
     expect(result.toReview[0]?.ranking.said).toContain('not idempotent');
   });
+
+  it.each<[string, string, Reconciler]>([
+    [
+      'a duplicate',
+      'answer-lost',
+      (run) => {
+        writeInvoice(run, 'create', countInvoices(run));
+        return true;
+      },
+    ],
+    [
+      'a swallowed error',
+      'refused',
+      (run) => {
+        if (!has(run, 'a')) run.write('operator', 'create', 'Claim a');
+        return false;
+      },
+    ],
+  ])(
+    'is undecided about %s if the runs with extra calls are not recorded',
+    async (_, kind, reconcile) => {
+      const script = loseRecordingIfPaused(callOnce(reconcile));
+
+      const { result } = await searchOperator(script, { kinds: [kind] });
+
+      expect(listRules(result)).toEqual({ findings: [], toReview: [] });
+      expect([result.survived.length, result.undecided?.length]).toEqual([0, 1]);
+    },
+  );
 
   it('gets no faults that need watches or a second client', () => {
     const baseline = record((run) => {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClassifiedOutcome } from '../../src/classifier/outcome.js';
 import { retryingOperator, startOrder, stuckOperator, writeInvoice } from './rules/evidence.js';
 import type { Script, ScriptedRun } from './scripted-run.js';
-import { searchOperator } from './scripted-search.js';
+import { listRules, searchOperator } from './scripted-search.js';
 
 const only = [{ name: 'create claim a', count: 1, kind: 'refused' }] as const;
 
@@ -249,4 +249,12 @@ describe('the check for a panic that controller-runtime has only logged', () => 
   ])('is made if %s', async (_, lineCount, at) => {
     expect(await searchWithOutput(lineCount, at)).toMatchObject(survived);
   });
+});
+
+it("does not blame the operator for a failure if the pause may have held the operator's request", async () => {
+  const isPaused = ({ options }: ScriptedRun): boolean => options.pause !== undefined;
+
+  const { result } = await searchOperator(affect(stuckOperator(), guessLastSender, isPaused));
+
+  expect(listRules(result)).toEqual({ findings: [], toReview: ['short-wait'] });
 });
