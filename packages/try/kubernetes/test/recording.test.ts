@@ -114,7 +114,7 @@ describe('the selection of changes', () => {
   });
 
   it("leaves out an update of a CRD's status", () => {
-    const writes = [1, 1, 2].map((generation): Write => [crdA, { generation }]);
+    const writes = [1, 1, 1, 2].map((generation): Write => [crdA, { generation }]);
 
     expect(listRecorded(writes)).toEqual([`created ${crdA}`, `changed ${crdA}`]);
   });

@@ -201,8 +201,11 @@ describe("a fault that hits after the test's final checks", () => {
       run.watch();
       run.write('test', 'create', 'Order tea');
       run.cleanUp('Order tea');
-      if (!run.write('operator', 'create', 'Claim a') && retries)
+      if (!run.write('operator', 'create', 'Claim a') && retries) {
         run.write('operator', 'create', 'Claim a');
+        // The recording receives the last change only after the run has ended.
+        run.changes.push({ ...run.changes.pop()!, at: run.now + 500 });
+      }
     });
 
   it('is survived if the run ends with the usual objects', async () => {

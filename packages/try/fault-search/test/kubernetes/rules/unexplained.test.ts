@@ -29,6 +29,21 @@ describe('the unchangedState rule, which handles a failed test whose objects loo
     expect(unchangedState.check(createEvidence(stuckOperator()))).toBeUndefined();
   });
 
+  it.each([
+    ['settled', 10_000, undefined],
+    ['still changing', 0, 'to-review'],
+  ])(
+    'weighs a first run that differs and is %s against a paused run that does not',
+    (_, timeoutMs, category) => {
+      const run = recordFaulted(stuckOperator(timeoutMs));
+      const repetitions = [recordFaulted(script, 6_000)];
+
+      expect(unchangedState.check(createEvidence(script, { run, repetitions }))?.category).toBe(
+        category,
+      );
+    },
+  );
+
   it('does not match when the objects were not recorded', () => {
     const run = { ...recordFaulted(script), objectChanges: notObserved('the watch failed') };
 
