@@ -57,6 +57,60 @@ describe('the pause of a unit', () => {
     expect([...node('w1').unitFaults.paused]).toEqual(['b.service']);
   });
 
+  it('is still watched after a check has failed, with one timer that ends with the daemon', async () => {
+    const { controller, faults, clock, log, node } = await createFaultFixture();
+    await faults.inject(pauseA, 0);
+    await faults.inject(pauseA, 0);
+    node('w1').unitFaults.hasEnded = () => Promise.reject(new Error('no response'));
+
+    await clock.advance(2_000);
+    expect(log.lines).toMatchObject([
+      { fields: { error: 'no response' } },
+      { fields: { node: 'w1' } },
+    ]);
+
+    controller.faults.close();
+    expect(clock.pendingTimers).toBe(0);
+    await faults.inject({ ...pauseA, node: 'n1' }, 0);
+    expect(clock.pendingTimers).toBe(0);
+  });
+
+  it('is no longer watched once it is healed', async () => {
+    const { faults, clock } = await createFaultFixture();
+    await faults.inject(pauseA, 0);
+
+    await faults.heal(1);
+    await clock.advance(1_000);
+
+    expect(clock.pendingTimers).toBe(0);
+  });
+
+  it('is not undone by the slow end of an earlier pause', async () => {
+    const { faults, clock, node } = await createFaultFixture();
+    const { unitFaults } = node('w1');
+    const resume = unitFaults.resume.bind(unitFaults);
+    unitFaults.resume = (unit) => clock.sleep(10).then(() => resume(unit));
+    await faults.inject(pauseA, 0);
+
+    await Promise.all([faults.heal(1), faults.inject(pauseA, 0), clock.advance(10)]);
+
+    expect([...unitFaults.paused]).toEqual(['a.service']);
+  });
+
+  it.for([
+    { node: 'n1', message: 'cannot pause a.service on n1: the node is paused' },
+    { node: 'n2', message: 'cannot pause a.service on n2: the node has no units' },
+    { node: 'n3', message: 'running units: none' },
+    { node: 'w1', unit: 'c.service', message: 'running units: a.service, b.service' },
+  ])('is rejected with "$message"', async ({ message, ...target }) => {
+    const { faults, node } = await createFaultFixture();
+    await node('n1').pause();
+    Object.assign(node('n2'), { unitFaults: undefined });
+    node('n3').unitFaults.listTargets = () => Promise.resolve([]);
+
+    await expect(faults.inject({ ...pauseA, ...target }, 0)).rejects.toThrow(message);
+  });
+
   it('replaces an earlier pause that has ended unnoticed', async () => {
     const { controller, faults, clock, node } = await createFaultFixture();
     await controller.inject(pauseA, 0);
