@@ -60,6 +60,11 @@ export function warnOfIgnored(caller: string, what: string): void {
   printedWarnings.add(text);
 }
 
+/** Lets a test see a warning that an earlier test has caused too. */
+export function forgetPrintedWarnings(): void {
+  printedWarnings.clear();
+}
+
 export function formatArgument(value: unknown): string {
   return inspect(value, { depth: 0, breakLength: Infinity }).slice(0, 100);
 }
@@ -96,7 +101,7 @@ function listIgnored(
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     return [`${label}: ${formatArgument(value)} is not an object; ${expected}`];
   return Object.entries(value).flatMap(([key, option]: [string, unknown]) => {
-    const nearest = rules.has(key) ? undefined : nearestName(key, names);
+    const nearest = nearestName(key, names);
     const optionRule =
       rules.get(key) ?? (nearest === undefined ? expected : `did you mean "${nearest}"?`);
     return listIgnored(option, optionRule, value, `the option "${path}${key}"`, `${path}${key}.`);

@@ -8,6 +8,7 @@ export { SetWorkload } from './workload/set-workload.js';
 export type { WaitOptions } from './cluster-waiter.js';
 export {
   checkMethodArguments,
+  forgetPrintedWarnings,
   formatArgument,
   warnOfIgnored,
   withArgumentCheck,

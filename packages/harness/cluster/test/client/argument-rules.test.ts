@@ -24,6 +24,7 @@ it.for([
   ['inject', [{ kind: 'kill', node: 'n1', forMs: 5 }], 'the option "forMs": its options are kind'],
   ['inject', [{ kind: 'cut', links, delayMs: 5 }], 'the option "delayMs"'],
   ['inject', [{ kind: 'no-leader', node: 'n1' }], 'the option "node"'],
+  ['status', [null], 'argument 1: null is not an object'],
   ['faults', ['n1'], 'argument 1: it takes none'],
   ['heal', ['n1', 'n2'], 'argument 2: it takes only 1'],
   ['status', [{ pidOf: 'a' }], 'the option "pidOf": the status always has'],
@@ -77,6 +78,18 @@ it('also checks waits, commands, specs and checks', async () => {
   ]);
 });
 
+it.for([
+  ['workload', { add: service.add }, 'read'],
+  ['workload', { read: service.read }, 'add'],
+  ['inject', { kind: 'kil', node: 'n1' }, '"kind" must be'],
+] as const)('leaves the error of %s(%j) to the method', async ([method, argument, message]) => {
+  const { cluster, warnings } = await createMemoryCluster();
+
+  await expect(callUnchecked(cluster, method, argument)).rejects.toThrow(message);
+
+  expect(warnings).toEqual([]);
+});
+
 it('does not warn of options that apply, or that are undefined', async () => {
   const { cluster, warnings } = await createMemoryCluster();
 
@@ -89,6 +102,7 @@ it('does not warn of options that apply, or that are undefined', async () => {
   cluster.workload({ keys: 'lock', api: 'v3', leaseTtlSeconds: 3 });
   cluster.workload({ through: ['n1'], probeTimeoutMs: 1 });
   cluster.workload(service);
+  await cluster.inject({ kind: 'cut', links }, { forMs: 5 });
 
   expect(warnings).toEqual([]);
 });

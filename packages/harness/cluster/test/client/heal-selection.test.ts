@@ -2,6 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { LazyFaultProxy } from '../../src/client/fault-proxy.js';
 import { callUnchecked, createMemoryCluster } from '../support/memory-cluster.js';
+import { testPlan } from '../support/plan.js';
 
 /** Injects the faults 1 to 4: on n1, on the leader n2, on w1, and between the clients and n3. */
 async function createFixture() {
@@ -25,6 +26,7 @@ it.for([
   [{ id: 99 }, [1, 2, 3, 4]],
   ['w1', [1, 2, 4]],
   [{ node: 'w1' }, [1, 2, 4]],
+  [{ id: undefined, node: 'w1' }, [1, 2, 4]],
   ['n1,n3', [2, 3]],
   [{ node: 'n1,w1' }, [2, 4]],
   ['leader', [1, 3, 4]],
@@ -91,6 +93,17 @@ it.for([
   await expect(callUnchecked(cluster, 'heal', selector)).rejects.toThrow(message);
 
   expect(listIds()).toEqual([1, 2, 3, 4]);
+});
+
+it('takes `all` for a name if a node has it', async () => {
+  const { nodes } = testPlan({ central: 2 });
+  const renamed = nodes.map((node, i) => (i === 0 ? { ...node, name: 'all' } : node));
+  const { cluster, listSpecs } = await createMemoryCluster({ nodes: renamed });
+  await cluster.pause(['all', 'n2']);
+
+  await cluster.heal('all');
+
+  expect(listSpecs()).toEqual([{ kind: 'pause', node: 'n2' }]);
 });
 
 it('accepts the ID of its own fault after the fault has expired', async () => {

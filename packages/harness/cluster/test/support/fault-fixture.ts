@@ -53,11 +53,17 @@ export async function createFaultFixture(overrides: Partial<ClusterPlan> = {}) {
   const plan = { ...basePlan, ...overrides };
   Object.assign(runtime, { kind: plan.runtime });
   const events: ClusterEventData[] = [];
+  const startedAt = clock.wallTime();
+  /** In milliseconds since the fixture was created. */
+  const eventTimes: number[] = [];
   const controller = new Controller({
     plan,
     runtime,
     writePlan: () => undefined,
-    recordEvent: (event) => events.push(event),
+    recordEvent(event, at = clock.wallTime()) {
+      events.push(event);
+      eventTimes.push(at - startedAt);
+    },
     clock,
     prng: seededPrng(1),
     logger: log,
@@ -71,6 +77,7 @@ export async function createFaultFixture(overrides: Partial<ClusterPlan> = {}) {
     log,
     plan,
     events,
+    eventTimes,
     controller,
     faults: controller.faults,
     node: (name: string) => nodes.get(name)!,

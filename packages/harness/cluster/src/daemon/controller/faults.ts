@@ -507,7 +507,6 @@ export class FaultManager {
 
   async #verify(id: number, spec: Fault): Promise<void> {
     const links = spec.kind === 'no-leader' ? this.#affectedLinks(spec) : blockedLinks(spec);
-    if (links.length === 0) return;
     const { runtime } = this.#options;
     const probes = await Promise.all(links.map((link) => runtime.probeLink(link)));
     const passingLinks = links.filter((_, i) => probes[i] === 'passes');

@@ -3,11 +3,12 @@ import { linksBetween } from '@corral/check';
 import type { Fault } from '@corral/check';
 import { ClusterError } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { healthyLinkRule } from '../../../src/model/runtime/runtime.js';
 import { ClientProxies } from '../../../src/nodes/client-proxy/client-proxies.js';
 import { createFaultFixture } from '../../support/fault-fixture.js';
 import type { FaultFixture } from '../../support/fault-fixture.js';
+import { testPlan } from '../../support/plan.js';
 
 const cut = { kind: 'cut', links: [{ from: 'n1', to: 'n2' }] } as const;
 const reject = (message: string) => () => Promise.reject(new Error(message));
@@ -126,6 +127,38 @@ describe('a fault whose injection fails', () => {
     expect([faults.list(), node('n1').state]).toEqual([[], 'running']);
   });
 
+  it.for([{ healed: ['n1'] }, { healed: ['n1', 'n2'] }])(
+    'does not heal $healed again if that happened meanwhile',
+    async ({ healed }) => {
+      const fixture = await createFaultFixture();
+      const { faults, clock, node } = fixture;
+      node('n1').machine.loseUnsyncedData = () => clock.sleep(10).then(reject('no journal'));
+      const start = vi.spyOn(node('n1'), 'start');
+      const injection = faults.inject({ kind: 'power-loss', node: 'n1,n2' }, 1_000);
+      const failure = expect(injection).rejects.toThrow(/^no journal$/);
+      await clock.advance(1);
+
+      await Promise.all([
+        ...healed.map((name) => faults.healNode(name)),
+        clock.advance(9),
+        failure,
+      ]);
+
+      expect(start).toHaveBeenCalledOnce();
+      expect(fixture.events.map(({ kind }) => kind)).toEqual(['fault', 'healed', 'healed']);
+    },
+  );
+
+  it('records no healing if it took down no running node', async () => {
+    const { faults, node, events } = await createFaultFixture();
+    await faults.inject({ kind: 'pause', node: 'n1' }, 0);
+    node('n2').kill = reject('not permitted');
+
+    await expect(faults.inject({ kind: 'kill', node: 'n1,n2' }, 0)).rejects.toThrow('permitted');
+
+    expect(events.at(-1)).toEqual({ kind: 'fault', fault: 2, spec: { kind: 'kill', node: 'n1' } });
+  });
+
   it('stays listed for a node that was down before, or that does not start', async () => {
     const { faults, node, states, listSpecs } = await createFaultFixture();
     await faults.inject({ kind: 'pause', node: 'n1' }, 0);
@@ -138,6 +171,55 @@ describe('a fault whose injection fails', () => {
 
     expect(listSpecs()).toEqual([{ kind: 'kill', node: 'n1,n2' }]);
     expect(states()).toBe('killed killed running running');
+  });
+});
+
+describe('a fault that is rejected or has no effect', () => {
+  it.for([
+    { spec: { kind: 'pause', node: 'n1,n3' }, message: 'cannot pause n1,n3: n3 is killed' },
+    { spec: { kind: 'pause', node: 'n3' }, message: /^n3 is killed/ },
+    { spec: { kind: 'kill', node: 'n1', unit: 'a.service' }, message: 'takes no duration' },
+  ] as const)('leaves no trace after "$message"', async ({ spec, message }) => {
+    const { faults, node, events } = await createFaultFixture();
+    await node('n3').kill();
+
+    await expect(faults.inject(spec, 1)).rejects.toThrow(message);
+
+    expect(events).toEqual([]);
+  });
+
+  it('records no event for a `no-leader` fault on a single member', async () => {
+    const { faults, events } = await createFaultFixture(testPlan());
+
+    await expect(faults.inject({ kind: 'no-leader' }, 0)).rejects.toThrow('only one central node');
+
+    expect(events).toEqual([]);
+  });
+
+  it('records no event for the kill of a unit that failed everywhere', async () => {
+    const { faults, node, events } = await createFaultFixture();
+    const [target] = await node('n1').unitFaults.listTargets();
+    node('n1').unitFaults.listTargets = () => Promise.resolve([{ ...target!, kill: reject('no') }]);
+
+    await expect(faults.inject({ kind: 'kill', node: 'n1', unit: 'a.service' }, 0)).rejects.toThrow(
+      /^no$/,
+    );
+
+    expect(events).toEqual([]);
+  });
+
+  it('verifies that a `no-leader` fault has cut the links', async () => {
+    const { faults, runtime } = await createFaultFixture();
+    runtime.ineffectiveLinks.add('n1>n2').add('n2>n1');
+
+    await expect(faults.inject({ kind: 'no-leader' }, 0)).rejects.toThrow('had no effect');
+  });
+
+  it('says so if it was healed while it was verified', async () => {
+    const { faults, runtime } = await createFaultFixture();
+    runtime.probeLink = () => faults.healAll().then(() => 'passes');
+
+    await expect(faults.inject(cut, 0)).rejects.toThrow('healed before it could be verified');
   });
 });
 
@@ -203,6 +285,35 @@ describe('a fault that cannot be healed', () => {
     await expect(controller.reset(new AbortController().signal)).rejects.toThrow('cannot clear');
 
     expect([listSpecs(), states()]).toEqual([[cut], 'running running running running']);
+  });
+
+  it('keeps its expiry if only one of its nodes fails to heal', async () => {
+    const { faults, node } = await createFaultFixture();
+    const { until } = await faults.inject({ kind: 'kill', node: 'n1,n2' }, 1_000);
+    node('n1').startError = new Error('cannot start');
+
+    await expect(faults.healNode('n1')).rejects.toThrow('cannot start');
+
+    expect(faults.list()).toMatchObject([{ spec: { node: 'n2,n1' }, until }]);
+  });
+
+  it('is only logged when its node is removed', async () => {
+    const fixture = await createFaultFixture();
+    await fixture.faults.inject({ kind: 'kill', node: 'w1' }, 0);
+    await fixture.faults.inject(cut, 0);
+    breakLinks(fixture, 'n1');
+
+    await fixture.faults.releaseLinks('n1');
+
+    expect(fixture.log.lines).toMatchObject([{ fields: { node: 'n1', error: 'cannot clear' } }]);
+  });
+
+  it('does not fail the healing of a node that it spares', async () => {
+    const fixture = await createFaultFixture();
+    await fixture.faults.inject({ kind: 'cut', links: linksBetween(['n1', 'n3'], ['n2']) }, 0);
+    breakLinks(fixture, 'n1');
+
+    await expect(fixture.faults.healNode('n3')).resolves.toBeUndefined();
   });
 
   it('keeps its place in the list, loses its expiry, and heals once the cause is gone', async () => {

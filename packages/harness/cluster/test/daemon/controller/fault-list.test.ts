@@ -6,6 +6,7 @@ import { getAffectedNodes } from '@corral/check/faults';
 import { hasErrorCode, seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
+import type { InspectOptions } from '../../../src/model/runtime/runtime.js';
 import { createFaultFixture, unitNames } from '../../support/fault-fixture.js';
 import type { FaultFixture } from '../../support/fault-fixture.js';
 
@@ -73,6 +74,26 @@ describe('the pause of a unit', () => {
     expect(clock.pendingTimers).toBe(0);
     await faults.inject({ ...pauseA, node: 'n1' }, 0);
     expect(clock.pendingTimers).toBe(0);
+  });
+
+  it('can be healed while its check hangs, as on a paused node', async () => {
+    const { faults, clock, node } = await createFaultFixture();
+    await faults.inject(pauseA, 0);
+    node('w1').unitFaults.hasEnded = () => clock.sleep(60_000).then(() => false);
+    await clock.advance(1_000);
+
+    await faults.heal(1);
+
+    expect([...node('w1').unitFaults.paused]).toEqual([]);
+  });
+
+  it('is rejected on a node that has only just gone down', async () => {
+    const { faults, node } = await createFaultFixture();
+    const cached = await node('w1').inspect();
+    node('w1').inspect = (options?: InspectOptions) =>
+      Promise.resolve(options?.fresh === true ? { ...cached, state: 'killed' } : cached);
+
+    await expect(faults.inject(pauseA, 0)).rejects.toThrow('the node is killed');
   });
 
   it('is no longer watched once it is healed', async () => {
