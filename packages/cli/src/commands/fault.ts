@@ -8,6 +8,7 @@ import {
   withExternalVoters,
   requireRelayedLinks,
 } from '@corral/cluster';
+import { currentClientPorts } from '@corral/cluster/internal';
 import type { Cluster, ClusterStatus, FaultOptions, NodeStatus } from '@corral/cluster';
 import { escapeControls, systemClock } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
@@ -195,10 +196,12 @@ function warnOfUnaffectedAddresses(
   links: readonly DirectedLink[],
   context: Context,
 ): void {
-  const involvesClient = listClientPeers(links).length > 0;
+  const peers = listClientPeers(links);
+  const hitsEtcd = cluster.plan.nodes.some(
+    (peer) => peers.includes(peer.name) && currentClientPorts(peer).length > 0,
+  );
   const [node] = cluster.plan.nodes;
-  if (!involvesClient || cluster.plan.runtime !== 'docker' || node?.proxyPorts !== undefined)
-    return;
+  if (!hitsEtcd || cluster.plan.runtime !== 'docker' || node?.proxyPorts !== undefined) return;
   const example = node?.address ?? '';
   printErr(
     context,

@@ -14,6 +14,7 @@ import { writeStoppedCluster } from '../stopped-cluster.js';
 type HealTarget = { readonly id?: number; readonly node?: string };
 
 const names = ['n1', 'n2', 'n3', 'w1'];
+const memberConfig = '#cloud-config\ncoreos:\n  etcd2:\n    name: member\n';
 
 /** The leader is the first member without a fault, and elections take no time. */
 class FakeDaemon {
@@ -121,6 +122,7 @@ function createFixture(planOverrides: Partial<ClusterPlan> = {}) {
     ...plan.nodes[0],
     name,
     role: name === 'w1' ? 'worker' : 'central',
+    ...(name !== 'w1' && { cloudConfig: { file: 'member.yaml', text: memberConfig } }),
   }));
   writeFileSync(planFile, JSON.stringify({ ...plan, runtime: 'process', nodes, ...planOverrides }));
   const daemon = new FakeDaemon();
@@ -550,6 +552,7 @@ it.for([
   ['docker', 'refuse client:n1', true],
   ['docker', 'isolate client', true],
   ['docker', 'refuse n2:n1', false],
+  ['docker', 'refuse client:w1', false],
   ['process', 'refuse client:n1', false],
 ] as const)(
   'on %s nodes, `%s` warns of unaffected addresses: %s',
