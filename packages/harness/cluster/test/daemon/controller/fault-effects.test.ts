@@ -80,6 +80,7 @@ it('compounds packet losses, and neither limits the rate nor resets connections'
   const { faults, runtime } = await createFaultFixture({ runtime: 'docker' });
 
   await faults.inject({ kind: 'drop', links, lossRatio: 0.5 }, 0);
+  expect(runtime.rules.get('n1>n2')?.lossRatio).toBe(0.5);
   await faults.inject({ kind: 'drop', links, lossRatio: 0.25 }, 0);
 
   expect(runtime.rules.get('n1>n2')).toEqual({ ...healthyLinkRule, lossRatio: 0.625 });
