@@ -476,10 +476,10 @@ export class Cluster extends FaultShorthands {
 
   /**
    * Heals some faults, or the faults of some nodes. Killed nodes are restarted and paused nodes
-   * resume. Without an argument, heals all faults, including those of `failNext`. Throws ClusterError,
-   * and heals nothing, if the argument is undefined or names no fault or node.
+   * resume. Without an argument, heals all faults, including those of `failNext`. So does `undefined`,
+   * with a warning. Throws ClusterError, and heals nothing, if the argument names no fault or node.
    */
-  async heal(...args: readonly [selector?: HealSelector]): Promise<ClusterStatus> {
+  async heal(...args: readonly [selector?: HealSelector | undefined]): Promise<ClusterStatus> {
     const targets = await resolveHealTargets(args.length === 0 ? {} : args[0], {
       plan: () => this.plan,
       resolveNames: (nodes) => this.#namesOf(nodes),

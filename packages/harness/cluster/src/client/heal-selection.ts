@@ -1,5 +1,6 @@
 // Reads the argument of `Cluster.heal`. An argument that names nothing is an error, because healing
-// everything instead would let a test pass without the faults that it meant to keep.
+// everything instead would let a test pass without the faults that it meant to keep. The exception is an
+// undefined target: released programs pass it to heal everything, so it only causes a warning.
 import type { FaultRecord } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
 import { formatArgument, warnOfIgnored } from '@corral/check/internal';
@@ -9,7 +10,7 @@ import type { HealTarget } from '../model/runtime/runtime.js';
 import type { NodeStatus } from '../model/status/status.js';
 
 /** A fault or its ID, or nodes as for `corral fault heal`, such as `w1`, `n1,n2`, `leader` or `client`. */
-type Selector = HealTarget | FaultRecord | number | string | Pick<NodeStatus, 'name'> | undefined;
+type Selector = HealTarget | FaultRecord | number | string | Pick<NodeStatus, 'name'>;
 
 export type HealSelector = Selector | readonly Selector[];
 
@@ -28,6 +29,7 @@ export async function resolveHealTargets(
   selector: unknown,
   context: HealContext,
 ): Promise<readonly HealTarget[]> {
+  if (selector === undefined) return [selectAllWithWarning(selector)];
   const selectors: readonly unknown[] = Array.isArray(selector) ? selector : [selector];
   const targets = await Promise.all(selectors.map((item) => toTarget(item, context)));
   if (targets.some(({ id, node }) => id === undefined && node === undefined)) return [{}];
@@ -65,8 +67,8 @@ function readObject(selector: unknown): HealTarget {
   const keys = Object.keys(fields);
   if (id === undefined && node === undefined) {
     if (typeof name === 'string') return { node: name };
-    // `{ id: fault?.id }` means one fault, whereas `{ id, node }` passes on an optional selection.
-    if (['', 'id,node'].includes(keys.sort().join())) return {};
+    if (keys.length === 0) return {};
+    if (keys.every((key) => key === 'id' || key === 'node')) return selectAllWithWarning(selector);
   }
   const target = Number.isSafeInteger(id)
     ? { id: Number(id) }
@@ -77,6 +79,13 @@ function readObject(selector: unknown): HealTarget {
   for (const key of isFaultRecord ? [] : ignored)
     warnOfIgnored('cluster.heal()', `the option "${key}": it takes either "id" or "node"`);
   return target;
+}
+
+/** The caller may have meant one fault, as in `heal(fault?.id)`. */
+function selectAllWithWarning(selector: unknown): HealTarget {
+  const what = `${formatArgument(selector)}, which names no fault, and heals all faults; if you mean that, call heal() without an argument`;
+  warnOfIgnored('cluster.heal()', what);
+  return {};
 }
 
 function createSelectorError(selector: unknown): ClusterError {

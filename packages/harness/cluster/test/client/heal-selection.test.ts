@@ -57,26 +57,38 @@ it('accepts what other methods return: a fault, a node, and the list of faults',
   expect(nodes.filter(({ state }) => state !== 'running')).toEqual([]);
 });
 
-it.for([[[]], [[{}]], [['all']], [[{ id: undefined, node: undefined }]], [[[1, 'all']]]])(
+it.for([[[]], [[{}]], [['all']], [[[1, 'all']]]])(
   'heals all faults, and those of requests, with the arguments %j',
   async ([args = []]) => {
-    const { cluster, listIds, healRequests } = await createFixture();
+    const { cluster, listIds, healRequests, warnings } = await createFixture();
 
     await callUnchecked(cluster, 'heal', ...args);
 
-    expect(listIds()).toEqual([]);
+    expect([...listIds(), ...warnings]).toEqual([]);
     expect(healRequests).toHaveBeenCalledOnce();
   },
 );
 
 it.for([
-  [undefined, 'cannot heal undefined: expected a fault'],
-  [null, 'cannot heal null'],
+  [undefined],
+  [{ id: undefined }],
+  [{ node: undefined }],
+  [{ id: undefined, node: undefined }],
+])('heals all faults for the released argument %o, but warns', async ([selector]) => {
+  const { cluster, listIds, warnings } = await createFixture();
+
+  await callUnchecked(cluster, 'heal', selector);
+
+  expect(listIds()).toEqual([]);
+  expect(warnings).toEqual([expect.stringContaining('names no fault, and heals all faults')]);
+});
+
+it.for([
+  [null, 'cannot heal null: expected a fault'],
   [true, 'cannot heal true'],
   [NaN, 'cannot heal NaN'],
   [-1, 'cannot heal -1'],
-  [{ id: undefined }, 'cannot heal { id: undefined }'],
-  [{ node: undefined }, 'cannot heal { node: undefined }'],
+  [{ id: undefined, nodes: 'w1' }, 'cannot heal { id: undefined, nodes'],
   [{ id: NaN }, 'cannot heal { id: NaN }'],
   [{ id: 'w1', node: 'w1' }, "cannot heal { id: 'w1'"],
   [{ nodes: 'w1' }, "cannot heal { nodes: 'w1' }"],
