@@ -1,9 +1,6 @@
 // Collects and reports the errors of injecting and healing faults, so that one failure hides no other.
 import { ClusterError, errorMessage } from '@corral/kit';
 import { attachSuggestions } from '@corral/kit/internal';
-import type { FaultRecord } from '@corral/check';
-import { formatFaultLabel } from '../../model/events/describe-fault.js';
-import { nameFlag } from '../../model/status/missing-nodes.js';
 
 export async function listErrors(tasks: readonly Promise<unknown>[]): Promise<readonly unknown[]> {
   const results = await Promise.allSettled(tasks);
@@ -28,21 +25,6 @@ export function withRollbackErrors(error: unknown, rollbackErrors: readonly unkn
     rollbackErrors.map(
       (cause) => `the rollback failed too, so part of the fault may remain: ${errorMessage(cause)}`,
     ),
-  );
-}
-
-export function createAbandonedError(
-  { id, spec }: FaultRecord,
-  cause: unknown,
-  cluster: string,
-): ClusterError {
-  return new ClusterError(
-    'E_FAILED',
-    `fault ${id} (${formatFaultLabel(spec)}) failed to heal again, and is no longer listed, although its effect may remain: ${errorMessage(cause)}`,
-    {
-      cause,
-      remedies: [`corral stop${nameFlag(cluster)} && corral start${nameFlag(cluster)}`],
-    },
   );
 }
 

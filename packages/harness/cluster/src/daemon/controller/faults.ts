@@ -28,13 +28,7 @@ import type { ReachFacts } from '../../model/reach/reach.js';
 import { healthyLinkRule, publishedEndpoint } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 import { requireAvailable, requireClientTraffic } from './fault-availability.js';
-import {
-  createAbandonedError,
-  listErrors,
-  throwAll,
-  waitForAll,
-  withRollbackErrors,
-} from './fault-errors.js';
+import { listErrors, throwAll, waitForAll, withRollbackErrors } from './fault-errors.js';
 import { MachineFaults, listMachineFaults } from './machine-faults.js';
 import type { MachineFaultsOptions } from './machine-faults.js';
 import { collectNodeFacts } from './reach-facts.js';
@@ -46,7 +40,6 @@ type ActiveFault = {
   readonly at: number;
   readonly facts: ReachFacts;
   timer: Timer | undefined;
-  readonly hasFailedToHeal?: true;
 };
 
 export type FaultManagerOptions = {
@@ -144,7 +137,7 @@ export class FaultManager {
    * verify that. A one-shot fault gets no ID. If `forMs` is positive, the fault heals
    * that long after it took effect, but not before the verification ends. Throws ClusterError
    * E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE, and E_FAILED if traffic still passes. A fault that
-   * fails is rolled back.
+   * fails is rolled back, and stays listed only if the rollback fails too.
    */
   async inject(request: FaultSpec, forMs: number): Promise<FaultRecord | OneShotResult> {
     const { runtime, clock } = this.#options;
@@ -176,10 +169,7 @@ export class FaultManager {
       await this.#verify(record.id, spec);
       return this.#healAfter(record, forMs, activeSince);
     } catch (error) {
-      const rollbackErrors = await listErrors([this.heal(record.id)]);
-      // The rollback usually fails for the same reason as the injection, which then had no effect.
-      this.#deactivate(record.id);
-      throw withRollbackErrors(error, rollbackErrors);
+      throw withRollbackErrors(error, await listErrors([this.heal(record.id)]));
     }
   }
 
@@ -203,19 +193,9 @@ export class FaultManager {
     }
   }
 
-  /**
-   * Heals every fault that can be healed, and then throws the errors of the others. A fault that has
-   * failed to heal before is dropped if it fails again, so that it cannot fail every later call.
-   */
-  async healAll(): Promise<void> {
-    const healings = [...this.#active.values()].map(({ record, hasFailedToHeal }) =>
-      this.heal(record.id).catch((error: unknown) => {
-        if (hasFailedToHeal !== true) throw error;
-        this.#deactivate(record.id);
-        throw createAbandonedError(record, error, this.#options.getPlan().name);
-      }),
-    );
-    await waitForAll(healings);
+  /** Heals every fault that can be healed, and then throws the errors of the others. */
+  healAll(): Promise<void> {
+    return waitForAll(this.list().map(({ id }) => this.heal(id)));
   }
 
   /** Heals the faults on a node and on its links. */
@@ -464,7 +444,6 @@ export class FaultManager {
       at: this.#options.clock.wallTime(),
       facts,
       timer: previous?.timer,
-      hasFailedToHeal: true,
     });
     this.#options.recordEvent?.({ kind: 'fault', fault: id, spec });
   }

@@ -77,7 +77,7 @@ describe('a fault on `client` for a worker without etcd', () => {
 });
 
 describe('a fault whose injection fails', () => {
-  it('is not listed even if its rollback fails too, and reports both errors', async () => {
+  it('stays listed if its rollback fails too, and reports both errors', async () => {
     const fixture = await createFaultFixture();
     const { faults, runtime } = fixture;
     breakLinks(fixture, 'n1');
@@ -86,13 +86,13 @@ describe('a fault whose injection fails', () => {
       faults.inject({ kind: 'cut', links: linksBetween(['n1'], ['n2']) }, 0),
     ).rejects.toThrow(/^cannot set\nthe rollback failed too, .*: cannot clear$/);
 
-    expect(faults.list()).toEqual([]);
+    expect(faults.list()).toMatchObject([{ spec: { kind: 'cut' } }]);
     expect(runtime.rules.get('n2>n1')).toEqual(healthyLinkRule);
   });
 
   it('is rolled back on the nodes whose clock it has shifted', async () => {
     const { faults, node } = await createFaultFixture();
-    node('n2').machine.setRule = reject('read-only');
+    vi.spyOn(node('n2').machine, 'setRule').mockRejectedValueOnce(new Error('read-only'));
 
     await expect(faults.inject({ kind: 'clock', node: 'n1,n2', offsetMs: 5 }, 0)).rejects.toThrow(
       'read-only',
@@ -245,7 +245,7 @@ describe('a fault that cannot be healed', () => {
     },
   ];
 
-  it.for(cases)('fails only two calls, and spares the other faults: $spec', async (testCase) => {
+  it.for(cases)('stays listed, and lets the other faults heal: $spec', async (testCase) => {
     const fixture = await createFaultFixture();
     const { controller, node, listSpecs } = fixture;
     await controller.inject(testCase.spec, 0);
@@ -255,9 +255,8 @@ describe('a fault that cannot be healed', () => {
     await expect(controller.heal({})).rejects.toThrow(/^cannot/);
     expect([listSpecs(), node('w1').state]).toEqual([[testCase.spec], 'running']);
 
-    await expect(controller.heal({})).rejects.toThrow(/^fault 1 .* effect may remain: cannot/);
-    expect(listSpecs()).toEqual([]);
-    await controller.heal({});
+    await expect(controller.heal({})).rejects.toThrow(/^cannot/);
+    expect(listSpecs()).toEqual([testCase.spec]);
   });
 
   it('is reported beside the others, with the code and remedies of the first', async () => {
