@@ -141,6 +141,12 @@ describe('the matchers', () => {
     );
   });
 
+  it('name the key that is not linearizable', () => {
+    expect(() => linearizable(expect(withRead(oneWrite, '1', notFound)))).toThrow(
+      'linearizable, but 1: ',
+    );
+  });
+
   it('keep both reports of an assertion that fails twice', () => {
     const assertion = expect(twoAdds);
 

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { History } from '@corral/history-checker';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { RunnerTestCase } from 'vitest';
-import { locateTestResults } from '../../src/check/test-location.js';
+import { locateTestResults, seed } from '../../src/check/test-location.js';
 import { openTestResults, toHeadline } from '../../src/check/test-results.js';
 import { appendToError, findTestOf, trackWorkloads } from '../../src/check/test-workloads.js';
 import { announceStart } from '../../src/workload/started-workloads.js';
@@ -108,11 +108,14 @@ describe('a failed test', () => {
 
     await workloads.save();
     await workloads.save(fixtureError);
+    const laterError = { message: 'later' };
+    await test.end(laterError);
 
     expect(fixtureError.message).toMatch(
       /^violated\n {2}report .*\n {2}history .*\n {2}reproduce .*$/,
     );
     expect(await test.fail(fixtureError)).toEqual(['unsaved,halted,events']);
+    expect(laterError.message).toBe('later');
   });
 
   it.for([
@@ -135,6 +138,39 @@ describe('a failed test', () => {
     );
 
     expect(test.result.errors.at(-1)?.message).toMatch(expected);
+  });
+
+  it('ignores the errors of its earlier attempts', async () => {
+    const test = new FakeTest();
+    await test.end({ message: 'first attempt' });
+    const { history } = startWorkload('retry', test.start());
+
+    expect(trackWorkloads(test.task).errors).toEqual([]);
+    expect(findTestOf(history, undefined)).toBe(test);
+  });
+
+  it('owns the workloads that it starts on a cluster of its own', ({ task }) => {
+    expect(findTestOf(startWorkload('own', {}).history, undefined)).toBe(task);
+  });
+
+  it('recognizes the cluster of its fixture among concurrent tests', ({ task }) => {
+    const [test, other, cluster] = [new FakeTest(), new FakeTest(), {}];
+    Object.assign(test.context, { cluster });
+    test.start();
+    other.start();
+
+    Object.assign(task, { concurrent: true });
+    const { history } = startWorkload('own', cluster);
+    Object.assign(task, { concurrent: undefined });
+
+    expect(findTestOf(history, undefined)).toBe(test);
+  });
+
+  it('replaces the report of a failure with the same key', () => {
+    const results = openTestResults(new FakeTest().task);
+    const save = (): string => results.save({ operations: [], marks: [] }, { message: '', key: 1 });
+
+    expect(save()).toBe(save());
   });
 
   it('replaces the reports of earlier runs, but not those of earlier attempts', async () => {
@@ -171,7 +207,7 @@ describe('a failed test', () => {
     expect(
       await readReports(test.result.errors.map(({ message }) => message).join('\n')),
     ).toMatchObject([
-      { path: join(dir, 'timeline.html'), meta: { testFailure: 'first' } },
+      { path: join(dir, 'timeline.html'), meta: { seed, testFailure: 'first' } },
       { path: join(dir, 'attempt-2/timeline.html'), meta: { testFailure: 'second' } },
     ]);
     expect(

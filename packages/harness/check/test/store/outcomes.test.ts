@@ -79,6 +79,43 @@ describe.for([
     expect(outcomes).toEqual(steps.map(([, expected]) => expected));
   });
 
+  it('compares with the exact index of a write, and reports the replaced version', async () => {
+    const client = connect(api, (await startStore()).url);
+    const perform = async (action: Action) => {
+      const { outcome } = await client.perform('/d/k', action);
+      return outcome.kind === 'ok' ? outcome : undefined;
+    };
+
+    const created = (await perform({ kind: 'create', value: 'a' }))?.node;
+    const swapped = await perform({
+      kind: 'compareAndSwap',
+      value: 'b',
+      previous: { modifiedIndex: created?.modifiedIndex ?? 99 },
+    });
+    const deleted = await perform({
+      kind: 'compareAndDelete',
+      previous: { modifiedIndex: swapped?.node?.modifiedIndex ?? 99 },
+    });
+
+    expect(swapped).toMatchObject({ previous: created, node: { value: 'b' } });
+    expect(deleted).toMatchObject({ previous: swapped?.node, node: undefined });
+    expect((await client.list('/d', 60_000)).keys.size).toBe(0);
+  });
+
+  it('hashes different contents differently, each with its index', async () => {
+    const client = connect(api, (await startStore()).url);
+    const firstIndex = api === 'v2' ? 0 : 1;
+
+    const digests = [await client.content('/d')];
+    for (const value of ['a', 'b']) {
+      await client.perform('/d/k', { kind: 'set', value });
+      digests.push(await client.content('/d'));
+    }
+
+    expect(new Set(digests.map(({ hash }) => hash)).size).toBe(3);
+    expect(digests.map(({ index }) => index - firstIndex)).toEqual([0, 1, 2]);
+  });
+
   it('records the indexes and the endpoint of each response', async () => {
     const { url } = await startStore();
     const client = connect(api, url);
@@ -154,4 +191,77 @@ describe.for([
       api === 'v2' ? request.includes('quorum=true') : !request.includes('"serializable":true');
     expect(requests.map(isLinearizable)).toEqual([true, true, false, false]);
   });
+});
+
+it('the v2 client takes an error with status 500 for an unknown outcome, and a missing directory for removed', async () => {
+  const failing = await serve(500, {
+    errorCode: 300,
+    message: 'failed',
+    cause: 'etcdserver: request timed out',
+    index: 1,
+  });
+  const empty = await serve(404, { errorCode: 100, message: '', index: 1 });
+
+  await connect('v2', empty.url).remove('/d');
+  await connect('v2', empty.url).first('/d');
+
+  expect((await connect('v2', failing.url).perform('/k', write)).outcome.kind).toBe('unknown');
+  expect(empty.requests).toEqual([
+    expect.stringContaining('recursive=true'),
+    expect.stringMatching(/^(?=.*quorum=true)(?=.*sorted=true)/),
+  ]);
+});
+
+it('the v2 client learns the key of an entry from the response, and lists no directories', async () => {
+  const node = { key: '/d/7', value: 'a', modifiedIndex: 7, createdIndex: 7 };
+  const { url } = await serve(200, {
+    action: 'create',
+    node: { ...node, nodes: [node, { key: '/d/sub', dir: true }] },
+  });
+  const client = connect('v2', url);
+
+  expect(await client.enqueue('/d', 'a')).toMatchObject({ key: '/d/7', outcome: { kind: 'ok' } });
+  expect([...(await client.list('/d', 60_000)).keys.keys()]).toEqual(['/d/7']);
+});
+
+it.for([false, true])(
+  'with writesPairs %s, the v3 client lists only the key that was set',
+  async (writesPairs) => {
+    const store = await FakeGateway.start();
+    const client = storeApis.v3.connect({ endpoints: [store.url], writesPairs });
+    onTestFinished(() => client.close());
+
+    await client.perform('/d/k', write);
+    const { outcome } = await client.perform('/d/k', { kind: 'set', value: '2' });
+
+    expect(outcome).toMatchObject({
+      previous: { value: '1' },
+      node: { value: '2', modifiedIndex: store.revision },
+    });
+    expect(store.keys.size).toBe(writesPairs ? 2 : 1);
+    expect([...(await client.list('/d', 60_000)).keys.keys()]).toEqual(['/d/k']);
+  },
+);
+
+it('the v3 client requests the version that each write replaces', async () => {
+  const { url, requests } = await serve(200, { header: { revision: '1' } });
+  const client = storeApis.v3.connect({ endpoints: [url], writesPairs: true });
+  onTestFinished(() => client.close());
+
+  await connect('v3', url).perform('/k', write);
+  for (const action of [
+    write,
+    { kind: 'delete' },
+    { kind: 'update', value: '' },
+    { kind: 'compareAndDelete', previous: {} },
+  ] as const)
+    await client.perform('/k', action);
+
+  expect(requests.map((request) => /"prev_?kv":true/i.test(request))).toEqual([
+    true,
+    true,
+    true,
+    true,
+    true,
+  ]);
 });
