@@ -4,7 +4,7 @@ import { classify } from '../../src/classifier/classify.js';
 import type { Assessment } from '../../src/classifier/classify.js';
 import type { Category } from '../../src/classifier/outcome.js';
 import { skipCheck } from '../../src/classifier/rule.js';
-import type { Evidence, Rule } from '../../src/classifier/rule.js';
+import type { Diagnosis, Evidence, Rule } from '../../src/classifier/rule.js';
 import type { TestRun } from '../../src/index.js';
 import { parseRun } from '../support/runs.js';
 import { refusePut } from '../support/simulated-search.js';
@@ -142,10 +142,145 @@ describe('a rule that lacks its evidence', () => {
     });
   });
 
+  it('is not listed if an earlier rule decides, and a rule that does not apply is no skip', () => {
+    const rules = [{ name: 'none', check: () => undefined }, createRule('to-review'), ...skipping];
+
+    expect(assess(passed, rules).outcome.classification).toMatchObject({
+      evidence: 'always-to-review',
+      skippedChecks: undefined,
+    });
+  });
+
   it('does not hide a failed test', () => {
     expect(assess(failed, skipping).outcome.classification).toMatchObject({
       rank: 'finding',
       evidence: 'test-failed',
     });
+  });
+});
+
+function diagnosing(diagnosis: Partial<Diagnosis>): readonly Rule[] {
+  return [{ name: 'rule', check: () => ({ category: 'to-review', message: '', ...diagnosis }) }];
+}
+
+it.each(['skipped', 'not-run'] as const)(
+  'does not excuse a failed run whose test is reported as %s',
+  (status) => {
+    expect(assess({ ...failed, result: { status } }, []).outcome.classification.rank).toBe(
+      'finding',
+    );
+  },
+);
+
+describe('a run that passed', () => {
+  it('counts its repetitions as tries unless they were held, and has no failures if it survived', () => {
+    const repetitions = [passed, passed, { ...passed, isHeld: true }];
+
+    expect(assess(passed, [], { repetitions }).outcome).toMatchObject({
+      tries: 3,
+      failed: 0,
+      plainTries: 4,
+      plainFailed: 0,
+    });
+  });
+
+  it('is confirmed by its rule alone, which counts the occurrences and picks the run to show', () => {
+    const run = { ...passed };
+
+    expect(assess(passed, diagnosing({})).outcome).toMatchObject({
+      verdict: 'broken',
+      failed: 1,
+      shown: passed,
+    });
+    const { outcome } = assess(passed, diagnosing({ occurrences: 2, run }));
+    expect(outcome.failed).toBe(2);
+    expect(outcome.shown).toBe(run);
+  });
+
+  it('is not confirmed while its rule needs another run', () => {
+    const next = { purpose: 'control' } as const;
+
+    expect(assess(passed, diagnosing({ next }))).toMatchObject({
+      outcome: { verdict: 'unclear' },
+      next,
+    });
+  });
+});
+
+describe('a run that failed', () => {
+  const refinement = { purpose: 'probe', fault } as const;
+
+  it('needs no repetition if its rule has proven the bug', () => {
+    expect(assess(failed, diagnosing({ isProven: true }))).toMatchObject({
+      outcome: { verdict: 'broken' },
+      next: undefined,
+    });
+  });
+
+  it('is only reproduced by a repetition that fails in a reportable way', () => {
+    const harmless = { ...failed, code: 2 };
+    const check: Rule['check'] = ({ run }) => ({
+      category: run === harmless ? 'passed-up' : 'finding',
+      message: '',
+    });
+
+    expect(
+      assess(failed, [{ name: 'rule', check }], { repetitions: [failed, passed, harmless] })
+        .outcome,
+    ).toMatchObject({ tries: 4, failed: 2 });
+  });
+
+  it('gives the rules only the held runs when they classify a repetition', () => {
+    const held = { ...failed, isHeld: true };
+    const check: Rule['check'] = ({ run, repetitions }) => {
+      const isReportable = run === failed || (repetitions.length === 1 && repetitions[0] === held);
+      return { category: isReportable ? 'finding' : 'expected', message: '' };
+    };
+    const repetitions = [{ ...failed }, held, { ...failed }];
+
+    expect(assess(failed, [{ name: 'rule', check }], { repetitions }).outcome.failed).toBe(3);
+  });
+
+  it.each([
+    [false, 3],
+    [true, 2],
+  ])('with isStrict %s, has %i tries after a plain and a paused repetition', (isStrict, tries) => {
+    const repetitions = [failed, { ...failed, pause: { afterWrites: 0, quietMs: 1 } }];
+
+    expect(assess(failed, [], { repetitions, isStrict }).outcome.tries).toBe(tries);
+  });
+
+  it('gets the run that refines its rule only once it is confirmed', () => {
+    const rules = diagnosing({ refinement });
+
+    expect(assess(failed, rules).next).toEqual({ purpose: 'repetition' });
+    expect(assess(failed, rules, { repetitions: [failed, failed] }).next).toBe(refinement);
+  });
+
+  it.each<[string, Partial<Diagnosis>, string | undefined]>([
+    ['rule', {}, 'cause'],
+    ['test-failed', { refinement }, undefined],
+    ['test-failed', { category: 'expected' }, undefined],
+  ])('is named %s in strict mode after the diagnosis %j', (rule, diagnosis, cause) => {
+    const { outcome } = assess(failed, diagnosing({ cause: 'cause', ...diagnosis }), {
+      isStrict: true,
+    });
+
+    expect(outcome.classification).toMatchObject({ rank: 'finding', evidence: rule, cause });
+  });
+
+  it.each([
+    [true, 'probe'],
+    [false, 'repetition'],
+  ])('keeps the requested run in strict mode only if it is urgent (%s)', (isUrgent, purpose) => {
+    const rules = diagnosing({ next: { ...refinement, isUrgent } });
+
+    expect(assess(failed, rules, { isStrict: true }).next?.purpose).toBe(purpose);
+  });
+
+  it("keeps a finding's message in strict mode", () => {
+    const rules = diagnosing({ category: 'finding', message: 'A bug.' });
+
+    expect(assess(failed, rules, { isStrict: true }).outcome.classification.said).toBe('A bug.');
   });
 });

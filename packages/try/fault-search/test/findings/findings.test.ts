@@ -4,10 +4,12 @@ import type { RequestFaultKind } from '@corral/fault-proxy';
 import { describe, expect, it } from 'vitest';
 import type { Category, Classification, ClassifiedOutcome } from '../../src/classifier/outcome.js';
 import { encodeEntry, toAcceptedFault } from '../../src/findings/accepted-entries.js';
+import { withAccepted } from '../../src/findings/accepted.js';
 import { haveSameCause, haveSameSuspectedCause } from '../../src/findings/causes.js';
 import { collectFindings, listOutcomes } from '../../src/findings/findings.js';
-import type { Coverage, Finding } from '../../src/findings/findings.js';
+import type { Coverage, Exclusion, Finding, Findings } from '../../src/findings/findings.js';
 import { explainVerdict, getVerdict } from '../../src/findings/verdict.js';
+import type { TestRun } from '../../src/runs/test-run.js';
 import { createFindings, createOutcome, parseRun } from '../support/runs.js';
 
 function createFailureAt(
@@ -268,5 +270,197 @@ describe('the overall verdict of a fault search', () => {
       );
 
     expect([getVerdictFor(0), getVerdictFor(1)]).toEqual(['untested', 'survived']);
+  });
+});
+
+describe('the headline of a fault search', () => {
+  const create = (rank: Category, trace = 'a !refused'): ClassifiedOutcome =>
+    createOutcome(parseRun(trace), { rank });
+  const survived = create('survived');
+  const fault = survived.failure;
+  const missed = create('missed', '');
+  const inconclusive = { ...create('finding'), ...unconfirmed, plainFailed: 4 };
+  const kubernetesRequest = createOutcome(parseRun('a !refused', { protocol: 'kubernetes' }), {
+    rank: 'test-request',
+  });
+  const exclude = (...reasons: Exclusion['reason'][]): readonly Exclusion[] =>
+    reasons.map((reason) => ({ reason, shown: parseRun('') }));
+  const cover = (fields: Partial<Coverage>): Partial<Findings> => {
+    const counts = { tests: 2, faulted: 1, idle: 0, spentMs: 1, completeMs: 1 };
+    return {
+      coverage: { runner: 'go', isShard: false, unrun: [], setAside: [], ...counts, ...fields },
+    };
+  };
+  const miss = (overrides: Partial<TestRun>): ClassifiedOutcome => ({
+    ...missed,
+    shown: parseRun('', { failure: fault, ...overrides }),
+  });
+  const withProblem = (problem: string): ClassifiedOutcome =>
+    miss({ seen: parseRun('a').seen.map((request) => ({ ...request, problem })) });
+  type Case = [
+    headline: string,
+    outcomes: readonly ClassifiedOutcome[],
+    details?: Partial<Findings>,
+  ];
+
+  it.each<Case>([
+    [
+      'No result: the search was aborted: no leader',
+      [survived],
+      { problems: [new Error('no leader')] },
+    ],
+    [
+      'No findings, but 1 run to review, caused by 2 faults',
+      [create('to-review'), create('to-review')],
+    ],
+    [
+      'Your tests are flaky, and reordering their requests did not reveal the cause',
+      [survived],
+      { failsAlone: true },
+    ],
+    [
+      'Not enough coverage: no findings, but only 1 of 3 faults produced a result',
+      [survived, missed, create('unattributed')],
+    ],
+    [
+      'Not enough coverage: no findings, but only 1 of 3 faults produced a result',
+      [survived, create('skipped'), inconclusive],
+    ],
+    [
+      'Not enough coverage: no findings, but only 1 of 3 faults produced a result',
+      [survived, kubernetesRequest],
+      { ofTest: [fault] },
+    ],
+    [
+      'Not enough coverage: no findings, but 1 test could not be checked',
+      [survived],
+      cover({ faulted: 0, unrun: ['A'] }),
+    ],
+    [
+      'Not enough coverage: no findings, but only 1 of 2 faults produced a result, and 2 tests could not be checked',
+      [survived, missed],
+      cover({ unrun: ['A'], setAside: exclude('flaky', 'skipped', 'racy') }),
+    ],
+    ['All runs with a fault were inconclusive', [inconclusive]],
+    [
+      'Corral could not confirm that any fault hit a request from the application',
+      [create('test-request')],
+    ],
+    [
+      'Corral could not confirm that any fault hit a request from the operator',
+      [create('unattributed')],
+    ],
+    ['No fault was tried', []],
+    ['No fault was tried', [], cover({ unrun: ['A'] })],
+    ['No fault was tried', [], cover({})],
+    [
+      'No fault was tried: --time ran out before the first run finished',
+      [],
+      cover({ unrun: ['A', 'B'] }),
+    ],
+    [
+      'No fault was tried: the search was interrupted before the first run finished',
+      [],
+      cover({ unrun: ['A', 'B'], isInterrupted: true }),
+    ],
+    ['No fault was injected: x; y', ['x', 'y', 'x'].map(withProblem)],
+    ['No fault was injected: the tests failed first', [miss({ code: 1 })]],
+    ['Your application did not send the request, so no fault was injected', [miss({})]],
+    [
+      'Your application did not send the requests, so no fault was injected',
+      [miss({ code: 1 }), withProblem('x')],
+    ],
+    // A shard is only empty if it has checked all of its tests.
+    ['No fault was tried', [], cover({ isShard: true, isInterrupted: true })],
+    ['No fault was tried', [], cover({ isShard: true, unrun: ['A'] })],
+    ['No fault was tried', [], cover({ isShard: true, setAside: exclude('skipped', 'flaky') })],
+    ['No fault was tried', [], { ...cover({ isShard: true }), untried: [fault] }],
+    ['No fault was tried', [], { ...cover({ isShard: true }), similar: [fault] }],
+    [
+      'No result: the search was aborted: x',
+      [],
+      { ...cover({ isShard: true }), problems: [new Error('x')] },
+    ],
+  ])('is "%s" for a search without enough results (%#)', (headline, outcomes, details) => {
+    expect(explainVerdict(createFindings(outcomes, details))).toEqual({
+      verdict: 'untested',
+      headline,
+    });
+  });
+
+  const raceWithoutRival = { ...missed, failure: { ...fault, kind: 'overtaken' } } as const;
+
+  it.each<Case>([
+    ['Your application survived all 2 faults', [survived, survived]],
+    [
+      'Your application survived the fault',
+      [survived],
+      cover({ setAside: exclude('skipped', 'racy') }),
+    ],
+    ['Your application survived the 1 fault that was tried', [survived], cover({ unrun: ['A'] })],
+    [
+      'Your application survived the 2 faults that were tried (out of 5)',
+      [survived, survived],
+      { untried: [fault], similar: [fault], redundant: [fault] },
+    ],
+    [
+      'No findings with all 3 faults: 1 survived, 1 undecided, 1 without a result',
+      [survived, create('undecided'), missed],
+    ],
+    [
+      'No findings with all 4 faults: 1 survived, 3 without a result',
+      [survived, missed, raceWithoutRival, raceWithoutRival],
+    ],
+    [
+      'No findings with the 2 faults that were tried (out of 3): 1 survived, 1 without a result',
+      [survived, create('test-request')],
+      { ofTest: [fault] },
+    ],
+  ])('is "%s" for a search without findings', (headline, outcomes, details) => {
+    expect(explainVerdict(createFindings(outcomes, details))).toEqual({
+      verdict: 'survived',
+      headline,
+    });
+  });
+
+  it.each([
+    [1, 'survived'],
+    [2, 'untested'],
+  ])(
+    "does not count faults on the test's own etcd requests as a gap, next to %i untried",
+    (length, verdict) => {
+      const untried = Array.from({ length }, () => fault);
+      const result = createFindings([survived, create('test-request')], {
+        untried,
+        ofTest: [fault],
+      });
+
+      expect(getVerdict(result)).toBe(verdict);
+    },
+  );
+
+  it('says that a shard is empty if it has no fault to try', () => {
+    const result = createFindings([], cover({ isShard: true, setAside: exclude('skipped') }));
+
+    expect(explainVerdict(result)).toEqual({
+      verdict: 'empty',
+      headline:
+        'This shard is empty: it has no fault to try in its 2 tests. If all shards are empty, your tests do not connect to Corral',
+    });
+  });
+
+  it('counts accepted findings and runs to review as results, even in flaky tests', () => {
+    const result = createFindings([create('finding'), create('to-review')], { failsAlone: true });
+
+    expect(explainVerdict(withAccepted(result))).toEqual({
+      verdict: 'survived',
+      headline: 'No new findings: the tests fail with 2 accepted faults',
+    });
+  });
+
+  it('counts the faults of all findings, out of all that were tried', () => {
+    const result = createFindings([create('finding'), create('finding'), survived]);
+
+    expect(explainVerdict(result).headline).toBe('1 finding, caused by 2 of 3 faults');
   });
 });

@@ -92,7 +92,9 @@ describe('the skipped checks of a search', () => {
   });
 
   it('are absent from the reports if every check was made', () => {
-    const result = createFindings([createSkip('survived', [])]);
+    const result = createFindings([
+      createOutcome(parseRun('Put a !refused'), { rank: 'survived' }),
+    ]);
 
     expect(JSON.stringify(toReportObject(result, [])).match(/"skippedChecks":.{2}/g)).toEqual([
       '"skippedChecks":[]',

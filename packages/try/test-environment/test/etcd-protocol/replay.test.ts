@@ -64,6 +64,10 @@ describe('the replay of puts and deletes', () => {
     });
   });
 
+  it('lists a key whose put kept a value from before the run', () => {
+    expect(listKeys(write(singleKeyRange('a'), {}))).toEqual(['a']);
+  });
+
   it('deletes a key or a range, but only in the API of the request', () => {
     const puts = ['a', 'b/1', 'b0', '/v2/keys/a'].map((key) => put(key));
 
@@ -84,6 +88,19 @@ describe('the replay of puts and deletes', () => {
     ).toContain('a');
   });
 
+  it('orders concurrent writes with the same revision by their responses', () => {
+    const slowDelete = { ...removeKey('a'), respondedAt: 99, revision: 2 };
+
+    expect(listKeys(slowDelete, put('a'))).toEqual([]);
+  });
+
+  it('does not order a write by the revision of a concurrent request that wrote nothing', () => {
+    const slowDelete = { ...removeKey('a'), respondedAt: 99 };
+    const read = { sort: 'read', revision: 1 } as const;
+
+    expect(listKeys(put('a'), slowDelete, put('a'), read)).toEqual(['a']);
+  });
+
   it('orders other writes by time, because a new etcd starts with new revisions', () => {
     expect(listKeys({ ...put('a'), revision: 9 }, removeKey('a'))).toEqual([]);
     expect(listKeys({ ...put('a'), revision: 9, respondedAt: 20 }, removeKey('a'))).toEqual([]);
@@ -94,7 +111,7 @@ describe('the replay of puts and deletes', () => {
       write(singleKeyRange(`/v2/keys/${key}`), { ttlMs });
     const steps = [
       put('/v2/keys/kept', { ttlMs: endAt - 11 }),
-      put('/v2/keys/expired', { ttlMs: 900 }),
+      put('/v2/keys/expired', { ttlMs: endAt - 22 }),
       directory('old', 900),
       directory('new', 2_000),
       put('/v2/keys/old/a/b'),
@@ -227,6 +244,17 @@ describe('the final state of a run', () => {
   it("includes the writes to the test's own etcd", () => {
     expect(determineFinalState(read, cluster, own)).toMatchObject(withKeys('read', 'own'));
     expect(determineFinalState(unread, unused, own)).toMatchObject(withKeys('own'));
+  });
+
+  it('lets keys expire until the end of their own store', () => {
+    const requests = record(
+      put('/v2/keys/kept', { ttlMs: 489 }),
+      put('/v2/keys/expired', { ttlMs: 478 }),
+    );
+    const stopped = { ...own, requests, endAt: 500 };
+
+    expect(determineFinalState(unread, unused, stopped)).toMatchObject(withKeys('/v2/keys/kept'));
+    expect(determineFinalState(unread, stopped, unused)).toMatchObject(withKeys('/v2/keys/kept'));
   });
 
   it('includes the gaps of both stores', () => {

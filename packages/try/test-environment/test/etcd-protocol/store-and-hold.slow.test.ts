@@ -110,32 +110,34 @@ describe('the store after a run', () => {
   });
 
   it.each([
-    [proxyUrl, { kind: 'present', value: { keys: [{ key: 'a' }] } }],
     [
+      'follows from the recorded writes',
+      proxyUrl,
+      { kind: 'present', value: { keys: [{ key: 'a' }] } },
+    ],
+    [
+      'is unknown after an unrecorded write',
       directUrl,
       notObserved(
         'etcd rejected the read of its keys with "etcdserver: user name is empty", and requests to CORRAL_DIRECT_ENDPOINTS are not recorded',
       ),
     ],
-  ])(
-    'follows from the writes to %s, if any were recorded, once authentication is enabled',
-    async (url, finalState) => {
-      const script = [
-        put('a', url),
-        post('auth/user/add', { name: 'root', password: 'secret' }),
-        post('auth/role/add', { name: 'root' }),
-        post('auth/user/grant', { user: 'root', role: 'root' }),
-        post('auth/enable', {}),
-        // Each member enforces authentication once it has applied the change.
-        `for url in $(echo $ETCD_ENDPOINTS | tr , ' '); do while ${post('kv/range', { key: 'YQ==' }, '$url')}; do :; done; done`,
-      ].join(' && ');
+  ])('%s if authentication is enabled', async (_, url, finalState) => {
+    const script = [
+      put('a', url),
+      post('auth/user/add', { name: 'root', password: 'secret' }),
+      post('auth/role/add', { name: 'root' }),
+      post('auth/user/grant', { user: 'root', role: 'root' }),
+      post('auth/enable', {}),
+      // Each member enforces authentication once it has applied the change.
+      `for url in $(echo $ETCD_ENDPOINTS | tr , ' '); do while ${post('kv/range', { key: 'YQ==' }, '$url')}; do :; done; done`,
+    ].join(' && ');
 
-      expect(await environment.run(shell(script))).toMatchObject({
-        code: 0,
-        finalState,
-      });
-    },
-  );
+    expect(await environment.run(shell(script))).toMatchObject({
+      code: 0,
+      finalState,
+    });
+  });
 });
 
 describe('the store of an etcd that the test starts', async () => {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { Scenario } from './scenario.js';
 import { injectedError, classifyRun, timeout, wrongValue } from './scenario.js';
 
 const update = 'Txn: if stock/tea is unchanged: put stock/tea';
@@ -44,6 +45,67 @@ describe('the applied-twice rule, which detects a write that a retry applies a s
     const trace = `Put config/a = 1 !answer-lost\n${baseline}`;
 
     expect(classifyRun({ baseline, trace, failure }).verdict).toBe(verdict);
+  });
+
+  it.each([
+    ['watches the key', 'Watch config/a', '', 'expected'],
+    ['reads the key only before the retry', 'Get config/a', '', 'to-review'],
+    ['reads another key', '', 'Get config/b', 'to-review'],
+    ['writes the key again', '', 'Put config/a = 1', 'to-review'],
+  ])('classifies an idempotent retry in a failed test that %s', (_, before, after, category) => {
+    const rest = `Put config/a = 1\n${after}`;
+    const scripts = {
+      baseline: `${before}\n${rest}`,
+      trace: `${before}\nPut config/a = 1 !answer-lost\n${rest}`,
+    };
+
+    expect(classifyRun({ ...scripts, failure: wrongValue }).verdict).toBe(
+      `${category} fault-effect`,
+    );
+  });
+
+  const enqueuedTwice = {
+    baseline: 'Put queue/#1',
+    trace: 'Put queue/#1 !answer-lost\nPut queue/#2',
+  };
+  const { baseline: written, trace: writtenTwice } = counter;
+
+  it.each<[string, Scenario]>([
+    [
+      'the value also varies without a fault',
+      { baseline: written, trace: writtenTwice, otherBaselines: [`${update} = 3`] },
+    ],
+    [
+      'the key is deleted without a fault',
+      { baseline: `${written}\ndirect: Delete stock/tea`, trace: writtenTwice },
+    ],
+    [
+      'the first attempt did not meet its condition',
+      { baseline: written, trace: writtenTwice.replace('= 1', '= 1 -> condition did not hold') },
+    ],
+    [
+      'the retry did not meet its condition',
+      {
+        baseline: written,
+        trace: `${writtenTwice} -> condition did not hold\ndirect: Put stock/tea = 2`,
+      },
+    ],
+    [
+      'one run without a fault has as many keys',
+      { ...enqueuedTwice, otherBaselines: ['Put queue/#1\nPut queue/#2'] },
+    ],
+    [
+      'only another directory has more keys',
+      { ...enqueuedTwice, trace: `${enqueuedTwice.trace}\nDelete queue/#1\nPut rest/a` },
+    ],
+  ])('does not match in a passed test if %s', (_, scenario) => {
+    expect(classifyRun(scenario).verdict).toBe('survived');
+  });
+
+  it('counts the keys that are in no directory', () => {
+    const scripts = { baseline: 'Put job-#1', trace: 'Put job-#1 !answer-lost\nPut job-#2' };
+
+    expect(classifyRun(scripts).verdict).toBe('undecided applied-twice');
   });
 
   it('does not match when the first attempt never reached etcd', () => {

@@ -136,6 +136,30 @@ describe('the leaked-lock rule, which detects a lock that is not released after 
     expect(classifyRun({ baseline, trace }).verdict).toBe('to-review leaked-lock');
   });
 
+  it.each([
+    ['the lock is gone at the end', `${leak.trace}\ndirect: Delete locks/a`],
+    ['every failed request was retried', `${leak.trace}\nGet jobs/a`],
+    [
+      'only the cleanup releases the lock',
+      `${leak.trace}\ncleanup\n${release}\ndirect: Put locks/a`,
+    ],
+    ['the response to an acquisition without a lease was lost', `${acquire} !answer-lost`],
+  ])('reports nothing when the test passes and %s', (_, trace) => {
+    const baseline = `${leak.baseline}\ncleanup\n${release}`;
+
+    expect(classifyRun({ baseline, trace }).verdict).toBe('survived');
+  });
+
+  it('needs no further run for a passed test, even if its output names a line', () => {
+    const { baseline, trace } = leak;
+    const output = ['In [It] at: /a_test.go:7 @ 12:00'];
+
+    expect(classifyRun({ baseline, trace, output })).toMatchObject({
+      verdict: 'to-review leaked-lock',
+      next: undefined,
+    });
+  });
+
   it('reports no bug during an etcd outage, because an attempt to release the lock would be invisible', () => {
     const trace = `${acquire}\nGet jobs/a !unavailable`;
 
@@ -180,6 +204,49 @@ describe('a lock that is named after its lease, which has a TTL of 10 s', () => 
     ['outlives a late release', `@500 Delete ${key}\n@3000 LeaseKeepAlive 1\ncleanup`],
   ])('is not leaked if the lease %s', (_, ending) => {
     expect(classifyHeld(ending)).toBe('propagated injected-error');
+  });
+
+  it('requests the run that refuses the acquisition before it holds the test', () => {
+    const { baseline, trace, failure } = leak;
+
+    expect(classifyRun({ baseline, trace, failure }).next?.purpose).toBe('probe');
+  });
+
+  it.each([
+    ['@3000 LeaseKeepAlive 1', 'to-review leaked-lock'],
+    ['@3000 LeaseKeepAlive 1 -> lease is gone\n@7000 exit', 'survived'],
+    ['@1015 LeaseKeepAlive 1\n@6015 cleanup', 'survived'],
+    ['@6014 cleanup\n@9000 exit', 'undecided leaked-lock'],
+    ['exit', 'undecided leaked-lock'],
+  ])('in a passed test that cannot be held and ends with %j, is %s', (ending, verdict) => {
+    const scripts = { baseline: leak.baseline, trace: `${leak.trace}\n${ending}` };
+
+    expect(classifyRun(scripts)).toMatchObject({ verdict, next: undefined });
+  });
+
+  it.each([
+    ['@4500 LeaseKeepAlive 1\n@12000 cleanup', 'propagated injected-error'],
+    ['@5010 LeaseKeepAlive 1\n@12000 cleanup', 'finding leaked-lock'],
+  ])('after an error that is returned only at 4 s and %j, is %s', (ending, verdict) => {
+    expect(classifyRun({ ...leak, trace: `${leak.trace}\n@4000 fail\n${ending}` }).verdict).toBe(
+      verdict,
+    );
+  });
+
+  it('is classified by the acquisition that the fault followed, not by an earlier one', () => {
+    const [baseline, trace] = [leak.baseline, leak.trace].map(
+      (script) => `${acquisition}\nDelete ${key}\n${script.replace('lease 1', 'lease 2')}`,
+    );
+
+    expect(
+      classifyRun({ baseline: baseline!, trace: `${trace}\n@3000 LeaseKeepAlive 2` }).verdict,
+    ).toBe('to-review leaked-lock');
+  });
+
+  it('holds a test only once', () => {
+    expect(
+      classifyRun({ ...leak, longerRun: { trace: leak.trace, failure: injectedError } }).next,
+    ).toBeUndefined();
   });
 
   it('is not reported if the runner cannot hold a test', () => {
@@ -245,6 +312,31 @@ describe('a lock with a lease of 10 s, whose acquisition loses its response', ()
     });
   });
 
+  it('is left to other rules if the test fails in another way', () => {
+    const scenario = {
+      ...leak,
+      ...grantedBy(sentBy('Lock')),
+      failure: { ...wrongValue, isHoldable: true },
+    };
+
+    expect(classifyRun(scenario).verdict).not.toContain('leaked-lock');
+  });
+
+  it.each([
+    ['the same lease', 'LeaseGrant\nTxn: if b does not exist: put b (lease 1)', 'to-review'],
+    ['no lease', 'LeaseGrant\nTxn: if b does not exist: put b', 'finding'],
+  ])(
+    'directly after the acquisition of another key with %s, is still reported',
+    (_, start, category) => {
+      const prepend = (script: string): string => script.replace('LeaseGrant', start);
+      const scripts = { baseline: prepend(leak.baseline), trace: prepend(`${trace}\n${renewals}`) };
+
+      expect(classifyRun({ ...scripts, failure, ...grantedBy(sentBy('Lock')) }).verdict).toBe(
+        `${category} leaked-lock`,
+      );
+    },
+  );
+
   it('is leaked even if the test never releases it', () => {
     expect(classifyRun({ ...leak, baseline: lock }).verdict).toBe('finding leaked-lock');
   });
@@ -267,6 +359,9 @@ describe('a lock with a lease of 10 s, whose acquisition loses its response', ()
     const scenario = { baseline: leak.baseline, trace, failure };
 
     expect(classifyRun(scenario).next).toMatchObject({ fault: { name: 'LeaseGrant' } });
+    expect(classifyRun({ ...leak, ...grantedBy(sentBy('Lock')) }).verdict).toBe(
+      'finding leaked-lock',
+    );
     expect(classifyRun({ ...scenario, ...grantedBy(sentBy('Lock')) }).next).toMatchObject({
       purpose: 'repetition',
     });
@@ -293,6 +388,18 @@ describe('a lock with a lease of 10 s, whose acquisition loses its response', ()
     ['another client has the key', { trace: `direct: Put ${key}\n${trace}` }],
     ['the test has requested the lease', grantedBy({ isTest: true })],
     [
+      'the failure has no line',
+      {
+        baseline: leak.baseline,
+        failure: { kind: 'error', message: failure.message },
+        comparisonRun: { trace: 'Get a !refused' },
+      },
+    ],
+    [
+      'the application releases it after the failure, before the cleanup',
+      { ...grantedBy(sentBy('Lock')), trace: `${trace}\nDelete ${key}` },
+    ],
+    [
       'the lease may belong to the test',
       { comparisonRun: { ...leak.comparisonRun, failure: { ...failure, line: 12 } } },
     ],
@@ -314,6 +421,10 @@ describe('a lock with a lease of 10 s, whose acquisition loses its response', ()
 
   it.each<[string, Partial<Scenario>]>([
     ['another call of the application has requested the lease', grantedBy(sentBy('Connect'))],
+    [
+      'another thread has requested the lease',
+      grantedBy({ ...sentBy('Lock'), entry: { name: 'Lock', thread: '2' } }),
+    ],
     [
       'the application keeps it until the cleanup shuts it down',
       { ...grantedBy(sentBy('Lock')), trace: `${trace}\ncleanup\nLeaseRevoke 1` },

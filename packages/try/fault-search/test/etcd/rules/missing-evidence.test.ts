@@ -160,12 +160,12 @@ describe('the applied-twice rule', () => {
   );
 
   it('is skipped if a value differs from that of the only baseline run', () => {
-    expect(classifyRun({ ...counter, baselineCount: 1 }).skippedChecks).toEqual([
+    expect(classifyRun({ ...counter, otherBaselines: [] }).skippedChecks).toEqual([
       'applied-twice: a single run without a fault cannot show whether a value varies between runs',
     ]);
-    expect(classifyRun({ ...counter, baseline: 'Put stock/a = 2', baselineCount: 1 }).verdict).toBe(
-      'survived',
-    );
+    expect(
+      classifyRun({ ...counter, baseline: 'Put stock/a = 2', otherBaselines: [] }).verdict,
+    ).toBe('survived');
   });
 });
 

@@ -18,8 +18,8 @@ export type Scenario = RunScript & {
   /** A run of the same test with a different fault. Some rules request one for comparison. */
   readonly comparisonRun?: RunScript;
   readonly isStrict?: boolean;
-  /** The number of baseline runs. Default: 2. */
-  readonly baselineCount?: number;
+  /** The traces of the further baseline runs. Default: one more run like `baseline`. */
+  readonly otherBaselines?: readonly string[];
 };
 
 export type ScenarioResult = {
@@ -69,7 +69,10 @@ export function classifyRun(scenario: Scenario): ScenarioResult {
   const comparisonFaultId = comparison?.failure && formatFaultId(comparison.failure);
   const evidence: Evidence = {
     run,
-    baselines: Array.from({ length: scenario.baselineCount ?? 2 }, () => baseline),
+    baselines: [
+      baseline,
+      ...(scenario.otherBaselines?.map((trace) => recordRun({ trace })) ?? [baseline]),
+    ],
     repetitions: longerRun === undefined ? [] : [{ ...record(longerRun), isHeld: true }],
     heldControl:
       scenario.heldControl === undefined ? undefined : recordRun({ trace: scenario.heldControl }),
