@@ -34,6 +34,8 @@ export type CheckMetadata = {
   readonly violation?: string;
   /** The faults, members and guarantees that the check left out. */
   readonly notCovered?: string;
+  /** The error of the test that saved the history. A test can fail although its history is correct. */
+  readonly testFailure?: string;
   /** The command line that reproduces the check. */
   readonly repeat?: string;
   /** Identifies the code that was tested. */
@@ -111,6 +113,7 @@ export function renderVerdict(
     ['tested', tested && `only ${tested}`],
     ['not tested', notTested && `${notTested}; ${metadata.advice ?? ''}`],
     ['not covered', metadata.notCovered],
+    ['its test failed with', metadata.testFailure],
     ['tested code', metadata.code],
     ['report', reportPath],
     ['reproduce', metadata.repeat],

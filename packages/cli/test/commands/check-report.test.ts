@@ -156,6 +156,12 @@ describe('a register history', () => {
     });
   });
 
+  it('shows why the test that saved it failed', async () => {
+    const { rows } = await report(indexedWriteAndRead, { testFailure: 'timed out' });
+
+    expect(rows['its test failed with']).toBe('timed out');
+  });
+
   it('counts the unread writes beside the lost ones', async () => {
     const { rows } = await report([set('1'), set('2'), get('1'), set('3')]);
 

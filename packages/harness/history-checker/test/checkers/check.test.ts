@@ -442,6 +442,18 @@ describe('a non-quorum read', () => {
       ],
     ],
     [
+      'follows a rejected write, which is not checked as a read',
+      [
+        first,
+        operation(
+          [4, 5],
+          { kind: 'create', value: 'b' },
+          { kind: 'refused', reason: 'exists', index: 5 },
+        ),
+        read(ok('a', 5)),
+      ],
+    ],
+    [
       'returns the value of one of several indeterminate writes',
       [operation([0], set('x'), unknown), operation([0], set('y'), unknown), read(ok('x', 0))],
     ],

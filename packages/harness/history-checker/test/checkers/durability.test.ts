@@ -87,6 +87,11 @@ it.each<{
     lost: [0],
   },
   {
+    title: 'a delete of a key that is never read is unread',
+    operations: [remove([0, 1])],
+    unread: 1,
+  },
+  {
     title: 'a write is lost if its key is absent',
     operations: [set([0, 1], '1'), read([4, 5])],
     lost: [0],
