@@ -1,6 +1,6 @@
 // Vitest matchers for workload histories. A failed assertion saves the history, an HTML report of
 // that failure, and the command that reproduces the test.
-import type { History, Operation } from '@corral/history-checker';
+import type { History } from '@corral/history-checker';
 import { toMilliseconds } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { expect, test as base } from 'vitest';
@@ -8,6 +8,7 @@ import type { RunnerTestCase } from 'vitest';
 import { shiftToZero } from './histories.js';
 import { lostWriteMsMax, suggestQuickFailover } from '../store/failover-advice.js';
 import type { WorkloadHistory } from '../store/failover-advice.js';
+import { hasRecovered } from './recovery.js';
 import { seed } from './test-location.js';
 import { openTestResults } from './test-results.js';
 import { findTestOf, trackWorkloads } from './test-workloads.js';
@@ -19,9 +20,6 @@ import {
   getCheckStatuses,
 } from './verdict.js';
 import type { CheckResult } from './verdict.js';
-
-/** Shorter runs of failed writes at the end of a history also occur while a service is available. */
-const outageMin = { writes: 10, ms: 1_000 };
 
 /**
  * Vitest's `test` with a `seed` fixture for workloads. Set CORRAL_SEED to reproduce a run. A failed
@@ -98,41 +96,12 @@ function checkNoLostWrite({ lost, unread, set }: CheckResult): Finding {
   };
 }
 
-/** An outage that lasts until the end of a history may be longer than any limit. */
-function checkRecovery({ marks, operations }: History): Finding {
-  const writes = operations.filter(({ action }) => action.kind !== 'get');
-  const fault = marks.findLast(({ kind }) => kind === 'fault');
-  if ((fault === undefined || hasResumed(writes, fault.at)) && !endsInOutage(writes))
-    return { kind: 'holds' };
+function checkRecovery(history: History, limitMs: number): Finding {
+  const fault = history.marks.findLast(({ kind }) => kind === 'fault');
+  if (hasRecovered(history.operations, fault?.at, limitMs)) return { kind: 'holds' };
   const after = fault === undefined ? '' : ` after "${fault.text}"`;
   const reason = `the workload stopped before writes resumed${after}; call progress() first`;
   return { kind: 'undecided', reason };
-}
-
-/** A fault is marked before it takes effect, so writes can still succeed after its mark. */
-function hasResumed(writes: readonly Operation[], faultAt: number): boolean {
-  const laterWrites = writes.filter(({ invokedAt }) => invokedAt > faultAt);
-  const failedAt = laterWrites.find(hasFailed)?.invokedAt ?? faultAt;
-  return laterWrites.some(
-    ({ outcome, invokedAt }) => outcome.kind === 'ok' && invokedAt > failedAt,
-  );
-}
-
-/** A service can also fail long after a fault, or without one. */
-function endsInOutage(writes: readonly Operation[]): boolean {
-  const endTime = ({ invokedAt, returnedAt = invokedAt }: Operation): number => returnedAt;
-  const lastAcknowledgedAt = writes
-    .filter(({ outcome }) => outcome.kind === 'ok')
-    .reduce((latest, write) => Math.max(latest, endTime(write)), -Infinity);
-  const failures = writes.filter(hasFailed);
-  return (
-    failures.filter(({ invokedAt }) => invokedAt > lastAcknowledgedAt).length >= outageMin.writes ||
-    failures.some((write) => endTime(write) - lastAcknowledgedAt >= outageMin.ms)
-  );
-}
-
-function hasFailed({ outcome }: Operation): boolean {
-  return outcome.kind === 'unknown' || outcome.kind === 'not-taken';
 }
 
 expect.extend({
@@ -144,7 +113,7 @@ expect.extend({
     if (!(limitMs >= 0)) throw new RangeError(`the limit must be a duration, not ${limit}`);
     const property = `free of write gaps of ${limit} or longer`;
     const matcher = createMatcher(property, ({ gap }) => {
-      if (gap === undefined || gap.milliseconds < limitMs) return checkRecovery(received);
+      if (gap === undefined || gap.milliseconds < limitMs) return checkRecovery(received, limitMs);
       const during = gap.fault === undefined ? '' : `, during ${gap.fault.text}`;
       const { couldBeQuicker } = received as WorkloadHistory;
       const advice = suggestQuickFailover(limitMs, couldBeQuicker, lostWriteMsMax);
@@ -167,7 +136,7 @@ declare module 'vitest' {
     toHaveLostNoAcknowledgedWrite: () => void;
     /**
      * Asserts that clients that were trying to write never went `limit` or longer without an
-     * acknowledged write, and that writes had resumed when the workload stopped.
+     * acknowledged write, and that the workload did not stop during an outage.
      */
     toHaveWriteGapBelow: (limit: Duration) => void;
   }

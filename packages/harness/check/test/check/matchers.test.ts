@@ -311,13 +311,60 @@ describe('toHaveWriteGapBelow', () => {
     });
   });
 
-  it('does not take a read for a resumed write', () => {
-    const history = withRead(etcdHistory([['ok', 0]], [fault(10)]), '1', succeed('1', 1));
+  describe('for etcd, with a fault after the last write', () => {
+    const halted = etcdHistory([['ok', 0]], [fault(10)]);
+    const read = withRead(halted, '1', succeed('1', 1));
 
-    expect(() => expect(history).toHaveWriteGapBelow('1m')).toThrow(
-      'but the workload stopped before writes resumed after "kill at 10"; call progress() first',
-    );
+    it('takes a later linearizable read for a recovery', () => {
+      expect(decide(read, gapBelow(50))).toBe('holds');
+    });
+
+    it.for<[string, History]>([
+      ['no read', halted],
+      ['a failed read', withRead(halted, '1', { kind: 'not-taken' })],
+      ['a read before the fault', withRead(halted, '1', succeed('1', 1), 10)],
+      [
+        'a serializable read',
+        {
+          ...read,
+          operations: read.operations.map((operation) =>
+            operation.action.kind === 'get'
+              ? { ...operation, action: { kind: 'get', quorum: false } }
+              : operation,
+          ),
+        },
+      ],
+    ])('is undecided after %s', ([, history]) => {
+      expect(() => expect(history).toHaveWriteGapBelow('1m')).toThrow(
+        'but the workload stopped before writes resumed after "kill at 10"; call progress() first',
+      );
+    });
   });
+
+  it.for<[number, number, string]>([
+    [1, 100, 'undecided'],
+    [1, 101, 'holds'],
+    [0.5, 100, 'holds'],
+  ])(
+    'decides on a write at %d that timed out, with a limit of %d: %s',
+    ([sentAt, limit, expected]) => {
+      const history = etcdHistory([
+        ['ok', 0],
+        ['unknown', sentAt],
+      ]);
+      const operations = history.operations.map((write, i) =>
+        i === 0 ? write : { ...write, returnedAt: undefined },
+      );
+      const read = withRead(
+        withRead({ ...history, operations }, '1', succeed('1', 1)),
+        '2',
+        notFound,
+        500,
+      );
+
+      expect(decide(read, gapBelow(limit))).toBe(expected);
+    },
+  );
 
   it('reports an open outage without a fault', () => {
     expect(() =>
