@@ -301,6 +301,31 @@ describe('a power loss', () => {
     expect(node('n2').machine.seeds[0]).not.toBe(first);
   });
 
+  it("derives a node's seed as earlier releases did, so that recorded seeds keep working", async () => {
+    const { inject, node } = await createFixture();
+
+    await inject({ kind: 'power-loss', node: 'n1', seed: 5 });
+
+    expect(node('n1').machine.seeds).toEqual([
+      seededPrng(5)
+        .fork('n1')
+        .below(2 ** 31),
+    ]);
+  });
+
+  it('simulates the loss on a node without disks, even if its store is not recognized after the kill', async () => {
+    const { inject, node } = await createFixture();
+    const kill = node('n1').kill.bind(node('n1'));
+    node('n1').kill = () => {
+      node('n1').machine.unsupportedReason = 'n1 runs another program';
+      return kill();
+    };
+
+    const { losses } = await inject({ kind: 'power-loss', node: 'n1' });
+
+    expect(losses).toMatchObject([{ node: 'n1', lostWrites: 1 }]);
+  });
+
   it('can be healed after it failed to change a disk', async () => {
     const { controller, inject, node, states } = await createFixture();
     node('n1').machine.loseUnsyncedData = () => Promise.reject(new Error('no records'));

@@ -95,7 +95,7 @@ it('does not count a node that cannot be inspected as down', async () => {
 });
 
 it.each<[Fault['kind'], Setup, { isOutdated: boolean; programs: readonly object[] }]>([
-  ['cut', { runtime: 'process' }, { isOutdated: false, programs: queriedUnits }],
+  ['cut', { runtime: 'process', isOutdated: true }, { isOutdated: false, programs: queriedUnits }],
   ['cut', { isOutdated: true }, { isOutdated: false, programs: [] }],
   ['reset', { isOutdated: true }, { isOutdated: true, programs: queriedUnits }],
   ['refuse', { isOutdated: true }, { isOutdated: true, programs: queriedUnits }],

@@ -66,6 +66,7 @@ async function createFixture({ hasDisk = true } = {}) {
     const raft = toRaft(name === 'n2' ? 'leader' : 'follower');
     return nodeStatus(name, { state, clientUrls, raft, ...overrides.get(name) });
   };
+  const verifiedUrls: string[] = [];
   const abort = new AbortController();
   const context: ResetContext = {
     plan,
@@ -75,7 +76,7 @@ async function createFixture({ hasDisk = true } = {}) {
     store: {
       ...v2Adapter,
       writeTestKey: () => runStep('verify').then(() => 'written'),
-      hasTestKey: () => Promise.resolve(true),
+      hasTestKey: (memberUrl) => Promise.resolve(verifiedUrls.push(memberUrl) > 0),
       listMembers: () => Promise.resolve({ kind: 'done', value: [] }),
     },
     clock: systemClock,
@@ -99,7 +100,7 @@ async function createFixture({ hasDisk = true } = {}) {
     signal: abort.signal,
   };
   const reset = (options: Partial<ResetContext> = {}) => resetCluster({ ...context, ...options });
-  return { reset, steps, hooks, overrides, cluster, getHandle, abort };
+  return { reset, steps, hooks, overrides, cluster, getHandle, abort, verifiedUrls };
 }
 
 describe('with --disk', () => {
@@ -138,6 +139,15 @@ describe('with --disk', () => {
     await expect(reset()).rejects.toThrow('aborted');
 
     expect(steps.slice(5)).toEqual([...onAllNodes('empty'), 'start n1', 'start n2']);
+  });
+
+  it('leaves out a node that cannot run the units of a user', async () => {
+    const { reset, steps, getHandle } = await createFixture();
+    Object.assign(getHandle('n1'), { application: undefined });
+
+    await reset();
+
+    expect(steps.filter((step) => step.startsWith('empty'))).toEqual(['empty n2', 'empty n3']);
   });
 
   it('leaves out a damaged node that is down', async () => {
@@ -214,6 +224,15 @@ describe('without --disk', () => {
     await reset();
 
     expect(steps).toEqual(['heal', 'clear keys on n1', 'verify']);
+  });
+
+  it('does not verify a member that cannot be queried', async () => {
+    const { reset, overrides, verifiedUrls } = await createFixture({ hasDisk: false });
+    overrides.set('n3', { raft: null, unreachable: 'requires a certificate' });
+
+    await reset();
+
+    expect(verifiedUrls.map((url) => new URL(url).pathname)).toEqual(['/n1', '/n2']);
   });
 
   it('fails if no member can be queried', async () => {

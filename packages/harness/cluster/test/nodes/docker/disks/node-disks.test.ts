@@ -1,4 +1,4 @@
-// Tests how a container node runs its disk tool for a power loss or a full disk, with a fake engine.
+// Tests how a container node runs its disk tool for power losses and disk faults, with a fake engine.
 import { Readable } from 'node:stream';
 import type { Writable } from 'node:stream';
 import type { Engine } from '@corral/images/engine';
@@ -6,6 +6,7 @@ import { notObserved, observed } from '@corral/kit/internal';
 import { ManualClock } from '@corral/kit/testing';
 import type Docker from 'dockerode';
 import { describe, expect, it } from 'vitest';
+import { createTar } from '../../../../src/nodes/docker/archive/tar.js';
 import { NodeDisks } from '../../../../src/nodes/docker/disks/node-disks.js';
 import type { ClusterKey } from '../../../../src/nodes/docker/engine/labels.js';
 import { ContainerMachine } from '../../../../src/nodes/docker/machine.js';
@@ -15,6 +16,10 @@ type Setup = {
   readonly exitCode?: number;
   readonly isRunning?: boolean;
   readonly paths?: readonly string[];
+  /** Whether the node exits while a failed command waits for that. */
+  readonly exits?: boolean;
+  /** What the node's last boot wrote about its disks. */
+  readonly status?: string;
 };
 
 /** `steps` has the signals that the container got, and the commands of the tool. */
@@ -22,12 +27,15 @@ function createFixture({
   output = '',
   exitCode = 0,
   isRunning = true,
+  exits = false,
+  status = '',
   paths = ['/data', '/my disk'],
 }: Setup) {
   const steps: string[] = [];
   const container = {
     kill: ({ signal }: { signal: string }) => Promise.resolve(steps.push(signal)),
-    wait: () => Promise.resolve(),
+    wait: () => Promise.resolve((info.State.Running = !exits)),
+    getArchive: async () => Readable.from([await createTar([{ path: '/status', text: status }])]),
     exec({ Cmd: args }: { Cmd: readonly string[] }) {
       steps.push(args.at(-1) ?? '');
       return Promise.resolve({
@@ -57,7 +65,7 @@ function createFixture({
     prepareStart: () => expect.unreachable(),
     run: () => expect.unreachable(),
   });
-  return { machine, steps };
+  return { machine, disks, steps, kill, state: info.State };
 }
 
 describe('a power loss', () => {
@@ -95,11 +103,11 @@ describe('a power loss', () => {
     expect(steps).toEqual(['SIGKILL']);
   });
 
-  it('kills the node and fails if the tool fails', async () => {
-    const { machine, steps } = createFixture({ output: 'not the disk', exitCode: 1 });
+  it.each([false, true])('fails if the tool fails (the node exits: %s)', async (exits) => {
+    const { machine, steps } = createFixture({ output: 'not the disk', exitCode: 1, exits });
 
     await expect(machine.cutPower()).rejects.toThrow('kept their unsynced data: not the disk');
-    expect(steps.at(-1)).toBe('SIGKILL');
+    expect(steps).toEqual(['SIGSTOP', 'power-off', 'SIGKILL']);
   });
 });
 
@@ -120,4 +128,76 @@ describe('filling the disks again', () => {
 
     await expect(machine.refillDisks()).rejects.toThrow('still accepts writes');
   });
+});
+
+describe('a kill', () => {
+  it.each([
+    [[], ['SIGKILL']],
+    [[true], ['lift', 'SIGKILL', 'apply']],
+    [[true, false], ['SIGKILL']],
+  ])('after rules that are slow (%j) runs %j', async (rules, expected) => {
+    const { disks, steps, kill } = createFixture({});
+    for (const isSlow of rules) await disks.apply(isSlow);
+
+    await disks.withoutLimit(kill);
+
+    expect(steps).toEqual([...rules.map(() => 'apply'), ...expected]);
+  });
+});
+
+describe('a rule', () => {
+  it('needs a reboot if a disk still fails, until the node has booted again', async () => {
+    const { machine, disks, state } = createFixture({ output: 'failed\n' });
+    expect(await machine.needsReboot()).toBe(false);
+
+    await disks.apply(false);
+    expect(await machine.needsReboot()).toBe(true);
+
+    state.StartedAt = 'second boot';
+    expect(await machine.needsReboot()).toBe(false);
+  });
+
+  it.each([true, false])('needs no reboot if no disk fails (running: %s)', async (isRunning) => {
+    const { machine, disks } = createFixture({ isRunning });
+
+    await disks.apply(false);
+
+    expect(await machine.needsReboot()).toBe(false);
+  });
+
+  it('that fails because the node exits lifts its limit, and is left to the next boot', async () => {
+    const { disks, steps } = createFixture({ exitCode: 137, exits: true });
+
+    await disks.apply(true);
+
+    expect(steps).toEqual(['apply', 'lift']);
+  });
+
+  it.each([
+    ['can-limit\n', 1, false],
+    ['cannot-limit\n', 0, false],
+    ['cannot-limit\n', 1, true],
+  ])(
+    'with the status %j and a delay of %i ms is rejected: %s',
+    async (status, syncDelayMs, isRejected) => {
+      const reason = await createFixture({ status }).machine.checkRule({ syncDelayMs });
+
+      expect(reason?.includes('I/O controller') ?? false).toBe(isRejected);
+    },
+  );
+
+  it('runs nothing on a node without disks', async () => {
+    const { disks, steps } = createFixture({ paths: [] });
+
+    await disks.apply(true);
+
+    expect(steps).toEqual([]);
+  });
+});
+
+it.each([
+  ['can-limit\n', undefined],
+  ['can-limit\n/data: bad\nsuperblock\n', 'w1 cannot mount its disk: /data: bad superblock'],
+])('finds the mount error in the status %j', async (status, message) => {
+  expect((await createFixture({ status }).disks.findMountError('w1'))?.message).toBe(message);
 });
