@@ -33,7 +33,13 @@ describe('mutant catalog', () => {
 
   it('has a mutant for every rule', () => {
     const rules = new Set(mutants.map(({ rule }) => rule));
-    const allRules = [...listRules('R', 32), ...listRules('S', 17), ...listRules('V', 5), 'C1'];
+    const allRules = [
+      ...listRules('R', 32),
+      ...listRules('S', 17),
+      ...listRules('V', 5),
+      'C1',
+      ...listRules('H', 5),
+    ];
 
     expect(allRules.filter((rule) => !rules.has(rule))).toEqual([]);
   });

@@ -13,4 +13,15 @@ export const cloudConfigMutants: readonly Mutant[] = [
     tests: 'cloudinit/test/apply/second-boot.test.ts',
     violates: /a masked unit/,
   },
+  {
+    name: 'cloudinit-reboot-locks-existing-password',
+    rule: 'C1',
+    does: "erases an existing user's password if the cloud-config has none",
+    file: 'cloudinit/src/apply/accounts.ts',
+    from: "    if (user.passwd !== '') setPassword(files, user.name, user.passwd);",
+    to: "    setPassword(files, user.name, user.passwd === '' ? '*' : user.passwd);",
+    judge: 'tests',
+    tests: 'cloudinit/test/apply/accounts.test.ts',
+    violates: /keeps what was changed on the machine/,
+  },
 ];

@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.js';
 import { cloudConfigMutants } from './cloud-config.js';
 import { dataDirMutants } from './data-dir.js';
 import { electionMutants } from './elections.js';
+import { harnessMutants } from './harness.js';
 import { walMutants } from './wal.js';
 import { membershipMutants } from './membership.js';
 import { readMutants } from './reads.js';
@@ -20,9 +21,10 @@ const unsorted = [
   dataDirMutants,
   v3Mutants,
   cloudConfigMutants,
+  harnessMutants,
 ].flat();
 
-/** Sorted by rule: R1, R2 and so on, then the S, V and C rules. */
+/** Sorted by rule: R1, R2 and so on, then the S, V, C and H rules. */
 export const mutants: readonly Mutant[] = unsorted.sort(
   (a, b) => ruleSortKey(a.rule) - ruleSortKey(b.rule),
 );
@@ -47,5 +49,5 @@ export const failoverSet: readonly string[] = [
 ];
 
 function ruleSortKey(rule: string): number {
-  return 1_000 * 'RSVC'.indexOf(rule.charAt(0)) + Number(rule.slice(1));
+  return 1_000 * 'RSVCH'.indexOf(rule.charAt(0)) + Number(rule.slice(1));
 }

@@ -36,10 +36,10 @@ export type SuiteBug = Bug & {
 export type Mutant = Bug & {
   /**
    * The rule in RULES.md that the bug breaks: R1-R32 for Raft and the server, S1-S17 for storage,
-   * V1-V5 for the v3 API, and C1 for cloud-configs.
+   * V1-V5 for the v3 API, C1 for cloud-configs, and H1-H5 for the harness.
    */
   readonly rule: string;
-  /** What the buggy server does, as a phrase that completes "The server ...". */
+  /** What the buggy program does, as a phrase that completes "The program ...". */
   readonly does: string;
   /** A real system that had this bug or a similar one. */
   readonly seenIn?: string;

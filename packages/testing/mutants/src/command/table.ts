@@ -24,7 +24,7 @@ export async function updateTable(
   }
   const orderedRows = mutants.flatMap(({ name }) => rows.get(name) ?? []);
   const table = [
-    '| rule | name | the mutated member | seen in | checker | caught by | seed | CPU s |',
+    '| rule | name | the mutated program | seen in | checker | caught by | seed | CPU s |',
     '| --- | --- | --- | --- | --- | --- | --: | --: |',
     ...orderedRows,
   ];
