@@ -12,6 +12,7 @@ import type { TestRun } from '../runs/test-run.js';
 import type { LogEntry, NamingContext, PlannedFault, RunLog } from './run-log.js';
 import { failedWithoutFault } from './test-history.js';
 import type { TestState } from './test-state.js';
+import { showsNoHarm } from './trials.js';
 import type { IsolatedRun, Trial } from './trials.js';
 
 /** No further test starts in a batch once this many runs in batches, and this fraction of them, have been useless. */
@@ -39,7 +40,7 @@ export function combineStates(batched: TestState, isolated: TestState, entries: 
     isolated.trials.find(({ planned }) => planned.originId === formatFaultId(trial.planned.fault));
   const hasLeft =
     entries.some((entry) => !isIsolated(entry) && !isUsableBatchedRun(entry)) ||
-    batched.trials.some((trial) => trial.run.code !== 0 && hasSurvived(findRepeat(trial))) ||
+    batched.trials.some((trial) => trial.run.code !== 0 && isHarmless(findRepeat(trial))) ||
     isolated.exclusion !== undefined;
   const trials = [
     ...batched.trials.map((trial) => {
@@ -63,8 +64,8 @@ export function combineStates(batched: TestState, isolated: TestState, entries: 
   return { ...isolated, trials, pending };
 }
 
-function hasSurvived(trial: Trial | undefined): boolean {
-  return trial?.outcome.classification.rank === 'survived';
+function isHarmless(trial: Trial | undefined): boolean {
+  return trial !== undefined && showsNoHarm(trial);
 }
 
 function markUnconfirmed(trial: Trial): Trial {

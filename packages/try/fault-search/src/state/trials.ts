@@ -111,16 +111,23 @@ export function countFailures(runs: readonly TestRun[]): Tally {
   return { total: counted.length, failed: counted.filter(({ code }) => code !== 0).length };
 }
 
+/** Whether the test passed, and no rule found a problem. Unlike `survived`, this allows for skipped checks. */
+export function showsNoHarm({ outcome }: Trial): boolean {
+  const { rank: category, skippedChecks = [] } = outcome.classification;
+  return category === 'survived' || (category === 'undecided' && skippedChecks.length > 0);
+}
+
 /**
  * Plans a harder version of a fault that the application survived by retrying a write. The new fault hits both the
  * write and its retry. Returns an empty list for any other trial.
  */
-export function planSecondFault({ planned, run, outcome }: Trial): readonly PlannedFault[] {
+export function planSecondFault(trial: Trial): readonly PlannedFault[] {
+  const { planned, run } = trial;
   const { fault, key } = planned;
   const request = findFaultedRequest(run);
   const isRepeatable = ['answer-lost', 'refused'].includes(fault.kind) && !fault.times;
   const wasRetried = request?.sort === 'write' && findRetry(request, run) !== undefined;
-  if (outcome.classification.rank !== 'survived' || !isRepeatable || !wasRetried) return [];
+  if (!showsNoHarm(trial) || !isRepeatable || !wasRetried) return [];
   return [{ ...planned, fault: { ...fault, times: 2 }, priority: 'twice', key: `twice ${key}` }];
 }
 
