@@ -112,13 +112,13 @@ it('never doubts that a request to the direct port comes from the test', async (
 });
 
 it.each([
-  [['DELETE'], ['delete: test']],
+  [['DELETE'], ['delete: ?']],
   [
     ['DELETE', 'PATCH'],
     ['delete: ?', 'patch: ?'],
   ],
 ])(
-  'assumes one test thread if the process stops responding while %j is held',
+  'marks the senders as guessed if the process stops responding while %j is held',
   async (methods, senders) => {
     const { clock, test, send, finish } = await startCleanup(plainHttp);
 

@@ -171,3 +171,10 @@ it('attributes a watch to the operator while the test waits for an unknown reque
 
   expect(origin.sender).toBe('operator');
 });
+
+it('confirms a held request with a second inspection if the first one fails', async () => {
+  const { detector } = createDetector(undefined, typedClientStack('Delete'));
+  const verified = Promise.resolve().then(() => detector.verifyHeld());
+
+  expect(await detector.trackHeld('delete', verified)).toBe(false);
+});

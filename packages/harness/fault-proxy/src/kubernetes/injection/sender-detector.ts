@@ -120,9 +120,10 @@ export class SenderDetector {
    * missing, the operator has sent one of the requests, and the stack traces do not show which.
    */
   async verifyHeld(): Promise<void> {
-    const activity = await this.#inspectTest();
-    // Without stack traces, assume that the test has only one thread.
-    const awaitedVerbs = activity?.stacks.map(findAwaitedVerb) ?? ['any'];
+    // A busy machine can delay one inspection beyond its timeout, so try a second one.
+    const activity = (await this.#inspectTest()) ?? (await this.#inspectTest());
+    // Without stack traces, nothing shows that the test is waiting for any of the requests.
+    const awaitedVerbs = activity?.stacks.map(findAwaitedVerb) ?? [];
     const held = [...this.#held];
     const blockedCount = awaitedVerbs.length - removeBlockedThreads(awaitedVerbs, held).length;
     for (const request of held) request.isSenderGuessed ||= blockedCount < held.length;
