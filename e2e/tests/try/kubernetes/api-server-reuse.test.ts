@@ -252,7 +252,7 @@ describe.runIf(binaries !== undefined)('API server reuse in `corral try`', () =>
         'deleted ConfigMap a',
         'created Service web',
       ]);
-      const changes = objectChanges.kind === 'present' ? objectChanges.value : [];
+      const changes = objectChanges?.kind === 'present' ? objectChanges.value : [];
       expect(changes[2]?.object).toMatchObject({ data: { step: '2' } });
       expect(changes[2]?.object.metadata).not.toHaveProperty('managedFields');
     },
@@ -314,9 +314,9 @@ async function recordRun(
   await testbed.reset();
   const record = await testbed.record({ needsNewServer }, () => testBody().then(() => ({})));
   const { objectChanges } = record;
-  const changeSummaries = (objectChanges.kind === 'present' ? objectChanges.value : undefined)?.map(
-    ({ type, object }) => `${type} ${object.kind} ${object.metadata.name}`,
-  );
+  const changeSummaries = (
+    objectChanges?.kind === 'present' ? objectChanges.value : undefined
+  )?.map(({ type, object }) => `${type} ${object.kind} ${object.metadata.name}`);
   return { ...record, changeSummaries };
 }
 

@@ -7,6 +7,8 @@ export type MissingObservation = {
   readonly kind: 'missing';
   /** Why there is no value, as a clause for the user, such as "etcd did not respond within 5 s". */
   readonly reason: string;
+  /** Whether only the timing of this attempt is to blame, so that another attempt may get the evidence. */
+  readonly isTransient?: boolean;
 };
 
 export function observed<T>(value: T): Observation<T> {

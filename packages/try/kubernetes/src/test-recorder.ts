@@ -32,7 +32,8 @@ export class TestRecorder {
 
   /**
    * Call this before each test. The first call marks the end of the suite's setup. Returns false if the state after
-   * the setup cannot be restored. `keepsObjects` is for a test that shares a setup hook with the previous one.
+   * the setup cannot be restored, or if the watch has lagged. The test then needs a new process. `keepsObjects` is for
+   * a test that shares a setup hook with the previous one.
    */
   async start({ keepsObjects = false } = {}): Promise<boolean> {
     if (!(await this.#waitUntilIdle())) return false;
@@ -56,7 +57,9 @@ export class TestRecorder {
       throw error;
     }
     const changes = await this.#changeLog.take();
-    if (keepsObjects && changes.kind === 'present') this.#sharedObjects.update(changes.value);
+    // An incomplete recording stays incomplete, but a new process gets a new one.
+    if (changes.kind === 'missing') return changes.isTransient !== true;
+    if (keepsObjects) this.#sharedObjects.update(changes.value);
     return true;
   }
 

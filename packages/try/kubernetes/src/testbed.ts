@@ -44,7 +44,8 @@ export type TestbedOptions = Omit<ControlPlaneOptions, 'programs' | 'secrets'> &
   readonly isForSearch?: boolean;
 };
 
-export type RunRecording = RecordedChanges & { readonly hasReusedServer: boolean };
+export type RunRecording = Partial<RecordedChanges> &
+  Pick<RecordedChanges, 'changes'> & { readonly hasReusedServer: boolean };
 
 type Variables = Readonly<Record<string, string | undefined>>;
 

@@ -163,9 +163,9 @@ describe('the changes of a run', () => {
 
 describe('the changes of one test in a shared process', () => {
   async function startRecorder() {
-    const { store, log } = await startLog();
+    const { store, clock, log } = await startLog();
     const recorder = new TestRecorder(store.client, log, () => Promise.resolve(true));
-    return { store, log, recorder };
+    return { store, clock, log, recorder };
   }
 
   it("follow those of the suite's setup and of the shared hook", async () => {
@@ -181,6 +181,33 @@ describe('the changes of one test in a shared process', () => {
 
     expect(summarize(recorded.objectChanges)).toEqual(['setup', 'hook', 'test']);
     expect(recorded).toHaveProperty('changes.length', 3);
+  });
+
+  it.each([1_001, 30_000])(
+    'need a new process after the watch has lagged by %i ms',
+    async (lagMs) => {
+      const { store, clock, recorder } = await startRecorder();
+      await recorder.start();
+      store.setWatchStalled(true);
+      await store.createConfigMap('a');
+
+      const recorded = recorder.finishTest();
+      await clock.advance(0);
+      await clock.advance(lagMs);
+      store.setWatchStalled(false);
+
+      expect((await recorded).objectChanges).toMatchObject({ kind: 'missing', isTransient: true });
+      expect(await recorder.start({ keepsObjects: true })).toBe(false);
+    },
+  );
+
+  it('keep their process if a new one could not be recorded either', async () => {
+    const { log, recorder } = await startRecorder();
+    await recorder.start();
+
+    log.invalidate('the objects are encrypted');
+
+    expect(await recorder.start({ keepsObjects: true })).toBe(true);
   });
 
   it.each(['setup', 'test'])('are missing if the recording broke during the %s', async (phase) => {

@@ -109,7 +109,9 @@ export class ChangeLog {
     if (run === undefined) return undefined;
     const { recording, stopped } = run;
     const timeout = this.#clock.setTimer(catchUpTimeoutMs, () => {
-      recording.invalidate(`etcd did not deliver the changes within ${catchUpTimeoutMs / 1000} s`);
+      recording.invalidate(`etcd did not deliver the changes within ${catchUpTimeoutMs / 1000} s`, {
+        isTransient: true,
+      });
       stopped.abort();
     });
     try {
@@ -118,7 +120,9 @@ export class ChangeLog {
       while (this.#markerRevision < revision)
         await once(this.#progress, 'marker', { signal: stopped.signal });
       if (this.#lastChangeAt - writtenAt > lagMaxMs)
-        recording.invalidate('the watch on etcd lagged, so the times of the changes are unknown');
+        recording.invalidate('the watch on etcd lagged, so the times of the changes are unknown', {
+          isTransient: true,
+        });
     } catch (error) {
       recording.invalidate(`the last changes could not be read from etcd: ${errorMessage(error)}`);
     } finally {

@@ -3,7 +3,7 @@
 import type { WatchEvent } from '@corral/etcd-client/v3';
 import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { notObserved, observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
+import type { MissingObservation, Observation } from '@corral/kit/internal';
 import {
   crdKeyPrefix,
   isAutoRegistered,
@@ -66,8 +66,8 @@ export class Recording {
   }
 
   /** Marks the recording as incomplete. The first reason is kept, because later ones may be its consequences. */
-  invalidate(reason: string): void {
-    if (this.#changes.kind === 'present') this.#changes = notObserved(reason);
+  invalidate(reason: string, details: Pick<MissingObservation, 'isTransient'> = {}): void {
+    if (this.#changes.kind === 'present') this.#changes = { ...notObserved(reason), ...details };
   }
 
   add(event: WatchEvent, timestamp: number): void {
