@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { stripVTControlCharacters } from 'node:util';
 import { systemClock } from '@corral/kit';
 import type { BatchProcess, Test, TestBatch } from '../runners/runner.js';
+import { OutputTail, keptOutputLines } from '../runs/output-tail.js';
 import type { RunResult, RunSplitter, TestEnvironment } from '../runs/test-environment.js';
-import { keptOutputLines } from '../runs/test-run.js';
 import type { OutputLine, TestRun } from '../runs/test-run.js';
 import type { RunningBatch } from '../scheduler/costs.js';
 import type { BatchMember } from '../scheduler/sequences.js';
@@ -17,7 +17,7 @@ import type { ExecutionContext } from './executor.js';
 const runsMax = 100;
 /** How long the suite's setup may take beyond the timeout of the run, and how long its teardown may take. */
 const timeoutsMs = { setup: 60_000, teardown: 30_000 };
-/** The same limits as for the output of a process. */
+/** The lines of the runner's log are cut to the same length as those that a process prints. */
 const lineLengthMax = 2_000;
 
 type Ending = 'ready' | 'exited' | 'timed-out';
@@ -155,10 +155,11 @@ export class BatchExecutor {
 
   /** The runner does not record when it captured a line, so all lines get the time `at`. */
   #readLog(at: number): readonly OutputLine[] {
-    const lines = stripVTControlCharacters(this.#process.readLog()).split('\n');
-    return lines
-      .map((line) => ({ at, text: line.slice(0, lineLengthMax).trimEnd() }))
-      .filter(({ text }) => text !== '')
-      .slice(-keptOutputLines);
+    const tail = new OutputTail(keptOutputLines, { keepsPanics: true });
+    for (const line of stripVTControlCharacters(this.#process.readLog()).split('\n')) {
+      const text = line.slice(0, lineLengthMax).trimEnd();
+      if (text !== '') tail.add({ at, text });
+    }
+    return tail.lines;
   }
 }

@@ -1,7 +1,7 @@
 // Collects the checks that a search could not make because their evidence was missing.
 import type { ClassifiedOutcome, Outcome, SkippedCheck } from '../classifier/outcome.js';
 import { groupBy } from '../runs/collections.js';
-import { listOutcomes } from './findings.js';
+import { listInconclusive, listOutcomes } from './findings.js';
 import type { Findings } from './findings.js';
 
 /** The headline names every skipped check, but gives only this many reasons. */
@@ -16,10 +16,11 @@ export function getSkippedChecks(
   return outcome.classification?.skippedChecks ?? [];
 }
 
-/** Leaves out the faults that caused a finding, because no further check could change their result. */
+/** Includes the faults that caused a finding, because a skipped check might have explained the failure differently. */
 export function countSkippedChecks(result: Findings): readonly SkippedCheckCount[] {
-  const { undecided = [], expected = [], passedUp, unattributed, toReview } = result;
-  const outcomes = [undecided, expected, passedUp, unattributed, toReview.flatMap(listOutcomes)];
+  const { undecided = [], expected = [], passedUp, unattributed, findings, toReview } = result;
+  const grouped = [...findings, ...toReview].flatMap(listOutcomes);
+  const outcomes = [undecided, expected, passedUp, unattributed, grouped, listInconclusive(result)];
   const checks = outcomes.flat().flatMap(getSkippedChecks);
   const counts = new Map<string, SkippedCheckCount>();
   for (const { rule, reason } of checks) {

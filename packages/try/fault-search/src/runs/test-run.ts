@@ -5,9 +5,6 @@ import type { ObjectChange, Pause } from '@corral/fault-proxy/kubernetes';
 import type { Observation } from '@corral/kit/internal';
 import type { TestResult } from '../runners/runner.js';
 
-/** A test environment keeps at least this many of a run's last output lines. A shorter output is complete. */
-export const keptOutputLines = 2_000;
-
 /** One line of a run's output, without color codes. `at` is its wall-clock time in milliseconds. */
 export type OutputLine = { readonly at: number; readonly text: string };
 

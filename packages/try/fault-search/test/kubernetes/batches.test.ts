@@ -1,4 +1,5 @@
 // Tests whole searches in which the tests share a process.
+import { notObserved } from '@corral/kit/internal';
 import { describe, expect, it } from 'vitest';
 import { formatFaultId } from '../../src/runs/fault-id.js';
 import { runOrderTest } from './order-test.js';
@@ -48,6 +49,35 @@ it('does not report a failure that only occurs after other runs in the same proc
   expect(listRules(result)).toEqual({ findings: [], toReview: [] });
   const survivedByTea = result.survived.filter(({ shown }) => shown.test === 'tea');
   expect(survivedByTea.map(({ shown }) => shown.batch)).toEqual([undefined, undefined]);
+});
+
+it('moves a polluted test out of its batch even if its objects cannot be compared', async () => {
+  const script: Script = (run) => {
+    runOrderTest(run);
+    run.overrides = { objectChanges: notObserved('the objects are encrypted') };
+    if (run.testId === 'tea' && run.options.failure && run.earlierRunCount > 0)
+      run.fail('polluted');
+  };
+
+  const { processes } = await searchOperator(script, options);
+
+  const secondFault = 'update order tea#1=refused-twice';
+  expect(processes.filter((runs) => runs.includes(secondFault))).toEqual([[secondFault]]);
+});
+
+it("finds a logged panic that more than 2,000 lines follow in the runner's log", async () => {
+  const script: Script = (run) => {
+    runOrderTest(run);
+    if (run.options.failure === undefined) return;
+    run.outputAt = run.now;
+    const lines = ['Observed a panic: nil map', ...Array<string>(2_000).fill('reconciling')];
+    (run.isBatched ? run.runnerLog : run.output).push(...lines);
+  };
+
+  const { result } = await searchOperator(script, options);
+
+  expect(listRules(result)).toEqual({ findings: ['crashed'], toReview: [] });
+  expect(result.survived).toEqual([]);
 });
 
 it('runs a test in processes of its own if it cannot be repeated in one', async () => {

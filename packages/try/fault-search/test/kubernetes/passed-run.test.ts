@@ -150,9 +150,15 @@ describe('the uncompared-objects rule', () => {
     ['three baseline runs were not recorded', faulted(), lostBaselines(3), undefined],
     ['the faulted run was not recorded either', lose(faulted()), lostBaselines(1), undefined],
     [
-      'the fault was late, and one baseline run was recorded',
+      'the fault was late, and two baseline runs were recorded',
       delayFault(recordFaulted(operator([], (run) => writeInvoice(run, 'create', 2)))),
-      [...lostBaselines(1), ...recordBaselines(1)],
+      [...lostBaselines(2), ...recordBaselines(2)],
+      control,
+    ],
+    [
+      'the fault was late, and three baseline runs were recorded',
+      delayFault(recordFaulted(operator([], (run) => writeInvoice(run, 'create', 2)))),
+      [...lostBaselines(1), ...recordBaselines(3)],
       undefined,
     ],
     [

@@ -50,7 +50,7 @@ export class ScriptedBatch implements BatchProcess {
   }
 
   readLog(): string {
-    return '';
+    return this.#run?.runnerLog.join('\n') ?? '';
   }
 
   finish(): void {

@@ -42,6 +42,8 @@ export class ScriptedRun {
   readonly requests: KubernetesRequestRecord[] = [];
   readonly changes: ObjectChange[] = [];
   readonly output: string[] = [];
+  /** The lines that the runner captures in a batch, as Ginkgo does with those of `GinkgoWriter`. */
+  readonly runnerLog: string[] = [];
   /**
    * Whether each request records who sent it and in which test phase. Real runs have this
    * information with Ginkgo.

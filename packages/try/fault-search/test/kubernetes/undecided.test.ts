@@ -2,9 +2,20 @@
 import { notObserved, observed } from '@corral/kit/internal';
 import { describe, expect, it } from 'vitest';
 import type { ClassifiedOutcome } from '../../src/classifier/outcome.js';
-import { retryingOperator, startOrder, stuckOperator, writeInvoice } from './rules/evidence.js';
+import { applyRules } from '../../src/classifier/rule.js';
+import { kubernetesProtocol } from '../../src/kubernetes/protocol.js';
+import { uncomparedObjects } from '../../src/kubernetes/rules/uncompared.js';
+import {
+  createEvidence,
+  recordBaseline,
+  retryingOperator,
+  startOrder,
+  stuckOperator,
+  writeInvoice,
+} from './rules/evidence.js';
 import type { Script, ScriptedRun } from './scripted-run.js';
 import { listRules, searchOperator } from './scripted-search.js';
+import type { ScriptedSearchOptions } from './scripted-search.js';
 
 const only = [{ name: 'create claim a', count: 1, kind: 'refused' }] as const;
 
@@ -37,6 +48,13 @@ const omitFields: Script = (run) => {
 };
 const guessLastSender: Script = (run) =>
   void Object.assign(run.requests.at(-1)!, { isSenderGuessed: true });
+const lagWatch: Script = (run) => {
+  run.overrides = { objectChanges: { ...notObserved('the watch lagged'), isTransient: true } };
+};
+const missLastReport: Script = (run) => {
+  const { sender: _, phase: _phase, ...uninspected } = run.requests.pop()!;
+  run.requests.push({ ...uninspected, isSpared: false });
+};
 
 /** Returns a script that calls `damage` at the end of the runs that `isAffected` selects. */
 function affect(script: Script, damage: Script, isAffected: (run: ScriptedRun) => boolean): Script {
@@ -47,8 +65,8 @@ function affect(script: Script, damage: Script, isAffected: (run: ScriptedRun) =
 }
 
 /** Searches with one fault, and summarizes its outcome. */
-async function search(script: Script) {
-  const { result, runs } = await searchOperator(script, { only });
+async function search(script: Script, options: ScriptedSearchOptions = { only }) {
+  const { result, runs } = await searchOperator(script, options);
   const grouped = [...result.findings, ...result.toReview].map(({ outcome }) => outcome);
   const [outcome] = [...grouped, ...result.survived, ...(result.undecided ?? [])];
   const { classification, verdict } = outcome as ClassifiedOutcome;
@@ -127,6 +145,92 @@ it('names the skipped checks of a failed test, which is still a finding', async 
   });
 });
 
+describe.each([
+  ['the watch has lagged', lagWatch],
+  ["Ginkgo's report came too late for the cleanup", missLastReport],
+])('a failed test whose objects cannot be compared because %s', (_, damage) => {
+  const failing = (isDamaged: boolean): Script =>
+    retryingOperator((run, hasFault) => {
+      if (!hasFault) return;
+      if (isDamaged) run.write('operator', 'update', 'Order tea', { status: { phase: 'Failed' } });
+      run.now += 40_000;
+      run.fail('too many calls');
+    });
+
+  it.each([
+    ['faulted', isFaulted],
+    ['baseline', isBaseline],
+  ])('is only to review if that affects all %s runs', async (_kind, isAffected) => {
+    expect(await search(affect(failing(false), damage, isAffected), {})).toMatchObject({
+      result: 'to-review (unexplained)',
+      skipped: [expect.stringMatching(/^duplicate: /), expect.stringMatching(/^changed-state: /)],
+    });
+  });
+
+  it.each([
+    [true, 'finding (wrong-result)'],
+    [false, 'to-review (unexplained)'],
+  ])('is judged by a repetition (objects damaged: %s)', async (isDamaged, result) => {
+    const script = affect(failing(isDamaged), damage, (run) => run.number === 4);
+
+    expect(await search(script, {})).toMatchObject({ result, skipped: undefined });
+  });
+});
+
+describe("a write that the proxy attributes to the test's cleanup", () => {
+  const searchWithCleanup = (
+    createsInvoice: (run: ScriptedRun) => boolean,
+    isOperatorWrite = true,
+  ) =>
+    search((run) => {
+      retryingOperator(() => isOperatorWrite && writeInvoice(run, 'create', 1))(run);
+      if (!createsInvoice(run)) return;
+      run.requests.pop();
+      run.changes.pop();
+      run.write('test', 'create', 'Invoice invoice-2', { metadata: { generateName: 'invoice-' } });
+    });
+
+  it('leaves the run undecided if only the operator normally makes such writes', async () => {
+    expect(await searchWithCleanup(isFaulted)).toMatchObject(
+      undecided('a request at the final checks may have come from either the test or the operator'),
+    );
+  });
+
+  it('is trusted if the cleanup also makes it without the fault', async () => {
+    expect(await searchWithCleanup(() => true)).toMatchObject(survived);
+  });
+
+  it('is trusted if the operator makes no such writes', async () => {
+    expect(await searchWithCleanup(isFaulted, false)).toMatchObject(survived);
+  });
+});
+
+it('still injects a fault twice if the run with the single fault is undecided', async () => {
+  const { runs } = await searchOperator(affect(correct, loseRecording, () => true));
+
+  expect(runs).toContain('create claim a#1=refused-twice');
+});
+
+it('names the skipped checks of a run in which the sender of the faulted request is unknown', () => {
+  const script: Script = (run) => {
+    run.isInspected = false;
+    correct(run);
+    loseRecording(run);
+  };
+  const { rules = [] } = kubernetesProtocol({ operator: undefined }).choose(
+    [recordBaseline(script)],
+    {
+      paths: [],
+      words: [],
+    },
+  );
+
+  expect(applyRules(rules, createEvidence(script))).toMatchObject({
+    category: 'unattributed',
+    skippedChecks: [{ rule: 'duplicate' }, { rule: 'changed-state' }],
+  });
+});
+
 describe('a recording that has only the names of the objects', () => {
   it('still shows a duplicate', async () => {
     expect(await search(affect(createsDuplicate, omitFields, () => true))).toMatchObject(
@@ -185,9 +289,7 @@ it("is undecided if the cleanup seems to start with a write that Ginkgo's report
   const script: Script = (run) => {
     const hasClaim = startOrder(run);
     run.cleanUp('Order tea');
-    if (hasClaim) return;
-    const { sender: _, phase: _phase, ...uninspected } = run.requests.pop()!;
-    run.requests.push({ ...uninspected, isSpared: false });
+    if (!hasClaim) missLastReport(run);
   };
 
   expect(await search(script)).toMatchObject(
@@ -212,6 +314,26 @@ describe("a fault that hits after the test's final checks", () => {
     expect(await searchLateFault(true)).toMatchObject(survived);
   });
 
+  it.each([
+    [1, { category: 'undecided', next: { purpose: 'control', isUrgent: true } }],
+    [3, undefined],
+  ])('needs more baseline runs to mask a random value (%i so far)', (count, diagnosis) => {
+    const script: Script = (run) => {
+      run.watch();
+      run.write('test', 'create', 'Order tea');
+      run.cleanUp('Order tea');
+      const body = { spec: { token: `token ${'x'.repeat(++runCount)}` } };
+      if (!run.write('operator', 'create', 'Claim a', body))
+        run.write('operator', 'create', 'Claim a', body);
+    };
+    let runCount = 0;
+    const baselines = Array.from({ length: count }, () => recordBaseline(script));
+
+    expect(uncomparedObjects.check(createEvidence(script, { baselines }))).toEqual(
+      diagnosis && expect.objectContaining(diagnosis),
+    );
+  });
+
   it('is undecided if the run ends with other objects', async () => {
     expect(await searchLateFault(false)).toMatchObject(
       undecided("the fault hit after the test's final checks"),
@@ -230,28 +352,14 @@ it('is undecided if the operator lags behind, and the test cannot be paused', as
   );
 });
 
-describe('the check for a panic that controller-runtime has only logged', () => {
-  /** The fault hits 30 ms after the start. */
-  const searchWithOutput = (lineCount: number, at: number) =>
-    search((run) => {
-      correct(run);
-      run.outputAt = at;
-      run.output.push(...Array<string>(lineCount).fill('reconciling'));
-    });
+it('is survived after a long output', async () => {
+  const script: Script = (run) => {
+    correct(run);
+    run.outputAt = run.now;
+    run.output.push(...Array<string>(2_000).fill('reconciling'));
+  };
 
-  it('is skipped if lines from after the fault may have been dropped', async () => {
-    expect(await searchWithOutput(2_000, 30)).toMatchObject({
-      result: 'undecided (crashed)',
-      skipped: ['crashed: only the last 2000 lines of output were kept'],
-    });
-  });
-
-  it.each([
-    ['the output is complete', 1_999, 30],
-    ['only lines from before the fault were dropped', 2_000, 29],
-  ])('is made if %s', async (_, lineCount, at) => {
-    expect(await searchWithOutput(lineCount, at)).toMatchObject(survived);
-  });
+  expect(await search(script)).toMatchObject(survived);
 });
 
 it("does not blame the operator for a failure if the pause may have held the operator's request", async () => {

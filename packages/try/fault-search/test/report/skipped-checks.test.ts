@@ -60,7 +60,7 @@ describe('a search in which a rule lacks its evidence', async () => {
 });
 
 describe('the skipped checks of a search', () => {
-  it.each<Category>(['undecided', 'expected', 'passed-up', 'unattributed', 'to-review'])(
+  it.each<Category>(['undecided', 'expected', 'passed-up', 'unattributed', 'to-review', 'finding'])(
     'include those of a run of the category %s',
     (category) => {
       expect(explainVerdict(createFindings([createSkip(category)])).headline).toContain(sentence);

@@ -4,6 +4,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { stripVTControlCharacters } from 'node:util';
 import type { Stdio } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
+import { OutputTail, keptOutputLines } from '@corral/fault-search';
 import type { OutputLine } from '@corral/fault-search';
 
 /** Lines are truncated, so that output without newlines cannot exhaust memory. */
@@ -13,17 +14,21 @@ type LineFilter = (line: string) => boolean;
 
 const keepAll: LineFilter = () => true;
 
+/** Creates the recorder for a command under test, whose output the rules of a fault search read. */
+export function recordTestOutput(stdoutFilter?: LineFilter): RecordedOutput {
+  return new RecordedOutput(undefined, keptOutputLines, stdoutFilter, { keepsPanics: true });
+}
+
 export class RecordedOutput {
   readonly stdio: Stdio;
-  readonly #linesMax: number;
-  #lines: OutputLine[] = [];
+  readonly #tail: OutputTail;
 
   /**
    * Passes the output through to `stdio`, if given. `stdoutFilter` sees each line of stdout as it
-   * arrives, and decides whether to record it.
+   * arrives, and decides whether to record it. `keepsPanics` also keeps the logged panics from before the last lines.
    */
-  constructor(stdio?: Stdio, linesMax = 40, stdoutFilter = keepAll) {
-    this.#linesMax = linesMax;
+  constructor(stdio?: Stdio, linesMax = 40, stdoutFilter = keepAll, { keepsPanics = false } = {}) {
+    this.#tail = new OutputTail(linesMax, { keepsPanics });
     const [stdout, stderr] = [
       this.#tee(stdio?.stdout, stdoutFilter),
       this.#tee(stdio?.stderr, keepAll),
@@ -33,7 +38,7 @@ export class RecordedOutput {
 
   /** The last lines, oldest first. */
   get lines(): readonly OutputLine[] {
-    return this.#lines;
+    return this.#tail.lines;
   }
 
   /** Flushes any unterminated last lines. */
@@ -67,7 +72,6 @@ export class RecordedOutput {
     // Keep only what would remain on a screen, because a progress bar rewrites one line many times.
     const text = stripVTControlCharacters(rawText).trimEnd().replace(/^.*\r/s, '');
     if (text === '' || !filter(text)) return;
-    this.#lines.push({ at: time, text });
-    if (this.#lines.length > this.#linesMax) this.#lines.shift();
+    this.#tail.add({ at: time, text });
   }
 }

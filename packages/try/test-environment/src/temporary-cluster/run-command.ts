@@ -13,7 +13,8 @@ import type { Timer } from '@corral/kit';
 import { outputBytesMax } from '@corral/fault-search';
 import { closeOutputsWhenDrained, toSpawnError } from '@corral/cluster';
 import type { CommandResult, Inspector } from '@corral/fault-search';
-import { RecordedOutput } from './recorded-output.js';
+import { recordTestOutput } from './recorded-output.js';
+import type { RecordedOutput } from './recorded-output.js';
 
 type CommandOptions = {
   readonly cwd: string;
@@ -29,8 +30,6 @@ type CommandOptions = {
   readonly signal: AbortSignal;
 };
 
-/** The failed tests are named near the end of the output, but an operator may log many lines after that. */
-export const outputLinesMax = 2_000;
 /** The exit code to report for a command that timed out but then exited with 0 on SIGTERM. */
 const terminatedExitCode = 128 + constants.signals.SIGTERM;
 const sizeCheckIntervalMs = 100;
@@ -44,9 +43,7 @@ export async function runCommandUnderTest(
   options: CommandOptions,
 ): Promise<CommandResult> {
   const { cwd, env, stdoutFile, inspector, keepDetached, timeoutMs, signal } = options;
-  const recorded =
-    options.output ??
-    new RecordedOutput(undefined, outputLinesMax, (line) => inspector?.keeps(line) ?? true);
+  const recorded = options.output ?? recordTestOutput((line) => inspector?.keeps(line) ?? true);
   const startWallTime = systemClock.wallTime();
   const startedAt = systemClock.now();
   const [file = ''] = command;

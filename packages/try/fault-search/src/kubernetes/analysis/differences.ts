@@ -40,18 +40,22 @@ const emptyGroup: ObjectGroup = {
 export function findDifferences(
   run: TestRun,
   baselines: readonly TestRun[],
-  findTime = findCheckTime,
+  { findTime = findCheckTime, observe = observeObjects } = {},
 ): Observation<readonly ObjectDifference[]> {
-  const actual = observeObjects(run);
+  const actual = observe(run);
   if (actual.kind === 'missing') return actual;
-  const observations = baselines.map(observeObjects);
+  const observations = baselines.map(observe);
   const comparable = observations.flatMap((baseline) =>
     baseline.kind === 'present' ? baseline.value : [],
   );
   const unpaused = comparable.filter((baseline) => baseline.run.pause === undefined);
   if (unpaused.length === 0) {
-    const missing = observations.find((baseline) => baseline.kind === 'missing');
-    return notObserved(`without the fault, ${missing?.reason ?? 'the test has not passed'}`);
+    const missing = observations.filter((baseline) => baseline.kind === 'missing');
+    const cause =
+      missing.find(({ isTransient }) => isTransient) ??
+      missing[0] ??
+      notObserved('the test has not passed');
+    return { ...cause, reason: `without the fault, ${cause.reason}` };
   }
   const stableWords = findStableWords(unpaused);
   const compareWith = (expected: readonly RecordedRun[]): readonly ObjectDifference[] =>
@@ -73,14 +77,16 @@ export function findDifferences(
 
 /** Returns the run with its changes, if they show the state of the objects at the test's final checks. */
 export function observeObjects(run: TestRun): Observation<RecordedRun> {
-  const changes = observeChanges(run);
-  if (changes.kind === 'missing') return changes;
-  const request = findAmbiguousRequest(run);
-  return request === undefined
-    ? observed({ run, changes: changes.value })
-    : notObserved(
-        'a request at the final checks may have come from either the test or the operator',
-      );
+  const recorded = observeRecording(run);
+  if (recorded.kind === 'missing' || findAmbiguousRequest(run) === undefined) return recorded;
+  const reason = 'a request at the final checks may have come from either the test or the operator';
+  return { ...notObserved(reason), isTransient: true };
+}
+
+/** Whether the objects differ if every ambiguous request is taken at face value. This cannot show that they are equal. */
+export function seemsDifferent(run: TestRun, baselines: readonly TestRun[]): boolean {
+  const differences = findDifferences(run, baselines, { observe: observeRecording });
+  return differences.kind === 'present' && differences.value.length > 0;
 }
 
 export function isDuplicate({ isSurplus, isMinor }: ObjectDifference): boolean {
@@ -93,6 +99,11 @@ export function includesDifference(
   { key, object }: Difference,
 ): boolean {
   return differences.some((other) => other.key === key && other.object === object);
+}
+
+function observeRecording(run: TestRun): Observation<RecordedRun> {
+  const changes = observeChanges(run);
+  return changes.kind === 'missing' ? changes : observed({ run, changes: changes.value });
 }
 
 function compareRuns(

@@ -64,7 +64,10 @@ function analyze({ run, repetitions, baselines }: Evidence): FailedRunAnalysis {
   // comparison alone is unreliable: some test steps are optional, so a run may be matched with the wrong moment of
   // a baseline run.
   const isFirstSettled = longestRun !== run && hasWaited(run, defaultRecoveryMs);
-  const comparison = findDifferences(longestRun, baselines);
+  const substitutes = repetitions.filter(
+    (repetition) => repetition.code !== 0 && hasWaited(repetition, recoveryMs),
+  );
+  const comparison = compareFirstComparable(longestRun, substitutes, baselines);
   const isUnchanged = comparison.kind === 'present' && comparison.value.length === 0;
   const firstComparison =
     isUnchanged && isFirstSettled ? findDifferences(run, baselines) : undefined;
@@ -84,4 +87,16 @@ function analyze({ run, repetitions, baselines }: Evidence): FailedRunAnalysis {
     reportedRun: isSameFailure ? run : longestRun,
     differences: firstComparison?.kind === 'present' ? firstComparison : comparison,
   };
+}
+
+/** Compares the objects of `run`. If that is impossible, uses the first of `substitutes` that can be compared. */
+function compareFirstComparable(
+  run: TestRun,
+  substitutes: readonly TestRun[],
+  baselines: readonly TestRun[],
+): Observation<readonly ObjectDifference[]> {
+  const comparison = findDifferences(run, baselines);
+  if (comparison.kind === 'present') return comparison;
+  const others = substitutes.map((substitute) => findDifferences(substitute, baselines));
+  return others.find(({ kind }) => kind === 'present') ?? comparison;
 }

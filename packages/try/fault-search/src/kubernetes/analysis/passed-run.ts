@@ -57,7 +57,7 @@ const lateFaultReason = "the fault hit after the test's final checks";
  * A run whose objects cannot be compared is replaced by another one. Corral gives up after more than this many such
  * repetitions, or baseline runs.
  */
-export const uncomparedRunsMax = 2;
+const uncomparedRunsMax = 2;
 
 /** Analyzes the runs of a test that passed with the fault. */
 export const analyzePassedRun = memoize(analyze);
@@ -88,6 +88,20 @@ export function createPassedRunRule(
 /** Whether the test passed, and made its final checks after the fault. */
 export function hasPassedAfterFault(run: TestRun): boolean {
   return run.code === 0 && (findFaultedRequest(run)?.at ?? 0) < findCheckTime(run);
+}
+
+/** Whether another run without the fault may let Corral make a comparison that is missing for `reason`. */
+export function needsBaseline(reason: string, { run, baselines }: Evidence): boolean {
+  const comparedCount = baselines.filter(
+    (baseline) => observeObjects(baseline).kind === 'present',
+  ).length;
+  // A difference after a late fault may only be a value that varies between runs.
+  const comparedMin = reason === lateFaultReason ? maskingBaselinesMin : 1;
+  return (
+    observeObjects(run).kind === 'present' &&
+    comparedCount < comparedMin &&
+    baselines.length - comparedCount <= uncomparedRunsMax
+  );
 }
 
 function analyze({ run, repetitions, baselines }: Evidence): PassedRunResult {
@@ -124,7 +138,7 @@ function analyze({ run, repetitions, baselines }: Evidence): PassedRunResult {
  * of a run, so a difference there is no proof of a bug. Without a difference, the operator has finished its work.
  */
 function analyzeLateFault(run: TestRun, baselines: readonly TestRun[]): PassedRunResult {
-  const differences = findDifferences(run, baselines, ({ lengthMs }) => lengthMs);
+  const differences = findDifferences(run, baselines, { findTime: ({ lengthMs }) => lengthMs });
   if (differences.kind === 'missing') return differences;
   return differences.value.length === 0 ? observed('unchanged') : notObserved(lateFaultReason);
 }

@@ -1,6 +1,7 @@
 // Finds the panics that controller-runtime has recovered from. It only logs them and retries, so a test may not notice.
 import { isInTestFile, listProjectFrames, toPanic } from '../../runners/go-panic.js';
 import type { Frame } from '../../runners/go-panic.js';
+import { panicLinesMax, panicMarker } from '../../runs/output-tail.js';
 import { maskIds } from '../../runs/request-shapes.js';
 import type { OutputLine, TestRun } from '../../runs/test-run.js';
 import { memoize } from './memoize.js';
@@ -14,11 +15,9 @@ export type RecoveredPanic = {
   readonly key: string;
 };
 
-const marker = 'Observed a panic';
 /** Captures the message in the formats of zap, klog and slog, and in that of controller-runtime before 0.19. */
 const messagePattern =
   /\bpanic"?[:=] ?"((?:[^"\\]|\\.)*)|Observed a panic(?: in reconciler)?: (.*)/;
-const traceLinesMax = 80;
 const getPanics = memoize(parsePanics);
 
 export function listRecoveredPanics({ output }: TestRun): readonly RecoveredPanic[] {
@@ -27,7 +26,7 @@ export function listRecoveredPanics({ output }: TestRun): readonly RecoveredPani
 
 function parsePanics(output: readonly OutputLine[]): readonly RecoveredPanic[] {
   return output.flatMap(({ at, text }, i) => {
-    if (!text.includes(marker)) return [];
+    if (!text.includes(panicMarker)) return [];
     const [, quoted, plain] = messagePattern.exec(text) ?? [];
     const message = quoted?.replace(/\\(["\\])/g, '$1') ?? plain ?? '';
     const frames = listProjectFrames(toPanic(message, readTrace(output, i)));
@@ -50,8 +49,8 @@ function isInMock(frames: readonly Frame[]): boolean {
 
 /** Returns a logged stack trace in the format of Go's own. Loggers indent it, or escape it as one line. */
 function readTrace(output: readonly OutputLine[], start: number): readonly string[] {
-  const lines = output.slice(start, start + traceLinesMax).map(({ text }) => text);
-  const end = lines.findIndex((line, i) => i > 0 && line.includes(marker));
+  const lines = output.slice(start, start + panicLinesMax).map(({ text }) => text);
+  const end = lines.findIndex((line, i) => i > 0 && line.includes(panicMarker));
   return lines
     .slice(0, end === -1 ? undefined : end)
     .flatMap((line) => line.replaceAll('\\t', '\t').split('\\n'))

@@ -72,10 +72,27 @@ export function findAmbiguousRequest(run: TestRun): KubernetesRequestRecord | un
   const requests = getRequests(run);
   const isInspected = requests.some(({ phase }) => phase !== undefined);
   const checkTime = findCheckTime(run);
-  return requests.find(
-    ({ at, sender, isSenderGuessed, isSpared }) =>
-      isSenderGuessed === true ||
-      (isInspected && at === checkTime && sender === undefined && isSpared !== true),
+  return requests.find((request) => {
+    const { at, sender, isSenderGuessed, isSpared } = request;
+    if (isSenderGuessed === true) return true;
+    if (!isInspected || at !== checkTime) return false;
+    return (sender === undefined && isSpared !== true) || resemblesOperatorWrite(request, run);
+  });
+}
+
+/**
+ * Whether the operator makes such writes, and the test's cleanup normally does not. A stack trace does not show which
+ * server a thread is waiting for. So if the cleanup waits for a mock, the proxy attributes the operator's write to it.
+ */
+function resemblesOperatorWrite(write: KubernetesRequestRecord, run: TestRun): boolean {
+  if (write.sender !== 'test' || run.baseline === undefined) return false;
+  const listSimilar = (other: TestRun): readonly KubernetesRequestRecord[] =>
+    getRequests(other).filter((request) => request.class === write.class);
+  return (
+    listSimilar(run).some(({ sender }) => sender === 'operator') &&
+    !listSimilar(run.baseline).some(
+      ({ sender, phase }) => sender === 'test' && phase === write.phase,
+    )
   );
 }
 

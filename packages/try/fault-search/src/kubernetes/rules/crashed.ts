@@ -1,11 +1,8 @@
 // Rules for an operator that panicked or stopped watching. They report no object differences, because they are
 // only a consequence of the crash.
 import { basename } from 'node:path';
-import { notObserved } from '@corral/kit/internal';
-import { skipCheck } from '../../classifier/rule.js';
 import type { Rule } from '../../classifier/rule.js';
-import { findFaultedRequest, keptOutputLines } from '../../runs/test-run.js';
-import type { TestRun } from '../../runs/test-run.js';
+import { findFaultedRequest } from '../../runs/test-run.js';
 import { describeCrash } from '../analysis/crash.js';
 import { listRecoveredPanics } from '../analysis/recovered-panics.js';
 
@@ -21,7 +18,7 @@ export const crashed: Rule = {
 export const panicked: Rule = {
   name: 'crashed',
   check({ run, baselines }) {
-    const faultAt = findFaultWallTime(run);
+    const faultAt = run.from + (findFaultedRequest(run)?.at ?? 0);
     const panics = listRecoveredPanics(run).filter(({ at }) => at >= faultAt);
     if (panics.length === 0) return undefined;
     const usualKeys = new Set(baselines.flatMap(listRecoveredPanics).map(({ key }) => key));
@@ -38,17 +35,3 @@ export const panicked: Rule = {
     };
   },
 };
-
-/** Matches if `panicked` could not read all the output after the fault. */
-export const truncatedOutput: Rule = {
-  name: 'crashed',
-  check({ run }) {
-    const oldestLine = run.output.at(-keptOutputLines);
-    if (oldestLine === undefined || oldestLine.at < findFaultWallTime(run)) return undefined;
-    return skipCheck(notObserved(`only the last ${keptOutputLines} lines of output were kept`));
-  },
-};
-
-function findFaultWallTime(run: TestRun): number {
-  return run.from + (findFaultedRequest(run)?.at ?? 0);
-}

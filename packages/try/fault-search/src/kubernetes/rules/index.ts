@@ -6,7 +6,7 @@ import type { TestRun } from '../../runs/test-run.js';
 import { memoize } from '../analysis/memoize.js';
 import { getRequests } from '../analysis/timeline.js';
 import { changedState, minorChange } from './changed-state.js';
-import { crashed, panicked, truncatedOutput } from './crashed.js';
+import { crashed, panicked } from './crashed.js';
 import { guardAgainstExtraCall, swallowedError, unrepeatableCall } from './direct-call.js';
 import { duplicateInFailedRun, duplicateInPassedRun } from './duplicate.js';
 import {
@@ -27,6 +27,7 @@ import {
   intermittentDifference,
   provokedError,
   unchangedState,
+  unknownState,
 } from './unexplained.js';
 import { wrongResult } from './wrong-result.js';
 
@@ -43,6 +44,7 @@ const harmRules: readonly Rule[] = [
   failsWithPauseAlone,
   guardAgainstExtraCall(unchangedState),
   provokedError,
+  guardAgainstExtraCall(unknownState),
   guardAgainstExtraCall(wrongResult),
   // These rules apply if the first run with the fault passed.
   failedRepetition,
@@ -66,7 +68,6 @@ export function createRules(roles: Roles): readonly Rule[] {
     createUnknownSenderRule(roles, harmRules),
     createUnattributedRule(roles),
     ...harmRules.map(applyStrictMode),
-    truncatedOutput,
     uncomparedObjects,
   ].map((rule) => ({ name: rule.name, check: (evidence) => rule.check(markBaselines(evidence)) }));
 }

@@ -3,6 +3,7 @@ import type { Roles } from '@corral/fault-proxy/kubernetes';
 import { applyRules } from '../../classifier/rule.js';
 import type { Rule } from '../../classifier/rule.js';
 import { identifySender } from '../analysis/sender.js';
+import { uncomparedObjects } from './uncompared.js';
 
 const unknownSenderMessage =
   'The test and the operator share one client, so this request may come from the test code.';
@@ -58,7 +59,13 @@ export function createUnattributedRule(roles: Roles): Rule {
     check(evidence) {
       const { sender, probe } = identifySender(evidence, roles);
       if (sender !== 'unknown') return undefined;
-      return { category: 'unattributed', message: unknownSenderMessage, next: probe };
+      const skippedChecks = uncomparedObjects.check(evidence)?.skippedChecks ?? [];
+      return {
+        category: 'unattributed',
+        message: unknownSenderMessage,
+        next: probe,
+        skippedChecks,
+      };
     },
   };
 }

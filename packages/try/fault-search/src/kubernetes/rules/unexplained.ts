@@ -4,6 +4,7 @@ import { maskIds } from '../../runs/request-shapes.js';
 import { getOutputLines } from '../../runs/test-run.js';
 import type { OutputLine, TestRun } from '../../runs/test-run.js';
 import { describeCrash } from '../analysis/crash.js';
+import { seemsDifferent } from '../analysis/differences.js';
 import { createFailedRunRule } from '../analysis/failed-run.js';
 import { createPassedRunRule, hasPassedAfterFault } from '../analysis/passed-run.js';
 import { findCheckTime, findFaultedCall, measureQuietMs } from '../analysis/timeline.js';
@@ -23,6 +24,18 @@ export const unchangedState = createFailedRunRule(name, ({ differences, next }, 
       ? 'an event, a mock or a transient state'
       : 'the result of Reconcile, a mock or the number of calls';
   const message = `The objects ended up in the same state as without the fault, so the test checks something else: ${examples}.`;
+  return { category, message, next };
+});
+
+/**
+ * Matches if only bad timing has prevented the comparison, which might have shown that `unchangedState` applies. If a
+ * suite's objects cannot be recorded at all, the failure of its test is the only evidence, and remains a finding.
+ */
+export const unknownState = createFailedRunRule(name, (analysis, { baselines }) => {
+  const { differences, longestRun, next } = analysis;
+  if (differences.kind === 'present' || differences.isTransient !== true) return undefined;
+  if (seemsDifferent(longestRun, baselines)) return undefined;
+  const message = `The test failed, but Corral cannot tell whether the objects ended up in the usual state, because ${differences.reason}.`;
   return { category, message, next };
 });
 

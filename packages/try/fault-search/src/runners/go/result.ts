@@ -1,4 +1,5 @@
 // Derives the result of one Go test from its output, and finds the subtests that it ran.
+import { keptOutputLines } from '../../runs/output-tail.js';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
 import { findExitReason, findPrintedFailure, findReportedFailure } from './failure.js';
 import type { Outcome, Output } from './output.js';
@@ -6,8 +7,6 @@ import type { PluginEvent } from './plugin.js';
 import { parsePanics } from '../go-panic.js';
 import type { SourceRoots } from './source.js';
 
-/** The maximum number of output lines that an `Exit` keeps. With this many, the start may have been cut off. */
-const exitLinesMax = 2000;
 const reasonLinesMax = 5;
 /** The highest exit code that a process sets itself. Higher codes mean that a signal killed it. */
 const ownExitCodeMax = 128;
@@ -21,7 +20,7 @@ export function toGoResult(
 ): TestResult {
   const outcomes = output.outcomes.filter((outcome) => outcome.name === name);
   const failedTests = findLeaves(output.outcomes.filter(({ verdict }) => verdict === 'FAIL'));
-  const mayBeTruncated = exit.lines.length >= exitLinesMax;
+  const mayBeTruncated = exit.lines.length >= keptOutputLines;
   const hasEnded = outcomes.length > 0;
   const retried = outcomes.length > 1 ? { isRetried: true } : {};
   if (exit.code === 0 && failedTests.length === 0) {

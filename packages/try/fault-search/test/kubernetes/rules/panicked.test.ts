@@ -76,3 +76,15 @@ it('confirms a panic with a single run, and without a pause', async () => {
   expect(listRules(result)).toEqual({ findings: ['crashed'], toReview: [] });
   expect(runs.filter((run) => run !== 'baseline')).toHaveLength(1);
 });
+
+it.for([
+  [29, undefined],
+  [30, 'The operator panicked: nil map.'],
+] as const)(
+  'judges a panic without a stack trace at %i ms, if the fault hits at 30 ms',
+  ([at, message]) => {
+    const script = logs(['Observed a panic: nil map'], { at });
+
+    expect(panicked.check(createEvidence(script))?.message).toBe(message);
+  },
+);

@@ -44,6 +44,26 @@ describe('the unchangedState rule, which handles a failed test whose objects loo
     },
   );
 
+  it.each([
+    ['differs', stuckOperator(10_000), 10_000, undefined],
+    ['does not differ', script, 40_000, 'to-review'],
+  ])(
+    'weighs a failed paused run that %s against a first run that does not differ',
+    (_, pausedScript, waitMs, category) => {
+      const run = recordFaulted(
+        retryingOperator((scripted) => {
+          scripted.now += waitMs;
+          scripted.fail('too many calls');
+        }),
+      );
+      const repetitions = [recordFaulted(pausedScript, 6_000)];
+
+      expect(unchangedState.check(createEvidence(script, { run, repetitions }))?.category).toBe(
+        category,
+      );
+    },
+  );
+
   it('does not match when the objects were not recorded', () => {
     const run = { ...recordFaulted(script), objectChanges: notObserved('the watch failed') };
 

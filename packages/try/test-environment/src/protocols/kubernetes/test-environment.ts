@@ -4,8 +4,7 @@ import type { Cluster } from '@corral/cluster';
 import type { KubernetesBinaries, Testbed } from '@corral/kubernetes';
 import type { TestRun, RunOptions } from '@corral/fault-search';
 import { directMemberUrls } from '../../temporary-cluster/boot.js';
-import { RecordedOutput } from '../../temporary-cluster/recorded-output.js';
-import { outputLinesMax } from '../../temporary-cluster/run-command.js';
+import { recordTestOutput } from '../../temporary-cluster/recorded-output.js';
 import { runUnderTest } from '../../temporary-cluster/test-environment.js';
 import type {
   TestEnvironment,
@@ -60,7 +59,7 @@ export class KubernetesTestEnvironment implements TestEnvironment {
     // When `CORRAL_DIRECT_ENDPOINTS` differs from `ETCD_ENDPOINTS`, tests know to skip their own
     // fault injection.
     const [member] = await directMemberUrls(this.#cluster);
-    const output = onSplit && new RecordedOutput(undefined, outputLinesMax);
+    const output = onSplit && recordTestOutput();
     if (output !== undefined) onSplit?.(createRunSplitter(this.#testbed, output));
     const result = await runUnderTest(this.#options, runOptions, {
       cluster: this.#cluster,

@@ -1,0 +1,124 @@
+// Tests the rules for faults in a test's direct call of `Reconcile`, one condition at a time.
+import { notObserved } from '@corral/kit/internal';
+import { describe, expect, it } from 'vitest';
+import type { Evidence } from '../../../src/classifier/rule.js';
+import {
+  guardAgainstExtraCall,
+  swallowedError,
+  unrepeatableCall,
+} from '../../../src/kubernetes/rules/direct-call.js';
+import type { TestRun } from '../../../src/runs/test-run.js';
+import { createEvidence, fault, record } from './evidence.js';
+
+type Behavior = {
+  /** Whether the claim exists in the end. */
+  readonly hasClaim?: boolean;
+  readonly fails?: boolean;
+  readonly isPaused?: boolean;
+  readonly isSwallowed?: boolean;
+  readonly isDirect?: boolean;
+  readonly hasManager?: boolean;
+};
+
+function recordCall(isFaulted: boolean, behavior: Behavior = {}): TestRun {
+  const { hasClaim = true, isSwallowed = true, isDirect = true } = behavior;
+  const pause = { afterWrites: 1, quietMs: 6_000, ...(isDirect && { reconcileCall: 1 }) };
+  const options = { ...(isFaulted && { failure: fault }), ...(behavior.isPaused && { pause }) };
+  return record((run) => {
+    if (behavior.hasManager) run.watch();
+    run.write('test', 'create', 'Order tea');
+    run.reconcileCall = isDirect ? 1 : undefined;
+    if (!run.write('operator', 'create', 'Claim a')) {
+      Object.assign(run.requests.at(-1)!, { isErrorSwallowed: isSwallowed });
+      if (hasClaim) run.write('operator', 'create', 'Claim a');
+    }
+    run.reconcileCall = undefined;
+    if (behavior.fails) run.fail('unexpected objects');
+    run.cleanUp('Order tea', 0);
+  }, options);
+}
+
+function toEvidence(run: TestRun, repetitions: TestRun[] = [], controls: TestRun[] = []): Evidence {
+  const baselines = [recordCall(false), ...controls];
+  return createEvidence(() => undefined, { run, repetitions, baselines });
+}
+
+const loseRecording = (run: TestRun): TestRun => ({ ...run, objectChanges: notObserved('lost') });
+
+describe('the guard against extra calls', () => {
+  const diagnosis = { category: 'finding', message: 'Broken.' } as const;
+  const guarded = guardAgainstExtraCall({ name: 'a', check: () => diagnosis });
+
+  it('urgently requests a run with extra calls and without the fault', () => {
+    expect(guarded.check(toEvidence(recordCall(true)))?.next).toEqual({
+      purpose: 'control',
+      pause: { afterWrites: 1, quietMs: 6_000, reconcileCall: 1 },
+      isUrgent: true,
+    });
+  });
+
+  it('requests nothing if the fault hit no direct call', () => {
+    expect(guarded.check(toEvidence(recordCall(true, { isDirect: false })))).toEqual(diagnosis);
+  });
+
+  it('does not match if its rule does not', () => {
+    const rule = guardAgainstExtraCall({ name: 'a', check: () => undefined });
+
+    expect(rule.check(toEvidence(recordCall(true)))).toBeUndefined();
+  });
+});
+
+describe('the unrepeatableCall rule, when extra calls alone fail the test', () => {
+  const control = recordCall(false, { isPaused: true, fails: true });
+  const failed = recordCall(true, { fails: true });
+
+  it.each([
+    ['failed with the usual objects', failed, control, 'to-review'],
+    ['failed and was not recorded', loseRecording(failed), control, 'to-review'],
+    [
+      'failed, although the other run was not recorded',
+      failed,
+      loseRecording(control),
+      'to-review',
+    ],
+    ['passed with other objects', recordCall(true, { hasClaim: false }), control, 'to-review'],
+    ['passed with the usual objects', recordCall(true), control, undefined],
+    [
+      'had its fault outside a direct call',
+      recordCall(true, { fails: true, isDirect: false }),
+      recordCall(false, { fails: true, isDirect: false, isPaused: true }),
+      undefined,
+    ],
+  ])('judges a run that %s', (_, run, controlRun, category) => {
+    expect(unrepeatableCall.check(toEvidence(run, [], [controlRun]))?.category).toBe(category);
+  });
+});
+
+describe('the swallowedError rule, when the test passes with extra calls', () => {
+  const settled = recordCall(true, { isPaused: true });
+  const damaged = recordCall(true, { hasClaim: false });
+
+  it('asks for one repetition without extra calls', () => {
+    expect([
+      swallowedError.check(toEvidence(damaged, [settled])),
+      swallowedError.check(toEvidence(damaged, [settled, damaged])),
+    ]).toMatchObject([
+      { occurrences: 1, next: { purpose: 'repetition' } },
+      { occurrences: 2, next: undefined },
+    ]);
+  });
+
+  it('matches a failed test even if its objects were not recorded', () => {
+    const run = loseRecording(recordCall(true, { fails: true }));
+
+    expect(swallowedError.check(toEvidence(run, [settled]))?.category).toBe('to-review');
+  });
+
+  it.each([
+    ['Reconcile returned the error', recordCall(true, { hasClaim: false, isSwallowed: false }), []],
+    ['a manager was running', recordCall(true, { hasClaim: false, hasManager: true }), []],
+    ['a repetition shows no damage', damaged, [recordCall(true)]],
+  ])('does not match if %s', (_, run, repetitions) => {
+    expect(swallowedError.check(toEvidence(run, [settled, ...repetitions]))).toBeUndefined();
+  });
+});
