@@ -146,10 +146,8 @@ export async function partition(
   const central = votersOf(withExternalVoters(status));
   // A leader that is cut off from the majority soon steps down, so work out whether to expect a new
   // one.
-  const groupWithoutLeader =
-    [a, b].find((group) => leader !== null && !group.includes(leader)) ?? [];
-  const cutOffFromLeader =
-    leader !== null && [...a, ...b].includes(leader) ? groupWithoutLeader : [];
+  const hasLeader = (group: readonly string[]): boolean => group.some((name) => name === leader);
+  const cutOffFromLeader = hasLeader(a) ? b : hasLeader(b) ? a : [];
   const reachableCount = central.filter((node) => !cutOffFromLeader.includes(node.name)).length;
   const losesQuorum = reachableCount <= central.length / 2;
   await injectAndReport(cluster, flags, context, {

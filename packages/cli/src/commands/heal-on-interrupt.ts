@@ -40,10 +40,11 @@ export async function healOnInterrupt(
       signal.throwIfAborted();
       await report(record);
     } finally {
-      if (signal.aborted && record === undefined)
-        printErr(context, 'the fault has already happened, and left nothing to heal\n');
-      else if (signal.aborted && record !== undefined)
-        await progress.during('healing', undoFault(cluster, record, earlierFaults));
+      if (signal.aborted) {
+        if (record === undefined)
+          printErr(context, 'the fault has already happened, and left nothing to heal\n');
+        else await progress.during('healing', undoFault(cluster, record, earlierFaults));
+      }
     }
   } catch (error) {
     // After an interruption, the CLI reports no error itself.

@@ -13,15 +13,17 @@ import { writeStoppedCluster } from '../stopped-cluster.js';
 
 type HealTarget = { readonly id?: number; readonly node?: string };
 
-const names = ['n1', 'n2', 'n3', 'w1'];
 const memberConfig = '#cloud-config\ncoreos:\n  etcd2:\n    name: member\n';
+const defaultNames = ['n1', 'n2', 'n3', 'w1'];
 
 /** The leader is the first member without a fault, and elections take no time. */
 class FakeDaemon {
+  names = defaultNames;
   faults: FaultRecord[] = [];
   /** The injections and heals, such as "inject kill n1" and "heal 1". */
   readonly changes: string[] = [];
   readonly specs: FaultSpec[] = [];
+  readonly durationsMs: number[] = [];
   /** Runs at the start of each call. It may interrupt the command, or throw. */
   onCall: (call: 'status' | 'inject' | 'heal' | 'checkFault') => void = () => undefined;
   /** Only the full status shows these problems of w1. */
@@ -29,6 +31,7 @@ class FakeDaemon {
   /** Every fault's record gets these fields. */
   recordFields: Partial<FaultRecord> = {};
   reach: FaultReach = { reached: ['its target'], missed: [] };
+  otherMembers: NonNullable<ClusterStatus['otherMembers']> = [];
   fixedLeader: string | null | undefined;
   #lastId = 0;
 
@@ -46,8 +49,9 @@ class FakeDaemon {
         : 'running';
     const isUp = (name: string): boolean =>
       findState(name) === 'running' && !this.faults.some(({ spec }) => isCutOff(name, spec));
-    const leader = this.fixedLeader === undefined ? (names.find(isUp) ?? null) : this.fixedLeader;
-    const nodes = names.map((name): NodeStatus => ({
+    const leader =
+      this.fixedLeader === undefined ? (this.names.find(isUp) ?? null) : this.fixedLeader;
+    const nodes = this.names.map((name): NodeStatus => ({
       name,
       role: name === 'w1' ? 'worker' : 'central',
       state: findState(name),
@@ -83,12 +87,14 @@ class FakeDaemon {
       discovery: null,
       nodes,
       timings,
+      otherMembers: this.otherMembers,
     };
   }
 
   inject(spec: Fault, { forMs = 0, onReach }: FaultOptions = {}): FaultRecord | undefined {
     this.onCall('inject');
     this.specs.push(spec);
+    this.durationsMs.push(forMs);
     this.changes.push(
       `inject ${spec.kind}${'node' in spec ? ` ${spec.node}` : ''}${forMs > 0 ? ' for a time' : ''}`,
     );
@@ -108,24 +114,30 @@ class FakeDaemon {
 
   heal({ id, node }: HealTarget): ClusterStatus {
     this.onCall('heal');
-    this.changes.push(`heal ${id ?? node ?? 'all'}`);
+    this.changes.push(`heal ${id ?? node ?? 'everything'}`);
     this.faults = this.faults.filter((fault) => id !== undefined && fault.id !== id);
     return this.status();
   }
 }
 
-function createFixture(planOverrides: Partial<ClusterPlan> = {}) {
+function createFixture(
+  planOverrides: Partial<ClusterPlan> = {},
+  nodeOverrides = {},
+  names = defaultNames,
+) {
   const home = createTempHome(onTestFinished);
   const planFile = join(writeStoppedCluster(home, 'default'), 'plan.json');
   const plan = JSON.parse(readFileSync(planFile, 'utf8')) as ClusterPlan;
   const nodes = names.map((name) => ({
     ...plan.nodes[0],
+    ...nodeOverrides,
     name,
     role: name === 'w1' ? 'worker' : 'central',
     ...(name !== 'w1' && { cloudConfig: { file: 'member.yaml', text: memberConfig } }),
   }));
   writeFileSync(planFile, JSON.stringify({ ...plan, runtime: 'process', nodes, ...planOverrides }));
   const daemon = new FakeDaemon();
+  daemon.names = names;
   const respond = <T>(getResponse: () => T): Promise<T> => Promise.resolve().then(getResponse);
   const { prototype } = Cluster;
   const settle = vi.spyOn(prototype, 'settle');
@@ -387,8 +399,8 @@ describe('the report', () => {
 });
 
 it.for([
-  ['heal --all', 'heal all', 'healed everything'],
-  ['heal all', 'heal all', 'healed all'],
+  ['heal --all', 'heal everything', 'healed everything'],
+  ['heal all', 'heal everything', 'healed all'],
   ['heal 2', 'heal 2', 'healed 2'],
   ['heal #1', 'heal 1', 'healed #1'],
   ['heal client', 'heal client', 'healed client'],
@@ -403,7 +415,6 @@ it.for([
 
 it.for([
   ['heal', 'specify what to heal'],
-  ['heal 7', 'no active fault has the ID 7'],
   ['kill n1 --for 0s', 'must be greater than zero'],
   ['kill n1 --for 0s --check', 'must be greater than zero'],
   ['kill w1 --unit db --for 1s', 'takes no --for'],
@@ -562,3 +573,80 @@ it.for([
     expect(stderr.includes('members advertise (such as 127.7.0.1)')).toBe(expected);
   },
 );
+
+it('passes --for on exactly', async () => {
+  const { daemon, corral } = createFixture();
+
+  for (const line of ['kill n2 --for 1ms', 'kill n3']) await corral(`fault ${line} --no-wait`);
+
+  expect(daemon.durationsMs).toEqual([1, 0]);
+});
+
+it('expects a new leader if a partition leaves the leader with exactly half of the voters', async () => {
+  const { daemon, corral, settle } = createFixture();
+  daemon.otherMembers = [
+    { id: '4', name: 'm4', peerUrls: [], clientUrls: [], raft: { role: 'follower', term: 2 } },
+  ];
+
+  await corral('fault partition n1 / n2,n3');
+
+  expect(settle.mock.calls[0]?.[0].lost).toBe('n1');
+});
+
+it.for([
+  ['heal 7', 'no active fault has the ID 7'],
+  ['heal n9 --check', 'n9'],
+  ['pause discovery', 'discovery'],
+] as const)('rejects the target of `%s`', async ([line, message]) => {
+  const { daemon, corral } = createFixture();
+  daemon.inject({ kind: 'kill', node: 'n2' });
+
+  const { code, stderr } = await corral(`fault ${line}`);
+
+  expect(stderr).toContain(message);
+  expect([code === 0, daemon.changes.slice(1)]).toEqual([false, []]);
+});
+
+const bareWithRealEtcd = { portBlock: 20_000, etcd: { file: '/usr/bin/etcd', version: '3.5.30' } };
+
+it.for<[string, Partial<ClusterPlan>]>([
+  ['no-leader --check', { nodes: [] }],
+  ['no-leader --check', bareWithRealEtcd],
+  ['refuse n1:n2', bareWithRealEtcd],
+])('rejects `%s` in a cluster that cannot have the fault (%#)', async ([line, plan]) => {
+  const { stdout } = await createFixture(plan).corral(`fault ${line} -o json`);
+
+  expect(JSON.parse(stdout)).toMatchObject({ id: 'E_FAULT_UNAVAILABLE' });
+});
+
+it('reports a failed injection only once', async () => {
+  const { daemon, corral } = createFixture();
+  daemon.onCall = (call) => {
+    if (call === 'inject') throw new ClusterError('E_FAILED', 'n1 is broken');
+  };
+
+  const { code, stderr } = await corral('fault kill n1');
+
+  expect([code, stderr.match(/n1 is broken/g)?.length]).toEqual([1, 1]);
+});
+
+it('shows a dash for what a fault lacks', async () => {
+  const { daemon, corral } = createFixture();
+  daemon.inject({ kind: 'kill', node: 'n2' });
+
+  expect((await corral('fault ls -o wide')).stdout).toMatch(/Z +- +-\n$/);
+});
+
+it('does not warn of unaffected addresses if container nodes advertise the client proxy', async () => {
+  const { corral } = createFixture({ runtime: 'docker' }, { proxyPorts: { 2379: 1 } });
+
+  expect((await corral('fault refuse client:n1 -q')).stderr).toBe('');
+});
+
+it('heals only the node with the name "all", if there is one', async () => {
+  const { daemon, corral } = createFixture({}, {}, ['n1', 'all']);
+
+  await corral('fault heal all');
+
+  expect(daemon.changes).toEqual(['heal all']);
+});

@@ -5,6 +5,7 @@ import { notObserved } from '@corral/kit/internal';
 import { expect, it } from 'vitest';
 import {
   reportProblems,
+  summarizeProblems,
   uncheckedProblem,
   describeProblems,
 } from '../../../src/model/status/problems.js';
@@ -100,6 +101,14 @@ it.for<[readonly Fault[], string]>([
   [[{ kind: 'pause', node: 'w1', unit: 'db.service' }], 'worker w1 has db.service paused'],
   [[cut('w1')], 'worker w1 is cut off'],
   [[cut('w1,w2')], 'workers w1 w2 are cut off'],
+  [
+    [{ kind: 'refuse', links: linksBetween(['w1'], ['w2', 'client'], { oneWay: true }) }],
+    'worker w1 has a link fault',
+  ],
+  [
+    [{ kind: 'refuse', links: linksBetween(['w2', 'client'], ['w1'], { oneWay: true }) }],
+    'worker w1 has a link fault',
+  ],
   [[cut('w1', 'n2')], 'worker w1 has a link fault'],
   [[cut('w1', 'w2')], 'workers w1 w2 have a link fault'],
   [[cut('client', 'w2')], 'worker w2 has a link fault'],
@@ -176,6 +185,31 @@ it.for<[string, Scenario, string]>([
     'DEGRADED 3 of 3 central nodes · can lose 1 more',
   ],
   ['a stopped cluster', { faults: [{ kind: 'stop', node: allNames.join() }] }, 'STOPPED c'],
+  [
+    'links among some workers',
+    { names: [...allNames, 'w3', 'w4'], faults: [cut('w1', 'w2,w3')] },
+    'DEGRADED workers w1 w2 w3 have a link fault · 3 of 3 central nodes up',
+  ],
+  [
+    'a worker and the discovery service',
+    { faults: [kill('w1'), { kind: 'discovery' }] },
+    'DEGRADED worker w1 is killed · 3 of 3 central nodes · can lose 1 more',
+  ],
+  [
+    'a worker and a slow leader',
+    { faults: [kill('w1')], nodes: { n1: { slowToAnswer: true } } },
+    'DEGRADED worker w1 is killed · 3 of 3 central nodes · slow to respond: n1 · writes are possible',
+  ],
+  [
+    'a stopped worker and a slow member',
+    { nodes: { w1: { state: 'stopped' }, n3: slow } },
+    'DEGRADED worker w1 is stopped · 2 of 3 central nodes · slow to respond: n3 · writes are possible',
+  ],
+  [
+    "a worker and a member's disk",
+    { faults: [kill('w1')], nodes: { n2: { disk: { problem: 'full', path: '/d' } } } },
+    'DEGRADED the disk of n2 is full · worker w1 is killed · 2 of 3 central nodes · one more failure loses quorum',
+  ],
   ['a healthy cluster', {}, 'HEALTHY can lose 1 of 3 central nodes'],
   [
     'two members',
@@ -270,6 +304,14 @@ it.for<[string, Scenario, string]>([
   ],
 ])('describes %s', ([, scenario, expected]) => {
   expect(headline(scenario)).toBe(expected);
+});
+
+it('gives the reason for a failed check', () => {
+  const problems = [uncheckedProblem('mounts', notObserved('exit code 1'))];
+  const nodes = [nodeStatus('n1', { problems })];
+
+  expect(describeProblems({ nodes })).toEqual(['mounts on n1 could not be checked: exit code 1']);
+  expect(summarizeProblems({ nodes })).toEqual(['mounts could not be checked on n1']);
 });
 
 it('reports each problem once, after the unreachable members and before the limits', () => {

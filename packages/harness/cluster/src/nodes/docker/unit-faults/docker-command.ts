@@ -58,9 +58,8 @@ export function findDockerStarts(argv: readonly string[], dockerHost = ''): read
   const [program = '', ...args] = argv.slice(start);
   const host = findDockerHost(argv.slice(0, start)) ?? dockerHost;
   if (posix.basename(program) === 'docker') return parseDocker(args, host);
-  const scriptOption = args.findIndex((arg) => /^-[a-z]*c[a-z]*$/.test(arg));
-  if (!shellPattern.test(posix.basename(program)) || scriptOption === -1) return [];
-  const script = args.slice(scriptOption).find((arg) => !arg.startsWith('-')) ?? '';
+  const script = shellPattern.test(posix.basename(program)) ? findScript(args) : undefined;
+  if (script === undefined) return [];
   const commands = splitCommands(script).map(({ words }) => words);
   const exports = commands.filter(([name]) => name === 'export').flat();
   return commands.flatMap((words) => findDockerStarts(words, findDockerHost(exports) ?? host));
@@ -76,6 +75,14 @@ function isWrapperWord(word: string, previousWord: string): boolean {
   if (name === 'docker' || shellPattern.test(name)) return false;
   const isValue = previousWord.startsWith('-') || posix.basename(previousWord) === 'flock';
   return isValue || wrapperPattern.test(name) || /^(-|\d|\w+=)/.test(word);
+}
+
+/** Returns the script of `sh -c SCRIPT`. The options of a shell end at its first other argument. */
+function findScript(args: readonly string[]): string | undefined {
+  const end = args.findIndex(
+    (arg, i) => !arg.startsWith('-') && !/^-\w*o$/.test(args[i - 1] ?? ''),
+  );
+  return args.slice(0, end).some((arg) => /^-\w*c/.test(arg)) ? args[end] : undefined;
 }
 
 function parseDocker(args: readonly string[], dockerHost: string): readonly DockerStart[] {
