@@ -6,7 +6,7 @@ import type { ClusterPlan, ClusterStatus, FaultOptions, NodeStatus } from '@corr
 import { getAffectedNodes } from '@corral/check/faults';
 import type { Fault, FaultRecord, FaultSpec } from '@corral/check/faults';
 import type { FaultReach } from '@corral/check/internal/faults';
-import { ClusterError } from '@corral/kit';
+import { ClusterError, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 import { writeStoppedCluster } from '../stopped-cluster.js';
@@ -247,10 +247,22 @@ describe('an interruption', () => {
     expect(daemon.changes).toEqual(['inject kill n1,n2', ...changes]);
   });
 
-  it('does not restore a fault that would have expired', async () => {
+  it('restores a fault without an end as such', async () => {
+    const { daemon, corral, interruptAt } = createFixture();
+    daemon.inject({ kind: 'kill', node: 'n1' });
+    interruptAt('inject');
+
+    await corral('fault kill n1');
+
+    expect(daemon.durationsMs).toEqual([0, 0, 0]);
+  });
+
+  it('does not restore a fault that expires at this moment', async () => {
+    const clock = vi.spyOn(systemClock, 'wallTime').mockReturnValue(0);
+    onTestFinished(() => clock.mockRestore());
     const { daemon, corral, interruptAt } = createFixture();
     const record = daemon.inject({ kind: 'kill', node: 'n1' }) ?? expect.unreachable();
-    daemon.faults = [{ ...record, until: record.since }];
+    daemon.faults = [{ ...record, until: new Date(0).toISOString() }];
     interruptAt('inject');
 
     await corral('fault kill n1');
@@ -634,7 +646,10 @@ it('shows a dash for what a fault lacks', async () => {
   const { daemon, corral } = createFixture();
   daemon.inject({ kind: 'kill', node: 'n2' });
 
-  expect((await corral('fault ls -o wide')).stdout).toMatch(/Z +- +-\n$/);
+  const { code, stdout } = await corral('fault ls -o wide');
+
+  expect(stdout).toMatch(/Z +- +-\n$/);
+  expect(code).toBe(0);
 });
 
 it('does not warn of unaffected addresses if container nodes advertise the client proxy', async () => {
