@@ -258,11 +258,11 @@ describe('an interruption', () => {
   });
 
   it('does not restore a fault that expires at this moment', async () => {
-    const clock = vi.spyOn(systemClock, 'wallTime').mockReturnValue(0);
+    const clock = vi.spyOn(systemClock, 'wallTime').mockReturnValue(1_000);
     onTestFinished(() => clock.mockRestore());
     const { daemon, corral, interruptAt } = createFixture();
     const record = daemon.inject({ kind: 'kill', node: 'n1' }) ?? expect.unreachable();
-    daemon.faults = [{ ...record, until: new Date(0).toISOString() }];
+    daemon.faults = [{ ...record, until: new Date(1_000).toISOString() }];
     interruptAt('inject');
 
     await corral('fault kill n1');
@@ -494,6 +494,7 @@ it.for([
   ['kill w1,n2 --for 1h', [{ lost: 'n2', withinMs: 5_000 }]],
   ['isolate n1', [{ lost: 'n1', withinMs: 5_000 }]],
   ['partition n1', [{ lost: 'n1', withinMs: 5_000 }]],
+  ['partition n1,w1 / n2,n3', [{ lost: 'n1', withinMs: 5_000 }]],
   ['partition n1 / n2', [{ withinMs: 5_000 }]],
   ['partition n2,n3 / w1', [{ withinMs: 5_000 }]],
   ['clock n1 --offset 1s', [{ withinMs: 5_000 }]],

@@ -1,7 +1,7 @@
 // Tests that a check without a result never leaves a cluster healthy, and that a single timeout does.
 import { systemClock } from '@corral/kit';
 import { notObserved, observed } from '@corral/kit/internal';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { DamageTracker } from '../../../src/daemon/controller/node-damage.js';
 import { StatusCollector } from '../../../src/daemon/controller/status-collector.js';
 import type { NodeHandle } from '../../../src/model/runtime/runtime.js';
@@ -14,15 +14,17 @@ import { testPlan } from '../../support/plan.js';
 
 type Check = 'units' | 'mounts' | 'member list';
 
-/** A cluster with one member. `failures` holds how many more times each check times out. */
+/** A cluster with one member and a healthy worker. `failures` holds how many more times each check of the member times out. */
 function createFixture(failures: Partial<Record<Check, number>>) {
   const mount = [{ nodes: 'all', source: import.meta.dirname, path: '/app', isWritable: false }];
-  const plan = { ...testPlan({ central: 1, workers: 0 }), mount };
+  const plan = { ...testPlan({ central: 1, workers: 1 }), mount };
   const fake = { faults: [] as string[], needsPassword: false };
   const fails = (check: Check): boolean => (failures[check] = (failures[check] ?? 0) - 1) >= 0;
   const timeout = notObserved('no response within 1 s');
   const handles = plan.nodes.map((node): NodeHandle => {
     const info = { state: 'running', pid: 1, container: 'c', root: null, units: [] } as const;
+    if (node.role === 'worker')
+      return Object.assign(new MemoryNode(node), { inspect: () => Promise.resolve(info) });
     return Object.assign(new MemoryNode(node), {
       clientUrls: ['n1'],
       inspect: () =>
@@ -65,7 +67,7 @@ function createFixture(failures: Partial<Record<Check, number>>) {
     const status = await collector.collect(handles, (handle) => handle.inspect(), isThorough);
     return [status.state, ...describeProblems(status), ...summarizeUnconfirmed(status)];
   };
-  return { fake, collect };
+  return { fake, handles, collect };
 }
 
 const checks = ['units', 'mounts', 'member list'] as const;
@@ -101,6 +103,18 @@ it('names a member list that needs a password, but stays healthy', async () => {
   fake.needsPassword = true;
 
   expect(await collect()).toEqual(['healthy', 'member list not confirmed on n1']);
+});
+
+it('queries only the node with the failed check again', async () => {
+  const { handles, collect } = createFixture({ units: 1 });
+  const spies = handles.map((handle) => vi.spyOn(handle, 'inspect'));
+
+  await collect();
+
+  expect(spies.map(({ mock }) => mock.lastCall)).toEqual([
+    [{ units: true, fresh: true }],
+    [{ units: true, asTold: true }],
+  ]);
 });
 
 it('says that a quick status has skipped checks', async () => {
