@@ -143,7 +143,9 @@ describe.each(stores)('the details of requests to %s', (_, start) => {
       { keys: singleKeyRange('new'), isDelete: false, lease, digest: digest('ä') },
       { keys: singleKeyRange('old'), isDelete: true },
     ]);
-    expect(records[3]?.writes).toEqual([{ keys: singleKeyRange('new'), isDelete: false }]);
+    expect(records[3]?.writes).toEqual([
+      { keys: singleKeyRange('new'), isDelete: false, keepsLease: true },
+    ]);
   });
 
   it('records the key that a v2 POST created, and the keys below a deleted directory', async () => {

@@ -39,6 +39,7 @@ const put = (key: string, details?: Partial<KeyWrite>): Step =>
   write(singleKeyRange(key), { digest: 'x', ...details });
 const remove = (keys: KeyRange): Step => write(keys, { isDelete: true });
 const removeKey = (key: string): Step => remove(singleKeyRange(key));
+const sentAt = (at: number, step: Step): Step => ({ ...step, at, respondedAt: at });
 const unanswered = { answer: undefined, writes: [] };
 const listKeys = (...steps: readonly Step[]): readonly string[] =>
   replayWrites(record(...steps), endAt).keys.map(({ key }) => key);
@@ -64,9 +65,18 @@ describe('the replay of puts and deletes', () => {
     });
   });
 
-  it('lists a key whose put kept a value from before the run', () => {
-    expect(listKeys(write(singleKeyRange('a'), {}))).toEqual(['a']);
-  });
+  it.each([{}, { digest: 'x', keepsLease: true }])(
+    'does not know a key whose put %j kept a value or a lease from before the run',
+    (details) => {
+      const keep = write(singleKeyRange('a'), details);
+
+      expect(replayWrites(record(keep, keep), endAt)).toEqual({
+        keys: [],
+        gaps: [{ range: singleKeyRange('a'), reason: 'a put kept an unrecorded value or lease' }],
+      });
+      expect([listKeys(keep, put('a')), listGaps(keep, put('a'))]).toEqual([['a'], []]);
+    },
+  );
 
   it('deletes a key or a range, but only in the API of the request', () => {
     const puts = ['a', 'b/1', 'b0', '/v2/keys/a'].map((key) => put(key));
@@ -122,6 +132,44 @@ describe('the replay of puts and deletes', () => {
   });
 });
 
+describe('a v2 directory with a TTL', () => {
+  const directory = (details: Partial<KeyWrite> = {}): Step =>
+    write(singleKeyRange('/v2/keys/d'), details);
+  const filled = [directory({ ttlMs: 2_000 }), put('/v2/keys/d/old'), put('/v2/keys/d0')];
+  const lock = put('/v2/keys/d/lock');
+  const replay = (...steps: readonly Step[]): readonly (readonly string[])[] => {
+    const { keys, gaps } = replayWrites(record(...steps), 9_000);
+    return [keys.map(({ key }) => key.slice('/v2/keys/'.length)), gaps.map(({ reason }) => reason)];
+  };
+
+  it('is created again by a put below it, without its TTL and its expired keys', () => {
+    expect(replay(...filled, sentAt(3_012, lock))).toEqual([['d0', 'd/lock'], []]);
+  });
+
+  it('does not get its expired keys back if it is created again explicitly', () => {
+    expect(replay(...filled, sentAt(3_012, directory()))).toEqual([['d0'], []]);
+  });
+
+  it('keeps its keys if its TTL is removed in time', () => {
+    expect(replay(...filled, sentAt(2_009, directory()))).toEqual([['d/old', 'd0'], []]);
+  });
+
+  it.each([2_010, 3_011])('is unknown after a write at %i ms, close to its expiry', (at) => {
+    expect(replayWrites(record(...filled, sentAt(at, lock)), 9_000).gaps).toEqual([
+      {
+        range: { from: '/v2/keys/d/', to: '/v2/keys/d0' },
+        reason: 'a directory was written to at about the time of its expiry',
+      },
+    ]);
+  });
+
+  it('can replace a key that has just expired', () => {
+    const key = put('/v2/keys/d', { ttlMs: 2_000 });
+
+    expect(replay(key, sentAt(2_010, lock))).toEqual([['d/lock'], []]);
+  });
+});
+
 describe('a key with a lease', () => {
   const grant = (ttlMs: number): Step => ({ name: 'LeaseGrant', lease: '1', ttlMs });
   const leased = put('a', { lease: '1' });
@@ -132,6 +180,7 @@ describe('a key with a lease', () => {
     answer: 'renewed',
   } as const;
   const revocation = { name: 'LeaseRevoke {lease}', lease: '1' };
+  const keepLease = put('a', { keepsLease: true });
   const expiry = { sort: 'read', failure: 'lease-expired' } as const;
 
   it.each<[string, readonly Step[]]>([
@@ -143,6 +192,13 @@ describe('a key with a lease', () => {
       [grant(5_000), leased, { ...revocation, ...unanswered, failure: 'refused' }],
     ],
     ['an earlier lease with its ID was revoked', [grant(5_000), revocation, grant(5_000), leased]],
+    ['a put kept its lease', [grant(5_000), leased, keepLease]],
+    ['a put kept that it has no lease', [put('a'), keepLease]],
+    [
+      'a put kept only its value',
+      [grant(5_000), leased, write(singleKeyRange('a'), {}), revocation],
+    ],
+    ['it was written as soon as the lease was granted', [grant(5_000), sentAt(11, leased)]],
     ['it was written after an injected expiry', [expiry, grant(5_000), leased]],
   ])('exists if %s', (_, steps) => {
     expect([listKeys(...steps), listGaps(...steps)]).toEqual([['a'], []]);
@@ -160,12 +216,24 @@ describe('a key with a lease', () => {
       'a revocation found it gone',
       [grant(5_000), leased, { ...revocation, answer: 'refused: requested lease not found' }],
     ],
+    ['a put kept its lease, which was then revoked', [grant(5_000), leased, keepLease, revocation]],
+    [
+      'its ID was granted again after a revocation',
+      [grant(5_000), leased, revocation, grant(5_000)],
+    ],
+    ['its ID was granted again after an expiry', [grant(5), leased, sentAt(21, grant(5_000))]],
+    [
+      'its ID was granted again after a put kept the lease',
+      [grant(5_000), leased, keepLease, grant(5_000)],
+    ],
     ['a fault expired it', [grant(5_000), leased, expiry]],
   ])('is gone if %s', (_, steps) => {
     expect([listKeys(...steps), listGaps(...steps)]).toEqual([[], []]);
   });
 
   it.each<[string, readonly Step[]]>([
+    ['its ID was granted during the put', [grant(5), { ...leased, respondedAt: 99 }, grant(5_000)]],
+    ['only an earlier lease with its ID was recorded', [grant(5_000), revocation, leased]],
     ['its grant was not recorded', [leased, renewal]],
     ['its revocation got no response', [grant(5_000), leased, { ...revocation, ...unanswered }]],
   ])('is unknown if %s', (_, steps) => {
@@ -187,6 +255,40 @@ describe('a write that was not confirmed', () => {
     expect(replayWrites(record(put('b'), step), endAt)).toMatchObject({
       keys: [{ key: 'b' }],
       gaps: [{ range: singleKeyRange('a'), reason: 'the outcome of a write is unknown' }],
+    });
+  });
+
+  const late = (step: Step): Step => sentAt(10_012, step);
+  const pendingV2 = { ...put('/v2/keys/a'), ...unanswered };
+
+  it.each<[string, Step, Step]>([
+    ['a put', pending, put('a')],
+    ['a delete', pending, removeKey('a')],
+    ['the deletion of a prefix', pending, remove({ from: 'a', to: 'b' })],
+    [
+      'the deletion of all keys',
+      { ...remove({ from: 'a' }), ...unanswered },
+      remove({ from: '\0' }),
+    ],
+    ['a v2 put', pendingV2, put('/v2/keys/a')],
+    ['a v2 delete', pendingV2, removeKey('/v2/keys/a')],
+  ])('no longer matters after %s that comes much later', (_, first, second) => {
+    expect(listGaps(first, late(second))).toEqual([]);
+  });
+
+  it.each<[string, Step, Step]>([
+    ['a put that it may have overtaken', pending, sentAt(10_011, put('a'))],
+    ['a put that keeps the value', pending, late(write(singleKeyRange('a'), {}))],
+    ['a put that keeps the lease', pending, late(put('a', { keepsLease: true }))],
+    ['a put of an earlier key', pending, late(put('A'))],
+    ['a put of a later key', pending, late(put('b'))],
+    ['a put of one of its keys', { ...remove({ from: 'a' }), ...unanswered }, late(put('a'))],
+    ['a delete in the other API', pendingV2, late(remove({ from: '\0' }))],
+    ['an update of its directory', pendingV2, late(write(singleKeyRange('/v2/keys/a'), {}))],
+  ])('still matters after %s', (_, first, second) => {
+    expect(replayWrites(record(first, second), endAt).gaps).toContainEqual({
+      range: first.keys?.[0],
+      reason: 'the outcome of a write is unknown',
     });
   });
 
@@ -233,11 +335,14 @@ describe('the final state of a run', () => {
     });
   });
 
-  it('follows from the writes if the read failed, except for the directory that outlasts runs', () => {
-    const range = { from: '/v2/keys/coreos.com/', to: '/v2/keys/coreos.com0' };
+  it('follows from the writes if the read failed, except for the directories that outlast runs', () => {
+    const gaps = ['coreos.com', '_coreos.com', '_etcd'].map((name) => ({
+      range: { from: `/v2/keys/${name}/`, to: `/v2/keys/${name}0` },
+      reason: 'no response',
+    }));
 
     expect(determineFinalState(unread, cluster, unused)).toMatchObject({
-      value: { keys: [{ key: 'cluster' }], gaps: [{ range, reason: 'no response' }] },
+      value: { keys: [{ key: 'cluster' }], gaps },
     });
   });
 
@@ -261,7 +366,7 @@ describe('the final state of a run', () => {
     const requests = record({ ...put('a'), ...unanswered });
 
     expect(determineFinalState(unread, cluster, { ...own, requests })).toMatchObject({
-      value: { gaps: [{ reason: 'no response' }, { range: singleKeyRange('a') }] },
+      value: { gaps: [{ reason: 'no response' }, {}, {}, { range: singleKeyRange('a') }] },
     });
   });
 

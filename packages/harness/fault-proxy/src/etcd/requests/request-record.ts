@@ -71,6 +71,8 @@ export type KeyWrite = {
   readonly isDelete: boolean;
   /** The hexadecimal ID of the lease that a put attached to the key. */
   readonly lease?: string;
+  /** Set if a put left the key's lease unchanged (`ignore_lease`). */
+  readonly keepsLease?: boolean;
   /** The time to live that a write of the v2 API gave the key or directory. */
   readonly ttlMs?: number;
   /** A hash of the value that a put wrote. */

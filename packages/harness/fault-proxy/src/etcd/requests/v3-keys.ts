@@ -51,6 +51,7 @@ export function toKeyWrite({ keys, lease, value }: KeyChange): KeyWrite {
     keys,
     isDelete: lease === 'deleted',
     ...(typeof lease === 'bigint' && lease !== 0n && { lease: formatLeaseId(lease) }),
+    ...(lease === 'kept' && { keepsLease: true }),
     ...(value !== undefined && { digest: digestValue(Buffer.from(value, 'latin1')) }),
   };
 }

@@ -3,7 +3,7 @@ import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { StoredKey, TestRun } from '@corral/fault-search';
 import { notObserved, observed } from '@corral/kit/internal';
 import type { Observation } from '@corral/kit/internal';
-import { replayWrites } from './replay.js';
+import { rangeBelow, replayWrites } from './replay.js';
 import type { FinalState } from './replay.js';
 
 /** What the fault proxy has recorded for one store: the cluster, or the servers that the test started. */
@@ -15,8 +15,8 @@ export type Recording = {
   readonly unrecordedWrites: string | undefined;
 };
 
-/** The cluster keeps this directory between runs, so its keys do not follow from one run's writes. */
-const keptRange = { from: '/v2/keys/coreos.com/', to: '/v2/keys/coreos.com0' };
+/** The cluster keeps these v2 directories between runs, so their keys do not follow from one run's writes. */
+const keptDirectories = ['coreos.com', '_coreos.com', '_etcd'];
 
 /**
  * `clusterKeys` is the result of reading the cluster. The servers that the test started cannot be read, because they
@@ -46,5 +46,9 @@ function completeClusterState(
   const { reason } = clusterKeys;
   if (unrecordedWrites !== undefined) return notObserved(`${reason}, and ${unrecordedWrites}`);
   const { keys, gaps } = replayWrites(requests, endAt);
-  return observed({ keys, gaps: [...gaps, { range: keptRange, reason }] });
+  const keptGaps = keptDirectories.map((name) => ({
+    range: rangeBelow(`/v2/keys/${name}`),
+    reason,
+  }));
+  return observed({ keys, gaps: [...gaps, ...keptGaps] });
 }

@@ -6,13 +6,24 @@ import type { StoredKey, TestRun } from '@corral/fault-search';
 
 export type FinalState = Extract<TestRun['finalState'], { kind: 'present' }>['value'];
 
-/** The last write to a key, or to a directory of the v2 API. A directory has no digest. */
+type Gap = FinalState['gaps'][number];
+
+/** The last write to a key, or to a directory of the v2 API. */
 type Entry = {
   readonly request: EtcdRequestRecord;
   readonly write: KeyWrite;
+  /** Undefined for a directory. */
   readonly digest: string | undefined;
+  /** The key's lease, and the put that attached it. */
+  readonly lease: { readonly id: string; readonly put: EtcdRequestRecord } | undefined;
+  /** Whether the key still has a value or a lease that no recorded write has set. */
+  readonly isUnknown: boolean;
 };
 
+/** etcd gives up on a write after 7 s by default. Corral assumes that it is never applied after this time. */
+const inFlightMaxMs = 10_000;
+/** etcd looks for expired v2 keys every 500 ms, and then has to commit their deletion. */
+const expiryDelayMaxMs = 1_000;
 /** The proxy does not forward a request that gets one of these faults. */
 const droppingFaults = new Set<string | undefined>(['refused', 'unavailable', 'killed-before']);
 /** etcd may still apply a write after it has responded with one of these errors. */
@@ -21,19 +32,26 @@ const ambiguousErrorPattern =
 
 /** `endAt` is the time, since the start of the run, for which to decide whether leases and TTLs have expired. */
 export function replayWrites(requests: readonly EtcdRequestRecord[], endAt: number): FinalState {
-  const entries = applyWrites(requests);
+  const entries = new Map<string, Entry>();
+  const gaps = listUnknownWrites(requests);
+  for (const request of sortAsApplied(requests)) {
+    for (const write of request.writes ?? []) {
+      gaps.push(...expirePath(entries, write.keys.from, request));
+      applyWrite(entries, request, write);
+    }
+  }
   const requestsByLease = groupByLease(requests);
   const expiries = requests.filter(({ failure }) => failure === 'lease-expired');
   const keys: StoredKey[] = [];
-  const gaps = requests
-    .filter(hasUnknownOutcome)
-    .flatMap(listWritableRanges)
-    .map((range) => ({ range, reason: 'the outcome of a write is unknown' }));
-  for (const [key, { request, write, digest }] of entries) {
+  for (const [key, { request, write, digest, lease, isUnknown }] of entries) {
+    if (isUnknown) {
+      gaps.push({ range: write.keys, reason: 'a put kept an unrecorded value or lease' });
+      continue;
+    }
     if (digest === undefined || hasTtlExpired(entries, key, endAt)) continue;
-    if (write.lease !== undefined) {
+    if (lease !== undefined) {
       if (expiries.some(({ at }) => at > request.at)) continue;
-      const status = getLeaseStatus(requestsByLease.get(write.lease) ?? [], endAt);
+      const status = getLeaseStatus(requestsByLease.get(lease.id) ?? [], lease.put, endAt);
       if (status === 'unknown')
         gaps.push({ range: write.keys, reason: 'the state of a lease is unknown' });
       if (status !== 'alive') continue;
@@ -43,27 +61,88 @@ export function replayWrites(requests: readonly EtcdRequestRecord[], endAt: numb
   return { keys, gaps };
 }
 
-function applyWrites(requests: readonly EtcdRequestRecord[]): ReadonlyMap<string, Entry> {
-  const entries = new Map<string, Entry>();
-  for (const request of sortAsApplied(requests)) {
-    for (const write of request.writes ?? []) {
-      const { from: key, to } = write.keys;
-      if (!write.isDelete) {
-        // A put of the v3 API has no digest if it keeps the key's value.
-        const digest =
-          write.digest ?? (request.isV2 === true ? undefined : (entries.get(key)?.digest ?? ''));
-        entries.set(key, { request, write, digest });
-      } else if (to === singleKeyRange(key).to) {
-        entries.delete(key);
-      } else {
-        for (const [other, entry] of entries) {
-          const isSameApi = entry.request.isV2 === request.isV2;
-          if (isSameApi && haveCommonKeys([write.keys], [entry.write.keys])) entries.delete(other);
-        }
-      }
-    }
+/** Returns the range of the keys in a v2 directory. `0` is the character after `/`. */
+export function rangeBelow(directory: string): KeyRange {
+  return { from: `${directory}/`, to: `${directory}0` };
+}
+
+/** A write whose outcome is unknown stops mattering once a write that was certainly applied later replaces its keys. */
+function listUnknownWrites(requests: readonly EtcdRequestRecord[]): Gap[] {
+  return requests.filter(hasUnknownOutcome).flatMap((request) => {
+    const settledAt = getResponseTime(request) + inFlightMaxMs;
+    const replaced = requests
+      .filter(({ at, isV2 }) => at > settledAt && isV2 === request.isV2)
+      .flatMap(({ writes = [] }) => writes)
+      .filter(
+        ({ isDelete, digest, keepsLease }) =>
+          isDelete || (digest !== undefined && keepsLease !== true),
+      )
+      .flatMap(({ keys }) => (request.isV2 === true ? withKeysBelow(keys) : keys));
+    return listWritableRanges(request)
+      .filter((range) => !replaced.some((outer) => containsRange(outer, range)))
+      .map((range) => ({ range, reason: 'the outcome of a write is unknown' }));
+  });
+}
+
+function containsRange(outer: KeyRange, { from, to }: KeyRange): boolean {
+  return outer.from <= from && (outer.to === undefined || (to !== undefined && to <= outer.to));
+}
+
+/**
+ * Removes what has expired on the path to `key` before `request` writes that key, because etcd then creates the path
+ * anew. Returns a gap for each directory that may have expired only after the write.
+ */
+function expirePath(
+  entries: Map<string, Entry>,
+  key: string,
+  request: EtcdRequestRecord,
+): readonly Gap[] {
+  return listPath(key).flatMap((path) => {
+    const entry = entries.get(path);
+    const ttlMs = entry?.write.ttlMs ?? Infinity;
+    if (entry === undefined || getResponseTime(request) < entry.request.at + ttlMs) return [];
+    const range = rangeBelow(path);
+    entries.delete(path);
+    if (entry.digest !== undefined) return [];
+    deleteRange(entries, range, request);
+    return request.at > getResponseTime(entry.request) + ttlMs + expiryDelayMaxMs
+      ? []
+      : { range, reason: 'a directory was written to at about the time of its expiry' };
+  });
+}
+
+function applyWrite(
+  entries: Map<string, Entry>,
+  request: EtcdRequestRecord,
+  write: KeyWrite,
+): void {
+  const { from: key, to } = write.keys;
+  if (write.isDelete) {
+    if (to === singleKeyRange(key).to) entries.delete(key);
+    else deleteRange(entries, write.keys, request);
+    return;
   }
-  return entries;
+  const previous = entries.get(key);
+  const keepsValue = write.digest === undefined && request.isV2 !== true;
+  const keepsLease = write.keepsLease === true;
+  const newLease = write.lease === undefined ? undefined : { id: write.lease, put: request };
+  entries.set(key, {
+    request,
+    write,
+    digest: keepsValue ? previous?.digest : write.digest,
+    lease: keepsLease ? previous?.lease : newLease,
+    isUnknown: (keepsValue || keepsLease) && (previous?.isUnknown ?? true),
+  });
+}
+
+function deleteRange(
+  entries: Map<string, Entry>,
+  range: KeyRange,
+  { isV2 }: EtcdRequestRecord,
+): void {
+  for (const [key, { request, write }] of entries) {
+    if (request.isV2 === isV2 && haveCommonKeys([range], [write.keys])) entries.delete(key);
+  }
 }
 
 /**
@@ -105,18 +184,23 @@ function listWritableRanges({ keys = [], isV2, text }: EtcdRequestRecord): reado
   // The records of the lock and election services name their key only in their text.
   const [, releasedKey] = /^(?:Unlock|Resign) (.*)/s.exec(text) ?? [];
   if (releasedKey !== undefined) return [singleKeyRange(releasedKey)];
-  if (isV2 !== true) return keys;
-  // A write to a directory changes the keys below it.
-  return keys.flatMap((range) => {
-    const directory = range.from.replace(/\/$/, '');
-    return [range, { from: `${directory}/`, to: `${directory}0` }];
-  });
+  return isV2 === true ? keys.flatMap(withKeysBelow) : keys;
+}
+
+/** A write to a v2 directory changes the keys below it. */
+function withKeysBelow(range: KeyRange): readonly KeyRange[] {
+  return [range, rangeBelow(range.from.replace(/\/$/, ''))];
+}
+
+/** Returns the directories above a v2 key, and then the key. */
+function listPath(key: string): readonly string[] {
+  return key.split('/').map((_, i, segments) => segments.slice(0, i + 1).join('/'));
 }
 
 /** A key of the v2 API also expires with each directory above it. */
 function hasTtlExpired(entries: ReadonlyMap<string, Entry>, key: string, endAt: number): boolean {
-  return key.split('/').some((_, i, segments) => {
-    const entry = entries.get(segments.slice(0, i + 1).join('/'));
+  return listPath(key).some((path) => {
+    const entry = entries.get(path);
     return (
       entry !== undefined &&
       getResponseTime(entry.request) + (entry.write.ttlMs ?? Infinity) < endAt
@@ -124,17 +208,24 @@ function hasTtlExpired(entries: ReadonlyMap<string, Entry>, key: string, endAt: 
   });
 }
 
-/** `requests` are the lease's grant, and the later requests for that lease. */
+/** Returns the status of the lease that `put` attached. `requests` are the last grant of its ID, and the later requests for that ID. */
 function getLeaseStatus(
   requests: readonly EtcdRequestRecord[],
+  put: EtcdRequestRecord,
   endAt: number,
 ): 'alive' | 'ended' | 'unknown' {
   const [grant] = requests;
   if (grant?.ttlMs === undefined) return 'unknown';
+  // etcd only grants an ID again once its earlier lease has ended.
+  if (grant.at >= getResponseTime(put)) return 'ended';
   const revocations = requests.filter(({ name }) => name.startsWith('LeaseRevoke'));
+  const revocation = revocations.find(({ answer }) => answer === 'taken');
+  // In these cases, the put may have used another lease with the same ID.
+  if (getResponseTime(grant) > put.at || (revocation && getResponseTime(revocation) < put.at))
+    return 'unknown';
   const renewal = requests.findLast(({ answer }) => answer === 'renewed') ?? grant;
   const hasEnded =
-    revocations.some(({ answer }) => answer === 'taken') ||
+    revocation !== undefined ||
     requests.some(({ answer = '' }) => /lease is gone|lease not found/.test(answer)) ||
     getResponseTime(renewal) + grant.ttlMs < endAt;
   if (hasEnded) return 'ended';
