@@ -58,6 +58,7 @@ describe('the store after a run', () => {
       { key: '\u00ff', digest: digestValue(Buffer.from('x')) },
       { key: '/v2/keys/dir/\u00c3\u00a4', digest: digestValue(Buffer.from('ä')) },
     ]);
+    expect(run).toHaveProperty('store', store);
     expect(store).toEqual(
       requests.map(({ writes: [write] = [], revision }) => ({
         key: write?.keys.from,
@@ -162,10 +163,10 @@ describe('the store of an etcd that the test starts', async () => {
       stop,
     ];
 
-    expect(listKeys(await environment.run(shell(script.join('\n'))))).toEqual([
-      'in the cluster',
-      'leased',
-    ]);
+    const run = await environment.run(shell(script.join('\n')));
+
+    expect(listKeys(run)).toEqual(['in the cluster', 'leased']);
+    expect(run).toHaveProperty('store', undefined);
   });
 
   it('is unknown if the test also starts an etcd that the proxy cannot record', async () => {
@@ -175,6 +176,21 @@ describe('the store of an etcd that the test starts', async () => {
       notObserved('the test started an etcd whose requests Corral cannot record'),
     );
   });
+});
+
+it('reports a WebSocket as an unrecorded stream, but only in its own run', async () => {
+  const client = `require('node:http')
+    .get('http://${proxyUrl}/v3/watch', { headers: { Connection: 'Upgrade', Upgrade: 'websocket',
+      'Sec-WebSocket-Version': '13', 'Sec-WebSocket-Key': '${btoa('0123456789abcdef')}' } })
+    .on('upgrade', () => process.exit(0)).on('response', () => process.exit(1));`;
+
+  expect(
+    await environment.run({ invocation: { words: [process.execPath, '-e', client] } }),
+  ).toMatchObject({
+    code: 0,
+    unrecordedStream: 'a client used a WebSocket, whose messages are not recorded',
+  });
+  expect((await environment.run(shell(put('a')))).unrecordedStream).toBeUndefined();
 });
 
 describe('a hold', () => {

@@ -4,7 +4,13 @@ import { join } from 'node:path';
 import { clearStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import type { CommandResult, TestRun, RunOptions, DefaultPort } from '@corral/fault-search';
+import type {
+  CommandResult,
+  StoredKey,
+  TestRun,
+  RunOptions,
+  DefaultPort,
+} from '@corral/fault-search';
 import { PassThroughProxy, FaultProxy } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, ProxyTlsOptions } from '@corral/fault-proxy';
 import { hasAddress } from '../../options/env-templates.js';
@@ -41,6 +47,9 @@ type Resources = {
   /** The member IDs right after the boot, for detecting membership changes. */
   readonly memberIds: string | undefined;
 };
+
+/** The fields of a `TestRun` with the contents of etcd. Programs written for earlier releases read `store`. */
+type Contents = Pick<TestRun, 'finalState'> & { readonly store: readonly StoredKey[] | undefined };
 
 type EtcdTestEnvironmentOptions = TestEnvironmentOptions & {
   readonly flags: BootFlags;
@@ -135,7 +144,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
     const hasUnproxiedServer = shim.startedCount > shim.proxiedCount;
     await shim.stopServers();
     await faultProxy.end();
-    const finalState = await this.#observeFinalState(result, hasUnproxiedServer);
+    const contents = await this.#observeContents(result, hasUnproxiedServer);
     const { outage, unrecordedStream, seen: requests } = faultProxy;
     return {
       ...result,
@@ -143,7 +152,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
       ...(outage && { outage }),
       failure: fault,
       hasOwnServer,
-      finalState,
+      ...contents,
       unrecordedStream,
       usesDirect: directProxy.isUsed,
       // Copy the records, because the proxy keeps updating them until their connections are closed.
@@ -159,10 +168,10 @@ export class EtcdTestEnvironment implements TestEnvironment {
     return Math.max(faultProxy.connections, shim.proxiedCount) + directProxy.connections;
   }
 
-  async #observeFinalState(
+  async #observeContents(
     { from, lengthMs }: CommandResult,
     hasUnproxiedServer: boolean,
-  ): Promise<TestRun['finalState']> {
+  ): Promise<Contents> {
     const { cluster, faultProxy, directProxy, shim, members } = this.#resources;
     const requests: readonly EtcdRequestRecord[] = faultProxy.seen;
     const clusterRequests = requests.filter(({ isToOwnServer }) => isToOwnServer !== true);
@@ -171,7 +180,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
     const { unrecordedStream } = faultProxy;
     const imported =
       cluster.plan.data === undefined ? undefined : 'the cluster started with imported data';
-    return determineFinalState(
+    const finalState = determineFinalState(
       clusterKeys,
       {
         requests: clusterRequests,
@@ -188,11 +197,13 @@ export class EtcdTestEnvironment implements TestEnvironment {
           : unrecordedStream,
       },
     );
+    const isStoreKnown = clusterKeys.kind === 'present' && shim.startedCount === 0;
+    return { finalState, store: isStoreKnown ? clusterKeys.value : undefined };
   }
 
   /**
-   * Restores the cluster to its state right after the boot. The v2 API's users are not cleared, and neither are hidden
-   * keys that no recorded request has named.
+   * Restores the cluster to its state right after the boot. The v2 API keeps its users, the directories `coreos.com`,
+   * `_coreos.com` and `_etcd`, and the hidden keys that no recorded request has named.
    */
   async #reset(): Promise<void> {
     const { cluster, faultProxy, leaderKiller, members, memberIds } = this.#resources;
