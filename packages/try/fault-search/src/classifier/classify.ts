@@ -24,6 +24,12 @@ export type Assessment = {
 
 const strictNote = 'Only --only and --strict report this as a finding.';
 
+/** A failure that no rule of the protocol explains is a finding. */
+const testFailed: Rule = {
+  name: 'test-failed',
+  check: ({ run }) => (run.code === 0 ? undefined : { category: 'finding', message: '' }),
+};
+
 export function classify(
   fault: RequestFault,
   evidence: Evidence,
@@ -64,10 +70,9 @@ function diagnose(evidence: Evidence, rules: readonly Rule[]): RuleMatch {
   if (!wasFaultInjected(run)) return unmatched('missed');
   if (run.code === 0 && run.result?.status === 'skipped') return unmatched('skipped');
   if (run.code === 0 && run.result?.status === 'not-run') return unmatched('missed');
-  const match = applyRules(rules, evidence);
-  if (run.code === 0) return match ?? unmatched('survived');
-  if (match?.category === 'finding' || match?.isSenderInDoubt === true) return match;
-  if (match === undefined) return { category: 'finding', rule: 'test-failed', message: '' };
+  const match = applyRules([...rules, testFailed], evidence) ?? unmatched('survived');
+  if (run.code === 0 || match.category === 'finding' || match.isSenderInDoubt === true)
+    return match;
   if (isStrict) return promoteToFinding(match);
   return match.category === 'undecided' ? { ...match, category: 'to-review' } : match;
 }
@@ -80,7 +85,7 @@ function promoteToFinding(match: RuleMatch): RuleMatch {
   const next = match.next?.isUrgent === true ? match.next : undefined;
   const finding = { category: 'finding', message, next } as const;
   if (match.category !== 'to-review' && match.category !== 'undecided')
-    return { ...finding, rule: 'test-failed' };
+    return { ...finding, rule: 'test-failed', skippedChecks: match.skippedChecks };
   const isSpecific = match.rule !== 'unexplained' && match.refinement === undefined;
   return isSpecific
     ? { ...match, ...finding }

@@ -50,7 +50,7 @@ export type Diagnosis = {
   readonly run?: TestRun;
   readonly differences?: readonly Difference[];
   /** The checks whose evidence is missing. The category of a passed run is then `undecided`. */
-  readonly skippedChecks?: readonly SkippedCheck[];
+  readonly skippedChecks?: readonly SkippedCheck[] | undefined;
   /** Set by `skipCheck`. The later rules then still apply. */
   readonly missingEvidence?: MissingObservation;
   /** The number of runs with the fault that show the problem. Only used if the first run passed. Default: 1. */
@@ -95,7 +95,7 @@ export function skipCheck(missingEvidence: MissingObservation): Diagnosis {
 
 /**
  * Returns the diagnosis of the first rule that applies, with the checks that were skipped before it. If no rule
- * applies but a check was skipped, a passed run is undecided, and a failed run is an unexplained failure.
+ * applies but a check was skipped, a passed run is undecided. For a failed run, the result is then undefined.
  */
 export function applyRules(rules: readonly Rule[], evidence: Evidence): RuleMatch | undefined {
   const skippedChecks: SkippedCheck[] = [];

@@ -155,6 +155,16 @@ describe('a rule that lacks its evidence', () => {
     expect(assess(failed, skipping).outcome.classification).toMatchObject({
       rank: 'finding',
       evidence: 'test-failed',
+      skippedChecks,
+    });
+  });
+
+  it('is still listed if strict mode turns an expected failure into a finding', () => {
+    const rules = [...skipping, createRule('expected')];
+
+    expect(assess(failed, rules, { isStrict: true }).outcome.classification).toMatchObject({
+      evidence: 'test-failed',
+      skippedChecks,
     });
   });
 });
