@@ -22,6 +22,9 @@ type Comparison = {
   readonly usual: readonly (readonly StoredKey[])[];
 };
 
+/** The cluster's own programs use these v2 directories, so they also contain the keys of earlier runs. */
+const keptKeyPattern = /^\/v2\/keys\/(?:_?coreos\.com|_etcd)\//;
+
 export const appliedTwice: Rule = {
   name: 'applied-twice',
   check(evidence) {
@@ -31,6 +34,8 @@ export const appliedTwice: Rule = {
     const retry = findAppliedRetry(trace);
     if (!faulted || !retry || isIdempotent(faulted, retry)) return undefined;
     const key = faulted.writes?.[0]?.keys.from ?? '';
+    if (faulted.isToOwnServer !== true && keptKeyPattern.test(key))
+      return skipCheck(notObserved('the key is in a directory that is not cleared between runs'));
     const differs = retry.writes?.[0]?.keys.from === key ? hasOtherValue : hasOtherKeyCount;
     const isDifferent = differs(key, evidence);
     if (isDifferent.kind === 'missing') return skipCheck(isDifferent);

@@ -138,7 +138,7 @@ function checkLostResponse(evidence: Evidence, trace: FaultTrace): Diagnosis | u
     // If the test passed, only the lease's caller can show whether the session is the application's or the test's.
     const isOwnerUnknown = run.code === 0 && grant.caller?.isTest !== true;
     const skip = skipCheck(notObserved('it is unknown which code requested the lease of a lock'));
-    return isOwnerUnknown && requireRenewal(evidence, acquisition, skip) ? skip : undefined;
+    return isOwnerUnknown ? requireRenewal(evidence, acquisition, skip) : undefined;
   }
   const leak = {
     ...blame,
@@ -218,7 +218,10 @@ function requireRenewal(
   const latest = heldRun ?? run;
   if (observe(latest) === 'renewed')
     return { ...leak, message: `${leak.message} The application still renews its lease.` };
-  if (hasHadTime(latest) || (heldRun && observe(heldRun) === 'released')) return undefined;
+  if (heldRun && observe(heldRun) === 'released') return undefined;
+  const { unrecordedStream } = latest;
+  if (unrecordedStream !== undefined) return skipCheck(notObserved(unrecordedStream));
+  if (hasHadTime(latest)) return undefined;
   // Without a hold, a leak looks like the normal way to give up this lock, which is not worth a review.
   const isHoldable = canHold(trace);
   if (!isHoldable && run.code !== 0) return undefined;

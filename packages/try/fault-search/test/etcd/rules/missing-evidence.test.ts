@@ -139,6 +139,20 @@ describe('a lock that is kept after a lost response, in a passed run', () => {
     });
   });
 
+  it('holds a test that ends early, to see whether the lease is still renewed', () => {
+    const trace = `${acquireLeased} !answer-lost`;
+    const short = { ...unknownOwner, baseline: `${lostLock.baseline}\ncleanup`, trace };
+    const classifyHeld = (ending: string) =>
+      classifyRun({ ...short, longerRun: { trace: `${trace}\n${ending}` } });
+
+    expect(classifyRun(short).next).toMatchObject({ purpose: 'repetition', hold: {} });
+    expect(classifyHeld('@20000 cleanup').verdict).toBe('survived');
+    expect(classifyHeld('@7000 LeaseKeepAlive 1')).toMatchObject({
+      verdict: 'undecided leaked-lock',
+      next: undefined,
+    });
+  });
+
   it.each<[string, Partial<Scenario>]>([
     ['the test requested the lease', { callers: { 'LeaseGrant#1': { isTest: true } } }],
     ['the lease is no longer renewed', { trace: `${acquireLeased} !answer-lost\n@20000 exit` }],
@@ -159,6 +173,24 @@ describe('the applied-twice rule', () => {
     },
   );
 
+  it.each([
+    ['_coreos.com', true],
+    ['coreos.com', true],
+    ['_etcd', true],
+    ['_etcd2', false],
+    ['a/v2/keys/_etcd', false],
+  ])('is skipped below the v2 directory %s if it outlasts runs (%s)', (directory, isKept) => {
+    const move = (trace: string): string => trace.replaceAll('queue', `/v2/keys/${directory}`);
+    const scenario = { baseline: move(queue.baseline), trace: move(queue.trace) };
+
+    expect(classifyRun(scenario)).toMatchObject({
+      verdict: 'undecided applied-twice',
+      skippedChecks: isKept
+        ? ['applied-twice: the key is in a directory that is not cleared between runs']
+        : undefined,
+    });
+  });
+
   it('is skipped if a value differs from that of the only baseline run', () => {
     expect(classifyRun({ ...counter, otherBaselines: [] }).skippedChecks).toEqual([
       'applied-twice: a single run without a fault cannot show whether a value varies between runs',
@@ -171,6 +203,8 @@ describe('the applied-twice rule', () => {
 
 describe('a stream that the proxy has not recorded', () => {
   const overrides = { unrecordedStream: 'a WebSocket' };
+  const acquireOwned =
+    'LeaseGrant\nTxn: if locks/{lease} does not exist: put locks/{lease}; else get locks/{lease} (lease 1)';
 
   it('skips the checks on watches and leases after an outage', () => {
     const trace = 'Get a !unavailable\n@2100 Get a';
@@ -186,6 +220,23 @@ describe('a stream that the proxy has not recorded', () => {
     const trace = `Put a !${kind}\nPut a`;
 
     expect(classifyRun({ baseline: 'Put a', trace, overrides }).verdict).toBe('survived');
+  });
+
+  it.each<[string, Scenario]>([
+    ['a lost response', { ...lostLock, trace: `${acquireLeased} !answer-lost\n@20000 exit` }],
+    [
+      'a later error',
+      {
+        baseline: `${acquireOwned}\nPut jobs/a\nDelete locks/{lease}`,
+        trace: `${acquireOwned}\nPut jobs/a !refused\n@20000 exit`,
+      },
+    ],
+  ])('may have renewed the lease of a lock that is kept after %s', (_, scenario) => {
+    expect(classifyRun(scenario).verdict).toBe('survived');
+    expect(classifyRun({ ...scenario, overrides })).toMatchObject({
+      verdict: 'undecided leaked-lock',
+      skippedChecks: ['leaked-lock: a WebSocket'],
+    });
   });
 
   it('does not hide what the recorded streams show', () => {
