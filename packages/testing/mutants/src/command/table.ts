@@ -38,7 +38,7 @@ export async function updateTable(
 export function parseRows(readme: string): Map<string, string> {
   const rows = readme
     .slice(readme.indexOf(startMarker), readme.indexOf(endMarker))
-    .matchAll(/^\|.*`(.+?)`.*$/gm);
+    .matchAll(/^\|[^`\n]*`(.+?)`.*$/gm);
   return new Map([...rows].map(([line, name = '']) => [name, line]));
 }
 
