@@ -106,7 +106,7 @@ describe('the replay of puts and deletes', () => {
 
   it('does not order a write by the revision of a concurrent request that wrote nothing', () => {
     const slowDelete = { ...removeKey('a'), respondedAt: 99 };
-    const read = { sort: 'read', revision: 1 } as const;
+    const read = { sort: 'read', isV2: false, revision: 1 } as const;
 
     expect(listKeys(put('a'), slowDelete, put('a'), read)).toEqual(['a']);
   });
@@ -281,6 +281,7 @@ describe('a write that was not confirmed', () => {
     ['a put that keeps the value', pending, late(write(singleKeyRange('a'), {}))],
     ['a put that keeps the lease', pending, late(put('a', { keepsLease: true }))],
     ['a put of an earlier key', pending, late(put('A'))],
+    ['a v3 put of the parent path', { ...put('a/b'), ...unanswered }, late(put('a'))],
     ['a put of a later key', pending, late(put('b'))],
     ['a put of one of its keys', { ...remove({ from: 'a' }), ...unanswered }, late(put('a'))],
     ['a delete in the other API', pendingV2, late(remove({ from: '\0' }))],

@@ -1,4 +1,6 @@
+import { conditionUnmet } from '@corral/fault-proxy';
 import { describe, expect, it } from 'vitest';
+import { recordRun } from '../scripted-run.js';
 import type { Scenario } from './scenario.js';
 import { injectedError, classifyRun, timeout, wrongValue } from './scenario.js';
 
@@ -16,6 +18,29 @@ describe('the applied-twice rule, which detects a write that a retry applies a s
       proof: [`${update} (applied again)`],
       next: undefined,
     });
+  });
+
+  it.each([
+    ['the first write got its response', `${update} = 1 !overtaken\n${update} = 2`],
+    [
+      'the first attempt wrote nothing',
+      `${update} = 1 -> ${conditionUnmet} !answer-lost\n${update} = 2`,
+    ],
+    ['the retry wrote nothing', `${update} = 2 !answer-lost\n${update} = 3 -> ${conditionUnmet}`],
+  ])('does not apply if %s', (_, trace) => {
+    const baseline = `Put stock/milk\n${update} = 1`;
+
+    expect(classifyRun({ baseline, trace }).verdict).toBe('survived');
+  });
+
+  it("checks a directory that the cluster would keep, if it is in the test's own etcd", () => {
+    const baseline = 'POST /v2/keys/_etcd/queue = job';
+    const trace = `${baseline} !answer-lost\n${baseline}`;
+    const seen = recordRun({ trace }).seen.map((request) => ({ ...request, isToOwnServer: true }));
+
+    expect(classifyRun({ baseline, trace, failure: wrongValue, overrides: { seen } }).verdict).toBe(
+      'finding applied-twice',
+    );
   });
 
   it('still reports the bug when the client logged the injected error', () => {

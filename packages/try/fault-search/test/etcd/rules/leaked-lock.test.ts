@@ -30,6 +30,12 @@ describe('the leaked-lock rule, which detects a lock that is not released after 
     });
   });
 
+  it('does not take a lock as held if its response was lost and the retry failed', () => {
+    const trace = `${acquire} !answer-lost\n${acquire} !answer-lost`;
+
+    expect(classifyRun({ ...leak, trace }).verdict).toBe('propagated injected-error');
+  });
+
   it('reports a bug when a call returns the injected error without releasing its lock', () => {
     expect(classifyRun(leak)).toEqual({
       verdict: 'finding leaked-lock',
@@ -186,6 +192,7 @@ describe('a lock that is named after its lease, which has a TTL of 10 s', () => 
       hold?.until(recordRun({ trace: `${leak.trace}\n${ending}` }).seen);
 
     expect(hold?.maxMs).toBeCloseTo(7_000, -2);
+    expect(hold?.until([])).toBe(false);
     expect(['', '@3000 LeaseKeepAlive 1', `Delete ${key}`].map(endsHold)).toEqual([
       false,
       true,
@@ -241,6 +248,12 @@ describe('a lock that is named after its lease, which has a TTL of 10 s', () => 
     expect(
       classifyRun({ baseline: baseline!, trace: `${trace}\n@3000 LeaseKeepAlive 2` }).verdict,
     ).toBe('to-review leaked-lock');
+  });
+
+  it('is given up after 30 s without a renewal if the TTL of its lease is unknown', () => {
+    const [baseline, trace] = [`direct: ${leak.baseline}`, `direct: ${leak.trace}\n@32000 exit`];
+
+    expect(classifyRun({ baseline, trace }).verdict).toBe('survived');
   });
 
   it('holds a test only once', () => {
@@ -329,13 +342,23 @@ describe('a lock with a lease of 10 s, whose acquisition loses its response', ()
     'directly after the acquisition of another key with %s, is still reported',
     (_, start, category) => {
       const prepend = (script: string): string => script.replace('LeaseGrant', start);
-      const scripts = { baseline: prepend(leak.baseline), trace: prepend(`${trace}\n${renewals}`) };
+      const scripts = {
+        baseline: prepend(`${lock}\nDelete ${key}`),
+        trace: prepend(`${trace}\n${renewals}`),
+      };
 
       expect(classifyRun({ ...scripts, failure, ...grantedBy(sentBy('Lock')) }).verdict).toBe(
         `${category} leaked-lock`,
       );
     },
   );
+
+  it('is not confused with a plain put of a key that is named after its lease', () => {
+    const put = `LeaseGrant\nPut ${key} (lease 1)`;
+    const lost = `${put} !answer-lost\nfail\n${renewals}`;
+
+    expect(classifyRun({ ...leak, baseline: put, trace: lost })).toEqual(propagated);
+  });
 
   it('is leaked even if the test never releases it', () => {
     expect(classifyRun({ ...leak, baseline: lock }).verdict).toBe('finding leaked-lock');
