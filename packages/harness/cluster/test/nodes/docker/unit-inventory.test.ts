@@ -62,6 +62,21 @@ it.for([
   'docker run -d --name db -- image',
   'docker run -d --name db $OPTIONS $IMAGE --name other',
   'docker run $A ${B} -d $C --name db image',
+  'docker run -d $OPTIONS --name db im${SUFFIX}',
+  'docker run -d $OPTIONS --name db ${IMAGE}',
+  'docker run -d $OPTIONS --name db $IMAGE serve',
+  `/bin/sh -c 'docker run -d \${OPTIONS:-} "$@" --name db im$(cat suffix)'`,
+  'docker -H ${SOCKET} start db',
+  `/bin/su core -c 'docker run -d --name db image'`,
+  `/bin/su - docker --command='docker run -d --name db image'`,
+  '/sbin/runuser -u core -- docker run -d --name db image',
+  '/usr/bin/sudo -u docker docker start db',
+  '/usr/bin/sg docker -c "docker start db"',
+  '/usr/bin/flock /run/lock/docker docker start db',
+  '/opt/retry --message "starting db" --group=docker 3 docker start db',
+  '/opt/tool -c "docker start db"',
+  '/bin/sh /opt/retry.sh docker start db',
+  '/usr/bin/nvidia-docker start db',
   'docker container run -d --name db image',
   'docker -D --log-level debug --config run -lwarn run -d --name db image',
   'docker -H unix:///var/run/docker.sock run -d --name db image',
@@ -86,8 +101,6 @@ it.for([
   'docker run -d image --name db',
   'docker run -d -- image --name db',
   'docker run -d - --name db',
-  '/bin/sh /opt/script -c "docker start db"',
-  '/bin/sh -e "docker start db"',
   '/usr/bin/env DOCKER_HOST=ssh://w2 sh -c "docker start db"',
   'docker run -d $IMAGE --name db',
   'docker run -d $IMAGE --name db serve',
@@ -111,11 +124,13 @@ it.for([
   '/bin/sh -c "export DOCKER_HOST=ssh://w2; docker start db"',
   '/usr/bin/timeout 5 ssh w2 docker start db',
   '/usr/bin/ssh -c aes128-ctr w2 "docker start db"',
-  '/opt/tool -c "docker start db"',
-  '/bin/sh /opt/script "docker start db"',
+  '/bin/su core -c "ssh w2 docker start db"',
+  '/usr/bin/fleetctl ssh web docker start db',
+  '/usr/bin/sudo docker exec other docker start db',
+  'docker run -d $IMAGE --name db other:${TAG}',
   '/bin/sh -c "echo docker start db"',
   '/bin/sh -c "true # ; docker start db"',
-  '/opt/not-docker start db',
+  '/opt/dockerize start db',
 ])('attributes nothing to the unit with `%s`', (a) => {
   expect(findOwner({ a })).toBe('');
 });
@@ -160,6 +175,29 @@ it.for<[string, FakeNode, string]>([
 ])('decides the owner if a unit %s', ([, node, owner]) => {
   expect(findOwner(node)).toBe(owner);
 });
+
+it.for([
+  ['', 'ExecStart', '/usr/bin/docker run -d --name db image', 1],
+  ['', 'ExecStartPre', '/bin/sh -c docker rm db; docker run -d --name db image', 1],
+  ['A=1', 'ExecStartPost', '/usr/bin/docker start db', 1],
+  ['A=1 DOCKER_HOST=ssh://w2', 'ExecStart', '/usr/bin/docker start db', 0],
+  ['', 'ExecStart', '/usr/bin/docker run -d image --name db', 0],
+] as const)(
+  'uses the output of systemctl if D-Bus gives no commands (%#)',
+  ([environment, key, command, ownerCount]) => {
+    const { services } = parseInventory(
+      [
+        'ExecStartPre={ path=/bin/true ; argv[]=/bin/true ; ignore_errors=no ; pid=0 }',
+        `${key}={ path=/bin/x ; argv[]=${command} ; ignore_errors=no ; pid=0 }`,
+        `Environment=${environment}\nId=a.service\nActiveState=active\n`,
+        `30/cgroup:0::/system.slice/docker-${id}.scope`,
+        `container {"id":"${id}","name":"db","image":"image"}`,
+      ].join('\n'),
+    );
+
+    expect(services).toHaveLength(ownerCount);
+  },
+);
 
 it('lists the running services that have a process or a container', () => {
   const unit = (name: string, state: string, cgroup = `/system.slice/${name}`) =>

@@ -1,5 +1,5 @@
-// Finds the containers that a command line starts with `docker run` or `docker start`. Whatever is
-// uncertain counts as no container, because a fault must never hit the container of another unit.
+// Finds the containers that a command line starts with `docker run` or `docker start`. Any program
+// may be a wrapper that runs the Docker command in its arguments. Does no I/O.
 import { posix } from 'node:path';
 import { splitCommands, unknownText } from '../../process/host-fallback/shell-commands.js';
 
@@ -10,9 +10,9 @@ export type DockerStart = {
   readonly isAttachedRun: boolean;
   /**
    * Set if `--name` follows a variable, which may hold options or the image. The name is then only
-   * right if its container has this image.
+   * right if the image of its container starts with this text.
    */
-  readonly requiredImage?: string;
+  readonly imagePrefix?: string;
 };
 
 type Option = { readonly name: string; readonly value: string };
@@ -45,44 +45,37 @@ export const dockerSwitches = {
   start: ['a', 'attach', 'i', 'interactive'],
 };
 
-const shellPattern = /^(ba|da|a|k|z)?sh$/;
-/** Matches the programs and shell keywords that run the rest of their command line on this node. */
-const wrapperPattern =
-  /^(sudo|env|exec|command|time|timeout|nice|ionice|chrt|taskset|nohup|setsid|stdbuf|flock|if|then|elif|else|while|until|do|!|\{)$/;
+/** Matches the programs that run their arguments on another machine, or only treat them as text. */
+const nonWrapperPattern = /^(ssh|fleetctl|kubectl|etcdctl|echo|printf|logger|p?grep|pkill)$/;
+const dockerPattern = /^(?!-)[^=]*\bdocker$/;
+/** Matches the words after which `docker` is the name of a user, a group or a lock file. */
+const namePrefixPattern = /^(-[ugG]?|--user|--group|su|sg|flock)$/;
 const localHostPattern =
   /^(|unix:\/\/((\/var)?\/run\/docker\.sock)?|(tcp:\/\/)?(localhost|127\.0\.0\.1|0\.0\.0\.0|)(:\d+)?)$/;
 
 /** `argv` starts with the program. `dockerHost` is the value of DOCKER_HOST that the program inherits. */
 export function findDockerStarts(argv: readonly string[], dockerHost = ''): readonly DockerStart[] {
-  const start = argv.findIndex((word, i) => !isWrapperWord(word, argv[i - 1] ?? ''));
-  const [program = '', ...args] = argv.slice(start);
-  const host = findDockerHost(argv.slice(0, start)) ?? dockerHost;
-  if (posix.basename(program) === 'docker') return parseDocker(args, host);
-  const script = shellPattern.test(posix.basename(program)) ? findScript(args) : undefined;
-  if (script === undefined) return [];
-  const commands = splitCommands(script).map(({ words }) => words);
-  const exports = commands.filter(([name]) => name === 'export').flat();
-  return commands.flatMap((words) => findDockerStarts(words, findDockerHost(exports) ?? host));
+  const starts: DockerStart[] = [];
+  let host = dockerHost;
+  for (const [i, word] of argv.entries()) {
+    if (/\s/.test(word)) starts.push(...parseScript(word.replace(/^--\w+=/, ''), host));
+    else if (nonWrapperPattern.test(posix.basename(word))) break;
+    else if (dockerPattern.test(word) && !namePrefixPattern.test(posix.basename(argv[i - 1] ?? '')))
+      return [...starts, ...parseDocker(argv.slice(i + 1), host)];
+    else host = findDockerHost([word]) ?? host;
+  }
+  return starts;
 }
 
 export function findDockerHost(assignments: readonly string[]): string | undefined {
   return assignments.findLast((word) => word.startsWith('DOCKER_HOST='))?.replace(/^\w+=/, '');
 }
 
-/** Whether the word is a wrapper such as `sudo`, or an option, assignment, number or lock file of one. */
-function isWrapperWord(word: string, previousWord: string): boolean {
-  const name = posix.basename(word);
-  if (name === 'docker' || shellPattern.test(name)) return false;
-  const isValue = previousWord.startsWith('-') || posix.basename(previousWord) === 'flock';
-  return isValue || wrapperPattern.test(name) || /^(-|\d|\w+=)/.test(word);
-}
-
-/** Returns the script of `sh -c SCRIPT`. The options of a shell end at its first other argument. */
-function findScript(args: readonly string[]): string | undefined {
-  const end = args.findIndex(
-    (arg, i) => !arg.startsWith('-') && !/^-\w*o$/.test(args[i - 1] ?? ''),
-  );
-  return args.slice(0, end).some((arg) => /^-\w*c/.test(arg)) ? args[end] : undefined;
+function parseScript(script: string, dockerHost: string): readonly DockerStart[] {
+  const commands = splitCommands(script).map(({ words }) => words);
+  const exports = commands.filter(([name]) => name === 'export').flat();
+  const host = findDockerHost(exports) ?? dockerHost;
+  return commands.flatMap((words) => findDockerStarts(words, host));
 }
 
 function parseDocker(args: readonly string[], dockerHost: string): readonly DockerStart[] {
@@ -90,8 +83,9 @@ function parseDocker(args: readonly string[], dockerHost: string): readonly Dock
   const [command, ...commandArgs] = rest[0] === 'container' ? rest.slice(1) : rest;
   if (command !== 'run' && command !== 'start') return [];
   const start = command === 'run' ? parseRun(commandArgs) : parseStart(commandArgs);
+  const host = findValue(options, 'H', 'host') ?? dockerHost;
   const isLocal =
-    localHostPattern.test(findValue(options, 'H', 'host') ?? dockerHost) &&
+    (localHostPattern.test(host) || host.includes('$')) &&
     (findValue(options, 'c', 'context') ?? 'default') === 'default';
   return [isLocal ? start : { ...start, names: [] }];
 }
@@ -100,17 +94,21 @@ function parseDocker(args: readonly string[], dockerHost: string): readonly Dock
 function parseRun(args: readonly string[]): DockerStart {
   const certain = readOptions(args, dockerSwitches.run);
   let { options, rest } = certain;
+  let wordAfterName: string | undefined;
   while (isUnexpanded(rest[0])) {
     const next = readOptions(rest.slice(1), dockerSwitches.run);
+    if (findValue(next.options, 'name') !== undefined) [wordAfterName] = next.rest;
     [options, rest] = [[...options, ...next.options], next.rest];
   }
   // These are the values that Go's strconv.ParseBool reads as true.
   const isAttachedRun = !/^(1|t|true)$/i.test(findValue(options, 'd', 'detach') ?? '');
   const certainName = findValue(certain.options, 'name');
   if (certainName !== undefined) return { names: [certainName], isAttachedRun };
-  const [name, [requiredImage]] = [findValue(options, 'name'), rest];
-  if (name === undefined || requiredImage === undefined) return { names: [], isAttachedRun };
-  return { names: [name], isAttachedRun, requiredImage };
+  const name = findValue(options, 'name');
+  if (name === undefined || wordAfterName === undefined) return { names: [], isAttachedRun };
+  // Only the text before a variable or a command substitution is known.
+  const imagePrefix = wordAfterName.replace(new RegExp(`[$${unknownText}].*`), '');
+  return { names: [name], isAttachedRun, imagePrefix };
 }
 
 /** Options may come before, between and after the names. */
@@ -151,5 +149,5 @@ function findValue(options: readonly Option[], ...names: readonly string[]): str
 
 /** Whether the whole word is a variable or a command substitution. */
 function isUnexpanded(word: string | undefined): boolean {
-  return word === unknownText || /^\$+\{?\w+\}?$/.test(word ?? '');
+  return word === unknownText || /^\$+(\w+|[@*]|\{[^}]*\})$/.test(word ?? '');
 }

@@ -16,15 +16,16 @@ export type Service = {
  * Docker does not record which client started a container, and two units may run the same command.
  * But an attached client has a request for /containers/ID/wait pending, which its heap still holds.
  * The units' commands come from D-Bus, because `systemctl show` prints arguments without their quotes.
+ * A unit gets no record if D-Bus does not answer, and the output of `systemctl show` is used instead.
  */
 export const inventoryScript = String.raw`cd /proc
-systemctl show --property=Id,InvocationID,ActiveState,ControlGroup '*.service' || exit
+systemctl show --property=Id,InvocationID,ActiveState,ControlGroup,Environment,ExecStartPre,ExecStart,ExecStartPost '*.service' || exit
 echo
 bus() { verb=$1; shift; busctl --timeout=5 --json=short $verb org.freedesktop.systemd1 "$@"; }
 bus call /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager ListUnitsByPatterns asas 3 active activating reloading 1 '*.service' |
   jq -r '.data[0][] | "\(.[0]) \(.[6])"' | while read -r name path; do
   bus get-property $path org.freedesktop.systemd1.Service Environment ExecStartPre ExecStart ExecStartPost |
-    jq -sr --arg name "$name" '"unit \({$name, environment: (.[0].data // []), commands: [.[1:][].data[] | [.[0]] + .[1][1:]]})"'
+    jq -sr --arg name "$name" 'select(length == 4) | "unit \({$name, environment: (.[0].data // []), commands: [.[1:][].data[] | [.[0]] + .[1][1:]]})"'
 done
 grep -sHE '^(0:|[0-9]+:name=systemd):' [0-9]*/cgroup
 for file in /var/lib/docker/containers/*/config.v2.json; do
@@ -65,6 +66,7 @@ export function parseInventory(output: string): {
   const clients = readRecords(output, 'client')
     .map(({ pid, id, args }) => ({ pid, id, starts: findDockerStarts(['docker', ...args]) }))
     .filter(({ starts }) => starts.length > 0);
+  const unitRecords = readRecords(output, 'unit');
   const units = output.split('\n\n').flatMap((block) => {
     const read = (key: string): string => new RegExp(`^${key}=(.*)$`, 'm').exec(block)?.[1] ?? '';
     if (!['active', 'activating', 'reloading'].includes(read('ActiveState'))) return [];
@@ -76,15 +78,20 @@ export function parseInventory(output: string): {
       hasProcess: own.length > 0,
       attachedIds: ownClients.map(({ id }) => id),
       starts: [
-        ...listConfiguredStarts(output, read('Id')),
+        ...listConfiguredStarts(
+          unitRecords.find(({ name }) => name === read('Id')) ?? {
+            commands: listShownCommands(block),
+            environment: read('Environment').split(' '),
+          },
+        ),
         // A node without SYS_PTRACE may be unable to read a client's heap.
         ...ownClients.flatMap(({ id, starts }) => (id === '' ? starts : [])),
       ],
     };
   });
   const containers = listContainers(output, processes).map(({ image, ...container }) => {
-    const namesContainer = ({ names, requiredImage = image }: DockerStart): boolean =>
-      names.includes(container.name) && requiredImage === image;
+    const namesContainer = ({ names, imagePrefix = '' }: DockerStart): boolean =>
+      names.includes(container.name) && image.startsWith(imagePrefix);
     const owners = clients.some(({ id }) => id === container.id)
       ? units.filter(({ attachedIds }) => attachedIds.includes(container.id))
       : units.filter(({ starts }) => starts.some(namesContainer));
@@ -117,12 +124,18 @@ function listContainers(
 }
 
 /** Returns the commands in the unit's file that start a container, and return while it runs. */
-function listConfiguredStarts(output: string, unit: string): readonly DockerStart[] {
-  const { commands = [], environment = [] } =
-    readRecords(output, 'unit').find(({ name }) => name === unit) ?? {};
+function listConfiguredStarts({
+  commands,
+  environment,
+}: Omit<UnitRecord, 'name'>): readonly DockerStart[] {
   return commands
     .flatMap((argv) => findDockerStarts(argv, findDockerHost(environment)))
     .filter(({ isAttachedRun }) => !isAttachedRun);
+}
+
+/** Returns each command in a unit's block of `systemctl show` as one word, which is parsed as a script. */
+function listShownCommands(block: string): UnitRecord['commands'] {
+  return [...block.matchAll(/ argv\[\]=(.*?) ; ignore_errors=/gs)].map((match) => match.slice(1));
 }
 
 /** Parses the lines that consist of `label` and a JSON value. */
