@@ -9,11 +9,18 @@ import {
   requireRelayedLinks,
 } from '@corral/cluster';
 import { currentClientPorts } from '@corral/cluster/internal';
+import { isCentral } from '@corral/cluster/internal/status';
 import type { Cluster, ClusterStatus, FaultOptions, NodeStatus } from '@corral/cluster';
 import { escapeControls, systemClock } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import { parseFault } from '@corral/check';
-import { clientEndpoint, linkFaults, linksBetween, nodeFaults } from '@corral/check/faults';
+import {
+  clientEndpoint,
+  getAffectedNodes,
+  linkFaults,
+  linksBetween,
+  nodeFaults,
+} from '@corral/check/faults';
 import {
   describeUnsyncedData,
   formatMiss,
@@ -267,23 +274,43 @@ export async function heal(
   if (flags.check === true && /^#?\d+$/.test(target ?? '')) return;
   const healTarget = await resolveHealTarget(cluster, target);
   if (flags.check === true) return;
-  const hasFaults = (await cluster.faults()).length > 0;
+  const message = await describeHealing(cluster, target, healTarget.node);
   const { signal } = context;
   signal.throwIfAborted();
   const status = await withSettlingProgress(flags, context, async () => {
     await cluster.heal(healTarget);
     return cluster.settle({ withinMs: settleTimeoutMs, signal });
   });
-  const message = hasFaults ? `healed ${target ?? 'everything'}` : 'no active faults to heal';
   await reportAction(cluster, status, message, flags, context);
   signal.throwIfAborted();
+}
+
+/** Call this before the healing. `nodes` has the comma-separated names that `target` selects, if any. */
+async function describeHealing(
+  cluster: Cluster,
+  target: string | undefined,
+  nodes: string | undefined,
+): Promise<string> {
+  const faults = await cluster.faults();
+  if (faults.length === 0) return 'no active faults to heal';
+  const affected = faults.flatMap(({ spec }) => {
+    if ('links' in spec) return spec.links.flatMap(({ from, to }) => [from, to]);
+    if (spec.kind !== 'no-leader') return getAffectedNodes(spec);
+    return cluster.plan.nodes.filter(isCentral).map(({ name }) => name);
+  });
+  const names = nodes?.split(',') ?? [];
+  const unaffected = names.filter((name) => !affected.includes(name));
+  if (unaffected.length === 0) return `healed ${target ?? 'everything'}`;
+  const healed = names.filter((name) => affected.includes(name));
+  const prefix = healed.length === 0 ? '' : `healed ${healed.join()}; `;
+  return `${prefix}no active faults to heal on ${unaffected.join()}`;
 }
 
 /** `{}` means all faults. Throws UsageError if `target` is an ID that no active fault has. */
 async function resolveHealTarget(
   cluster: Cluster,
   target: string | undefined,
-): Promise<Parameters<Cluster['heal']>[0]> {
+): Promise<{ readonly id?: number; readonly node?: string }> {
   const isNodeName = cluster.plan.nodes.some(({ name }) => name === target);
   if (target === undefined || (target === 'all' && !isNodeName)) return {};
   const id = /^#?(\d+)$/.exec(target)?.[1];

@@ -32,7 +32,7 @@ export async function healOnInterrupt(
   const earlierFaults = await cluster.faults();
   signal.throwIfAborted();
   const hint: Hint = `the fault may be active; to list the faults: corral fault ls${nameFlag(cluster.name)}`;
-  context.onLeave({ undoing: 'The fault is healed', hint });
+  context.onLeave({ undoing: 'Healing the fault', hint });
   const progress = createProgress(flags, context, 'corral fault', 'finishing');
   try {
     const record = await progress.during('injecting', inject());

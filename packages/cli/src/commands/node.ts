@@ -200,8 +200,11 @@ export async function runNodeAction(
   const progress = createProgress(flags, context, `corral node ${action}`);
   const report = async (): Promise<void> => {
     const settleOptions = action === 'stop' || action === 'kill' ? { lost: name } : {};
-    const settling = cluster.settle({ withinMs: settleTimeoutMs, ...settleOptions });
+    // An interrupted kill is healed, so the wait for its effects must end at once.
+    const signal = action === 'kill' ? context.signal : undefined;
+    const settling = cluster.settle({ withinMs: settleTimeoutMs, signal, ...settleOptions });
     const status = await progress.during('settling', settling);
+    signal?.throwIfAborted();
     await reportAction(cluster, status, `${action}: ${name}`, flags, context);
   };
   if (action === 'kill') {

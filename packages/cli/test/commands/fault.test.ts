@@ -221,6 +221,18 @@ describe('an interruption', () => {
     },
   );
 
+  it('ends the wait of `node kill` for an election', async () => {
+    const { daemon, corral, interrupt } = createFixture();
+    daemon.fixedLeader = 'n1';
+    let pollCount = 0;
+    daemon.onCall = (call) => {
+      if (call === 'status' && daemon.faults.length > 0 && ++pollCount === 1) interrupt();
+    };
+
+    expect(await corral('node kill n1')).toMatchObject({ code: 130, stdout: '' });
+    expect([pollCount, daemon.faults]).toEqual([1, []]);
+  });
+
   it('during the report heals the fault, after a notice has announced that', async () => {
     const { daemon, corral, interrupt } = createFixture();
     const notices: unknown[] = [];
@@ -230,7 +242,7 @@ describe('an interruption', () => {
       onLeave: (notice) => notices.push(notice?.undoing),
     });
 
-    expect([code, daemon.faults, notices]).toEqual([130, [], ['The fault is healed']]);
+    expect([code, daemon.faults, notices]).toEqual([130, [], ['Healing the fault']]);
   });
 
   it.for<[Fault, number, readonly string[]]>([
@@ -415,14 +427,29 @@ it.for([
   ['heal all', 'heal everything', 'healed all'],
   ['heal 2', 'heal 2', 'healed 2'],
   ['heal #1', 'heal 1', 'healed #1'],
-  ['heal client', 'heal client', 'healed client'],
+  ['heal client', 'heal client', 'no active faults to heal on client'],
+  ['heal n2', 'heal n2', 'no active faults to heal on n2'],
+  ['heal n2 n3', 'heal n2,n3', 'healed n3; no active faults to heal on n2'],
   ['heal n3 w', 'heal n3,w1', 'healed n3,w'],
 ] as const)('heals only the target of `%s`', async ([line, change, message]) => {
   const { daemon, corral } = createFixture();
   for (const node of ['n3', 'w1']) daemon.inject({ kind: 'kill', node });
 
-  expect((await corral(`fault ${line} -q`)).stdout).toBe(` ${message}\n`);
+  expect(await corral(`fault ${line} -q`)).toMatchObject({ code: 0, stdout: ` ${message}\n` });
   expect(daemon.changes.slice(2)).toEqual([change]);
+});
+
+it.for<[Fault, string, string]>([
+  [{ kind: 'cut', links: [{ from: 'client', to: 'n1' }] }, 'client', 'healed client'],
+  [{ kind: 'cut', links: [{ from: 'n1', to: 'client' }] }, 'client', 'healed client'],
+  [{ kind: 'cut', links: [{ from: 'n1', to: 'n2' }] }, 'n2', 'healed n2'],
+  [{ kind: 'no-leader' }, 'n2', 'healed n2'],
+  [{ kind: 'no-leader' }, 'w1', 'no active faults to heal on w1'],
+])('reports whether the healed node had a fault (%#)', async ([spec, target, message]) => {
+  const { daemon, corral } = createFixture();
+  daemon.inject(spec);
+
+  expect((await corral(`fault heal ${target} -q`)).stdout).toBe(` ${message}\n`);
 });
 
 it.for([
