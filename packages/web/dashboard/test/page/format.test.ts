@@ -207,3 +207,12 @@ it('names a full disk in the headline, but not a removed node', () => {
     explanation: 'the disk of n2 is full · writes fail, or are about to',
   });
 });
+
+it('calls a node unchecked if one of its checks could not run', () => {
+  const healthy = createStatus({ central: 3 });
+  const problems = [{ service: 'units', cause: 'timed out', isUnchecked: true }] as const;
+  const nodes = healthy.nodes.map((node) => (node.name === 'n2' ? { ...node, problems } : node));
+  const status = { ...healthy, nodes, state: 'degraded' } as const;
+
+  expect(buildHeadline({ status, faults: [] }, 0).suffix).toBe(': n2 unchecked');
+});

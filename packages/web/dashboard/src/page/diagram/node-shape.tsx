@@ -26,6 +26,7 @@ const conditionIcons: Readonly<Partial<Record<Condition, string>>> = {
   waiting: 'M0-4V0H3',
   unresponsive: warningIcon,
   unreachable: warningIcon,
+  unchecked: warningIcon,
   impaired: warningIcon,
   damaged: warningIcon,
   removed: 'M-4 0H4',

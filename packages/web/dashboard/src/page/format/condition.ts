@@ -17,6 +17,8 @@ export type Condition =
   | 'slow to respond'
   /** The node is running, but Corral cannot query it. */
   | 'unreachable'
+  /** One of the node's health checks could not run. */
+  | 'unchecked'
   /** One of the node's stack services does not work. */
   | 'impaired'
   /** The node's etcd cannot start. */
@@ -58,7 +60,7 @@ function classifyNode(node: NodeStatus, absenceReason: string | undefined): Cond
   if (slowToAnswer === true) return 'slow to respond';
   if (waitsForQuorum === true) return 'waiting';
   if (absenceReason !== undefined) return 'unresponsive';
-  if (isUnchecked(node)) return 'unreachable';
+  if (isUnchecked(node)) return 'unchecked';
   return hasProblem(node) ? 'impaired' : 'well';
 }
 
