@@ -208,16 +208,20 @@ function describeFiles(spec: Fault, nodes: readonly NodeFacts[]): readonly strin
   const suffix = notes.length === 0 ? '' : ` (${notes.join(', ')})`;
   const formatDisks = (node: NodeFacts): string =>
     isWrittenBack(spec, node) ? '' : formatList(node.coverage?.disks ?? []);
-  const simulated = nodes.filter(({ coverage }) => coverage?.store === 'simulated');
+  const simulated = nodes.filter((node) => node.coverage?.store === 'simulated' && runsEtcd(node));
   const disks = [...new Set(nodes.map(formatDisks))]
     .filter((paths) => paths !== '')
     .map((paths) => {
       const names = formatNames(nodes.filter((node) => formatDisks(node) === paths));
       return `any program's files on ${names}, but only in ${paths}${suffix}`;
     });
-  return simulated.length === 0
-    ? disks
-    : [...disks, `etcd's files on ${formatNames(simulated)} (simulated)`];
+  if (simulated.length > 0)
+    return [...disks, `etcd's files on ${formatNames(simulated)} (simulated)`];
+  return disks.length === 0 && spec.kind === 'disk' ? [`no files on ${formatNames(nodes)}`] : disks;
+}
+
+function runsEtcd({ dataDir, lacksClientProxy }: NodeFacts): boolean {
+  return dataDir !== undefined || lacksClientProxy !== true;
 }
 
 function isWrittenBack({ kind }: Fault, { wasDown = false, coverage }: NodeFacts): boolean {

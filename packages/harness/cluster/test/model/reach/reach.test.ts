@@ -61,6 +61,9 @@ it.each<[Fault, Setup, string]>([
   ],
   [clock, { programs: [] }, "only Corral's programs on w1"],
   [full, { programs: [] }, "etcd's files on w1 (simulated)"],
+  [full, { programs: [], lacksClientProxy: true }, 'no files on w1'],
+  [power, { programs: [], lacksClientProxy: true }, 'all processes of w1'],
+  [full, { programs: [], lacksClientProxy: true, dataDir: '/d' }, "etcd's files on w1 (simulated)"],
   [full, withDisk, "any program's files on w1, but only in /data"],
   [
     { kind: 'disk', node: 'w1', delayMs: 5, error: true },
