@@ -1,7 +1,6 @@
 // Finds the injected faults that an application does not survive.
 export { runSearch } from './search.js';
 export type { TestRun, OutputLine, StoredKey } from './runs/test-run.js';
-export { OutputTail, keptOutputLines } from './runs/output-tail.js';
 export type { Shard } from './state/shard.js';
 export { outputBytesMax } from './runners/files.js';
 export { templateRunner } from './runners/template.js';

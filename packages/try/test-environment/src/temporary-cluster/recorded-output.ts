@@ -4,7 +4,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { stripVTControlCharacters } from 'node:util';
 import type { Stdio } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import { OutputTail, keptOutputLines } from '@corral/fault-search';
+import { OutputTail, keptOutputLines } from '@corral/fault-search/internal';
 import type { OutputLine } from '@corral/fault-search';
 
 /** Lines are truncated, so that output without newlines cannot exhaust memory. */
