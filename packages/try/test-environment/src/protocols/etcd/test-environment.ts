@@ -144,7 +144,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
     const hasUnproxiedServer = shim.startedCount > shim.proxiedCount;
     await shim.stopServers();
     await faultProxy.end();
-    const contents = await this.#observeContents(result, hasUnproxiedServer);
+    const { finalState, store } = await this.#observeContents(result, hasUnproxiedServer);
     const { outage, unrecordedStream, seen: requests } = faultProxy;
     return {
       ...result,
@@ -152,7 +152,8 @@ export class EtcdTestEnvironment implements TestEnvironment {
       ...(outage && { outage }),
       failure: fault,
       hasOwnServer,
-      ...contents,
+      finalState,
+      store: hasOwnServer ? undefined : store,
       unrecordedStream,
       usesDirect: directProxy.isUsed,
       // Copy the records, because the proxy keeps updating them until their connections are closed.
@@ -197,8 +198,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
           : unrecordedStream,
       },
     );
-    const isStoreKnown = clusterKeys.kind === 'present' && shim.startedCount === 0;
-    return { finalState, store: isStoreKnown ? clusterKeys.value : undefined };
+    return { finalState, store: clusterKeys.kind === 'present' ? clusterKeys.value : undefined };
   }
 
   /**
