@@ -108,7 +108,9 @@ function toTimelineEvents(
     const at = event.at + clockOffset;
     switch (event.kind) {
       case 'fault': {
-        const until = event.fault === null ? at : healTimes.get(event.fault);
+        // A one-shot fault takes effect at some point during its injection.
+        const until =
+          event.fault === null ? eventEndTime(event) + clockOffset : healTimes.get(event.fault);
         healTimes.delete(event.fault);
         const untilField = until === undefined ? {} : { until };
         return [{ at, ...untilField, kind: 'fault', text: describeFault(event.spec) }];

@@ -55,3 +55,14 @@ it('records the full duration of a membership change on the timeline', async () 
 
   expect(timeline.marks.map(({ at, until = at }) => Math.round(until - at))).toEqual([13_000]);
 });
+
+it('marks a one-shot fault for as long as its injection took', async () => {
+  const timeline = new Timeline();
+  const at = systemClock.wallTime() + 1_000;
+  const event = { kind: 'fault', fault: null, spec, id: 1, at, tookMs: 400 } as const;
+
+  await new EventReader(createFakeDaemon([event]), timeline).syncTimeline(false);
+
+  const [{ at: startedAt = NaN, until = NaN } = {}] = timeline.marks;
+  expect(until - startedAt).toBeCloseTo(400);
+});
