@@ -71,7 +71,7 @@ export function addCheckCommands(
       check
         .command('report')
         .description('check a saved history again and regenerate its HTML report')
-        .argument('<dir>', 'results directory of "corral check run"'),
+        .argument('<dir>', 'results directory of "corral check run" or of a failed test'),
     ),
   ).action(async (dir: string, flags: CommonOptions) =>
     (await load()).runCheckReport(dir, flags, context, exit),

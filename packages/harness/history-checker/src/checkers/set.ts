@@ -25,7 +25,9 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
   if (acknowledged.length === 0)
     return undecided('no write was acknowledged, so the history proves nothing');
   if (set?.finalRead === undefined)
-    return undecided('the history has no final read; use the history that stop() returns');
+    return undecided(
+      'the history has no final read, which it gets only when stop() of its workload succeeds',
+    );
   const readIds = new Set<string>();
   const repeatedIds = new Set<string>();
   for (const id of set.finalRead) (readIds.has(id) ? repeatedIds : readIds).add(id);

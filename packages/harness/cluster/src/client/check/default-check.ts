@@ -53,7 +53,10 @@ export async function runDefaultCheck(
   const run = await runGenericDefaultCheck(cluster, { ...options, ...scope, leaseTtlSeconds });
   const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;
   const gapsByCondition: readonly (readonly [boolean, string])[] = [
-    [workers.length + readOnlyWorkers.length === 0, 'workers (there are none)'],
+    [
+      workers.length + readOnlyWorkers.length === 0,
+      `workers (${status.nodes.every(isCentral) ? 'there are none' : 'none runs an etcd proxy'})`,
+    ],
     [readOnlyWorkers.length > 0, `read-only workers (${readOnlyWorkers.join(' ')})`],
     [faults.length === 0, 'all faults (the cluster cannot lose a member)'],
     [
