@@ -8,7 +8,7 @@ import {
   withExternalVoters,
   requireRelayedLinks,
 } from '@corral/cluster';
-import { currentClientPorts } from '@corral/cluster/internal';
+import { currentClientPorts, expandWorkers } from '@corral/cluster/internal';
 import { isCentral } from '@corral/cluster/internal/status';
 import type { Cluster, ClusterStatus, FaultOptions, NodeStatus } from '@corral/cluster';
 import { escapeControls, systemClock } from '@corral/kit';
@@ -315,8 +315,10 @@ async function resolveHealTarget(
   if (target === undefined || (target === 'all' && !isNodeName)) return {};
   const id = /^#?(\d+)$/.exec(target)?.[1];
   if (target === clientEndpoint) return { node: target };
-  if (id === undefined)
-    return { node: (await cluster.resolveAll(target)).map(({ name }) => name).join(',') };
+  if (id === undefined) {
+    const nodes = await cluster.resolveAll(expandWorkers(target, cluster.plan));
+    return { node: nodes.map(({ name }) => name).join(',') };
+  }
   const isActive = (await cluster.faults()).some((fault) => fault.id === Number(id));
   const hint: Hint = `no active fault has the ID ${id}; to list the faults: corral fault ls${nameFlag(cluster.name)}`;
   if (!isActive) throw new UsageError(hint);

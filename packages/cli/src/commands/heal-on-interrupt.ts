@@ -3,7 +3,7 @@ import { nameFlag } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { getAffectedNodes } from '@corral/check/faults';
 import type { FaultRecord } from '@corral/check/faults';
-import { takesDown } from '@corral/check/internal/faults';
+import { describeUnsyncedData, takesDown } from '@corral/check/internal/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
@@ -41,9 +41,10 @@ export async function healOnInterrupt(
       await report(record);
     } finally {
       if (signal.aborted) {
-        if (record === undefined)
-          printErr(context, 'the fault has already happened, and left nothing to heal\n');
-        else await progress.during('healing', undoFault(cluster, record, earlierFaults));
+        const lastingEffect = describeLastingEffect(record);
+        if (lastingEffect !== undefined) printErr(context, `${lastingEffect}\n`);
+        if (record !== undefined)
+          await progress.during('healing', undoFault(cluster, record, earlierFaults));
       }
     }
   } catch (error) {
@@ -53,6 +54,15 @@ export async function healOnInterrupt(
     throw error;
   }
   signal.throwIfAborted();
+}
+
+/** Describes what healing cannot undo. */
+function describeLastingEffect(record: FaultRecord | undefined): string | undefined {
+  if (record === undefined) return 'the fault has already happened, and left nothing to heal';
+  if (record.spec.kind !== 'power-loss') return undefined;
+  const text = `the power of ${record.spec.node} was already cut, and healing does not bring back unsynced data`;
+  const unsynced = describeUnsyncedData(record);
+  return unsynced === undefined ? text : `${text} · ${unsynced}`;
 }
 
 /**

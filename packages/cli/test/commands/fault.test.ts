@@ -197,6 +197,16 @@ describe('an interruption', () => {
     expect(daemon.changes).toEqual([expect.stringMatching(/^inject/), 'heal 2']);
   });
 
+  it('of a power loss says what healing cannot bring back', async () => {
+    const { daemon, corral, interruptAt } = createFixture();
+    daemon.recordFields = { unsyncedData: [{ node: 'w1', path: '/data', bytes: 77 }] };
+    interruptAt('inject');
+
+    const { stderr } = await corral('fault power-loss w1');
+
+    expect(stderr).toMatch(/^the power of w1 was already cut, .* 77 bytes in w1:\/data/);
+  });
+
   it('before the injection injects nothing', async () => {
     const { daemon, corral, interruptAt } = createFixture();
     interruptAt('status');
@@ -430,6 +440,7 @@ it.for([
   ['heal client', 'heal client', 'no active faults to heal on client'],
   ['heal n2', 'heal n2', 'no active faults to heal on n2'],
   ['heal n2 n3', 'heal n2,n3', 'healed n3; no active faults to heal on n2'],
+  ['heal worker', 'heal w1', 'healed worker'],
   ['heal n3 w', 'heal n3,w1', 'healed n3,w'],
 ] as const)('heals only the target of `%s`', async ([line, change, message]) => {
   const { daemon, corral } = createFixture();

@@ -15,7 +15,7 @@ export { addNodesCommand } from './model/status/missing-nodes.js';
 export { describeProblems, reportProblems, summarizeProblems } from './model/status/problems.js';
 export type { ProblemReport } from './model/status/problems.js';
 export { hasProblem } from './model/status/status.js';
-export { roleTargets } from './model/status/targets.js';
+export { expandWorkers, roleTargets } from './model/status/targets.js';
 export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
 export { UnitProbe } from './client/services/unit-probe.js';
 export { saveTestLogs } from './testing/save-logs.js';

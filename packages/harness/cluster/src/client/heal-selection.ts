@@ -8,6 +8,7 @@ import { ClusterError } from '@corral/kit';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import type { HealTarget } from '../model/runtime/runtime.js';
 import type { NodeStatus } from '../model/status/status.js';
+import { expandWorkers } from '../model/status/targets.js';
 
 /** A fault or its ID, or nodes as for `corral fault heal`, such as `w1`, `n1,n2`, `leader` or `client`. */
 type Selector = HealTarget | FaultRecord | number | string | Pick<NodeStatus, 'name'>;
@@ -34,7 +35,9 @@ export async function resolveHealTargets(
   const targets = await Promise.all(selectors.map((item) => toTarget(item, context)));
   if (targets.some(({ id, node }) => id === undefined && node === undefined)) return [{}];
   const ids = new Set(targets.flatMap(({ id }) => id ?? []));
-  const ends = targets.flatMap(({ node }) => node?.split(',') ?? []);
+  const ends = targets.flatMap(({ node }) =>
+    node === undefined ? [] : expandWorkers(node, context.plan()).split(','),
+  );
   const nodes = ends.filter((end) => end !== clientEndpoint);
   const names = [
     ...(nodes.length > 0 ? await context.resolveNames(nodes.join(',')) : []),

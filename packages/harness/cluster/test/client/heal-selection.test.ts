@@ -107,6 +107,16 @@ it.for([
   expect(listIds()).toEqual([1, 2, 3, 4]);
 });
 
+it('takes `worker` for every worker, including one that is down', async () => {
+  const { cluster, listSpecs } = await createMemoryCluster(testPlan({ central: 1, workers: 3 }));
+  await cluster.kill(['w1', 'w3']);
+  await cluster.shiftClock('n1', { offsetMs: 1 });
+
+  await cluster.heal('worker');
+
+  expect(listSpecs()).toMatchObject([{ kind: 'clock' }]);
+});
+
 it('takes `all` for a name if a node has it', async () => {
   const { nodes } = testPlan({ central: 2 });
   const renamed = nodes.map((node, i) => (i === 0 ? { ...node, name: 'all' } : node));

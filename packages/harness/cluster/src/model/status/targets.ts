@@ -3,6 +3,7 @@
 import { ClusterError } from '@corral/kit';
 import type { StoreAddress } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
+import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { isCentral, leaderOf, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
@@ -81,6 +82,19 @@ export function resolveTargets(status: ClusterStatus, list: string): readonly No
     chosen.add(node);
   }
   return status.nodes.filter((node) => chosen.has(node));
+}
+
+/**
+ * Replaces `worker` in a list of nodes to heal with the names of all workers. Elsewhere the role means
+ * one running worker, which is never the one that a fault has taken down.
+ */
+export function expandWorkers(list: string, { nodes }: Pick<ClusterPlan, 'nodes'>): string {
+  const workers = nodes.filter((node) => !isCentral(node)).map(({ name }) => name);
+  if (workers.length === 0 || nodes.some(({ name }) => name === 'worker')) return list;
+  return list
+    .split(',')
+    .flatMap((target) => (target === 'worker' ? workers : target))
+    .join(',');
 }
 
 /** `targets` defaults to the central nodes that vote. Throws ClusterError. */
