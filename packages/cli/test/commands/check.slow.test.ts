@@ -20,7 +20,7 @@ afterAll(async () => {
   await corral('down', '--all');
 });
 
-it('a default check leaves out a read-only worker and its service, and loses quorum if asked', async () => {
+it('a default check leaves out a read-only worker and its service, and loses quorum on request', async () => {
   const file = join(home, 'readonly.yaml');
   const settings = [
     'discovery: https://discovery.etcd.io/token',

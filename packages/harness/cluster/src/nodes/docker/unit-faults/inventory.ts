@@ -16,7 +16,7 @@ export type Service = {
  * Docker does not record which client started a container, and two units may run the same command.
  * But an attached client has a request for /containers/ID/wait pending, which its heap still holds.
  * The units' commands come from D-Bus, because `systemctl show` prints arguments without their quotes.
- * A unit gets no record if D-Bus does not answer, and the output of `systemctl show` is used instead.
+ * A unit gets no record if D-Bus does not respond, and the output of `systemctl show` is used instead.
  */
 export const inventoryScript = String.raw`cd /proc
 systemctl show --property=Id,InvocationID,ActiveState,ControlGroup,Environment,ExecStartPre,ExecStart,ExecStartPost '*.service' || exit
