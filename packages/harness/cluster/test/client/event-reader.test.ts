@@ -63,6 +63,6 @@ it('marks a one-shot fault for as long as its injection took', async () => {
 
   await new EventReader(createFakeDaemon([event]), timeline).syncTimeline(false);
 
-  const [{ at: startedAt = NaN, until = NaN } = {}] = timeline.marks;
-  expect(until - startedAt).toBeCloseTo(400);
+  const durations = timeline.marks.map((mark) => Math.round((mark.until ?? NaN) - mark.at));
+  expect(durations).toEqual([400]);
 });

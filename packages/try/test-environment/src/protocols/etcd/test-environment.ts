@@ -144,7 +144,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
     const hasUnproxiedServer = shim.startedCount > shim.proxiedCount;
     await shim.stopServers();
     await faultProxy.end();
-    const { finalState, store } = await this.#observeContents(result, hasUnproxiedServer);
+    const contents = await this.#observeContents(result, { hasOwnServer, hasUnproxiedServer });
     const { outage, unrecordedStream, seen: requests } = faultProxy;
     return {
       ...result,
@@ -152,8 +152,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
       ...(outage && { outage }),
       failure: fault,
       hasOwnServer,
-      finalState,
-      store: hasOwnServer ? undefined : store,
+      ...contents,
       unrecordedStream,
       usesDirect: directProxy.isUsed,
       // Copy the records, because the proxy keeps updating them until their connections are closed.
@@ -171,7 +170,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
 
   async #observeContents(
     { from, lengthMs }: CommandResult,
-    hasUnproxiedServer: boolean,
+    { hasOwnServer, hasUnproxiedServer }: Record<'hasOwnServer' | 'hasUnproxiedServer', boolean>,
   ): Promise<Contents> {
     const { cluster, faultProxy, directProxy, shim, members } = this.#resources;
     const requests: readonly EtcdRequestRecord[] = faultProxy.seen;
@@ -198,7 +197,8 @@ export class EtcdTestEnvironment implements TestEnvironment {
           : unrecordedStream,
       },
     );
-    return { finalState, store: clusterKeys.kind === 'present' ? clusterKeys.value : undefined };
+    const isStoreKnown = clusterKeys.kind === 'present' && !hasOwnServer;
+    return { finalState, store: isStoreKnown ? clusterKeys.value : undefined };
   }
 
   /**
