@@ -90,7 +90,9 @@ export async function inject(
   cluster: SequenceCluster,
   fault: FaultSpec,
 ): Promise<() => Promise<unknown>> {
-  const record = await cluster.inject(fault, withoutWarnings(autoHealMs));
+  // A reset is over at once, and the library warns if it is given a duration.
+  const forMs = 'kind' in fault && fault.kind === 'reset' ? 0 : autoHealMs;
+  const record = await cluster.inject(fault, withoutWarnings(forMs));
   return async () => record && cluster.heal({ id: record.id });
 }
 
