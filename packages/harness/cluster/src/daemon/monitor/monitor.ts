@@ -39,6 +39,8 @@ export type MonitorSource = {
 const pollIntervalMs = { idle: 1_000, fast: 50 };
 /** A poll queries every node, so fast polling would overload a large cluster just when it has to recover. */
 const fastIntervalPerNodeMs = 5;
+/** Once a poll has taken this long, the previous status is too old to be shown as healthy. */
+const pollDurationMaxMs = 10_000;
 const ratesIntervalMs = 2_000;
 /** Unit states are refreshed on every tenth poll. The other polls may use cached states. */
 const pollsPerUnitRefresh = 10;
@@ -154,9 +156,13 @@ export class ClusterMonitor {
       const fastIntervalMs = Math.max(pollIntervalMs.fast, nodeCount * fastIntervalPerNodeMs);
       await this.#sleep(pollsFast ? fastIntervalMs : pollIntervalMs.idle);
       if (this.#watchers.size === 0) break;
+      const staleTimer = this.#clock.setTimer(pollDurationMaxMs, () =>
+        this.#publishUnchecked(`the query has not finished after ${pollDurationMaxMs / 1000} s`),
+      );
       await this.#poll().catch((error: unknown) => {
         this.#logger.warn('failed to poll the cluster status', errorFields(error));
       });
+      staleTimer.cancel();
     }
     this.#isRunning = false;
   }
@@ -185,9 +191,7 @@ export class ClusterMonitor {
     const status = await this.#source
       .status({ units: true, asTold: allowCached })
       .catch((error: unknown) => {
-        // Watchers must not keep showing a health that can no longer be observed.
-        const last = this.#lastStatus?.status;
-        if (last?.state === 'healthy') this.#publish(markUnchecked(last, errorMessage(error)));
+        this.#publishUnchecked(errorMessage(error));
         throw error;
       });
     for (const { memberId, name } of status.nodes) {
@@ -196,6 +200,12 @@ export class ClusterMonitor {
     this.#detectNodeChanges(status);
     this.#publish(status);
     await Promise.all([this.#detectElections(status), this.#updateRates(status)]);
+  }
+
+  /** Watchers must not keep showing a health that can no longer be observed. */
+  #publishUnchecked(reason: string): void {
+    const last = this.#lastStatus?.status;
+    if (last?.state === 'healthy') this.#publish(markUnchecked(last, reason));
   }
 
   #publish(status: ClusterStatus): void {

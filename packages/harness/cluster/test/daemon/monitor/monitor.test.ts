@@ -149,6 +149,22 @@ describe('cluster monitor', () => {
     unwatch();
   });
 
+  it.each([
+    [9_000, ['status healthy']],
+    [11_000, ['status healthy', 'status degraded', 'status healthy']],
+  ])('reports the states around a poll that hangs for %i ms as %j', async (hangMs, expected) => {
+    const fixture = new Fixture();
+    const unwatch = await fixture.watch();
+
+    const release = fixture.holdNextPoll();
+    await fixture.clock.advance(1_000 + hangMs);
+    release();
+    await fixture.clock.advance(20_000);
+
+    expect(fixture.updates.filter((update) => update.startsWith('status'))).toEqual(expected);
+    unwatch();
+  });
+
   it('reports a `kill` fault without a separate event for the stopped node', async () => {
     const fixture = new Fixture();
     const unwatch = await fixture.watch();
