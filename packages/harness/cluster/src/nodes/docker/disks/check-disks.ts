@@ -1,6 +1,7 @@
-// Checks that an engine can give nodes their disks, before anything is created. Does no I/O.
-import { ClusterError } from '@corral/kit';
-import type { ClusterPlan, PlanWarning } from '../../../model/plan/cluster-plan.js';
+// Checks the disks of a new cluster, and that the engine can provide them. Does no I/O.
+import { ClusterError, shellQuote } from '@corral/kit';
+import type { ClusterPlan, DiskRule, PlanWarning } from '../../../model/plan/cluster-plan.js';
+import { defaultDiskBytes, formatDiskSize } from '../../../model/plan/disk-size.js';
 import { selectRules } from '../../../model/plan/node-rules.js';
 
 export type DiskHost = {
@@ -28,6 +29,22 @@ export function checkDisks(
     });
   }
   const disks = plan.nodes.flatMap((node) => selectRules(plan.disk, node));
+  return [...plan.disk.flatMap(checkPathForSize), ...checkFreeSpace(disks, freeBytes)];
+}
+
+/** A path such as `/data=64M` is valid, so it only gets a warning. */
+function checkPathForSize({ target, path, bytes }: DiskRule): readonly PlanWarning[] {
+  const [, intendedPath, amount, unit = 'M'] =
+    /^(.*?)[=,; ]+(?:size=)?([\d.]+) ?([kmgt]i?b?)$/i.exec(path) ?? /^(.*)=(\d+)$/.exec(path) ?? [];
+  if (intendedPath === undefined || bytes !== defaultDiskBytes) return [];
+  const corrected = `${target === undefined ? '' : `${target}=`}${intendedPath}:${amount}${unit}`;
+  const text =
+    `the disk's path is "${path}", and its size is the default ${formatDiskSize(bytes)}; ` +
+    `if you meant a size, put a colon before it: --disk ${shellQuote(corrected)}`;
+  return [{ text }];
+}
+
+function checkFreeSpace(disks: readonly DiskRule[], freeBytes: number): readonly PlanWarning[] {
   const totalBytes = disks.reduce((sum, { bytes }) => sum + bytes, 0);
   if (totalBytes <= freeBytes) return [];
   const [total, free] = [totalBytes, freeBytes].map((bytes) => (bytes / 2 ** 30).toFixed(1));
