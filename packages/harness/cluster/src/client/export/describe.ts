@@ -23,10 +23,8 @@ import {
   selectPortableSettings,
   listOmittedSettings,
 } from './omissions.js';
-import { selectRules } from '../../model/plan/node-rules.js';
+import { listOmittedOptions } from './omitted-options.js';
 import { addNodesCommand } from '../../model/status/missing-nodes.js';
-import { selectSettings, services } from '../../model/store-settings/component-options.js';
-import { requestedSettings, toFlagEntries } from '../../model/store-settings/requested-settings.js';
 
 export type ExportOptions = {
   /** The etcd implementation that the new cluster runs. Defaults to the one that this cluster runs. */
@@ -70,8 +68,7 @@ export function describeForExport(
       })),
       ...omittedSettings.others,
       ...describeManualChanges(plan.nodes),
-      ...describeServiceOptions(plan),
-      ...describeDisks(plan),
+      ...listOmittedOptions(plan),
     ],
   };
 }
@@ -85,15 +82,6 @@ export function withFaults(
     why: 'faults can only be injected in Corral',
   }));
   return { ...cluster, omissions: [...cluster.omissions, ...faultOmissions] };
-}
-
-function describeDisks({ nodes, disk }: ClusterPlan): readonly Omission[] {
-  const groups = groupByNodes(nodes, (node) => selectRules(disk, node).map(({ path }) => path));
-  return groups.map(([, description]) => ({
-    what: `the disk ${description}`,
-    why: 'the file systems of --disk exist only in Corral',
-    instead: 'define a volume for the data of each service other than etcd',
-  }));
 }
 
 function describeStore(plan: ClusterPlan, kind: StoreKind): ExportedStore {
@@ -113,14 +101,6 @@ function describeMissingImage({ kind, image }: ExportedStore): readonly Omission
   if (kind === 'etcd') return [];
   const instead = 'build it with "corral image build etcd2"';
   return [{ what: `the image ${image}`, why: 'it is not published in any registry', instead }];
-}
-
-function describeServiceOptions(plan: ClusterPlan): readonly Omission[] {
-  const settings = toFlagEntries(requestedSettings(plan) ?? {});
-  return selectSettings(settings, ...services.keys()).map(([name, value]) => ({
-    what: `--set ${name}=${value}`,
-    why: "only etcd's settings are exported",
-  }));
 }
 
 function describeManualChanges(nodes: readonly NodePlan[]): readonly Omission[] {
