@@ -27,6 +27,23 @@ function createStoppedCluster(home: string, clusterFile: string | undefined): vo
   writeFileSync(join(home, 'clusters/default/plan.json'), JSON.stringify({ ...plan, clusterFile }));
 }
 
+describe('a dry run', () => {
+  it.each(['boot', 'start'])('lists the ports of a cluster that it would %s', async (would) => {
+    const { up, home, path } = createProject('name: default\npublish: [n1=8000]');
+    if (would === 'start') createStoppedCluster(home, path);
+
+    expect((await up()).stdout).toContain('a free port on localhost forwards to port 8000 on n1');
+    expect(JSON.parse((await up('-o', 'json')).stdout)).toMatchObject({
+      would,
+      mounts: [],
+      disks: [],
+      images: [],
+      ports: [],
+      publish: [{ target: 'n1', port: 8000 }],
+    });
+  });
+});
+
 describe('a corral.yaml in the current directory', () => {
   it('is announced, and overridden by flags', async () => {
     const { up } = createProject('name: app\ncentral: 1\nworkers: 4\nset: { max-txn-ops: x }');

@@ -1,6 +1,7 @@
-// Formats the mounts, disks and published ports of a cluster for the output of `corral up`.
+// Formats the mounts, disks, images and ports of a cluster for the output of `corral up`.
 import type { ClusterPlan } from '@corral/cluster';
 import { formatDiskSize } from '@corral/cluster/internal';
+import type { UpChanges } from '@corral/cluster/internal';
 import { escapeControls } from '@corral/kit';
 
 const targetLabels: Readonly<Record<string, string>> = {
@@ -9,11 +10,13 @@ const targetLabels: Readonly<Record<string, string>> = {
 };
 
 export function formatNodeRules({
+  ports = [],
   mount = [],
   disk = [],
   publishedPorts = [],
-}: Pick<ClusterPlan, 'mount' | 'disk' | 'publishedPorts'>): string {
+}: Pick<ClusterPlan, 'ports' | 'mount' | 'disk' | 'publishedPorts'>): string {
   return [
+    ...ports.map((port) => `  port   localhost:${port} forwards to a live member\n`),
     ...mount.map(
       ({ target, source, path, isWritable }) =>
         `  mount  ${escapeControls(source)} at ${path} on ${formatTarget(target)}, ${isWritable ? 'writable' : 'read-only'}\n`,
@@ -25,6 +28,19 @@ export function formatNodeRules({
     ...publishedPorts.map(
       ({ node, port, hostPort }) => `  port   localhost:${hostPort} forwards to ${node}:${port}\n`,
     ),
+  ].join('');
+}
+
+/** A dry run shows the rules of `--publish`, because only the daemon assigns free host ports. */
+export function formatPlannedResources(resources: NonNullable<UpChanges['resources']>): string {
+  const { loadImage = [], publish = [] } = resources;
+  return [
+    formatNodeRules({ ...resources, publishedPorts: [] }),
+    ...loadImage.map(({ target, image }) => `  image  ${image} on ${formatTarget(target)}\n`),
+    ...publish.map(({ target, port, hostPort }) => {
+      const source = hostPort === undefined ? 'a free port on localhost' : `localhost:${hostPort}`;
+      return `  port   ${source} forwards to port ${port} on ${formatTarget(target)}\n`;
+    }),
   ].join('');
 }
 

@@ -151,9 +151,6 @@ function formatHints(cluster: Cluster, status: ClusterStatus, { environment }: C
   const writeArgs = hasV3 ? 'put hello world' : 'set /hello world';
   return (
     `  store  ${urls}\n` +
-    (status.ports ?? [])
-      .map((port) => `  port   localhost:${port} forwards to a live member\n`)
-      .join('') +
     formatNodeRules(cluster.plan) +
     (etcd === undefined ? '' : `  etcd   ${etcd.version}, ${etcd.file}\n`) +
     (status.data === undefined ? '' : `  data   ${describeData(status.data)}\n`) +

@@ -32,6 +32,7 @@ import { createProgress } from '../../options/options.js';
 import { attachIfExists, confirm, openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
 import { buildDevCode } from './dev-code.js';
+import { formatPlannedResources } from './node-rules.js';
 import { lacksQuorum, readStatusAfterBoot, waitForQuorum } from './quorum.js';
 import { selectUpTarget } from './select-file.js';
 import { readCloudConfigs } from '../../options/cloud-configs.js';
@@ -270,6 +271,7 @@ async function printDryRun(
 ): Promise<void> {
   printWarnings(changes.warnings, context);
   const { action, texts } = summarizeChanges(changes);
+  const { resources = {} } = changes;
   const result = {
     name,
     would: action,
@@ -277,6 +279,11 @@ async function printDryRun(
     central,
     workers,
     changes: texts,
+    mounts: resources.mount ?? [],
+    disks: resources.disk ?? [],
+    images: resources.loadImage ?? [],
+    ports: resources.ports ?? [],
+    publish: resources.publish ?? [],
   };
   if (format !== 'table') return printObject(context, format, result);
   if (replaced !== undefined)
@@ -286,6 +293,7 @@ async function printDryRun(
       ? `${pluralize(central, 'central node')} and ${pluralize(workers, 'worker')}`
       : `its ${pluralize(central + workers, 'node')}`;
   printOut(context, `would ${action} "${name}" with ${nodes}\n${formatChanges(texts)}`);
+  printOut(context, formatPlannedResources(resources));
 }
 
 async function confirmAndRemove(

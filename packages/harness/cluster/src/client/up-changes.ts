@@ -4,13 +4,14 @@ import { hasErrorCode, systemClock } from '@corral/kit';
 import type { FaultRecord } from '@corral/check';
 import { checkNewMounts, requireMounts } from '../model/mounts/check-mounts.js';
 import type { ClusterPlan, ClusterSpec } from '../model/plan/cluster-plan.js';
+import type { RuleField } from '../model/plan/rule-syntax.js';
 import { checkCloudConfigTargets, checkSpec } from '../model/planner/check-spec.js';
 import {
   clusterExistsError,
   listChangedFileWarnings,
   listDifferences,
 } from '../model/planner/differences.js';
-import { listAddedRules } from '../model/planner/node-rules.js';
+import { listAddedRules, planNodeRules, withAddedRules } from '../model/planner/node-rules.js';
 import { checkChangedSettings, withCloudConfigs } from '../model/planner/reload.js';
 import { editUpCommands } from '../model/planner/up-command.js';
 import type { UpOptions } from '../model/planner/up-options.js';
@@ -54,6 +55,8 @@ export type UpChanges = {
   readonly was: 'absent' | 'stopped' | 'running';
   readonly steps: readonly Step[];
   readonly warnings: readonly string[];
+  /** The mounts, disks, images and ports that the cluster has afterwards. A dry run always sets this. */
+  readonly resources?: Pick<ClusterPlan, RuleField | 'ports'>;
 };
 
 /**
@@ -92,7 +95,9 @@ export async function planUp(
           );
       }),
   };
-  return { was: 'absent', steps: [boot], warnings: dryRun ? warnings.map(({ text }) => text) : [] };
+  if (!dryRun) return { was: 'absent', steps: [boot], warnings: [] };
+  const resources = { ...planNodeRules(options.spec), ports: options.spec.ports ?? [] };
+  return { was: 'absent', steps: [boot], warnings: warnings.map(({ text }) => text), resources };
 }
 
 /** Returns `changes`, or what it applied instead if another command has created the cluster in the meantime. */
@@ -202,6 +207,7 @@ function planStart(
   return {
     was: 'stopped',
     steps: [start],
+    resources: newPlan,
     warnings: warnings.filter((text) => !startWarnings.includes(text)),
   };
 }
@@ -261,6 +267,7 @@ async function planRollout(
   ];
   return {
     was: 'running',
+    resources: withAddedRules(plan, spec),
     steps: steps.filter(({ changes, isNeeded = false }) => isNeeded || changes.length > 0),
     warnings,
   };
