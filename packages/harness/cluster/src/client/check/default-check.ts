@@ -53,11 +53,6 @@ export async function runDefaultCheck(
   const run = await runGenericDefaultCheck(cluster, { ...options, ...scope, leaseTtlSeconds });
   const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;
   const gapsByCondition: readonly (readonly [boolean, string])[] = [
-    [
-      workers.length + readOnlyWorkers.length === 0,
-      `workers (${status.nodes.every(isCentral) ? 'there are none' : 'none runs an etcd proxy'})`,
-    ],
-    [readOnlyWorkers.length > 0, `read-only workers (${readOnlyWorkers.join(' ')})`],
     [faults.length === 0, 'all faults (the cluster cannot lose a member)'],
     [
       faults.length > 0 && !canRunSequences,
@@ -71,7 +66,23 @@ export async function runDefaultCheck(
     [true, 'disk and clock faults, compaction, membership changes'],
   ];
   const otherGaps = gapsByCondition.flatMap(([applies, text]) => (applies ? text : []));
-  return { ...run, notCovered: [...apiGaps, ...run.notCovered, ...otherGaps] };
+  const workerGaps = listWorkerGaps(status.nodes, { workers, readOnlyWorkers });
+  return { ...run, notCovered: [...apiGaps, ...run.notCovered, ...workerGaps, ...otherGaps] };
+}
+
+/** Says which workers got no requests, and why. `workers` and `readOnlyWorkers` run an etcd proxy. */
+export function listWorkerGaps(
+  nodes: ClusterStatus['nodes'],
+  { workers, readOnlyWorkers }: Record<'workers' | 'readOnlyWorkers', readonly string[]>,
+): readonly string[] {
+  if (nodes.every(isCentral)) return ['workers (there are none)'];
+  const proxies = [...workers, ...readOnlyWorkers];
+  if (proxies.length === 0) return ['workers (none runs an etcd proxy)'];
+  const others = nodes.filter((node) => !isCentral(node) && !proxies.includes(node.name));
+  return Object.entries({
+    'read-only workers': readOnlyWorkers,
+    'workers without an etcd proxy': others.map(({ name }) => name),
+  }).flatMap(([label, names]) => (names.length === 0 ? [] : `${label} (${names.join(' ')})`));
 }
 
 async function findApis(url: string): Promise<{ apis: readonly ApiName[]; gaps: string[] }> {
