@@ -251,6 +251,7 @@ describe('a write that was not confirmed', () => {
     ['no response', pending],
     ['a timeout', { ...pending, answer: 'refused: request timed out' }],
     ['no response from the lock service', { ...unanswered, text: 'Unlock a' }],
+    ['no response from the election service', { ...unanswered, text: 'Proclaim a' }],
   ])('makes its key unknown after %s', (_, step) => {
     expect(replayWrites(record(put('b'), step), endAt)).toMatchObject({
       keys: [{ key: 'b' }],

@@ -88,6 +88,10 @@ export function getChanges(name: RpcName, request: object, response: object): re
       const { value } = request as RequestOf<'campaign'>;
       return leader === undefined ? [] : [createChange(leader.key, leader.lease, value)];
     }
+    case 'proclaim': {
+      const { leader, value } = request as RequestOf<'proclaim'>;
+      return leader === undefined ? [] : [createChange(leader.key, leader.lease, value)];
+    }
     case 'resign': {
       const { leader } = request as RequestOf<'resign'>;
       return leader === undefined ? [] : [createChange(leader.key, 'deleted')];

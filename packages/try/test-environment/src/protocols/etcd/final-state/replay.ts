@@ -182,8 +182,8 @@ function hasUnknownOutcome({ sort, answer, failure }: EtcdRequestRecord): boolea
 
 function listWritableRanges({ keys = [], isV2, text }: EtcdRequestRecord): readonly KeyRange[] {
   // The records of the lock and election services name their key only in their text.
-  const [, releasedKey] = /^(?:Unlock|Resign) (.*)/s.exec(text) ?? [];
-  if (releasedKey !== undefined) return [singleKeyRange(releasedKey)];
+  const [, serviceKey] = /^(?:Unlock|Proclaim|Resign) (.*)/s.exec(text) ?? [];
+  if (serviceKey !== undefined) return [singleKeyRange(serviceKey)];
   return isV2 === true ? keys.flatMap(withKeysBelow) : keys;
 }
 
