@@ -18,7 +18,7 @@ const clientGo = (method: string): Stack => ['k8s.io/client-go/rest.(*Request).D
  * Starts a run in which the operator shares the test's process and has an open watch. The test's threads are in
  * `test.stacks`, which is undefined while the process does not respond.
  */
-async function startRun(pause?: Pause) {
+async function startRun(pause?: Pause, agent = 'go') {
   const clock = new ManualClock();
   const test: { phase: Phase; stacks: readonly Stack[] | undefined } = {
     phase: 'body',
@@ -27,7 +27,7 @@ async function startRun(pause?: Pause) {
   const look = () => Promise.resolve(test.stacks && { phase: test.phase, stacks: test.stacks });
   const run = new KubernetesRun(clock, { look, pause });
   const send = async (method: string, path = 'pods/a', isDirect = false): Promise<void> => {
-    const call = { ...createApiCall(method, path), isDirect };
+    const call = { ...createApiCall(method, path), isDirect, agent };
     await run.admit(call);
     const [entry] = run.interceptRequest(call);
     if (entry !== undefined && entry.sort !== 'watch') run.onAbandoned(entry);
@@ -40,7 +40,7 @@ async function startRun(pause?: Pause) {
       .map(({ verb, sender, isSenderGuessed }) => `${verb}: ${isSenderGuessed ? '?' : sender}`)
       .toSorted();
   };
-  return { clock, test, send, finish };
+  return { run, clock, test, send, finish };
 }
 
 async function startCleanup(...stacks: readonly Stack[]) {
@@ -155,4 +155,42 @@ it('does not mark simultaneous requests that nothing holds', async () => {
   void Promise.all([send('PATCH'), send('DELETE')]);
 
   expect(await finish()).toEqual(['delete: test', 'patch: test']);
+});
+
+it("attributes client-go's request to the operator while the test waits for a mock", async () => {
+  const { test, send, finish } = await startRun(undefined, 'a/v0 (linux/amd64) kubernetes/$Format');
+  test.stacks = [plainHttp];
+
+  void send('PATCH');
+
+  expect(await finish()).toEqual(['patch: operator']);
+});
+
+it.each([
+  ['shared', true],
+  ['direct', false],
+])(
+  'records whether a plain HTTP write to the %s port has an unconfirmed sender',
+  async (port, isUnconfirmed) => {
+    const { run, send, finish } = await startCleanup(plainHttp);
+
+    void send('DELETE', 'pods/a', port === 'direct');
+    await finish();
+
+    expect('isSenderUnconfirmed' in run.requests[1]!).toBe(isUnconfirmed);
+  },
+);
+
+it("still delays the cleanup after a pause that may have held the operator's read", async () => {
+  const { run, clock, test, send } = await startRun({ afterWrites: 0, quietMs: 1_000 });
+  test.stacks = [plainHttp];
+  void send('GET');
+  await clock.advance(2_000);
+  Object.assign(test, { phase: 'clean-up', stacks: [clientGo('client.Delete')] });
+  await send('PATCH');
+
+  void send('DELETE');
+  await clock.advance(1_000);
+
+  expect(run.requests.map(({ at }) => at)).toEqual([0, 2_000, 2_300]);
 });

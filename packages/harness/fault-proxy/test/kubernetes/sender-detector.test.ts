@@ -42,7 +42,6 @@ it.each([
     'test',
   ],
   ['waits in its own method', 'PUT', stackWaitingIn('example.com/operator.send'), 'test'],
-  ['waits in net/http', 'PUT', ['net/http.(*Client).do', 'example.com/operator.send'], 'test'],
   ['sleeps', 'PUT', ['time.Sleep'], 'operator'],
   ['polls', 'PUT', typedClientStack('Get'), 'operator'],
   [
@@ -58,6 +57,53 @@ it.each([
       sender,
       phase: 'body',
     });
+  },
+);
+
+const plainHttp = ['net/http.(*Client).do', 'example.com/operator.send'];
+const clientGoTransport = [
+  'k8s.io/client-go/transport.(*userAgentRoundTripper).RoundTrip',
+  ...plainHttp,
+];
+const clientGoAgent = 'a.test/v0.0.0 (linux/amd64) kubernetes/$Format';
+
+it.each([
+  [clientGoAgent, 'plain net/http', [plainHttp], { sender: 'operator' }],
+  [clientGoAgent, "client-go's transport", [clientGoTransport], { sender: 'test' }],
+  [
+    'custom',
+    'plain net/http',
+    [['time.Sleep'], plainHttp],
+    { sender: 'test', isSenderUnconfirmed: true },
+  ],
+  ['custom', "client-go's transport", [['time.Sleep'], clientGoTransport], { sender: 'test' }],
+  ['custom', 'both clients', [plainHttp, typedClientStack('Get')], { sender: 'test' }],
+])('attributes a request from %s while the test waits in %s', async (agent, _, stacks, origin) => {
+  const detector = new SenderDetector(systemClock, () =>
+    Promise.resolve({ phase: 'body', stacks }),
+  );
+
+  // The last of these reads count as polling, and are not inspected.
+  for (let i = 0; i < 5; i += 1) {
+    const { phase: _phase, ...actual } = await detector.detectOrigin(podRequest('GET'), agent);
+    expect(actual).toEqual(origin);
+  }
+});
+
+it.each([
+  ['test', 'plain HTTP'],
+  ['operator', 'client-go'],
+])(
+  "attributes client-go's request to the %s while a %s request is held",
+  async (sender, client) => {
+    const stacks = [plainHttp, typedClientStack('Get')];
+    const detector = new SenderDetector(systemClock, () =>
+      Promise.resolve({ phase: 'body', stacks }),
+    );
+
+    void detector.trackHeld('get', new Promise(() => undefined), client === 'plain HTTP');
+
+    expect(await detector.detectOrigin(podRequest('GET'), clientGoAgent)).toMatchObject({ sender });
   },
 );
 

@@ -205,6 +205,71 @@ describe("a write that the proxy attributes to the test's cleanup", () => {
   });
 });
 
+describe('a cleanup that waits in plain net/http, possibly for a mock', () => {
+  /** A write during the cleanup. The sender `?` stands for an unconfirmed attribution to the test. */
+  type Write = readonly [
+    sender: '?' | 'test' | 'operator',
+    verb: 'create' | 'update' | 'delete',
+    object: string,
+    status?: object,
+  ];
+
+  const createScript =
+    (usual: readonly Write[], faulted: readonly Write[]): Script =>
+    (run) => {
+      correct(run);
+      // The given writes replace the delete of the usual cleanup.
+      run.requests.pop();
+      run.changes.pop();
+      for (const [sender, verb, object, status] of isFaulted(run) ? faulted : usual) {
+        run.write(sender === '?' ? 'test' : sender, verb, object, status && { status });
+        if (sender === '?') Object.assign(run.requests.at(-1)!, { isSenderUnconfirmed: true });
+      }
+    };
+  const setPhase = (phase: string): Write => ['?', 'update', 'Claim a', { phase }];
+  const [done, failed] = [setPhase('Done'), setPhase('Failed')];
+  const deleteOrder: Write = ['?', 'delete', 'Order tea'];
+  const deleteClaim: Write = ['?', 'delete', 'Claim a'];
+  const confirmedDelete: Write = ['test', 'delete', 'Order tea'];
+
+  it.each<[string, Write[], Write[]]>([
+    ['an extra update', [deleteOrder], [failed, deleteOrder]],
+    ['an extra delete', [deleteOrder], [deleteOrder, deleteClaim]],
+    ['a write where there is usually none', [], [failed]],
+    ['another value in an object that is then deleted', [done, deleteClaim], [failed, deleteClaim]],
+    ['another value in the last write', [deleteOrder, done], [deleteOrder, failed]],
+    ['a missing value', [done, confirmedDelete], [['?', 'update', 'Claim a'], confirmedDelete]],
+  ])('leaves the run undecided after %s', async (_, usual, faulted) => {
+    expect(await search(createScript(usual, faulted))).toMatchObject(
+      undecided('a write during the cleanup may have come from either the test or the operator'),
+    );
+  });
+
+  it.each<[string, Write[], Write[]]>([
+    ['its writes are the usual ones', [done, deleteOrder], [done, deleteOrder]],
+    [
+      'the operator has not yet reacted to a delete',
+      [deleteOrder, ['operator', 'delete', 'Claim a']],
+      [deleteOrder],
+    ],
+    ['it starts with a confirmed write', [deleteClaim], [confirmedDelete, failed]],
+    [
+      'it only differs after a confirmed write',
+      [done, confirmedDelete],
+      [done, confirmedDelete, failed],
+    ],
+  ])('lets the run survive if %s', async (_, usual, faulted) => {
+    expect(await search(createScript(usual, faulted))).toMatchObject({ ...survived, runCount: 4 });
+  });
+
+  it('needs more baseline runs to tell whether a value varies anyway', () => {
+    const script = createScript([done], [failed]);
+    const evidence = createEvidence(script, { baselines: [recordBaseline(script)] });
+
+    expect(uncomparedObjects.check(evidence)).toMatchObject({ next: { purpose: 'control' } });
+  });
+});
+
 it('still injects a fault twice if the run with the single fault is undecided', async () => {
   const { runs } = await searchOperator(affect(correct, loseRecording, () => true));
 

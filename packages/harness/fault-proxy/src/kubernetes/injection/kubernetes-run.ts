@@ -140,15 +140,20 @@ export class KubernetesRun extends Run {
       mayBeTest(caller) &&
       !caller.agent.startsWith('kubectl')
     ) {
-      const origin = await this.#senderDetector.detectOrigin(apiRequest);
-      this.#origins.set(call, isDirect ? { ...origin, sender: 'test' } : origin);
+      const origin = await this.#senderDetector.detectOrigin(apiRequest, caller.agent);
+      const { isSenderUnconfirmed: _, ...confirmed } = origin;
+      this.#origins.set(call, isDirect ? { ...confirmed, sender: 'test' } : origin);
     }
     if (directOrigin) this.#origins.set(call, { ...this.#origins.get(call), ...directOrigin });
     const info = this.#buildRequestInfo(call, '');
     if (!isDirect && !this.#isExempt(info)) return;
     const released = this.#pauser.waitBefore(info, getRequestType(apiRequest) === 'write');
     if (info.sender !== 'test' || this.#senderDetector === undefined) return released;
-    const isSenderGuessed = await this.#senderDetector.trackHeld(apiRequest.verb, released);
+    const isSenderGuessed = await this.#senderDetector.trackHeld(
+      apiRequest.verb,
+      released,
+      info.isSenderUnconfirmed,
+    );
     if (isSenderGuessed && !isDirect)
       this.#origins.set(call, { ...this.#origins.get(call), isSenderGuessed });
   }

@@ -19,13 +19,13 @@ type TestActivity = {
 
 export type RequestOrigin = Pick<
   RequestInfo,
-  'sender' | 'isSenderGuessed' | 'phase' | 'reconcileCall'
+  'sender' | 'isSenderGuessed' | 'isSenderUnconfirmed' | 'phase' | 'reconcileCall'
 >;
 
 /** The verb of the request that a thread is waiting for, `any` if the verb is unknown, or undefined if there is none. */
 type AwaitedVerb = Verb | 'any' | undefined;
 
-type HeldRequest = { readonly verb: Verb; isSenderGuessed: boolean };
+type HeldRequest = { readonly verb: Verb; readonly isPlainHttp: boolean; isSenderGuessed: boolean };
 
 /**
  * Once the test has sent the same read this many times, further identical reads are assumed to be
@@ -43,6 +43,8 @@ const inspectionIntervalMs = 20;
 
 const clientGoFramePattern = /client-go\/rest\.\(\*Request\)\./;
 const httpFramePattern = /^net\/http\.\(\*Client\)\.do$/;
+/** client-go's default user agent, such as `app.test/v0.0.0 (linux/amd64) kubernetes/$Format`. */
+const clientGoAgentPattern = /\(\w+\/\w+\) kubernetes\//;
 const verbsByMethodPrefix: readonly (readonly [RegExp, Verb])[] = [
   [/^get/i, 'get'],
   [/^list/i, 'list'],
@@ -61,6 +63,8 @@ export class SenderDetector {
    * operator has sent the same request.
    */
   readonly #pollCounts = new Map<string, number>();
+  /** The requests that have had an unconfirmed sender, keyed by verb and URL. */
+  readonly #unconfirmedTargets = new Set<string>();
   readonly #requestCounts = new Map<Verb, number>();
   /** The test's requests that are waiting for a pause to end. */
   readonly #held = new Set<HeldRequest>();
@@ -80,9 +84,9 @@ export class SenderDetector {
   /**
    * Identifies the sender. The caller must hold the request until this resolves. An ambiguous
    * request is attributed to the test, so that it gets no fault. If a pause then holds the request,
-   * `verifyHeld` reveals the guess.
+   * `verifyHeld` reveals the guess. `agent` is the request's user agent.
    */
-  async detectOrigin(apiRequest: ApiRequest): Promise<RequestOrigin> {
+  async detectOrigin(apiRequest: ApiRequest, agent = ''): Promise<RequestOrigin> {
     const { verb, path, query } = apiRequest;
     const target = `${verb} ${path}?${query.toString()}`;
     const isRead = verb === 'get' || verb === 'list';
@@ -92,10 +96,11 @@ export class SenderDetector {
       pollCount >= pollCountMin && pollCount % pollsPerInspection !== 0 && this.#held.size === 0;
     this.#pendingDetectionCount += 1;
     const origin: RequestOrigin = isPoll
-      ? { sender: 'test' }
-      : await this.#detectFromStacks(verb, isRead);
+      ? attributeToTest(this.#unconfirmedTargets.has(target))
+      : await this.#detectFromStacks(verb, isRead, agent);
     this.#pendingDetectionCount -= 1;
     if (origin.sender === 'test') this.#lastTestVerb = verb;
+    if (origin.isSenderUnconfirmed === true) this.#unconfirmedTargets.add(target);
     if (isRead && origin.sender !== undefined) {
       this.#pollCounts.set(target, origin.sender === 'test' ? pollCount + 1 : -Infinity);
     }
@@ -107,8 +112,8 @@ export class SenderDetector {
    * so that thread is ruled out as the sender of requests that arrive meanwhile. Resolves to
    * true if `verifyHeld` has found that the request may come from the operator.
    */
-  async trackHeld(verb: Verb, released: Promise<void>): Promise<boolean> {
-    const request = { verb, isSenderGuessed: false };
+  async trackHeld(verb: Verb, released: Promise<void>, isPlainHttp = false): Promise<boolean> {
+    const request = { verb, isPlainHttp, isSenderGuessed: false };
     this.#held.add(request);
     await released;
     this.#held.delete(request);
@@ -129,14 +134,18 @@ export class SenderDetector {
     for (const request of held) request.isSenderGuessed ||= blockedCount < held.length;
   }
 
-  async #detectFromStacks(verb: Verb, isRead: boolean): Promise<RequestOrigin> {
-    const held = [...this.#held];
+  async #detectFromStacks(verb: Verb, isRead: boolean, agent: string): Promise<RequestOrigin> {
+    // A thread cannot send client-go's user agent without client-go on its stack. So for such a request, ignore the
+    // threads in plain `net/http`, and the held requests that they are waiting for.
+    const mayBePlainHttp = !clientGoAgentPattern.test(agent);
+    const held = [...this.#held].filter(({ isPlainHttp }) => mayBePlainHttp || !isPlainHttp);
     for (let attempt = 1; ; attempt += 1) {
       const countBefore = this.#requestCounts.get(verb);
       const mayAwaitPrevious = attempt === 1 && this.#lastTestVerb === verb;
       const activity = await this.#inspectTest();
       if (activity === undefined) return {};
-      const { phase, stacks } = activity;
+      const { phase } = activity;
+      const stacks = activity.stacks.filter((stack) => mayBePlainHttp || !isInPlainHttp(stack));
       const awaitedVerbs = removeBlockedThreads(stacks.map(findAwaitedVerb), held);
       const awaitsThisVerb = awaitedVerbs.includes(verb);
       // A thread with an unknown verb is assumed not to be waiting for a watch. Tests rarely watch,
@@ -148,10 +157,23 @@ export class SenderDetector {
       const isConclusive = awaitsThisVerb
         ? !mayAwaitPrevious && countBefore === this.#requestCounts.get(verb)
         : isRead;
-      if (isConclusive || attempt === inspectionsMax) return { sender: 'test', phase };
+      if (isConclusive || attempt === inspectionsMax)
+        return { ...attributeToTest(!awaitsThisVerb && stacks.some(isInPlainHttp)), phase };
       if (!awaitsThisVerb) await this.#clock.sleep(inspectionIntervalMs);
     }
   }
+}
+
+function attributeToTest(isSenderUnconfirmed: boolean): RequestOrigin {
+  return { sender: 'test', ...(isSenderUnconfirmed && { isSenderUnconfirmed }) };
+}
+
+/** Whether the thread waits for a response without client-go, so that its stack does not show from which server. */
+function isInPlainHttp(stack: readonly string[]): boolean {
+  return (
+    stack.some((name) => httpFramePattern.test(name)) &&
+    !stack.some((name) => name.includes('client-go/'))
+  );
 }
 
 /** Removes one thread for each held request that a thread could be waiting for. */

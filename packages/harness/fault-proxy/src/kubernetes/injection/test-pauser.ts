@@ -75,7 +75,8 @@ export class TestPauser {
     const pause = this.#pause;
     if (pause !== undefined && (startsCleanup || (!isWrite && this.#isDue(pause)))) {
       this.#pause = undefined;
-      this.#hasPaused = true;
+      // If the pause may hold the operator's request instead, the cleanup must still wait for the operator.
+      this.#hasPaused = request.isSenderUnconfirmed !== true;
       this.#activePause = this.#waitUntilQuiet(pause.quietMs);
     } else if (startsCleanup && !this.#hasPaused)
       this.#activePause = this.#waitUntilQuiet(settledMs);

@@ -22,6 +22,11 @@ export type RequestInfo = {
   readonly sender?: 'test' | 'operator';
   /** Whether the proxy held this request as the test's, although it may come from the operator. */
   readonly isSenderGuessed?: boolean;
+  /**
+   * Whether this request counts as the test's only because the test was waiting in plain `net/http`. If the test was
+   * waiting for another server, such as a mock, the request comes from the operator.
+   */
+  readonly isSenderUnconfirmed?: boolean;
   /** The test's phase at the time of the request. Set only if the test's process could be inspected. */
   readonly phase?: Phase;
   /** If the test called `Reconcile` directly, and the request is from such a call: the call's number, from 1. */

@@ -6,6 +6,7 @@ import type { Observation } from '@corral/kit/internal';
 import type { Diagnosis, Evidence, FollowUp, Rule } from '../../classifier/rule.js';
 import { findFaultedRequest } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';
+import { dependsOnCleanupStart } from './cleanup-start.js';
 import { findDifferences, includesDifference, isDuplicate, observeObjects } from './differences.js';
 import type { ObjectDifference } from './differences.js';
 import { memoize } from './memoize.js';
@@ -53,6 +54,8 @@ const maskingBaselinesMin = 3;
  */
 const confirmation = { occurrences: 3, missesMax: 1, baselines: 4, baselinesPerMiss: 2 };
 const lateFaultReason = "the fault hit after the test's final checks";
+const ambiguousCleanupReason =
+  'a write during the cleanup may have come from either the test or the operator';
 /**
  * A run whose objects cannot be compared is replaced by another one. Corral gives up after more than this many such
  * repetitions, or baseline runs.
@@ -95,8 +98,9 @@ export function needsBaseline(reason: string, { run, baselines }: Evidence): boo
   const comparedCount = baselines.filter(
     (baseline) => observeObjects(baseline).kind === 'present',
   ).length;
-  // A difference after a late fault may only be a value that varies between runs.
-  const comparedMin = reason === lateFaultReason ? maskingBaselinesMin : 1;
+  // A difference after the final checks may only be a value that varies between runs.
+  const isAfterChecks = reason === lateFaultReason || reason === ambiguousCleanupReason;
+  const comparedMin = isAfterChecks ? maskingBaselinesMin : 1;
   return (
     observeObjects(run).kind === 'present' &&
     comparedCount < comparedMin &&
@@ -120,7 +124,14 @@ function analyze({ run, repetitions, baselines }: Evidence): PassedRunResult {
   if (analysis.kind === 'missing') return analysis;
   if (analysis.value === 'unchanged') {
     const reason = findOmissionReason([...faultedRuns, ...comparedBaselines]);
-    return reason === undefined ? observed('unchanged') : notObserved(reason);
+    if (reason !== undefined) return notObserved(reason);
+    // The verdict rests on the runs that showed no difference.
+    const isAmbiguous = comparisons.some(
+      (comparison) =>
+        comparison.differences.length === 0 &&
+        dependsOnCleanupStart(comparison.run, comparedBaselines),
+    );
+    return isAmbiguous ? notObserved(ambiguousCleanupReason) : observed('unchanged');
   }
   const next = planNextRun(analysis.value, run, faultedRuns.length, comparedBaselines);
   const earlierAttempts = next?.purpose === 'control' ? baselines.map(observeObjects) : repeated;
