@@ -1,6 +1,7 @@
 // The scripts that signal a unit and its containers on a container node. They are not in the image,
 // because they must run on the nodes of older releases. They do not use `docker pause`, because with
 // cgroup v1 a node with a frozen container cannot be killed.
+import { pinNodeEngine } from '../exec/node-engine.js';
 
 /**
  * `list_pids` takes parts of cgroup paths, one on each line. `$paused` has a file with those lines
@@ -38,6 +39,7 @@ done`;
  * because its restart would fail until Docker has released the container's name and ports.
  */
 export const killScript = String.raw`${pauseScript}
+${pinNodeEngine}
 for id; do
   kill -KILL $(list_pids $id) 2>/dev/null
   timeout 5 sh -c 'while [ "$(docker inspect --format "$1" $0)" = true ]; do sleep 0.02; done' $id \
