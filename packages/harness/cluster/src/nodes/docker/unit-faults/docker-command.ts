@@ -4,6 +4,7 @@ import { posix } from 'node:path';
 import { splitCommands, unknownText } from '../../process/host-fallback/shell-commands.js';
 
 export type DockerStart = {
+  readonly command: 'run' | 'start';
   /** Empty if the command names no container of this node's Docker daemon. */
   readonly names: readonly string[];
   /** Set for a `docker run` whose client waits for the container to exit. */
@@ -87,11 +88,11 @@ function parseDocker(args: readonly string[], dockerHost: string): readonly Dock
   const isLocal =
     (localHostPattern.test(host) || host.includes('$')) &&
     (findValue(options, 'c', 'context') ?? 'default') === 'default';
-  return [isLocal ? start : { ...start, names: [] }];
+  return [{ ...start, command, names: isLocal ? start.names : [] }];
 }
 
 /** Docker reads options only up to the image. The later arguments belong to the container's program. */
-function parseRun(args: readonly string[]): DockerStart {
+function parseRun(args: readonly string[]): Omit<DockerStart, 'command'> {
   const certain = readOptions(args, dockerSwitches.run);
   let { options, rest } = certain;
   let wordAfterName: string | undefined;
@@ -112,7 +113,7 @@ function parseRun(args: readonly string[]): DockerStart {
 }
 
 /** Options may come before, between and after the names. */
-function parseStart(args: readonly string[]): DockerStart {
+function parseStart(args: readonly string[]): Omit<DockerStart, 'command'> {
   const [name, ...rest] = readOptions(args, dockerSwitches.start).rest;
   const names = name === undefined ? [] : [name, ...parseStart(rest).names];
   return { names, isAttachedRun: false };

@@ -15,18 +15,11 @@ export type Service = {
 /**
  * Docker does not record which client started a container, and two units may run the same command.
  * But an attached client has a request for /containers/ID/wait pending, which its heap still holds.
- * The units' commands come from D-Bus, because `systemctl show` prints arguments without their quotes.
- * A unit gets no record if D-Bus does not respond, and the output of `systemctl show` is used instead.
  */
 export const inventoryScript = String.raw`cd /proc
 systemctl show --property=Id,InvocationID,ActiveState,ControlGroup,Environment,ExecStartPre,ExecStart,ExecStartPost '*.service' || exit
 echo
-bus() { verb=$1; shift; busctl --timeout=5 --json=short $verb org.freedesktop.systemd1 "$@"; }
-bus call /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager ListUnitsByPatterns asas 3 active activating reloading 1 '*.service' |
-  jq -r '.data[0][] | "\(.[0]) \(.[6])"' | while read -r name path; do
-  bus get-property $path org.freedesktop.systemd1.Service Environment ExecStartPre ExecStart ExecStartPost |
-    jq -sr --arg name "$name" 'select(length == 4) | "unit \({$name, environment: (.[0].data // []), commands: [.[1:][].data[] | [.[0]] + .[1][1:]]})"'
-done
+${printUnitRecords("ListUnitsByPatterns asas 3 active activating reloading 1 '*.service'", ['ExecStartPre', 'ExecStart', 'ExecStartPost'])}
 grep -sHE '^(0:|[0-9]+:name=systemd):' [0-9]*/cgroup
 for file in /var/lib/docker/containers/*/config.v2.json; do
   jq -r '"container \({id: .ID, name: .Name[1:], image: .Config.Image})"' "$file"
@@ -66,9 +59,8 @@ export function parseInventory(output: string): {
   const clients = readRecords(output, 'client')
     .map(({ pid, id, args }) => ({ pid, id, starts: findDockerStarts(['docker', ...args]) }))
     .filter(({ starts }) => starts.length > 0);
-  const unitRecords = readRecords(output, 'unit');
   const units = output.split('\n\n').flatMap((block) => {
-    const read = (key: string): string => new RegExp(`^${key}=(.*)$`, 'm').exec(block)?.[1] ?? '';
+    const read = (key: string): string => readProperty(block, key);
     if (!['active', 'activating', 'reloading'].includes(read('ActiveState'))) return [];
     const cgroup = read('ControlGroup');
     const own = processes.filter(({ path }) => cgroup !== '' && path.startsWith(`${cgroup}/`));
@@ -78,12 +70,7 @@ export function parseInventory(output: string): {
       hasProcess: own.length > 0,
       attachedIds: ownClients.map(({ id }) => id),
       starts: [
-        ...listConfiguredStarts(
-          unitRecords.find(({ name }) => name === read('Id')) ?? {
-            commands: listShownCommands(block),
-            environment: read('Environment').split(' '),
-          },
-        ),
+        ...listConfiguredStarts(readUnitRecord(output, block)),
         // A node without SYS_PTRACE may be unable to read a client's heap.
         ...ownClients.flatMap(({ id, starts }) => (id === '' ? starts : [])),
       ],
@@ -105,6 +92,34 @@ export function parseInventory(output: string): {
       .map((unit) => ({ ...unit.service, containers: listOwned(unit) })),
     unknownContainers: listOwned(undefined).map(({ name }) => name),
   };
+}
+
+/**
+ * Returns a script that prints the commands in `properties` for each unit that the D-Bus call `listCall`
+ * returns. They come from D-Bus, because `systemctl show` prints arguments without their quotes.
+ */
+export function printUnitRecords(listCall: string, properties: readonly string[]): string {
+  return String.raw`bus() { verb=$1; shift; busctl --timeout=5 --json=short $verb org.freedesktop.systemd1 "$@"; }
+bus call /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager ${listCall} |
+  jq -r '.data[0][] | "\(.[0]) \(.[6])"' | while read -r name path; do
+  bus get-property $path org.freedesktop.systemd1.Service Environment ${properties.join(' ')} |
+    jq -sr --arg name "$name" 'select(length == ${properties.length + 1}) | "unit \({$name, environment: (.[0].data // []), commands: [.[1:][].data[] | [.[0]] + .[1][1:]]})"'
+done`;
+}
+
+/** A unit has no record in `output` if D-Bus did not respond. Its `block` of `systemctl show` is then used. */
+export function readUnitRecord(output: string, block: string): Omit<UnitRecord, 'name'> {
+  const id = readProperty(block, 'Id');
+  return (
+    readRecords(output, 'unit').find(({ name }) => name === id) ?? {
+      commands: listShownCommands(block),
+      environment: readProperty(block, 'Environment').split(' '),
+    }
+  );
+}
+
+function readProperty(block: string, key: string): string {
+  return new RegExp(`^${key}=(.*)$`, 'm').exec(block)?.[1] ?? '';
 }
 
 function listContainers(
