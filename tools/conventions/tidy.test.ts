@@ -229,6 +229,7 @@ describe('the source code', () => {
       'coreos/units/',
       'harness/cluster/src/nodes/docker/archive/migration-plan.ts',
       'harness/cluster/src/nodes/docker/container/member-routes.ts',
+      'harness/cluster/src/nodes/docker/disks/reset-scripts.ts',
       'harness/cluster/src/nodes/docker/exec/streaming-exec.ts',
       'harness/cluster/src/nodes/docker/links/connection-reset.ts',
       'harness/cluster/src/nodes/docker/links/detour.ts',

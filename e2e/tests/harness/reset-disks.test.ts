@@ -17,6 +17,10 @@ const cloudConfig = `#cloud-config
 write_files:
   - path: /data/settings
     content: original
+  - path: /srv/my dïsk/conf
+    content: original
+  - path: /etc/docker/daemon.json
+    content: '{"data-root": "/srv/my dïsk/docker"}'
 coreos:
   etcd2:
     listen-client-urls: http://0.0.0.0:2379
@@ -71,6 +75,7 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
       `--cloud-config=central=${dir}/node.yaml`,
       `--mount=${dir}:/opt/app:rw`,
       '--disk=/data:32M',
+      '--disk=/srv/my dïsk:64M',
       '--disk=/var/lib/etcd2',
     );
     await exec(`printf '[Service]\\nExecStart=/bin/sh /opt/app/writer packaged\\nTimeoutStopSec=2\\n[Install]\\nWantedBy=multi-user.target' \
@@ -124,6 +129,40 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
 
     expect(await exec('cat /var/lib/etcd2/mark /opt/app/mark')).toBe('1\n1\n');
     expect(await exec('ps -o state= $(systemctl show -P MainPID fleet)')).not.toContain('T');
+  });
+
+  it("spares Docker's data and keeps bind mounts working, whatever root's Docker context is", async () => {
+    await listStarts();
+    await exec(`cd '/srv/my dïsk'; mkdir -p app/inner logs /mnt/app; touch /mnt/conf /mnt/file
+      echo old | tee app/junk logs/junk conf file junk
+      mount --bind app /mnt/app; mount --bind logs /mnt/app/inner
+      mount --bind conf /mnt/conf; mount --bind file /mnt/file
+      docker tag links spared
+      docker context create other --docker host=unix:///run/absent.sock; docker context use other`);
+
+    const status: unknown = JSON.parse(await cluster.corral('reset', '-o', 'json'));
+
+    await exec('docker context use default; docker create --pull never spared true');
+    expect(status).toMatchObject({
+      spared: [
+        { node: 'n1', owner: 'docker', path: '/srv/my dïsk/docker' },
+        { node: 'n1', owner: 'etcd', path: '/var/lib/etcd2' },
+      ],
+    });
+    await exec('echo new | tee -a /mnt/app/new /mnt/app/inner/new /mnt/file');
+    expect(
+      await exec("cd '/srv/my dïsk'; find . -name junk; cat app/new logs/new file /mnt/conf"),
+    ).toBe('new\nnew\nnew\noriginal');
+  });
+
+  it('refuses before it stops a unit if a disk holds the layers of a mounted overlay', async () => {
+    await exec(`cd '/srv/my dïsk'; mkdir a b /mnt/merged
+      mount -t overlay -o "lowerdir=$PWD/a:$PWD/b" overlay /mnt/merged`);
+    const invocation = await exec('systemctl show -P InvocationID plain');
+
+    await expect(cluster.corral('reset')).rejects.toThrow('/mnt/merged needs /srv/my dïsk/a');
+
+    expect(await exec('umount /mnt/merged; systemctl show -P InvocationID plain')).toBe(invocation);
   });
 
   it('keeps the data, and starts the units again, if it cannot clear the keys', async () => {

@@ -41,16 +41,35 @@ export async function runReset(
     if (unreachable !== undefined)
       printErr(context, `  warning  ${node} was not verified: it ${unreachable}\n`);
   }
+  printErr(context, describeSpared(status));
   if (format !== 'table') return printObject(context, format, status);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   const upNodes = status.nodes.filter(({ damage, removed }) => damage === undefined && !removed);
   const nodes = pluralize(upNodes.length, 'node');
   const keys = status.data === undefined ? 'no keys' : describeData(status.data);
-  const disks = cluster.plan.disk === undefined ? '' : '; your units and their disks were reset';
+  const disks = cluster.plan.disk === undefined ? '' : `; ${describeDiskReset(status)}`;
   printOut(
     context,
     `reset ${cluster.name} in ${seconds} s: ${nodes} up, no faults, ${keys}${disks}\n`,
   );
+}
+
+/** Returns a note for each directory that a reset has left on the disks, with the nodes that have it. */
+export function describeSpared({ spared = [] }: Pick<ClusterStatus, 'spared'>): string {
+  const contents = { docker: "Docker's images, containers and volumes", etcd: "etcd's data" };
+  const nodesByNote = new Map<string, readonly string[]>();
+  for (const { node, disk, path, owner } of spared) {
+    const note = `spared ${path === disk ? 'the whole disk ' : ''}${path}, which is used for ${contents[owner]}`;
+    nodesByNote.set(note, [...(nodesByNote.get(note) ?? []), node]);
+  }
+  return [...nodesByNote]
+    .map(([note, nodes]) => `  note   ${nodes.join(', ')}: ${note}\n`)
+    .join('');
+}
+
+function describeDiskReset({ spared = [] }: ClusterStatus): string {
+  const paths = [...new Set(spared.map(({ path }) => path))].join(', ');
+  return `your units and their disks were reset${paths === '' ? '' : `, except for ${paths}`}`;
 }
 
 /** Returns a note that lists stopped nodes, faults and keys, or an empty string if the cluster is clean. */

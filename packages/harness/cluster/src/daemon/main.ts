@@ -223,8 +223,8 @@ const handlers: CallHandlers = {
     return controller.nodes.status();
   },
   async reset({ user }, { signal }) {
-    await controller.reset(signal, user);
-    return controller.nodes.status();
+    const spared = await controller.reset(signal, user);
+    return { ...(await controller.nodes.status()), ...(spared.length > 0 && { spared }) };
   },
   async watchRequests() {
     await controller.requestFaults.watch();

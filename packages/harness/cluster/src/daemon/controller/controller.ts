@@ -136,7 +136,7 @@ export class Controller implements ControllerParts {
   }
 
   /** Restores the state that the cluster had after its boot. See `resetCluster`. Throws ClusterError. */
-  reset(signal: AbortSignal, user?: string): Promise<void> {
+  reset(signal: AbortSignal, user?: string): ReturnType<typeof resetCluster> {
     let healedFaults: readonly FaultRecord[] = [];
     return this.changes.runReset(() =>
       this.nodes.watchDisks(signal, (resetSignal) =>

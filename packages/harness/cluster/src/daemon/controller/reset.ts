@@ -9,7 +9,7 @@ import { BootRoster } from './boot-roster.js';
 import { verifyCluster } from './boot.js';
 import { unreachableError } from './membership.js';
 import type { BootContext } from './boot.js';
-import type { ApplicationControl } from '../../model/runtime/application.js';
+import type { ApplicationControl, SparedData } from '../../model/runtime/application.js';
 
 export type ResetContext = Omit<BootContext, 'steps' | 'emit'> & {
   readonly healAll: () => Promise<void>;
@@ -17,8 +17,11 @@ export type ResetContext = Omit<BootContext, 'steps' | 'emit'> & {
   readonly user?: string | undefined;
 };
 
-/** Throws ClusterError, for example if the store requires a password and `user` is missing or wrong. */
-export async function resetCluster(context: ResetContext): Promise<void> {
+/**
+ * Returns the data that was left on the disks. Throws ClusterError, for example if the store requires a
+ * password and `user` is missing or wrong.
+ */
+export async function resetCluster(context: ResetContext): Promise<readonly SparedData[]> {
   const { plan, getHandle, clock, signal } = context;
   // A fault that cannot be healed fails the reset, but only after the nodes have been started.
   const healing = context.healAll();
@@ -47,10 +50,13 @@ export async function resetCluster(context: ResetContext): Promise<void> {
   const urls = listMemberUrls(status.nodes.filter(isExpected));
   if (urls.length === 0) throw unreachableError('cannot delete the keys', status);
   const clearKeys = (): Promise<void> => clearStore(urls, context.user);
-  await (plan.disk === undefined ? clearKeys() : resetApplication(context, status, clearKeys));
+  const spared = await (plan.disk === undefined
+    ? clearKeys().then(() => [])
+    : resetApplication(context, status, clearKeys));
   const verifiedNodes = new BootRoster(context);
   await verifiedNodes.refresh();
   await verifyCluster(context, verifiedNodes);
+  return spared;
 }
 
 /** Each step ends on all nodes before the next begins, so that no replica can bring old data back. */
@@ -58,24 +64,29 @@ async function resetApplication(
   { getHandle, clock, signal }: ResetContext,
   { nodes }: ClusterStatus,
   clearKeys: () => Promise<void>,
-): Promise<void> {
+): Promise<readonly SparedData[]> {
   const controls = nodes
     .filter(({ state }) => state === 'running')
     .flatMap(({ name }) => getHandle(name).application ?? []);
-  const runStep = async (step: keyof ApplicationControl, what: string): Promise<void> => {
-    const results = controls.map((control) => control[step]());
-    // Only the last step can be abandoned, because it must not overlap with the others.
-    const stepSignal = step === 'start' ? signal : new AbortController().signal;
+  const runStep = async <T>(
+    step: (control: ApplicationControl) => Promise<T>,
+    what: string,
+    stepSignal = new AbortController().signal,
+  ): Promise<readonly T[]> => {
+    const results = controls.map(step);
     const settled = results.map((result) => result.catch(() => undefined));
     await withProgressTimeout(clock, settled, what, stepSignal);
-    await Promise.all(results);
+    return Promise.all(results);
   };
+  await runStep((control) => control.checkDisks(), 'the disks to be inspected');
+  signal.throwIfAborted();
   try {
-    await runStep('stop', 'the units to stop');
+    await runStep((control) => control.stop(), 'the units to stop');
     await clearKeys();
-    await runStep('emptyDisks', 'the disks to be emptied');
+    return (await runStep((control) => control.emptyDisks(), 'the disks to be emptied')).flat();
   } finally {
-    await runStep('start', 'the units to start');
+    // Only the last step can be abandoned, because it must not overlap with the others.
+    await runStep((control) => control.start(), 'the units to start', signal);
   }
 }
 

@@ -1,4 +1,5 @@
 // A cluster's status, as `corral status -o json` prints it. Its shape is a public contract.
+import type { SparedData } from '../runtime/application.js';
 import type { Remedy } from '@corral/kit/page';
 import { membersOf, votersOf } from '@corral/check/cluster-view';
 import { currentRole, isCentral } from '@corral/check/internal/cluster-view';
@@ -230,6 +231,8 @@ export type ClusterStatus = {
    * exited, unless a command requested that. Omitted if there are none.
    */
   readonly notes?: readonly string[];
+  /** What a reset has left on the disks. Only set in the result of a reset, and omitted if there is nothing. */
+  readonly spared?: readonly SparedData[];
 };
 
 /** The fields that determine whether a node counts toward a quorum. */

@@ -1,12 +1,26 @@
 // Stops the user's units and containers on a container node, empties its disks, and starts them again.
-import { posix } from 'node:path';
 import { ClusterError } from '@corral/kit';
-import { pathsOverlap } from '../../model/mounts/path-overlap.js';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import { isUserService } from '../../model/reach/user-programs.js';
-import type { ApplicationControl } from '../../model/runtime/application.js';
+import type { ApplicationControl, SparedData } from '../../model/runtime/application.js';
 import { currentDataDirs } from '../../model/store-settings/observed-store.js';
+import { planDiskResets } from './disks/reset-plan.js';
+import type { BindMount, DiskResetPlan, DiskUsage } from './disks/reset-plan.js';
+import {
+  emptyScript,
+  remountScript,
+  restoreProgram,
+  unmountScript,
+  usageProgram,
+} from './disks/reset-scripts.js';
 import type { ExecResult } from './exec/exec.js';
+import { pinNodeEngine } from './exec/node-engine.js';
+import {
+  inspectScript,
+  parseNamedRuns,
+  selectContainerIds,
+  startCommandsScript,
+} from './unit-faults/named-containers.js';
 import { getUserData } from '../../model/plan/cloud-config.js';
 
 type Node = { readonly plan: NodePlan; exec(args: readonly string[]): Promise<ExecResult> };
@@ -41,19 +55,21 @@ systemctl reset-failed -- "$@"
 kill_containers
 exit 0`;
 
-/**
- * Takes the containers, and then the units. As at a boot, one that fails only shows in the status.
- * fleet's registry is read only for a unit that had finished, or that a test had stopped.
- */
-const startScript = String.raw`containers=$1
-shift
-systemctl kill --signal=CONT fleet.service
+/** Resumes fleetd, and applies the cloud-config. */
+const configureScript = String.raw`systemctl kill --signal=CONT fleet.service
 systemctl stop corral-resume-fleet.timer
 cloudinit='user-cloudinit@var-lib-coreos\x2dinstall-user_data.service'
 systemctl reset-failed "$cloudinit"
 : >/run/corral-resetting
 systemctl restart --job-mode=ignore-dependencies "$cloudinit"
-rm /run/corral-resetting
+rm /run/corral-resetting`;
+
+/**
+ * Starts the containers in the first argument, and the units in the others. As at a boot, a failed start
+ * only shows in the status. fleet's registry is read only for a unit that had finished, or that a test had stopped.
+ */
+const startScript = String.raw`containers=$1
+shift
 [ -z "$containers" ] || docker start $containers
 for unit in $(ls /run/fleet/units); do
   case " $* " in *" $unit "*) continue ;; esac
@@ -63,18 +79,21 @@ done
 for unit; do systemctl start --no-block -- "$unit"; done
 exit 0`;
 
-const containerNamePattern =
-  /\bdocker (?:container )?run\b(?![^;]* --rm )[^;]*? --name[= ](\w[\w.-]*) /;
-
 export class ContainerApplication implements ApplicationControl {
   readonly #node: Node;
   readonly #disks: readonly string[];
   #stoppedUnits: readonly string[] = [];
   #stoppedContainers = '';
+  #spared: readonly SparedData[] = [];
+  readonly #remounts: BindMount[] = [];
 
   constructor(node: Node, disks: readonly string[]) {
     this.#node = node;
     this.#disks = disks;
+  }
+
+  async checkDisks(): Promise<void> {
+    this.#spared = (await this.#planDisks([])).flatMap(({ spared }) => spared);
   }
 
   async stop(): Promise<void> {
@@ -85,20 +104,42 @@ export class ContainerApplication implements ApplicationControl {
     this.#stoppedUnits = [
       ...new Set(units.filter((unit) => unit.get('Transient') !== 'yes').map(getName)),
     ];
+    const services = units.filter((unit) => unit.get('ExecStart')?.includes('docker')).map(getName);
+    const runs =
+      services.length === 0
+        ? []
+        : parseNamedRuns(await this.#run('read the units', startCommandsScript, services));
     this.#stoppedContainers = await this.#run('stop the units', stopScript, units.map(getName));
     // A stopped container would keep its unit from using the same name again.
-    const names = units.flatMap(
-      (unit) => containerNamePattern.exec(unit.get('ExecStart') ?? '')?.[1] ?? [],
+    const names = runs.flatMap((run) => run.names);
+    if (names.length === 0) return;
+    const ids = selectContainerIds(
+      await this.#run('list the containers', inspectScript, names),
+      runs,
     );
-    if (names.length > 0) await this.#node.exec(['docker', 'rm', '--force', '--volumes', ...names]);
+    // This fails harmlessly for a container that Docker is already removing because of `--rm`.
+    if (ids.length > 0) await this.#exec('docker rm --force --volumes "$@"', ids);
   }
 
-  async emptyDisks(): Promise<void> {
-    const { dataDir, walDir = dataDir } = currentDataDirs(this.#node.plan);
-    const storeDirs = [dataDir, walDir].map((dir) => posix.resolve('/', dir));
-    const paths = this.#disks.filter((path) => !storeDirs.some((dir) => pathsOverlap(dir, path)));
-    if (paths.length > 0)
-      await this.#run('empty the disks', 'exec /usr/lib/corral/disks empty "$@"', paths);
+  async emptyDisks(): Promise<readonly SparedData[]> {
+    // The units may have changed the mounts while they stopped.
+    const plans = await this.#planDisks(this.#spared);
+    for (const [index, { path, spared, kept, remounts }] of plans.entries()) {
+      if (spared.some((data) => data.path === path)) continue;
+      this.#remounts.push(...remounts);
+      const mountPoints = remounts.map((mount) => mount.path);
+      if (mountPoints.length > 0) await this.#run('unmount the files', unmountScript, mountPoints);
+      await this.#run(`empty the disk ${path}`, 'exec unshare --mount sh -c "$@"', [
+        emptyScript,
+        'sh',
+        String(index),
+        restoreProgram,
+        path,
+        ...spared.map((data) => `spare=${data.path.slice(path.length)}`),
+        ...kept.map((file) => `keep=${file.slice(path.length)}`),
+      ]);
+    }
+    return plans.flatMap(({ spared }) => spared);
   }
 
   async start(): Promise<void> {
@@ -110,21 +151,52 @@ export class ContainerApplication implements ApplicationControl {
     );
     const containers = this.#stoppedContainers;
     [this.#stoppedUnits, this.#stoppedContainers] = [[], ''];
-    await this.#run('start the units', startScript, [containers, ...units]);
+    const remounts = this.#remounts.splice(0);
+    try {
+      await this.#run('apply the cloud-config', configureScript);
+      for (const { source, path, options } of remounts)
+        await this.#run(`restore the mount ${path}`, remountScript, [source, path, options]);
+    } finally {
+      await this.#run('start the units', startScript, [containers, ...units]);
+    }
+  }
+
+  async #planDisks(alreadySpared: readonly SparedData[]): Promise<readonly DiskResetPlan[]> {
+    if (this.#disks.length === 0) return [];
+    const { plan } = this.#node;
+    const { dataDir, walDir = dataDir } = currentDataDirs(plan);
+    const userData = getUserData(plan);
+    const files = userData.kind === 'cloud-config' ? userData.config.writeFiles : [];
+    const request = JSON.stringify({
+      storeDirs: [dataDir, walDir],
+      writtenFiles: files.map(({ path }) => path),
+    });
+    const output = await this.#run('inspect the disks', 'exec perl -e "$@"', [
+      usageProgram,
+      request,
+    ]);
+    return planDiskResets(plan.name, JSON.parse(output) as DiskUsage, alreadySpared);
+  }
+
+  #exec(script: string, args: readonly string[]): Promise<ExecResult> {
+    return this.#node.exec(['sh', '-c', `${pinNodeEngine}\n${script}`, 'sh', ...args]);
   }
 
   async #run(action: string, script: string, args: readonly string[] = []): Promise<string> {
-    const { code, stdout, stderr } = await this.#node.exec(['sh', '-c', script, 'sh', ...args]);
+    const { code, stdout, stderr } = await this.#exec(script, args);
     if (code === 0) return stdout.trim();
     const reason = stderr.trim() || `exit code ${code}`;
     throw new ClusterError('E_FAILED', `cannot ${action} of ${this.#node.plan.name}: ${reason}`);
   }
 }
 
+/** The values of a repeated property, such as `ExecStart`, are joined. */
 function parseProperties(text: string): readonly Unit[] {
   return text.split('\n\n').map((block) => {
-    const lines = [...block.matchAll(/^(\w+)=(.*)$/gm)];
-    return new Map(lines.map(([, key = '', value = '']) => [key, value]));
+    const unit = new Map<string, string>();
+    for (const [, key = '', value = ''] of block.matchAll(/^(\w+)=(.*)$/gm))
+      unit.set(key, (unit.get(key) ?? '') + value);
+    return unit;
   });
 }
 

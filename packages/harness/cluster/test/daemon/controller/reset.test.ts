@@ -17,6 +17,8 @@ import { serve } from '../../support/serve.js';
 
 const names = ['n1', 'n2', 'n3'];
 const onAllNodes = (step: string): readonly string[] => names.map((name) => `${step} ${name}`);
+const toSpared = (node: string) =>
+  ({ node, disk: '/data', path: '/data/docker', owner: 'docker' }) as const;
 const toRaft = (role: 'leader' | 'follower' | 'candidate') => ({
   role,
   term: 2,
@@ -53,8 +55,9 @@ async function createFixture({ hasDisk = true } = {}) {
   for (const nodePlan of plan.nodes) {
     const node = runtime.create(nodePlan);
     const application: ApplicationControl = {
+      checkDisks: async () => void (await hooks.get(`check ${nodePlan.name}`)?.()),
       stop: () => runStep(`stop ${nodePlan.name}`),
-      emptyDisks: () => runStep(`empty ${nodePlan.name}`),
+      emptyDisks: () => runStep(`empty ${nodePlan.name}`).then(() => [toSpared(nodePlan.name)]),
       start: () => runStep(`start ${nodePlan.name}`),
     };
     Object.assign(node, { application, state: 'running' });
@@ -117,6 +120,33 @@ describe('with --disk', () => {
       ...onAllNodes('start'),
       'verify',
     ]);
+  });
+
+  it('returns the data that each node has spared', async () => {
+    const { reset } = await createFixture();
+
+    expect(await reset()).toEqual(names.map(toSpared));
+  });
+
+  it('touches no unit or key if the disk of one node cannot be emptied', async () => {
+    const { reset, steps, hooks } = await createFixture();
+    hooks.set('check n3', () => Promise.reject(new Error('cannot empty')));
+
+    await expect(reset()).rejects.toThrow('cannot empty');
+
+    expect(steps).toEqual(['heal']);
+  });
+
+  it('touches no unit or key if it is aborted while it inspects the disks', async () => {
+    const { reset, steps, hooks, abort } = await createFixture();
+    hooks.set('check n3', () => {
+      abort.abort(new Error('aborted'));
+      return Promise.resolve();
+    });
+
+    await expect(reset()).rejects.toThrow('aborted');
+
+    expect(steps).toEqual(['heal']);
   });
 
   it('deletes nothing if a unit cannot be stopped, and starts the units after the other stops', async () => {

@@ -1,0 +1,164 @@
+// Decides what a reset may delete on a node's disks. Files are identified by their device and their
+// path within its file system, because links and mounts give a file many names. Does no I/O.
+import { posix } from 'node:path';
+import { ClusterError } from '@corral/kit';
+import { isWithin } from '../../../model/mounts/path-overlap.js';
+import type { SparedData } from '../../../model/runtime/application.js';
+
+/** A directory entry on the node, with the ID of the mount that shows it. */
+type Entry = { readonly mount: string; readonly path: string };
+
+/** The entries through which a path leads, including symbolic links, as far as they exist. */
+export type Trace = { readonly steps: readonly Entry[]; readonly exists: boolean };
+
+/** See mountinfo in proc(5). */
+export type Mount = {
+  readonly id: string;
+  readonly parent: string;
+  readonly device: string;
+  readonly root: string;
+  readonly path: string;
+  readonly options: string;
+  /** The files that the mount cannot lose: the file of a loop device, the layers of an overlay, or a socket. */
+  readonly backing: readonly Trace[];
+};
+
+type Disk = { readonly path: string; readonly device: string; readonly trace: Trace };
+
+export type DiskUsage = {
+  readonly disks: readonly Disk[];
+  readonly mounts: readonly Mount[];
+  readonly dockerDirs: readonly Trace[];
+  readonly storeDirs: readonly Trace[];
+  /** The devices of the data files that etcd has open. */
+  readonly storeDevices: readonly string[];
+  /** The files from the cloud-config's `write_files`. */
+  readonly writtenFiles: readonly Trace[];
+};
+
+export type BindMount = Pick<Mount, 'path' | 'options'> & { readonly source: string };
+
+/** Files on the disk are named by their paths below `path`. */
+export type DiskResetPlan = {
+  readonly path: string;
+  readonly spared: readonly SparedData[];
+  /** These entries are emptied in place, so that the mounts and the paths that use them stay valid. */
+  readonly kept: readonly string[];
+  /** The cloud-config replaces the files of these mounts, so they must be mounted again afterward. */
+  readonly remounts: readonly BindMount[];
+};
+
+/** The directory of a disk's file system that the node sees. */
+const contentsDir = '/data';
+
+/**
+ * Returns a plan for each disk. The data in `alreadySpared` stays spared, even if `usage` no longer
+ * leads to it. Throws ClusterError E_FAILED if emptying a disk would break something that uses it.
+ */
+export function planDiskResets(
+  node: string,
+  usage: DiskUsage,
+  alreadySpared: readonly SparedData[] = [],
+): readonly DiskResetPlan[] {
+  return usage.disks.map((disk) => {
+    const { path } = disk;
+    const view = new DiskView(disk, usage.mounts);
+    const spared = dropNested([
+      ...alreadySpared.filter((data) => data.disk === path),
+      ...findSpared(usage, disk, view).map((data) => ({ node, disk: path, ...data })),
+    ]);
+    const isEmptied = (file: string): boolean => !spared.some((data) => isWithin(file, data.path));
+    if (!isEmptied(path)) return { path, spared, kept: [], remounts: [] };
+
+    const problem = `cannot empty the disk ${path} of ${node}`;
+    if (!view.locateTargets([disk.trace]).includes(path))
+      throw new ClusterError(
+        'E_FAILED',
+        `${problem}: it is unmounted, or another mount covers it`,
+        {
+          remedies: [
+            `remove any other mount at ${path}, and restart ${node} to mount the disk again`,
+          ],
+        },
+      );
+    for (const mount of usage.mounts) {
+      const file = view.locateTargets(mount.backing).find(isEmptied);
+      if (file !== undefined)
+        throw new ClusterError('E_FAILED', `${problem}: the mount at ${mount.path} needs ${file}`, {
+          remedies: [`remove the mount at ${mount.path} on ${node}, and retry`],
+        });
+    }
+
+    const binds = usage.mounts.flatMap(({ id, path: target, options }) =>
+      view.locate({ mount: id, path: target }).map((source) => ({ source, path: target, options })),
+    );
+    const kept = [
+      ...binds.map(({ source }) => source),
+      ...usage.mounts.flatMap((mount) => view.locate({ mount: mount.parent, path: mount.path })),
+      ...[...usage.dockerDirs, ...usage.storeDirs].flatMap(({ steps }) =>
+        steps.flatMap((step) => view.locate(step)),
+      ),
+    ];
+    const writtenFiles = view.locateTargets(usage.writtenFiles);
+    return {
+      path,
+      spared,
+      kept: [...new Set(kept)].filter((file) => file !== path && isEmptied(file)),
+      remounts: binds.filter(({ source }) => writtenFiles.includes(source)),
+    };
+  });
+}
+
+/** etcd keeps its whole disk, even before it has created its directory. Docker keeps only its directories. */
+function findSpared(
+  { storeDirs, storeDevices, dockerDirs }: DiskUsage,
+  disk: Disk,
+  view: DiskView,
+): readonly Pick<SparedData, 'owner' | 'path'>[] {
+  const containsDisk = (dirs: readonly Trace[]): boolean =>
+    listTargets(dirs).some(({ path }) => isWithin(disk.path, path));
+  const holdsStore =
+    storeDevices.includes(disk.device) ||
+    containsDisk(storeDirs) ||
+    storeDirs.flatMap(({ steps }) => steps.slice(-1)).some((step) => view.locate(step).length > 0);
+  if (holdsStore) return [{ owner: 'etcd', path: disk.path }];
+  const paths = containsDisk(dockerDirs) ? [disk.path] : view.locateTargets(dockerDirs);
+  return paths.map((path) => ({ owner: 'docker', path }));
+}
+
+function dropNested(spared: readonly SparedData[]): readonly SparedData[] {
+  const unique = [...new Map(spared.map((data) => [data.path, data])).values()];
+  return unique.filter(
+    (data) => !unique.some((other) => other !== data && isWithin(data.path, other.path)),
+  );
+}
+
+function listTargets(traces: readonly Trace[]): readonly Entry[] {
+  return traces.filter(({ exists }) => exists).flatMap(({ steps }) => steps.slice(-1));
+}
+
+/** Translates any name of a file on a disk into its path below the disk's own mount point. */
+class DiskView {
+  readonly #path: string;
+  readonly #mounts: readonly Mount[];
+
+  constructor(disk: Disk, mounts: readonly Mount[]) {
+    this.#path = disk.path;
+    this.#mounts = mounts.filter(
+      ({ device, root }) => device === disk.device && !root.endsWith('//deleted'),
+    );
+  }
+
+  /** Returns one path, or none if the entry is not on the disk. */
+  locate(entry: Entry): readonly string[] {
+    return this.#mounts
+      .filter(({ id }) => id === entry.mount)
+      .map(({ root, path }) => posix.join(root, posix.relative(path, entry.path)))
+      .filter((file) => isWithin(file, contentsDir))
+      .map((file) => this.#path + file.slice(contentsDir.length));
+  }
+
+  locateTargets(traces: readonly Trace[]): readonly string[] {
+    return listTargets(traces).flatMap((entry) => this.locate(entry));
+  }
+}
