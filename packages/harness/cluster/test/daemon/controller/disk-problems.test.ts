@@ -1,7 +1,7 @@
 // Tests which disk problem is blamed on an injected fault, and how a start reacts to disk problems.
 import { symlinkSync } from 'node:fs';
 import type { FaultRecord } from '@corral/check';
-import { ClusterError } from '@corral/kit';
+import { ClusterError, errorMessage } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import {
@@ -179,10 +179,7 @@ it.each<[Effect[], string, string, string]>([
       handle: createNode([line], state),
       findFault,
       clock,
-    }).then(
-      () => (hasBootEnded ? 'ends with the boot' : 'ends early'),
-      (error: Error) => error.message,
-    );
+    }).then(() => (hasBootEnded ? 'ends with the boot' : 'ends early'), errorMessage);
     await clock.advance(500);
     await clock.advance(500);
 

@@ -55,7 +55,9 @@ async function createFixture({ hasDisk = true } = {}) {
   for (const nodePlan of plan.nodes) {
     const node = runtime.create(nodePlan);
     const application: ApplicationControl = {
-      checkDisks: async () => void (await hooks.get(`check ${nodePlan.name}`)?.()),
+      checkDisks: async () => {
+        await hooks.get(`check ${nodePlan.name}`)?.();
+      },
       stop: () => runStep(`stop ${nodePlan.name}`),
       emptyDisks: () => runStep(`empty ${nodePlan.name}`).then(() => [toSpared(nodePlan.name)]),
       start: () => runStep(`start ${nodePlan.name}`),
