@@ -14,15 +14,14 @@ import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { createProgress } from '../options/options.js';
 import {
-  confirmForeignCluster,
   findCandidates,
   isClusterNamed,
   listSelectableClusters,
   resolveClusterName,
   selectCluster,
-  withClusterName,
 } from '../options/select-cluster.js';
-import type { ConfirmFlags } from '../options/select-cluster.js';
+import { selectForDeletion } from '../options/confirm-deletion.js';
+import type { ConfirmFlags } from '../options/confirm-deletion.js';
 import { noProjectClusterError } from '../options/project-cluster.js';
 
 export type DownFlags = ConfirmFlags & {
@@ -86,14 +85,13 @@ async function openIfExists(
 ): Promise<readonly Cluster[]> {
   try {
     if (!isClusterNamed(name, flags, context)) await rejectAmbiguousCluster(context);
-    const cluster = await selectCluster(name, flags, context);
-    if (flags.dryRun !== true)
-      await confirmForeignCluster('down', cluster, withClusterName(name, flags), context);
-    return [cluster];
+    return [await selectForDeletion('down', name, flags, context)];
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'E_UNKNOWN_CLUSTER') throw error;
     if (flags.ifExists === true) {
       if ('foreignPath' in error.details) printErr(context, `${error.message}\n`);
+      if ('keptCluster' in error.details)
+        printErr(context, `${error.message}; to remove it: ${error.remedies.join('')}\n`);
       return [];
     }
     const remedies = error.remedies.filter((remedy) => !remedy.includes('corral up'));

@@ -9,13 +9,9 @@ import { printObject } from '../render/objects.js';
 import { pluralize } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
 import { createProgress } from '../options/options.js';
-import {
-  confirmForeignCluster,
-  openCluster,
-  selectCluster,
-  withClusterName,
-} from '../options/select-cluster.js';
-import type { ConfirmFlags } from '../options/select-cluster.js';
+import { selectForDeletion } from '../options/confirm-deletion.js';
+import type { ConfirmFlags } from '../options/confirm-deletion.js';
+import { openCluster } from '../options/select-cluster.js';
 import { readRootCredentials } from '../options/credentials.js';
 import type { UserFlags } from '../options/credentials.js';
 
@@ -27,8 +23,7 @@ export async function runReset(
   const format = readOutputFormat(flags);
   const user = readRootCredentials(flags, context);
   // Ask first, because opening a cluster may restart its nodes.
-  const selected = await selectCluster(name, flags, context);
-  await confirmForeignCluster('reset', selected, withClusterName(name, flags), context);
+  const selected = await selectForDeletion('reset', name, flags, context);
   const cluster = await openCluster(selected.name, { quiet: true }, context);
   const startedAt = performance.now();
   const progress = createProgress(flags, context, `corral reset ${cluster.name}`);

@@ -2,11 +2,11 @@
 import { Cluster, recoverClusters } from '@corral/cluster';
 import { findProject } from '@corral/cluster/internal';
 import type { Project } from '@corral/cluster/internal';
-import { ClusterError, escapeControls } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
+import { ClusterError } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
+import { warnOfEnvConflict } from './env-name.js';
 import type { CommonOptions } from './output-format.js';
 import {
   chooseProjectCluster,
@@ -14,8 +14,6 @@ import {
   noProjectClusterError,
   wasCreatedWithoutFile,
 } from './project-cluster.js';
-
-export type ConfirmFlags = CommonOptions & { readonly yes?: boolean; readonly input?: boolean };
 
 type Choice = { readonly name: string; readonly reason: string };
 
@@ -104,6 +102,7 @@ export async function selectCluster(
     );
   }
   const cluster = Cluster.attach(context.home, name);
+  await warnOfEnvConflict(context);
   const shouldAnnounce = options.quiet !== true && (announce === 'always' || names.length > 1);
   if (shouldAnnounce) printErr(context, `cluster "${name}" (${reason})\n`);
   return cluster;
@@ -120,45 +119,6 @@ export async function warnOfUnnamedHints(
     context,
     'note: this directory has its own cluster, so add -n default to any suggested command\n',
   );
-}
-
-/**
- * Asks before a command deletes the data of a cluster that the user may have mistaken for the
- * project's. See `confirm`.
- */
-export async function confirmForeignCluster(
-  command: 'down' | 'reset',
-  { name }: Cluster,
-  flags: ConfirmFlags,
-  context: Context,
-): Promise<void> {
-  if (isClusterNamed(undefined, flags, context)) return;
-  const project = await findProject(context.home, context.folder);
-  if (project === undefined || project.clusters.includes(name)) return;
-  const action = command === 'down' ? 'Remove it with its data' : 'Reset it, and delete its keys';
-  const question = `"${name}" was not created from ${escapeControls(project.path)}. ${action}?`;
-  await confirm(
-    { name, question, remedy: `corral ${command} -n ${name}  # does not ask` },
-    flags,
-    context,
-  );
-}
-
-/** Asks only in an interactive session. Throws ClusterError E_FAILED if the user declines. */
-export async function confirm(
-  {
-    name,
-    question,
-    remedy,
-  }: { readonly name: string; readonly question: string; readonly remedy: Remedy },
-  flags: ConfirmFlags,
-  { ask }: Context,
-): Promise<void> {
-  if (ask === undefined || flags.yes === true || flags.input === false) return;
-  if (/^y(es)?$/i.test((await ask(`${question} [y/N] `)).trim())) return;
-  throw new ClusterError('E_FAILED', `not confirmed: "${name}" was not changed`, {
-    remedies: [remedy],
-  });
 }
 
 /** Like `selectCluster`, but also replaces a daemon of an older release, except in a dry run. */

@@ -19,6 +19,8 @@ type Layout = {
   readonly files?: Readonly<Record<string, string>>;
   /** The file of each cluster, or an empty string if it has none. */
   readonly clusters?: Readonly<Record<string, string>>;
+  /** The directory in which all clusters were booted. */
+  readonly bootDir?: string;
   readonly cwd?: string;
   readonly environment?: Readonly<Record<string, string>>;
   readonly isFromOlderRelease?: boolean;
@@ -26,6 +28,7 @@ type Layout = {
 
 const [shop, blog] = ['shop/corral.yaml', 'blog/corral.yaml'] as const;
 const foreignText = 'deps: []\nbuild: x';
+const afterEnv = (name: string) => ({ CORRAL_NAME: name, CORRAL_ENV_NAME: name });
 
 function createProjects({
   files,
@@ -44,7 +47,11 @@ function createProjects({
   symlinkSync('../shop/src', at('blog/link'));
   for (const [name, file] of Object.entries(clusters)) {
     const dir = writeStoppedCluster(home, name, `${name}-node`);
-    const plan = { ...new Cluster(home, name).plan, ...(file && { clusterFile: at(file) }) };
+    const plan = {
+      ...new Cluster(home, name).plan,
+      ...(file && { clusterFile: at(file) }),
+      bootDir: layout.bootDir && at(layout.bootDir),
+    };
     writeFileSync(
       join(dir, 'plan.json'),
       JSON.stringify(layout.isFromOlderRelease ? plan : withProjectIdentity(plan)),
@@ -112,7 +119,7 @@ describe.each(['stop', 'down'])('%s', (command) => {
       'E_UNKNOWN_CLUSTER',
       { cwd: 'shop/src', files: { 'shop/src/corral.yaml': '{{' }, clusters: { shop } },
     ],
-    ['with only a cluster without a file', 'plain', { clusters: { plain: '' } }],
+    ['with only a cluster without a file', 'plain', { clusters: { plain: '' }, bootDir: 'shop' }],
     ['outside a project', 'blog', { cwd: '.', clusters: { blog } }],
   ])('%s results in %s', async (_title, expected, layout) => {
     expect(await createProjects(layout).select(command)).toBe(expected);
@@ -171,7 +178,7 @@ it.each<[string, string, string, boolean]>([
 ])(
   '%s of a cluster from %j, with the reply %s, is declined: %s',
   async (line, file, reply, isDeclined) => {
-    const { home, options } = createProjects({ clusters: { default: file } });
+    const { home, options } = createProjects({ clusters: { default: file }, bootDir: 'shop' });
 
     const { stderr } = await runInProcess(line.split(' '), {
       ...options,
@@ -182,6 +189,132 @@ it.each<[string, string, string, boolean]>([
     expect(Cluster.list(home)).toEqual(isDeclined ? ['default'] : []);
   },
 );
+
+describe('in a project without a cluster', () => {
+  const clusters = { plain: '' };
+
+  describe.each([
+    ['down', 'corral down plain  #'],
+    ['down --dry-run', 'corral down plain --dry-run  #'],
+    ['reset', 'corral reset -n plain  #'],
+  ])('%s without a terminal', (line, remedy) => {
+    it.each<[string, Layout]>([
+      ['above the project', { bootDir: '.' }],
+      ['in another project', { bootDir: 'blog' }],
+      ['in a directory with a longer name', { bootDir: 'shop2' }],
+      ['in a nested project', { bootDir: 'shop/src', files: { 'shop/src/corral.yaml': '' } }],
+      ['by an older release', {}],
+      [
+        'elsewhere, and set by corral env',
+        { clusters: { plain: blog }, bootDir: 'blog', environment: afterEnv('plain') },
+      ],
+    ])('spares a cluster that was booted %s', async (_title, layout) => {
+      const { at, home, corral } = createProjects({ clusters, ...layout });
+
+      const { code, stderr } = await corral(...line.split(' '));
+
+      expect(code).toBe(3);
+      expect(stderr).toContain(remedy);
+      expect(stderr).toContain(layout.bootDir ? `in ${at(layout.bootDir)}\n` : 'unknown where');
+      expect(Cluster.list(home)).toEqual(['plain']);
+    });
+  });
+
+  it.each<[string, Layout, ...string[]]>([
+    ['that was booted in a subdirectory', { bootDir: 'shop/src' }],
+    ['that was booted in a deleted subdirectory', { bootDir: 'shop/gone' }],
+    ['through a symlink', { bootDir: 'shop', cwd: 'blog/link' }],
+    ['with --yes', {}, '--yes'],
+    ['with --name', {}, '--name=plain'],
+  ])('down removes a cluster %s', async (_title, layout, ...args) => {
+    expect(await createProjects({ clusters, ...layout }).select('down', ...args)).toBe('plain');
+  });
+
+  it('down --if-exists succeeds, and names the cluster that it spares', async () => {
+    const { code, stdout, stderr } = await createProjects({ clusters }).corral(
+      'down',
+      '--if-exists',
+    );
+
+    expect([code, stdout]).toEqual([0, 'nothing to remove\n']);
+    expect(stderr).toContain('to remove it: corral down plain');
+  });
+
+  it.each([
+    ['--no-input', 3],
+    ['--dry-run', 0],
+  ])('down %s does not prompt on a terminal, and exits with %i', async (flag, code) => {
+    const options = { ...createProjects({ clusters }).options, ask: () => Promise.resolve('n') };
+
+    expect(await runInProcess(['down', flag], options)).toMatchObject({ code });
+  });
+});
+
+describe('after corral env in another project', () => {
+  const environment = afterEnv('blog');
+  const conflict =
+    'corral env pointed this shell at the cluster "blog", but this project has "shop"';
+
+  it.each([
+    ['down', 'shop'],
+    ['down --yes --if-exists', 'shop/src'],
+    ['down --dry-run', 'blog/link'],
+    ['reset', 'shop'],
+    ['up --recreate --dry-run', 'shop/src'],
+  ])('%s refuses in %s', async (line, cwd) => {
+    const { home, corral } = createProjects({ environment, cwd });
+
+    const { code, stderr } = await corral(...line.split(' '));
+
+    expect(code).toBe(1);
+    expect(stderr).toContain(`${conflict}, so nothing was changed`);
+    expect(Cluster.list(home)).toEqual(['blog', 'default', 'shop']);
+  });
+
+  it.each([
+    ['blog', ['corral down shop', 'corral down blog']],
+    ['gone', ['corral down shop']],
+  ])('down suggests only existing clusters if the shell has %s', async (name, commands) => {
+    const { stderr } = await createProjects({ environment: afterEnv(name) }).corral('down');
+
+    expect(stderr.match(/corral down \w+/g)).toEqual(commands);
+  });
+
+  it.each([
+    ['stop', true],
+    ['up --dry-run', true],
+    ['up --recreate --dry-run', true],
+    ['stop blog', false],
+    ['up blog --dry-run', false],
+  ])('%s succeeds, and warns: %s', async (line, warns) => {
+    const { code, stderr } = await createProjects({ environment }).corral(...line.split(' '));
+
+    expect(code, stderr).toBe(0);
+    expect(stderr.includes(`warning: ${conflict}`)).toBe(warns);
+  });
+
+  it.each<[string, string, Layout, ...string[]]>([
+    ['with a name', 'blog', {}, 'blog'],
+    ['back in the first project', 'blog', { cwd: 'blog' }],
+    ['outside a project', 'blog', { cwd: '.' }],
+    ['if the project has both clusters', 'blog', { clusters: { shop, blog: shop } }],
+    [
+      'if the user sets another name',
+      'default',
+      { environment: { ...environment, CORRAL_NAME: 'default' } },
+    ],
+    ['if the user unsets the name', 'shop', { environment: { CORRAL_ENV_NAME: 'blog' } }],
+    ['if the user empties both variables', 'shop', { environment: afterEnv('') }],
+  ])('down %s removes %s', async (_title, expected, layout, ...args) => {
+    expect(await createProjects({ environment, ...layout }).select('down', ...args)).toBe(expected);
+  });
+
+  it('up --recreate refuses below a file without a cluster', async () => {
+    const { select } = createProjects({ environment, cwd: 'shop/src', clusters: { blog } });
+
+    expect(await select('up', '--recreate', '--dry-run')).toBe('E_CONFIG');
+  });
+});
 
 describe('up', () => {
   it.each<[string, Layout, RegExp]>([

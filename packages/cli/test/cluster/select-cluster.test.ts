@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import type { ClusterPlan } from '@corral/cluster';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { selectForDeletion } from '../../src/options/confirm-deletion.js';
 import {
-  confirmForeignCluster,
   extractClusterName,
   findCandidates,
   isClusterNamed,
@@ -203,9 +203,9 @@ describe('in a project', () => {
     ['down', 'Remove it with its data?'],
     ['reset', 'Reset it, and delete its keys?'],
   ] as const)('says what %s would do to a cluster without a file', async (command, action) => {
-    const { home, context, questions } = await createClusters({ plain: stopped }, { cwd: 'shop' });
+    const { context, questions } = await createClusters({ plain: stopped }, { cwd: 'shop' });
 
-    await confirmForeignCluster(command, Cluster.attach(home, 'plain'), {}, context);
+    await selectForDeletion(command, undefined, {}, context);
 
     expect(questions).toEqual([expect.stringContaining(action)]);
   });

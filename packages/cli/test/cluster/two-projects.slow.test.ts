@@ -92,6 +92,8 @@ it.each(runtimes)(
     expect(await corral('market', 'down --if-exists')).toBe('nothing to remove');
     expect(await snapshotOthers()).toEqual(others);
     await corral('blog', 'down');
+    expect(await corral('blog', 'down --if-exists')).toBe('nothing to remove');
     expect(Cluster.list(home)).toEqual(['default']);
+    expect(Cluster.attach(home, 'default').plan.bootDir).toBe(root);
   },
 );

@@ -244,15 +244,29 @@ describe('corral env', () => {
         `export CORRAL_NAME=acc\nexport CORRAL_URL=${worker}\n` +
         `export ETCD_ENDPOINTS=${worker},${central}\n` +
         `export CORRAL_DIRECT_ENDPOINTS=${worker},${central}\n` +
-        `export CORRAL_ETCDCTL_ENDPOINTS=${worker},${central}\n`,
+        `export CORRAL_ETCDCTL_ENDPOINTS=${worker},${central}\nexport CORRAL_ENV_NAME=acc\n`,
     );
     expect((await corral('env', 'w1', '--api', 'v3')).stdout).toBe(
       `export ETCDCTL_ENDPOINTS=${worker},${central}\nexport ETCDCTL_API=3\n` +
         `export CORRAL_NAME=acc\nexport CORRAL_URL=${worker}\n` +
         `export ETCD_ENDPOINTS=${worker},${central}\n` +
         `export CORRAL_DIRECT_ENDPOINTS=${worker},${central}\n` +
-        `export CORRAL_ETCDCTL_ENDPOINTS=${worker},${central}\n`,
+        `export CORRAL_ETCDCTL_ENDPOINTS=${worker},${central}\nexport CORRAL_ENV_NAME=acc\n`,
     );
+  });
+
+  it('does not mark a name that the user or `corral exec` has set', async () => {
+    const named = { ...environment, CORRAL_NAME: 'acc' };
+    const marked = { home, environment: { ...named, CORRAL_ENV_NAME: 'acc' } };
+    const script = 'echo "$CORRAL_NAME ${CORRAL_ENV_NAME-unmarked}"';
+
+    const afterUser = await runInProcess(['env'], { home, environment: named });
+    const afterEnv = await runInProcess(['env'], marked);
+    const onNode = await runInProcess(['exec', '--host', 'n1', '--', 'sh', '-c', script], marked);
+
+    expect(afterUser.stdout).toContain('unset CORRAL_ENV_NAME\n');
+    expect(afterEnv.stdout).toContain('export CORRAL_ENV_NAME=acc\n');
+    expect(onNode.stdout).toBe('acc unmarked\n');
   });
 
   it('prints variables that work with the etcdctl command that `corral up` suggests', () => {
@@ -295,7 +309,7 @@ describe('corral env', () => {
   it('unsets its variables and restores DOCKER_HOST with --unset', async () => {
     const names =
       'ETCDCTL_ENDPOINTS ETCDCTL_API CORRAL_NAME CORRAL_URL ETCD_ENDPOINTS ' +
-      'CORRAL_DIRECT_ENDPOINTS CORRAL_ETCDCTL_ENDPOINTS';
+      'CORRAL_DIRECT_ENDPOINTS CORRAL_ETCDCTL_ENDPOINTS CORRAL_ENV_NAME';
     const nodeDockerHost = 'tcp://127.0.0.1:23308';
     const nodeEnvironment = { DOCKER_HOST: nodeDockerHost, CORRAL_NODE_ENGINE: nodeDockerHost };
     const withOuterHost = {

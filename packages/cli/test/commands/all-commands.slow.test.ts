@@ -192,10 +192,10 @@ describe('commands on a running cluster', () => {
     await corral('fault', 'heal', '--all');
 
     expect(stdout).toMatch(
-      /^export ETCDCTL_ENDPOINTS=http:\/\/127\.[\d.]+:2379,.*\nunset ETCDCTL_API\nexport CORRAL_NAME=default\nexport CORRAL_URL=http:\/\/127\.[\d.]+:2379\nexport ETCD_ENDPOINTS=(http.*)\nexport CORRAL_DIRECT_ENDPOINTS=\1\nexport CORRAL_ETCDCTL_ENDPOINTS=\1\n$/,
+      /^export ETCDCTL_ENDPOINTS=http:\/\/127\.[\d.]+:2379,.*\nunset ETCDCTL_API\nexport CORRAL_NAME=default\nexport CORRAL_URL=http:\/\/127\.[\d.]+:2379\nexport ETCD_ENDPOINTS=(http.*)\nexport CORRAL_DIRECT_ENDPOINTS=\1\nexport CORRAL_ETCDCTL_ENDPOINTS=\1\nexport CORRAL_ENV_NAME=default\n$/,
     );
     expect(unset.stdout).toBe(
-      'unset ETCDCTL_ENDPOINTS ETCDCTL_API CORRAL_NAME CORRAL_URL ETCD_ENDPOINTS CORRAL_DIRECT_ENDPOINTS CORRAL_ETCDCTL_ENDPOINTS\n',
+      'unset ETCDCTL_ENDPOINTS ETCDCTL_API CORRAL_NAME CORRAL_URL ETCD_ENDPOINTS CORRAL_DIRECT_ENDPOINTS CORRAL_ETCDCTL_ENDPOINTS CORRAL_ENV_NAME\n',
     );
     expect((await corral('env', '--api', 'v3')).stdout).toContain('export ETCDCTL_API=3\n');
     expect(extractUrl(during.stdout), 'n1 is cut off').not.toBe(extractUrl(stdout));

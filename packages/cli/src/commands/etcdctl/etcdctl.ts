@@ -27,6 +27,7 @@ import { ClusterError, shellQuote, withMarkerVariables } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import type { CommonOptions } from '../../options/output-format.js';
+import { isNameSetByUser } from '../../options/env-name.js';
 import { readChoice } from '../../options/options.js';
 import { extractClusterName, openCluster } from '../../options/select-cluster.js';
 import { formatContainerEnv } from './container-env.js';
@@ -133,6 +134,7 @@ const clientVariables = [
   // Tests that were written for `corral try` read this variable.
   'CORRAL_DIRECT_ENDPOINTS',
   'CORRAL_ETCDCTL_ENDPOINTS',
+  'CORRAL_ENV_NAME',
 ] as const;
 /** Docker's default TCP port. */
 const dockerPort = 2375;
@@ -212,7 +214,8 @@ async function printEnv(
   }
   const endpoints = [...new Set(nodes.flatMap(firstClientUrl))];
   const urls = endpoints.join(',');
-  const values = [urls, api?.slice(1), cluster.name, url, urls, urls, urls];
+  const envName = isNameSetByUser(cluster.name, context) ? undefined : cluster.name;
+  const values = [urls, api?.slice(1), cluster.name, url, urls, urls, urls, envName];
   // Unset variables that have no value, because etcdctl 3.6 warns about `ETCDCTL_API` even if it is
   // empty.
   const lines = clientVariables.map((name, i) => {

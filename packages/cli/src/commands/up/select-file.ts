@@ -15,6 +15,7 @@ import type { ClusterFile } from '@corral/cluster/internal';
 import { ClusterError, canonicalPath, tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
+import { readEnvName, rejectEnvConflict } from '../../options/env-name.js';
 import type { CommonOptions } from '../../options/output-format.js';
 import {
   chooseProjectCluster,
@@ -52,6 +53,8 @@ export async function selectUpTarget(
     flags,
     context,
   );
+  const isUnnamed = (explicitName ?? (file && listValues(file, 'name')?.[0])) === undefined;
+  if (isUnnamed && flags.recreate === true) await rejectEnvConflict(context);
   await waitForPendingShutdown(home, name);
   if (!Cluster.list(home).includes(name)) await recoverClusters(home, environment);
   const existing = attachIfExists(home, name);
@@ -121,7 +124,9 @@ async function selectWithoutFile(
   const name = isNamed ? undefined : await chooseProjectCluster(project);
   const exists = Cluster.list(context.home).includes(name ?? 'default');
   const isForeign = name === undefined && !wasCreatedWithoutFile('default', context);
-  if (!isNamed && exists && (recreate || isForeign)) {
+  const recreatesEnvCluster =
+    recreate && project.clusters.length === 0 && readEnvName(context) !== undefined;
+  if (recreatesEnvCluster || (!isNamed && exists && (recreate || isForeign))) {
     throw new ClusterError('E_CONFIG', `found ${path}, but ${reason}`, {
       remedies: [remedy, 'corral up NAME  # ignores the file'],
     });

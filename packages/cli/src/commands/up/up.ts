@@ -29,7 +29,9 @@ import type { TimeoutOptions } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
 import { createProgress } from '../../options/options.js';
-import { attachIfExists, confirm, openCluster } from '../../options/select-cluster.js';
+import { confirm } from '../../options/confirm-deletion.js';
+import { warnOfEnvConflict } from '../../options/env-name.js';
+import { attachIfExists, openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
 import { buildDevCode } from './dev-code.js';
 import { formatPlannedResources } from './node-rules.js';
@@ -75,6 +77,8 @@ export async function runUp(
   await bringUp(resolved, target.existing, flags, context).catch((error: unknown) => {
     throw explainSource(error, resolved);
   });
+  // This check comes last, because the project may have had no cluster before the boot.
+  if ((argument ?? flags.name) === undefined) await warnOfEnvConflict(context);
 }
 
 /** Also prints the banner. */
@@ -125,6 +129,7 @@ async function bringUp(
     home,
     environment,
     spec,
+    bootDir: context.folder,
     keepOnFailure,
     pull: flags.pull === false ? false : undefined,
   };

@@ -46,6 +46,7 @@ const up: OptionKeys<Omit<UpOptions, 'spec'>> = {
   pull: true,
   keepOnFailure: true,
   isTemporary: true,
+  bootDir: true,
   environment: true,
 };
 

@@ -1,6 +1,6 @@
 // Validates the spec of a new cluster, creates its state directory, and boots it.
-import { mkdirSync } from 'node:fs';
-import { ClusterError, identifyProcess } from '@corral/kit';
+import { mkdirSync, realpathSync } from 'node:fs';
+import { ClusterError, identifyProcess, tryOrUndefined } from '@corral/kit';
 import { startDaemon } from '../daemon/start-daemon.js';
 import type { ClusterSpec, PlanWarning } from '../model/plan/cluster-plan.js';
 import { parsePublishRule } from '../model/plan/rule-syntax.js';
@@ -42,9 +42,10 @@ export async function createCluster(options: UpOptions): Promise<void> {
   const data = await DataImport.read(spec, onProgress);
   const provider = createProvider(spec, options.environment);
   try {
-    const plan = withProjectIdentity(
-      await preparePlan(provider, { home, spec, onProgress, signal, pull }),
-    );
+    const plan = withProjectIdentity({
+      ...(await preparePlan(provider, { home, spec, onProgress, signal, pull })),
+      bootDir: tryOrUndefined(() => realpathSync(options.bootDir ?? '.')),
+    });
     const owner = options.isTemporary === true ? identifyProcess(process.pid) : undefined;
     if (!state.createPlan(data?.plan(plan, state) ?? plan, process.pid, owner)) {
       state.rejectForeignDir('create');

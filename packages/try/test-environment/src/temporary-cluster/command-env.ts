@@ -36,6 +36,8 @@ export async function buildCommandEnv(
     ETCDCTL_API: '3',
     CORRAL_URL: clientUrls[0],
     CORRAL_NAME: cluster.name,
+    // An inherited marker would attribute the name to `corral env`.
+    CORRAL_ENV_NAME: undefined,
     GOFLAGS: uncachedGoFlags(base),
     ...(dashboardUrl === undefined ? {} : { CORRAL_API_URL: `${dashboardUrl}api/v1` }),
     ...Object.fromEntries(listPublishedVariables(cluster.plan)),

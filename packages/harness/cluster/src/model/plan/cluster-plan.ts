@@ -211,6 +211,8 @@ export type ClusterPlan = {
    * nodes' mounts may differ from the plan. Absent in plans from older versions.
    */
   readonly project?: { readonly dirId?: string | undefined; readonly isMoving?: boolean };
+  /** The real path of the directory in which the cluster was first booted. Absent in plans from older versions. */
+  readonly bootDir?: string | undefined;
   /** The etcd binary from the host that the nodes run. Absent if they run Corral's etcd. */
   readonly etcd?: RealEtcd;
   /** The imported data that the cluster started with. Absent if it started empty. */

@@ -19,6 +19,8 @@ export type UpOptions = {
   readonly keepOnFailure?: boolean;
   /** If true, the cluster is removed when this process exits, and the runs that it started are ended. */
   readonly isTemporary?: boolean;
+  /** The directory to record as the origin of a new cluster. Defaults to the current directory. */
+  readonly bootDir?: string;
   /** Selects the Docker daemon, through the same variables as the docker CLI (DOCKER_HOST and so on). */
   readonly environment?: Environment;
 };

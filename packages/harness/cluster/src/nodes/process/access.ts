@@ -235,6 +235,8 @@ export class ProcessAccess implements NodeAccess {
       ...unitEnv,
       [controlSocketEnvVar]: controlSocketPath(this.#root),
       CORRAL_NAME: plan.name,
+      // An inherited marker would attribute the name to `corral env`.
+      CORRAL_ENV_NAME: undefined,
       CORRAL_NODE_NAME: node.name,
     };
   }

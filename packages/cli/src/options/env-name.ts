@@ -1,0 +1,61 @@
+// Recognizes a CORRAL_NAME that `corral env` exported. That name stays in the shell when the user
+// changes to another project, so it does not prove that the user means that cluster.
+import { Cluster } from '@corral/cluster';
+import { findProject } from '@corral/cluster/internal';
+import { ClusterError } from '@corral/kit';
+import type { Hint, Remedy } from '@corral/kit';
+import type { Context } from '../context/context.js';
+import { printErr } from '../context/context.js';
+
+type Conflict = { readonly envName: string; readonly projectClusters: readonly string[] };
+
+/** `corral env` copies the name to CORRAL_ENV_NAME, so the two differ once the user sets another name. */
+export function readEnvName({ environment }: Context): string | undefined {
+  const name = environment['CORRAL_NAME'];
+  return name !== '' && name === environment['CORRAL_ENV_NAME'] ? name : undefined;
+}
+
+/** Whether the user set CORRAL_NAME to `name`, directly or through `corral run`, `try` or `exec`. */
+export function isNameSetByUser(name: string, context: Context): boolean {
+  return context.environment['CORRAL_NAME'] === name && readEnvName(context) === undefined;
+}
+
+export async function warnOfEnvConflict(context: Context): Promise<void> {
+  const conflict = await findConflict(context);
+  if (conflict === undefined) return;
+  const hint: Hint = 'to undo that: eval "$(corral env --unset)"';
+  printErr(context, `warning: ${describeConflict(conflict)}; ${hint}\n`);
+}
+
+/**
+ * Throws ClusterError E_FAILED if `corral env` and the current project select different clusters.
+ * `formatCommand` returns the rejected command with an explicit name.
+ */
+export async function rejectEnvConflict(
+  context: Context,
+  formatCommand?: (name: string) => Remedy,
+): Promise<void> {
+  const conflict = await findConflict(context);
+  if (conflict === undefined) return;
+  const existing = Cluster.list(context.home);
+  const commands = [...conflict.projectClusters, conflict.envName]
+    .filter((name) => existing.includes(name))
+    .flatMap((name) => formatCommand?.(name) ?? []);
+  throw new ClusterError('E_FAILED', `${describeConflict(conflict)}, so nothing was changed`, {
+    details: conflict,
+    remedies: [...commands, 'eval "$(corral env --unset)"  # then repeat the command'],
+  });
+}
+
+async function findConflict(context: Context): Promise<Conflict | undefined> {
+  const envName = readEnvName(context);
+  if (envName === undefined) return undefined;
+  const projectClusters = (await findProject(context.home, context.folder))?.clusters ?? [];
+  if (projectClusters.length === 0 || projectClusters.includes(envName)) return undefined;
+  return { envName, projectClusters };
+}
+
+function describeConflict({ envName, projectClusters }: Conflict): string {
+  const names = projectClusters.map((name) => `"${name}"`).join(' and ');
+  return `corral env pointed this shell at the cluster "${envName}", but this project has ${names}`;
+}
