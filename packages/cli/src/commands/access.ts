@@ -2,6 +2,7 @@
 // Corral's terminal, and its exit code is passed through.
 import type { Cluster, NodeAccess } from '@corral/cluster';
 import { withNoProxy } from '@corral/cluster/internal';
+import { ClusterError } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { findNode } from '../options/options.js';
@@ -69,6 +70,13 @@ async function openNode(
 ): Promise<{ readonly cluster: Cluster; readonly access: NodeAccess }> {
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
   const node = await findNode(cluster, target);
+  if (node.state !== 'running' && !(await cluster.isRunning())) {
+    throw new ClusterError(
+      'E_FAILED',
+      `"${cluster.name}" is stopped: cannot run commands on ${node.name}`,
+      { remedies: [`corral start ${cluster.name}`] },
+    );
+  }
   // Signals are forwarded only after the program has started, so check for an earlier Ctrl-C.
   context.signal.throwIfAborted();
   const environment = withNoProxy(context.environment, cluster.plan);

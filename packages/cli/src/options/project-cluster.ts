@@ -53,12 +53,22 @@ export async function noProjectClusterError(
   return new ClusterError('E_UNKNOWN_CLUSTER', `no cluster was created from ${path}${namesake}`, {
     details: { name, clusterFile: path },
     remedies: [
-      plan !== undefined && relateToFile(plan, path) === 'orphaned'
-        ? formatMoveCommand(plan.name, path, context)
-        : formatProjectUp(path, context),
+      formatBootRemedy(path, plan, context),
       'corral ls  # lists the clusters that -n NAME can select',
     ],
   });
+}
+
+/** A plain `corral up` fails if `namesake`, the cluster with the file's name, is not the project's. */
+function formatBootRemedy(
+  path: string,
+  namesake: ClusterPlan | undefined,
+  context: Context,
+): Remedy {
+  if (namesake === undefined) return formatProjectUp(path, context);
+  return relateToFile(namesake, path) === 'orphaned'
+    ? formatMoveCommand(namesake.name, path, context)
+    : `corral up OTHER-NAME --config ${shellQuote(toRelativePath(path, context))}  # "${namesake.name}" is taken`;
 }
 
 /** Avoids `--config` where it can, because that lifts the limits of a file that was found. */

@@ -181,7 +181,8 @@ function removedLines(status: ClusterStatus): readonly string[] {
       const remedy: Remedy = `corral node rm ${name}${nameFlag(status.name)}`;
       return `  ${name}  is no longer in the member list  fix: ${remedy}`;
     });
-  if (lines.length === 0) return [];
+  // A stopped cluster rejects these commands.
+  if (lines.length === 0 || status.state === 'stopped') return [];
   const add = addNodesCommand('central', lines.length, status.name);
   return ['removed', ...lines, `  then, to replace ${lines.length === 1 ? 'it' : 'them'}: ${add}`];
 }

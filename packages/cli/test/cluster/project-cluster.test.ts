@@ -141,6 +141,12 @@ it("names the project of a cluster that has the name in this project's file", as
   const { stderr } = await corral('stop');
 
   expect(stderr).toContain(`; "shop" was created from ${at(blog)}`);
+  expect(stderr).toMatch(/fix +corral up OTHER-NAME --config corral.yaml /);
+});
+
+it("suggests a plain up if the name in the project's file is free", async () => {
+  const { stderr } = await createProjects({ clusters: { blog } }).corral('stop');
+
   expect(stderr).toMatch(/fix +corral up\n/);
 });
 
@@ -388,6 +394,16 @@ describe('a project at a new path', () => {
     renameSync(at('shop'), at('new'));
 
     expect(await select('stop')).toBe('shop');
+  });
+
+  it('is not told to start its cluster with the old paths', async () => {
+    const { at, corral } = createProjects(layout);
+    renameSync(at('shop'), at('new'));
+
+    const { stderr } = await corral('up', '--workers', '1');
+
+    expect(stderr).toMatch(/fix +use the previous options/);
+    expect(stderr).not.toContain('corral start');
   });
 
   it('is pointed out when its cluster is selected', async () => {

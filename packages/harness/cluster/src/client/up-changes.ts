@@ -17,6 +17,7 @@ import { editUpCommands } from '../model/planner/up-command.js';
 import type { UpOptions } from '../model/planner/up-options.js';
 import { ClusterState } from '../model/state/cluster-state.js';
 import { explainFullDisk } from '../model/status/disk-check.js';
+import { adaptToStoppedCluster } from '../model/status/stopped-remedies.js';
 import { keptAddressWarnings } from '../model/store-settings/outside-etcd.js';
 import {
   findChangedSettings,
@@ -154,7 +155,9 @@ async function planUpdate(
   const isRunning = movedPlan === undefined && wasRunning;
   const plan = movedPlan ?? cluster.plan;
   const spec = await withValidators(options.spec, state);
-  await requireApplicable(spec, plan, isRunning, wasRunning);
+  await requireApplicable(spec, plan, isRunning, wasRunning).catch((error: unknown) => {
+    throw wasRunning ? error : adaptToStoppedCluster(error, plan.name, movedPlan !== undefined);
+  });
   await checkPorts(options.home, spec);
   const imageWarnings = await checkImages(plan, spec.loadImage ?? []);
   if (isRunning) return planRollout(cluster, state, spec, options.signal);

@@ -1,0 +1,21 @@
+// Adapts the remedies of a rejected `corral up` to a cluster that is stopped.
+import { ClusterError, joinRemedies } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
+
+const scalingPattern = /(^|; do )corral node (add|rm) /;
+const moveRemedy =
+  'use the previous options for one corral up, which moves the cluster here, and then repeat the change';
+
+/**
+ * Nodes can only be added or removed after a start. If the project has moved, `corral start` may fail
+ * on the old paths and suggest the rejected `corral up`, so the move must come first.
+ * Returns other errors than ClusterError unchanged.
+ */
+export function adaptToStoppedCluster(error: unknown, name: string, hasMoved: boolean): unknown {
+  if (!(error instanceof ClusterError)) return error;
+  const start = `corral start ${name}` as const;
+  const remedies = error.remedies
+    .map((remedy) => (scalingPattern.test(remedy) ? joinRemedies([start, remedy]) : remedy))
+    .map((remedy): Remedy => (hasMoved && remedy.startsWith(start) ? moveRemedy : remedy));
+  return error.withRemedies([...new Set(remedies)]);
+}
