@@ -264,7 +264,7 @@ describe('corral env', () => {
     const afterEnv = await runInProcess(['env'], marked);
     const onNode = await runInProcess(['exec', '--host', 'n1', '--', 'sh', '-c', script], marked);
 
-    expect(afterUser.stdout).toContain('unset CORRAL_ENV_NAME\n');
+    expect(afterUser.stdout).toContain('export CORRAL_ENV_NAME=\n');
     expect(afterEnv.stdout).toContain('export CORRAL_ENV_NAME=acc\n');
     expect(onNode.stdout).toBe('acc unmarked\n');
   });

@@ -214,7 +214,7 @@ async function printEnv(
   }
   const endpoints = [...new Set(nodes.flatMap(firstClientUrl))];
   const urls = endpoints.join(',');
-  const envName = isNameSetByUser(cluster.name, context) ? undefined : cluster.name;
+  const envName = isNameSetByUser(cluster.name, context) ? '' : cluster.name;
   const values = [urls, api?.slice(1), cluster.name, url, urls, urls, urls, envName];
   // Unset variables that have no value, because etcdctl 3.6 warns about `ETCDCTL_API` even if it is
   // empty.
