@@ -5,6 +5,7 @@ export type { BootCommand, RejectedOption, Suggestion } from './errors/suggestio
 export { notObserved, observed } from './errors/observation.js';
 export type { MissingObservation, Observation } from './errors/observation.js';
 export { runAfterIo } from './seams/clock.js';
+export { normalizeSpawnError } from './machine/spawn-error.js';
 export { withUserPath } from './machine/user-path.js';
 export { readChoice, readInteger, readPorts } from './text/option-values.js';
 export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tree.js';

@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { systemClock } from '@corral/kit';
+import { normalizeSpawnError } from '@corral/kit/internal';
 import { hideProxyCredentials } from './proxy-variables.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -76,7 +77,13 @@ export function startTool(
   captureLines(child.stderr);
   if (!options.exposeStdout) captureLines(child.stdout);
   const exited = new Promise<ToolResult>((resolve) => {
-    child.once('error', (error) => resolve({ code: null, log: [...log, error.message] }));
+    child.once('error', (error) => {
+      const { message } = normalizeSpawnError(error, {
+        env: command.environment,
+        cwd: command.cwd,
+      });
+      resolve({ code: null, log: [...log, message] });
+    });
     child.once('close', (code) => {
       command.signal?.removeEventListener('abort', abort);
       timer?.cancel();

@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { accessSync, closeSync, constants, openSync, readSync } from 'node:fs';
 import { delimiter, join, resolve as resolvePath } from 'node:path';
 import { errorMessage } from '../errors/errors.js';
+import { normalizeSpawnError } from './spawn-error.js';
 
 /** The directories of system programs. The sbin directories are often missing from PATH. */
 export const systemBinDirs = [
@@ -75,7 +76,11 @@ function readFileStart(path: string): string {
 export function waitForExitCode(child: ChildProcess, name: string): Promise<number> {
   return new Promise((resolve, reject) => {
     child.once('error', (error) => {
-      reject(new Error(`cannot run ${name}: ${errorMessage(error)}`, { cause: error }));
+      reject(
+        new Error(`cannot run ${name}: ${errorMessage(normalizeSpawnError(error))}`, {
+          cause: error,
+        }),
+      );
     });
     child.once('exit', (code) => resolve(code ?? 1));
   });

@@ -1,7 +1,7 @@
 // Runs the system programs that configure the machine's network.
 import { execFile } from 'node:child_process';
-import { errorMessage } from '@corral/kit';
-import { sharedNetworkReason } from '@corral/kit/internal';
+import { errorMessage, systemErrorCode } from '@corral/kit';
+import { sharedNetworkReason, normalizeSpawnError } from '@corral/kit/internal';
 import { FlannelError } from '../errors.js';
 
 /**
@@ -26,7 +26,8 @@ export const runProgram: ProgramRunner = ([name = '', ...args], input = []) =>
     const options = { timeout: timeoutMs, maxBuffer: 2 ** 28 };
     const child = execFile(name, args, options, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
-      else if (error.code === 'ENOENT') reject(missingProgramError(name, error));
+      else if (systemErrorCode(normalizeSpawnError(error)) === 'ENOENT')
+        reject(missingProgramError(name, error));
       else {
         const message = stderr.trim() || errorMessage(error);
         reject(new FlannelError('E_PROGRAM', message, { cause: error }));

@@ -1,5 +1,6 @@
 // Runs a program on this machine to completion.
 import { execFile } from 'node:child_process';
+import { normalizeSpawnError } from '@corral/kit/internal';
 
 export type ProgramResult = {
   /** 127 if the program does not exist. */
@@ -23,7 +24,10 @@ export const runProgram: ProgramRunner = (program, args, options = {}) =>
     const child = execFile(program, args, limits, (error, stdout, stderr) => {
       const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 127;
       const output = `${stdout}${stderr}`;
-      resolve({ code, output: output === '' && error !== null ? error.message : output });
+      resolve({
+        code,
+        output: output === '' && error !== null ? normalizeSpawnError(error).message : output,
+      });
     });
     // It is not an error if the program exits without reading its input.
     child.stdin?.on('error', () => undefined);

@@ -9,6 +9,7 @@ import {
   encodeRawText,
   toSpawnableArgs,
 } from '@corral/kit';
+import { normalizeSpawnError } from '@corral/kit/internal';
 import type { Io, ProgramOptions } from './io.js';
 import { resolveProgram } from './etcd2-executable.js';
 
@@ -64,7 +65,7 @@ function runProgram(
       env: { ...env, ...variables },
     });
     if (background) child.unref();
-    child.once('error', reject);
+    child.once('error', (error) => reject(normalizeSpawnError(error, { env })));
     child.once('exit', (code, signal) => {
       resolve(code ?? -constants.signals[signal ?? 'SIGKILL']);
     });

@@ -98,7 +98,9 @@ export async function runCommandUnderTest(
   if (signal.aborted) stop();
   let killing: Promise<void> | undefined;
   const code = await new Promise<number>((resolve, reject) => {
-    child.once('error', (error) => reject(toSpawnError(file, 'on this machine', error)));
+    child.once('error', (error) =>
+      reject(toSpawnError(file, 'on this machine', error, { cwd, env })),
+    );
     // A process that stays alive may keep the output pipes open.
     child.once('exit', () => {
       inspector?.detach();

@@ -6,7 +6,7 @@ import { constants } from 'node:os';
 import { PassThrough, pipeline } from 'node:stream';
 import type { Readable, Writable } from 'node:stream';
 import { ClusterError, toSpawnableArgs, systemClock, systemErrorCode } from '@corral/kit';
-import { runAfterIo } from '@corral/kit/internal';
+import { runAfterIo, normalizeSpawnError } from '@corral/kit/internal';
 import type { Stdio } from './access.js';
 import { hostEnvironment } from '../../model/installation/installation.js';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -58,7 +58,7 @@ export function runWithStdio(
     if (options.isAlone === true) child.once('exit', () => closeOutputsWhenDrained(child));
     child.once('error', (error) => {
       unsubscribe?.();
-      reject(toSpawnError(file, options.where, error));
+      reject(toSpawnError(file, options.where, error, options));
     });
     child.once('close', (code, signal) => {
       unsubscribe?.();
@@ -101,8 +101,13 @@ export function closeOutputsWhenDrained(child: ChildProcess): void {
 }
 
 /** `location` is "on n1" or "on this machine". */
-export function toSpawnError(file: string, location: string, error: Error): ClusterError {
-  const code = systemErrorCode(error);
+export function toSpawnError(
+  file: string,
+  location: string,
+  error: Error,
+  spawnOptions?: { readonly cwd: string; readonly env: Environment },
+): ClusterError {
+  const code = systemErrorCode(normalizeSpawnError(error, spawnOptions));
   return code === 'ENOENT'
     ? programMissingError(file, location, error)
     : programNotRunnableError(file, location, code ?? error.message, error);
