@@ -1,9 +1,12 @@
 // Connects the CLI to the Node process: its streams, terminal, signals and exit code.
 import { errorMessage, readRawArgs } from '@corral/kit';
+import { processWaits } from '@corral/kit/internal';
 import { stateHome } from './context/context.js';
+import type { Context } from './context/context.js';
 import { InterruptHandler } from './context/interrupt-handler.js';
 import { runCommand } from './program.js';
 import { describeTerminal, isCi } from './context/terminal.js';
+import { printNotice } from './render/progress.js';
 
 const { env, stdin, stdout, stderr } = process;
 // Node leaves `isTTY` and `columns` undefined on a stream that is not a terminal, although its
@@ -15,6 +18,10 @@ const [stdinTty, stdoutTty, stderrTty]: readonly MaybeTerminal[] = [stdin, stdou
 const ignoresHangUp = env['CORRAL_HANGUP'] === 'ignored';
 delete env['CORRAL_HANGUP'];
 const interrupts = new InterruptHandler({ process, ignoresHangUp });
+interrupts.signal.addEventListener('abort', () => {
+  if (!interrupts.hasCleanup) processWaits.interrupt();
+  processWaits.abandonStalled();
+});
 
 async function prompt(question: string, { isSecret = false } = {}): Promise<string> {
   const { createInterface } = await import('node:readline/promises');
@@ -43,7 +50,7 @@ function readArgsOrExit(): readonly string[] {
 }
 
 async function main(): Promise<void> {
-  const exitCode = await runCommand(readArgsOrExit(), {
+  const context: Context = {
     streams: {
       stdout: (text) => stdout.write(text),
       stderr: (text) => stderr.write(text),
@@ -62,7 +69,13 @@ async function main(): Promise<void> {
     onLeave: interrupts.setNotice,
     ignoreClosedPipes: interrupts.ignoreClosedPipes,
     hideWords: () => void (process.title = 'corral'),
-  });
+    abandonStalledWaits: () => processWaits.abandonStalled(),
+  };
+  processWaits.onNotice = (text) => printNotice(context, text);
+  const exitCode = await runCommand(readArgsOrExit(), context);
+  // A call whose result is no longer needed must not keep the process alive.
+  processWaits.onNotice = undefined;
+  processWaits.abandonStalled();
   interrupts.finish(exitCode);
 }
 

@@ -1,7 +1,7 @@
 // Implements `corral status` and `corral ls`.
 import { Cluster, formatAge, recoverClusters } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
-import { listOutdatedCode } from '@corral/cluster/internal';
+import { listOutdatedCode, daemonLiveness } from '@corral/cluster/internal';
 import { errorMessage, escapeControls, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
@@ -42,24 +42,54 @@ export async function runStatus(
     for (const text of outdated) printErr(context, `warning: ${escapeControls(text)}\n`);
     return;
   }
+  await watchStatus(cluster, format, flags, context);
+  exit(130);
+}
+
+async function watchStatus(
+  cluster: Cluster,
+  format: ListFormat,
+  flags: StatusFlags,
+  context: Context,
+): Promise<void> {
+  const isTable = format === 'table' || format === 'wide';
+  const liveness = daemonLiveness(cluster.folder);
   const watcher = new StatusWatcher(context.signal);
   let previousSnapshot = '';
-  while (!context.signal.aborted) {
+  // This needs its own timer, because the loop below may be waiting for the daemon.
+  const timer = systemClock.every(watchIntervalMs, () => {
+    if (!liveness.isUnresponsive || previousSnapshot === '') return;
+    previousSnapshot = '';
+    if (!isTable) return;
+    if (context.terminal.screen) context.streams.stdout(clearScreen);
+    printOut(
+      context,
+      `UNKNOWN  waiting for the cluster daemon of "${cluster.name}", which does not respond\n`,
+    );
+  });
+  const refresh = async (): Promise<void> => {
     const current = Cluster.attach(context.home, cluster.name);
     const view = await withFleet(current, await watcher.read(current));
+    if (liveness.isUnresponsive) return;
     // On a terminal, redraw every time to keep the ages current. Elsewhere, print only when this
     // snapshot changes, which is why it leaves out the ages.
     const snapshot = JSON.stringify([view.status, view.faults, view.fleet]);
-    if (context.terminal.screen && (format === 'table' || format === 'wide')) {
+    if (context.terminal.screen && isTable) {
       context.streams.stdout(clearScreen);
       await printStatus(view, format, flags, context);
     } else if (snapshot !== previousSnapshot) {
       await printStatus(view, format, flags, context);
     }
     previousSnapshot = snapshot;
-    await systemClock.sleep(watchIntervalMs, { signal: context.signal }).catch(() => undefined);
+  };
+  try {
+    while (!context.signal.aborted) {
+      await refresh();
+      await systemClock.sleep(watchIntervalMs, { signal: context.signal }).catch(() => undefined);
+    }
+  } finally {
+    timer.cancel();
   }
-  exit(130);
 }
 
 async function withFleet(
@@ -106,6 +136,7 @@ export async function runList(flags: CommonOptions, context: Context): Promise<v
   const summaries = await Promise.all(
     names.map((name) =>
       summarizeCluster(Cluster.attach(context.home, name)).catch((error: unknown) => {
+        context.signal.throwIfAborted();
         // A corrupt cluster must not prevent the others from being listed.
         printErr(context, `${name}: ${errorMessage(error)}\n`);
         return undefined;

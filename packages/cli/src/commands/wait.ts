@@ -74,6 +74,7 @@ export async function runWait(
     .catch(async (error: unknown) => {
       context.signal.throwIfAborted();
       if (!(error instanceof Error) || error.name === 'AbortError') throw error;
+      context.abandonStalledWaits?.();
       const unitPlacement = unit === undefined ? [] : await describeUnitPlacement(cluster, unit);
       const unitDetails = unit === undefined ? '' : `\n${await unit.probe.describe(unit.state)}`;
       const advice = suggestQuickFailover(timeoutMs, canUseQuickFailover(cluster.plan));

@@ -43,6 +43,8 @@ export type Context = {
   readonly onLeave: (notice: InterruptNotice | undefined) => void;
   /** Lets the command go on if its stdout or stderr is a closed pipe, which otherwise aborts `signal`. */
   readonly ignoreClosedPipes?: (() => void) | undefined;
+  /** Ends the waits for an unresponsive daemon or a lock. Call it when the command's timeout has expired. */
+  readonly abandonStalledWaits?: (() => void) | undefined;
   /** Rewords an error before it is reported, if another command runs this one. */
   readonly adaptError?: (error: unknown) => unknown;
 };

@@ -48,6 +48,11 @@ export class InterruptHandler {
     return this.#abortController.signal;
   }
 
+  /** Whether the command has announced something that it must undo if it is interrupted. */
+  get hasCleanup(): boolean {
+    return this.#notice !== undefined;
+  }
+
   readonly setNotice = (notice: InterruptNotice | undefined): void => {
     this.#notice = notice;
   };

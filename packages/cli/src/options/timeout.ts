@@ -1,7 +1,7 @@
 // Applies `--timeout` to a whole command. On timeout the work is aborted, and the error names the
 // slow node and includes the end of its log. Ctrl-C also aborts the work.
 import { reportDisks, storeUnit } from '@corral/cluster';
-import { isCentral } from '@corral/cluster/internal';
+import { isCentral, UnresponsiveDaemonError } from '@corral/cluster/internal';
 import type { Cluster, NodeStatus } from '@corral/cluster';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
@@ -52,11 +52,14 @@ async function runWithDeadline<T>(
     void createTimeoutError(options).then((error) => {
       timeoutError = error;
       deadline.abort(error);
+      context.abandonStalledWaits?.();
     });
   });
   try {
     return await work(AbortSignal.any([context.signal, deadline.signal]));
   } catch (error) {
+    // `timeoutError` describes a cleanup, which an unresponsive daemon has not done.
+    if (error instanceof UnresponsiveDaemonError) throw error;
     throw timeoutError ?? error;
   } finally {
     timer.cancel();

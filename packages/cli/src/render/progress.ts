@@ -13,6 +13,11 @@ const heartbeatMs = 5_000;
 const spinnerFrames = { unicode: ['⠋', '⠙', '⠸', '⠴', '⠦', '⠇'], ascii: ['|', '/', '-', '\\'] };
 const eraseLine = controlCode('\r\u001b[K');
 
+/** On a terminal, the line replaces that of a running step, which is then redrawn below it. */
+export function printNotice(context: Context, text: string): void {
+  printErr(context, `${context.terminal.live ? eraseLine : ''}${text}\n`);
+}
+
 export type ProgressOptions = {
   readonly context: Context;
   readonly clock: Clock;

@@ -17,6 +17,7 @@ export class StatusWatcher {
 
   async read(cluster: Cluster): Promise<StatusView> {
     if (!this.#isSubscribed) await this.#subscribe(cluster);
+    this.#signal.throwIfAborted();
     if (this.#latest === undefined) return loadStatusView(cluster);
     return { ...this.#latest, wallTime: systemClock.wallTime() };
   }

@@ -17,6 +17,8 @@ export type { ProblemReport } from './model/status/problems.js';
 export { hasProblem } from './model/status/status.js';
 export { expandWorkers, roleTargets } from './model/status/targets.js';
 export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
+export { UnresponsiveDaemonError } from './daemon/rpc/daemon-wait.js';
+export { daemonLiveness } from './daemon/rpc/liveness.js';
 export { UnitProbe } from './client/services/unit-probe.js';
 export { saveTestLogs } from './testing/save-logs.js';
 export { exportLogs } from './client/log-export/export-logs.js';

@@ -277,6 +277,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     causes: [
       'Booting a cluster, adding a node, or corral wait took longer than --timeout or the default timeout.',
       'The message describes the state of the cluster at that time. Any log lines below it come from the slow node.',
+      'The cluster daemon is suspended or stuck. The message then names its process.',
     ],
     remedies: [
       'read the log lines below the message',

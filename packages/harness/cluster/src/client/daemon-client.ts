@@ -1,6 +1,15 @@
 // The client for a cluster's daemon. It sends calls, follows the progress of a boot, and waits for
 // the daemon to exit.
-import { hasErrorCode, poll, systemClock } from '@corral/kit';
+import {
+  hasErrorCode,
+  poll,
+  systemClock,
+  identifyProcess,
+  isRunning,
+  signalProcesses,
+} from '@corral/kit';
+import { WaitInterruptedError, processWaits } from '@corral/kit/internal';
+import type { Wait } from '@corral/kit/internal';
 import type { Progress } from '../model/planner/up-options.js';
 import { shutdownTimeoutMs } from '../model/runtime/stop-node.js';
 import type { ClusterProvider } from '../model/runtime/provider.js';
@@ -9,10 +18,18 @@ import { callDaemon } from '../daemon/rpc/call-daemon.js';
 import type { DaemonCallOptions } from '../daemon/rpc/call-daemon.js';
 import type { CallName, DaemonCalls } from '../daemon/rpc/calls.js';
 import { isDaemonListening, foreignListenerError } from '../daemon/rpc/control-socket.js';
+import { createDaemonWait } from '../daemon/rpc/daemon-wait.js';
+import type { DaemonWaitOptions } from '../daemon/rpc/daemon-wait.js';
+import { daemonLiveness, findDaemonPid } from '../daemon/rpc/liveness.js';
 import { joinedEvent } from '../daemon/rpc/shared-boot.js';
 import type { JoinedEvent } from '../daemon/rpc/shared-boot.js';
 import { startDaemon } from '../daemon/start-daemon.js';
 import { createProviderFromState } from '../nodes/choose-runtime.js';
+import { findLeftovers, killLeftovers } from '../nodes/process/leftovers.js';
+
+/** This can be short, because a cluster that is being removed has no data to save. */
+const killAfterMs = 10_000;
+const stallAfterMs = 3_000;
 
 export class DaemonClient {
   readonly #state: ClusterState;
@@ -66,18 +83,50 @@ export class DaemonClient {
     return true;
   }
 
+  /** Kills a daemon that does not respond. The caller must then remove the containers and the directory. */
   async shutDownAndRemove(): Promise<void> {
     if (!(await this.isListening())) return;
+    const wait = {
+      isInterruptible: !this.#state.isTemporary,
+      silenceMsMax: killAfterMs,
+      advice: `it will be killed after ${killAfterMs / 1000} s`,
+    };
     try {
-      await this.call('shutdown', { remove: true, orderly: false });
+      await this.call('shutdown', { remove: true, orderly: false }, { wait }).catch(
+        (error: unknown) => {
+          if (!hasErrorCode(error, 'E_KEEPER_GONE')) throw error;
+        },
+      );
+      await this.waitForExit(wait);
     } catch (error) {
-      if (!hasErrorCode(error, 'E_KEEPER_GONE')) throw error;
+      if (error instanceof WaitInterruptedError || !(await this.killIfUnresponsive())) throw error;
     }
-    await this.waitForExit();
   }
 
-  waitForExit(): Promise<void> {
-    return waitForTeardown('the cluster daemon to exit', async () => !(await this.isListening()));
+  /** Also kills the daemon's process nodes. Returns false if no earlier wait found the daemon unresponsive. */
+  async killIfUnresponsive(): Promise<boolean> {
+    const { dir } = this.#state;
+    if (!daemonLiveness(dir).isUnresponsive) return false;
+    const pid = findDaemonPid(dir);
+    if (pid === undefined && (await this.isListening())) throw foreignListenerError(this.#state);
+    const daemons = pid === undefined ? [] : [identifyProcess(pid)];
+    signalProcesses(daemons, 'SIGKILL');
+    // A node that is still running could write to the directory during its removal.
+    await waitForTeardown('the killed cluster daemon and its processes to exit', () => {
+      if (daemons.some(isRunning)) return false;
+      const leftovers = findLeftovers(dir);
+      killLeftovers(leftovers);
+      return leftovers.length === 0;
+    });
+    return true;
+  }
+
+  waitForExit(options?: DaemonWaitOptions): Promise<void> {
+    return waitForTeardown(
+      'the cluster daemon to exit',
+      async () => !(await this.isListening()),
+      createDaemonWait(this.#state, { goal: 'to exit', ...options }),
+    );
   }
 
   /**
@@ -129,10 +178,7 @@ export async function waitForPendingShutdown(home: string, name: string): Promis
   const state = new ClusterState(home, name);
   if (!(await isDaemonListening(state))) return;
   if (await isShuttingDown(state))
-    await waitForTeardown(
-      'the cluster daemon to exit',
-      async () => !(await isDaemonListening(state)),
-    );
+    await new DaemonClient(state).waitForExit({ isInterruptible: true });
 }
 
 /**
@@ -153,16 +199,28 @@ export async function waitForPreviousDaemon(state: ClusterState): Promise<void> 
   });
 }
 
+/** Describes a wait that does not depend on the daemon's responses. */
+export function createWait(subject: string, failsWhen: 'never' | 'ending'): Wait {
+  return {
+    isInterruptible: true,
+    findStall: (elapsedMs) => (elapsedMs < stallAfterMs ? undefined : { subject, failsWhen }),
+  };
+}
+
 /** The timeout is long, because a graceful shutdown waits for the stop timeouts of all units. */
 export async function waitForTeardown(
   description: string,
-  isDone: () => Promise<boolean>,
+  isDone: () => boolean | Promise<boolean>,
+  wait = createWait(description, 'never'),
 ): Promise<void> {
-  await poll(async () => ((await isDone()) ? true : undefined), {
-    clock: systemClock,
-    what: description,
-    timeoutMs: shutdownTimeoutMs,
-    intervalMs: 5,
-    intervalMaxMs: 20,
-  });
+  await processWaits.track(wait, (signal) =>
+    poll(async () => ((await isDone()) ? true : undefined), {
+      clock: systemClock,
+      what: description,
+      timeoutMs: shutdownTimeoutMs,
+      intervalMs: 5,
+      intervalMaxMs: 20,
+      signal,
+    }),
+  );
 }

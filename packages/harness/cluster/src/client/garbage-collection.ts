@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { findEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { errorMessage, isAlive, isRunning, RunProcesses, tryOrUndefined } from '@corral/kit';
-import { listMountsWithin, removeTree } from '@corral/kit/internal';
+import { listMountsWithin, removeTree, WaitInterruptedError } from '@corral/kit/internal';
 import type { ProcessIdentity } from '@corral/kit';
 import { listAbandonedTempDirs, removeTempDir } from '@corral/kit/temporary';
 import { clusterFilter, toClusterKey } from '../nodes/docker/engine/labels.js';
@@ -16,6 +16,7 @@ import type { ClusterKey } from '../nodes/docker/engine/labels.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';
 import { isDaemonListening } from '../daemon/rpc/control-socket.js';
+import { rethrowAbandonedWait } from '../daemon/rpc/daemon-wait.js';
 import { findLeftovers, findProcessesByTmpDir, killLeftovers } from '../nodes/process/leftovers.js';
 import {
   ClusterState,
@@ -71,12 +72,14 @@ export async function collectGarbage(
         managedDirs.add(state.dir);
         // The call fails if an unrelated program is listening on this cluster's socket. Ignore that,
         // so that the other clusters are still cleaned up.
-        if (isAbandoned || (await isShuttingDown(state).catch(() => false))) rollingBack.push(name);
+        if (isAbandoned || (await isShuttingDown(state).catch(rethrowAbandonedWait)))
+          rollingBack.push(name);
       } else if (isAbandoned) {
         disposable.push(state);
         abandonedRuns.push(RunProcesses.ownedBy(owner));
       } else if (!wasBooted(state) && !isAlive(state.creatorPid)) disposable.push(state);
     } catch (error) {
+      if (error instanceof WaitInterruptedError) throw error;
       // The cluster may be in use, so its processes are spared too.
       managedDirs.add(state.dir);
       skipped.push({ path: state.dir, reason: errorMessage(error) });

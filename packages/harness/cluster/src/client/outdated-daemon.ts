@@ -2,13 +2,14 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { daemonLock, readProcessArgs, systemErrorCode, tryOrUndefined } from '@corral/kit';
+import { daemonLock, systemErrorCode, tryOrUndefined } from '@corral/kit';
 import { mayBeListening } from '@corral/kit/internal';
 import { callDaemon } from '../daemon/rpc/call-daemon.js';
-import { isDaemonListening } from '../daemon/rpc/control-socket.js';
+import { rethrowAbandonedWait } from '../daemon/rpc/daemon-wait.js';
+import { findDaemonPid } from '../daemon/rpc/liveness.js';
 import { isOutdatedSecret } from '../daemon/rpc/revision.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
-import { isShuttingDown, waitForTeardown } from './daemon-client.js';
+import { DaemonClient, createWait, isShuttingDown, waitForTeardown } from './daemon-client.js';
 
 type ReplacementSteps = {
   /** Runs before anything is changed, and may throw to keep the outdated daemon. */
@@ -33,13 +34,10 @@ export async function replaceOutdatedDaemon(
     // Containers outlive the daemon, and its successor would not know which ones a fault has killed
     // or paused. A node that cannot be healed must not prevent the replacement.
     if (state.readPlan().runtime === 'docker')
-      await callDaemon(state, 'heal', {}).catch(() => undefined);
+      await callDaemon(state, 'heal', {}).catch(rethrowAbandonedWait);
     // On SIGTERM, every release stops process nodes gracefully and leaves containers running.
     process.kill(pid, 'SIGTERM');
-    await waitForTeardown(
-      'the outdated cluster daemon to exit',
-      async () => !(await isDaemonListening(state)),
-    );
+    await new DaemonClient(state).waitForExit();
     await startSuccessor();
   });
 }
@@ -66,7 +64,7 @@ export async function holdReplacementLock(
   const lock = daemonLock(join(state.dir, 'replacement'));
   const server = createServer((socket) => socket.destroy());
   let held: { release(): void } | undefined;
-  await waitForTeardown('another command to replace the cluster daemon or its nodes', async () => {
+  const tryAcquire = async (): Promise<boolean> => {
     try {
       held = lock.acquire();
       await once(server.listen({ path: lock.socketPath }), 'listening');
@@ -75,7 +73,9 @@ export async function holdReplacementLock(
       if (systemErrorCode(error) === 'EADDRINUSE') return false;
       throw error;
     }
-  });
+  };
+  const subject = 'another command to replace the cluster daemon or its nodes';
+  await waitForTeardown(subject, tryAcquire, createWait(subject, 'ending'));
   try {
     await work();
   } finally {
@@ -92,15 +92,9 @@ export function hasOutdatedSecret(state: ClusterState): boolean {
 async function findOutdatedDaemon(state: ClusterState): Promise<number | undefined> {
   if (!hasOutdatedSecret(state)) return undefined;
   // Read the secret again after this call, because a starting daemon listens before it writes its
-  // own. A daemon that cannot respond is replaced too.
-  const isLeaving = await isShuttingDown(state).catch(() => false);
+  // own. A daemon that fails the call is replaced too. A suspended one is not, because it would act
+  // on SIGTERM only later, when no command is left to start its successor.
+  const isLeaving = await isShuttingDown(state).catch(rethrowAbandonedWait);
   if (isLeaving || !hasOutdatedSecret(state)) return undefined;
-  const lock = daemonLock(state.dir);
-  // Only a lock directory names its holder. On Linux, the holder is the socket's listener.
-  let pid = lock.findUnreachableHolder();
-  const listener = lock.verifyListener((candidate) => {
-    pid = candidate;
-    return readProcessArgs(candidate)?.[2] === state.dir;
-  });
-  return listener === undefined ? undefined : pid;
+  return findDaemonPid(state.dir);
 }

@@ -3,6 +3,8 @@
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { ClusterError, poll, systemClock, tryOrUndefined } from '@corral/kit';
+import { processWaits } from '@corral/kit/internal';
+import type { Wait } from '@corral/kit/internal';
 import { findInstallation, requirePrograms } from '../model/installation/installation.js';
 import { readBuildTime } from '../model/installation/store-code.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
@@ -15,6 +17,8 @@ import { isDaemonListening } from './rpc/control-socket.js';
  * running without a daemon.
  */
 type DaemonMode = 'up' | 'start' | 'adopt';
+
+const stallAfterMs = 15_000;
 
 /**
  * Resolves when a daemon is listening for the cluster. Throws ClusterError E_INSTALLATION, or
@@ -38,20 +42,29 @@ export async function startDaemon(state: ClusterState, mode: DaemonMode): Promis
     const reason = readExitReason(state, child.pid) ?? state.lastDaemonLogLines(3).join('\n');
     exitMessage = `the cluster daemon exited with ${code ?? 'a signal'}: ${reason}`;
   });
-  await poll(
-    async () => {
-      // Any listening daemon will do, including one that a concurrent command started.
-      if (await isDaemonListening(state)) return true;
-      if (exitMessage !== undefined) throw new ClusterError('E_FAILED', exitMessage);
-      return undefined;
-    },
-    {
-      clock: systemClock,
-      what: 'the cluster daemon to start',
-      timeoutMs: bootTimeoutMs,
-      intervalMs: 5,
-      intervalMaxMs: 8,
-    },
-  );
   child.unref();
+  const subject = `the cluster daemon of "${state.name}" to start`;
+  const wait: Wait = {
+    isInterruptible: mode === 'adopt',
+    findStall: (elapsedMs) =>
+      elapsedMs < stallAfterMs ? undefined : { subject, failsWhen: 'ending' },
+  };
+  await processWaits.track(wait, (signal) =>
+    poll(
+      async () => {
+        // Any listening daemon will do, including one that a concurrent command started.
+        if (await isDaemonListening(state)) return true;
+        if (exitMessage !== undefined) throw new ClusterError('E_FAILED', exitMessage);
+        return undefined;
+      },
+      {
+        clock: systemClock,
+        what: 'the cluster daemon to start',
+        timeoutMs: bootTimeoutMs,
+        intervalMs: 5,
+        intervalMaxMs: 8,
+        signal,
+      },
+    ),
+  );
 }

@@ -1,25 +1,50 @@
 // The client side of the daemon's RPC calls, with typed parameters and results.
+import { processWaits } from '@corral/kit/internal';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import type { CallName, DaemonCalls } from './calls.js';
 import { sendControlCall } from './control-socket.js';
+import { createDaemonWait } from './daemon-wait.js';
+import type { DaemonWaitOptions } from './daemon-wait.js';
+
+/** The interruptible calls either change nothing, or are completed without their caller. */
+const waitOptionsByCall: Partial<Record<CallName, DaemonWaitOptions>> = {
+  status: { isInterruptible: true, goal: 'to report the status of the nodes' },
+  faults: { isInterruptible: true, goal: 'to list the faults' },
+  events: { isInterruptible: true, goal: 'to list the events' },
+  undoing: { isInterruptible: true },
+  act: { isInterruptible: true },
+  removeNode: { isInterruptible: true },
+  shutdown: { isInterruptible: true },
+  checkFault: { goal: 'to check the fault' },
+  heal: { goal: 'to heal faults' },
+  idle: { goal: 'to finish the change in progress' },
+  // A subscription goes on when the daemon resumes.
+  watch: { silenceMsMax: Infinity },
+};
 
 export type DaemonCallOptions<C extends CallName> = {
   readonly onEvent?: ((event: DaemonCalls[C]['event']) => void) | undefined;
   /** Aborting tells the daemon that the caller has gone away. */
   readonly signal?: AbortSignal | undefined;
+  readonly wait?: DaemonWaitOptions;
 };
 
-/** Rethrows the daemon's errors. Throws ClusterError E_KEEPER_GONE if no daemon is running. */
+/**
+ * Rethrows the daemon's errors. Throws ClusterError E_KEEPER_GONE if no daemon is running, and
+ * `UnresponsiveDaemonError` if it has stopped responding.
+ */
 export async function callDaemon<C extends CallName>(
   state: ClusterState,
   call: C,
   params: DaemonCalls[C]['words'],
-  { onEvent, signal }: DaemonCallOptions<C> = {},
+  { onEvent, signal, wait = waitOptionsByCall[call] ?? {} }: DaemonCallOptions<C> = {},
 ): Promise<DaemonCalls[C]['answer']> {
-  const result = await sendControlCall(state, call, params, {
-    onEvent: (event) => onEvent?.(event as DaemonCalls[C]['event']),
-    signal,
-  });
+  const result = await processWaits.track(createDaemonWait(state, wait), (waitSignal) =>
+    sendControlCall(state, call, params, {
+      onEvent: (event) => onEvent?.(event as DaemonCalls[C]['event']),
+      signal: signal === undefined ? waitSignal : AbortSignal.any([signal, waitSignal]),
+    }),
+  );
   // The daemon sends an undefined result as JSON `null`, so convert it back.
   return (result ?? undefined) as DaemonCalls[C]['answer'];
 }

@@ -20,6 +20,7 @@ import {
 import { isOutOfDescriptors, mayBeListening, attachSuggestions } from '@corral/kit/internal';
 import type { Call, CallHandler, CallServer, ClusterErrorCode } from '@corral/kit';
 import type { ClusterState } from '../../model/state/cluster-state.js';
+import { probeDaemon } from './liveness.js';
 import { createSecret } from './revision.js';
 
 /** A healthy daemon authenticates itself well within this time, even on a busy host. */
@@ -102,6 +103,9 @@ export async function sendControlCall(
     // If nothing listens any more, the daemon exited before it could authenticate itself.
     if (daemonSocket === undefined)
       throw (await isDaemonListening(state)) ? foreignListenerError(state) : daemonGoneError(state);
+    // A suspended daemon would carry out a queued call when it resumes, even if the caller has
+    // given up long before.
+    await probeDaemon(state.dir, options.signal);
     const prepareForVerifiedDaemon = (): Call => {
       // Check again after connecting. If the listening socket is still the same, the connection
       // leads to the verified daemon.
@@ -145,6 +149,11 @@ async function sendWhenReachable(
     try {
       return await sendCall(lock.socketPath, prepare, options);
     } catch (error) {
+      if (systemErrorCode(error) === 'EAGAIN') {
+        // The backlog is full, because the daemon accepts no connections at the moment.
+        await systemClock.sleep(reconnectIntervalMs);
+        continue;
+      }
       const isRefused = ['ECONNREFUSED', 'ENOENT'].includes(systemErrorCode(error) ?? '');
       const pid = isRefused ? lock.findUnreachableHolder() : undefined;
       if (pid === undefined) throw error;
