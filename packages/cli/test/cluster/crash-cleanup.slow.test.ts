@@ -273,6 +273,51 @@ describe('a running cluster', () => {
     expect((await corral('status')).stdout).toMatch(/^HEALTHY/);
   });
 
+  it('is shown as UNKNOWN by `corral status -w` while its daemon is suspended', async () => {
+    await ensureUp();
+    const daemonPid = findDaemonPid(home);
+    onTestFinished(() => void process.kill(daemonPid, 'SIGCONT'));
+    let hasResumed = false;
+
+    const { stdout } = await runAsSubprocess(['status', '-w'], {
+      home,
+      onOutput: (text, kill) => {
+        if (text.includes('UNKNOWN')) hasResumed = process.kill(daemonPid, 'SIGCONT');
+        else if (text.includes('HEALTHY') && hasResumed) kill('SIGINT');
+        else if (text.includes('HEALTHY')) process.kill(daemonPid, 'SIGSTOP');
+      },
+    });
+
+    expect(stdout).toMatch(/^HEALTHY.*^UNKNOWN.*^HEALTHY/ms);
+  });
+
+  it('lets commands end, and can be removed, while its daemon is suspended', async () => {
+    await ensureUp();
+    const daemonPid = findDaemonPid(home);
+    process.kill(daemonPid, 'SIGSTOP');
+    const notice = `waiting for the cluster daemon of "default" (process ${daemonPid}), which does not respond;`;
+    const interrupt = (signal: NodeJS.Signals, ...args: readonly string[]): Promise<RunResult> =>
+      runAsSubprocess(args, {
+        home,
+        onOutput: (text, kill) => {
+          if (text.includes(notice)) kill(signal);
+        },
+      });
+
+    const results = await Promise.all([
+      interrupt('SIGTERM', 'status', '-o', 'json'),
+      interrupt('SIGINT', 'start'),
+      runAsSubprocess(['wait', '--timeout', '1s'], { home }),
+    ]);
+    const removal = await corral('down');
+
+    expect(results).toMatchObject([null, 130, 6].map((code) => ({ code, stdout: '' })));
+    expect(removal.code, removal.stderr).toBe(0);
+    expect(existsSync(join(home, 'clusters', 'default'))).toBe(false);
+    await waitForAllExited(home);
+    await waitForSleepers(0);
+  });
+
   it('stops all its processes when the daemon is killed, and restarts with its data', async () => {
     await ensureUp();
     await corral('etcdctl', 'set', '/kept', 'yes');

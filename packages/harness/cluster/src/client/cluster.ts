@@ -58,7 +58,7 @@ import {
 import { explainFullDisk } from '../model/status/disk-check.js';
 import { readMembership } from '../model/status/membership-file.js';
 import { withMembership, withoutRemovedNodes } from '../model/status/membership.js';
-import { DaemonClient, waitForTeardown } from './daemon-client.js';
+import { DaemonClient } from './daemon-client.js';
 import { LazyFaultProxy } from './fault-proxy.js';
 import type { PendingRequestFault, RequestFaultKind } from './fault-proxy.js';
 import { fetchMetrics, moveLeader, sumMetric } from './member-requests.js';
@@ -579,8 +579,9 @@ export class Cluster extends FaultShorthands {
       return await withNodeTimeout(this, 'add a node', call);
     } catch (error) {
       if (signal?.aborted === true) {
-        await waitForTeardown('the new node to be removed', () =>
-          Promise.resolve(this.plan.nodes.length <= nodeCountBefore),
+        await this.#daemon.waitUntil(
+          'to remove the new node',
+          () => this.plan.nodes.length <= nodeCountBefore,
         );
       }
       throw error;

@@ -1,6 +1,7 @@
 // The client for a cluster's daemon. It sends calls, follows the progress of a boot, and waits for
 // the daemon to exit.
 import {
+  ClusterError,
   hasErrorCode,
   poll,
   systemClock,
@@ -18,7 +19,7 @@ import { callDaemon } from '../daemon/rpc/call-daemon.js';
 import type { DaemonCallOptions } from '../daemon/rpc/call-daemon.js';
 import type { CallName, DaemonCalls } from '../daemon/rpc/calls.js';
 import { isDaemonListening, foreignListenerError } from '../daemon/rpc/control-socket.js';
-import { createDaemonWait } from '../daemon/rpc/daemon-wait.js';
+import { UnresponsiveDaemonError, createDaemonWait } from '../daemon/rpc/daemon-wait.js';
 import type { DaemonWaitOptions } from '../daemon/rpc/daemon-wait.js';
 import { daemonLiveness, findDaemonPid } from '../daemon/rpc/liveness.js';
 import { joinedEvent } from '../daemon/rpc/shared-boot.js';
@@ -99,12 +100,12 @@ export class DaemonClient {
       );
       await this.waitForExit(wait);
     } catch (error) {
-      if (error instanceof WaitInterruptedError || !(await this.killIfUnresponsive())) throw error;
+      if (error instanceof WaitInterruptedError || !(await this.#killIfUnresponsive())) throw error;
     }
   }
 
   /** Also kills the daemon's process nodes. Returns false if no earlier wait found the daemon unresponsive. */
-  async killIfUnresponsive(): Promise<boolean> {
+  async #killIfUnresponsive(): Promise<boolean> {
     const { dir } = this.#state;
     if (!daemonLiveness(dir).isUnresponsive) return false;
     const pid = findDaemonPid(dir);
@@ -122,11 +123,17 @@ export class DaemonClient {
   }
 
   waitForExit(options?: DaemonWaitOptions): Promise<void> {
-    return waitForTeardown(
-      'the cluster daemon to exit',
-      async () => !(await this.isListening()),
-      createDaemonWait(this.#state, { goal: 'to exit', ...options }),
-    );
+    return this.waitUntil('to exit', async () => !(await this.isListening()), options);
+  }
+
+  /** Waits for an effect of the daemon's work, for as long as the daemon responds. */
+  waitUntil(
+    goal: string,
+    isDone: () => boolean | Promise<boolean>,
+    options?: DaemonWaitOptions,
+  ): Promise<void> {
+    const wait = createDaemonWait(this.#state, { goal, ...options });
+    return waitForTeardown(`the cluster daemon ${goal}`, isDone, wait);
   }
 
   /**
@@ -151,8 +158,27 @@ export class DaemonClient {
       await this.call('boot', { keep }, { onEvent, signal });
     } catch (error) {
       // If this call started the boot, aborting makes the daemon roll it back and exit. Wait for that.
-      if (signal?.aborted === true && boot.wasStartedByUs) await this.waitForExit();
+      const isAbandoned = signal?.aborted === true || error instanceof UnresponsiveDaemonError;
+      if (isAbandoned && boot.wasStartedByUs) {
+        await this.#waitForRollback(keep);
+        // The remedies of this error would name a daemon and a cluster that are gone.
+        if (error instanceof UnresponsiveDaemonError)
+          throw new ClusterError(
+            'E_TIMEOUT',
+            'the boot was rolled back, because the cluster daemon stopped responding',
+          );
+      }
       throw error;
+    }
+  }
+
+  async #waitForRollback(keep: boolean): Promise<void> {
+    try {
+      await this.waitForExit();
+    } catch (error) {
+      if (keep || !(await this.#killIfUnresponsive())) throw error;
+      await this.#provider().sweep(this.#state, { remove: true });
+      this.#state.remove();
     }
   }
 }
