@@ -1,7 +1,6 @@
 // Corrects the error of a program that could not be started. If PATH has a directory that the user
 // cannot search, as it often does after `su`, the system reports a missing program as EACCES.
-import { existsSync } from 'node:fs';
-import { delimiter, resolve } from 'node:path';
+import { spawnSync } from 'node:child_process';
 import { systemErrorCode } from '../errors/errors.js';
 
 /** The options with which the program was spawned. */
@@ -10,17 +9,19 @@ type SpawnOptions = {
   readonly cwd?: string | undefined;
 };
 
+/** Exits with 127 unless a directory on PATH has a file named $0, whether executable or not. */
+const searchScript =
+  'set -f; IFS=:; for dir in $PATH; do [ -e "${dir:-.}/$0" ] && exit 0; done; exit 127';
+
 /** Returns an ENOENT error if no accessible directory on PATH has the program, and otherwise `error`. */
-export function normalizeSpawnError(
-  error: Error,
-  { env = process.env, cwd = '.' }: SpawnOptions = {},
-): Error {
+export function normalizeSpawnError(error: Error, { env, cwd }: SpawnOptions = {}): Error {
   const program = 'path' in error ? error.path : undefined;
   if (systemErrorCode(error) !== 'EACCES' || typeof program !== 'string') return error;
-  // A working directory that cannot be entered also gives EACCES.
-  if (program.includes('/') || (cwd !== '.' && !existsSync(`${cwd}/.`))) return error;
-  const dirs = (env['PATH'] ?? '/usr/bin:/bin').split(delimiter);
-  if (dirs.some((dir) => existsSync(resolve(cwd, dir, program)))) return error;
+  if (program.includes('/')) return error;
+  // A child inherits the same PATH as the program did. It also fails to start if the EACCES came
+  // from the working directory.
+  const search = spawnSync('/bin/sh', ['-c', searchScript, program], { env, cwd, stdio: 'ignore' });
+  if (search.status !== 127) return error;
   const missingError = new Error(`spawn ${program} ENOENT`, { cause: error });
   return Object.assign(missingError, { code: 'ENOENT', path: program });
 }
