@@ -3,6 +3,7 @@
 import type Docker from 'dockerode';
 import { connectEngine, engineErrorMessage } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
+import { clusterNetwork } from '../model/plan/addresses.js';
 import { engineVariables, hasIsolatedNetwork } from '../model/plan/cluster-plan.js';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import { nameFlag } from '../model/status/missing-nodes.js';
@@ -134,7 +135,8 @@ async function reconnect(plan: ClusterPlan, container: JoinedContainer): Promise
   const network = docker.getNetwork(networkName);
   // A stopped container still refers to the removed network, and could not start.
   await network.disconnect({ Container: name, Force: true }).catch(() => undefined);
-  const keepsAddress = address !== undefined && plan.number === container.plan.number;
+  const keepsAddress =
+    address !== undefined && clusterNetwork(plan).subnet === clusterNetwork(container.plan).subnet;
   await network.connect({
     Container: name,
     EndpointConfig: {

@@ -75,6 +75,8 @@ export async function resolveSpec(inputs: SpecInputs): Promise<ResolvedSpec> {
       kept: roles.filter((role) => sources.get(`cloud-config ${role}`) === 'cluster'),
     }),
     ...(file && { clusterFile: file.path }),
+    ...(file?.isConfined === true &&
+      sources.get('subnet') === 'file' && { isSubnetConfined: true }),
   };
   return { spec, file, sources, runtimeReason };
 }
@@ -119,6 +121,8 @@ export function selectRuntime({
     return { runtime: 'docker', why: `--preset ${preset} requires containers` };
   if (loadImage.length > 0) return { runtime: 'docker', why: '--load-image requires containers' };
   if (disk.length > 0) return { runtime: 'docker', why: '--disk requires containers' };
+  if (request.subnet !== undefined && existing?.runtime !== 'docker')
+    return { runtime: 'docker', why: '--subnet requires containers' };
   if (existing !== undefined) return { runtime: existing.runtime, why: '' };
   if (caller === 'up' || caller === 'check' || (caller === 'run' && runtime === 'auto'))
     return undefined;

@@ -11,7 +11,12 @@ export type FileValue = { readonly text: string; readonly offset: number };
 export type FileValues = Readonly<Partial<Record<string, readonly FileValue[]>>>;
 
 /** `path` and the paths in `values` are absolute. */
-export type ClusterFile = FileSource & { readonly path: string; readonly values: FileValues };
+export type ClusterFile = FileSource & {
+  readonly path: string;
+  readonly values: FileValues;
+  /** Whether Corral found the file by itself, so that the user may not have read it. */
+  readonly isConfined?: boolean;
+};
 
 export function listValues({ values }: ClusterFile, key: string): readonly string[] | undefined {
   return values[key]?.map(({ text }) => text);

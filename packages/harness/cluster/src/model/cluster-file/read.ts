@@ -13,6 +13,7 @@ import { isCloudConfigTarget } from '../plan/node-slots.js';
 import { expandHome, formatRule, parseMountRule } from '../plan/rule-syntax.js';
 import { splitEntry } from '../plan/option-types.js';
 import { namePattern } from '../plan/options.js';
+import { isPrivate, parseSubnetOption } from '../plan/subnet-option.js';
 import { checkValue } from '../planner/check-spec.js';
 import { toFlagEntries } from '../store-settings/requested-settings.js';
 import { locateError } from './cluster-file.js';
@@ -81,7 +82,12 @@ async function loadFile(source: FileSource, origin: Origin): Promise<ClusterFile
     });
     if (resolved !== undefined) values[key] = resolved;
   }
-  return { ...source, path: join(origin.dir, basename(source.file)), values };
+  return {
+    ...source,
+    path: join(origin.dir, basename(source.file)),
+    values,
+    isConfined: origin.isConfined,
+  };
 }
 
 /** Checks only what the planner cannot. `explainSource` locates the planner's errors. */
@@ -89,6 +95,8 @@ function resolveValue(key: string, text: string, origin: Origin): string {
   if (key === 'mount') return resolveMount(text, origin);
   if (key === 'cloud-config') return resolveCloudConfig(text, origin);
   if (key === 'set') return resolveSetting(text, origin);
+  if (key === 'subnet' && origin.isConfined && !isPrivate(parseSubnetOption(text)))
+    throw confinementError(`the subnet ${text} takes addresses outside the private ranges`);
   if (key === 'port') checkValue('ports', text);
   if (key !== 'name' || namePattern.test(text)) return text;
   throw new ClusterError('E_CONFIG', `"${text}" is not a valid cluster name`, {

@@ -1,11 +1,16 @@
 // Computes node addresses. A cluster has a number C from 2 to 250, and each node a number D from 1
-// to 240. Process nodes use 127.C.0.D. A Docker cluster uses the network 10.x.y.0/23 and reserves
+// to 240. Process nodes use 127.C.0.D. A Docker cluster has a /23 subnet and reserves
 // its lower half for nodes, so that no other container can take a stopped node's address.
-import type { RuntimeKind } from './cluster-plan.js';
+import type { ClusterPlan, RuntimeKind } from './cluster-plan.js';
 
-export function nodeAddress(runtime: RuntimeKind, cluster: number, node: number): string {
+export function nodeAddress(
+  runtime: RuntimeKind,
+  cluster: number,
+  node: number,
+  subnet?: string,
+): string {
   return runtime === 'docker'
-    ? `${clusterNetwork(cluster).prefix}.${node}`
+    ? `${clusterNetwork({ number: cluster, subnet }).prefix}.${node}`
     : `127.${cluster}.0.${node}`;
 }
 
@@ -58,15 +63,16 @@ export type ClusterNetwork = {
   readonly discovery: string;
 };
 
-/** Avoids 172.16/12 and 192.168/16 (RFC 1918), which Docker and home networks commonly use. */
-export function clusterNetwork(cluster: number): ClusterNetwork {
-  const high = 212 + (cluster >> 7);
-  const low = (cluster & 127) * 2;
-  const prefix = `10.${high}.${low}`;
-  const upper = `10.${high}.${low + 1}`;
+export function clusterNetwork({
+  number,
+  subnet = defaultSubnet(number),
+}: Pick<ClusterPlan, 'number' | 'subnet'>): ClusterNetwork {
+  const [first, second, third] = subnet.split('.');
+  const prefix = `${first}.${second}.${third}`;
+  const upper = `${first}.${second}.${Number(third) + 1}`;
   return {
     prefix,
-    subnet: `${prefix}.0/23`,
+    subnet,
     engineRange: `${upper}.0/24`,
     clientBlocks: ['0/25', '128/26', '192/27', '224/28', '240/29', '248/30', '252/31'].map(
       (block) => `${upper}.${block}`,
@@ -74,4 +80,12 @@ export function clusterNetwork(cluster: number): ClusterNetwork {
     gateway: `${upper}.254`,
     discovery: `${prefix}.250`,
   };
+}
+
+/**
+ * Avoids 172.16/12 and 192.168/16, which Docker and home networks commonly use. The formula must not
+ * change, because the plans of earlier releases store only the number.
+ */
+function defaultSubnet(cluster: number): string {
+  return `10.${212 + (cluster >> 7)}.${(cluster & 127) * 2}.0/23`;
 }

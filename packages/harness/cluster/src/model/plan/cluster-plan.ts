@@ -30,6 +30,13 @@ export type ClusterSpec = {
    * temporary cluster without cloud-configs. See bare-ports.ts.
    */
   readonly isBare?: boolean | undefined;
+  /**
+   * The IPv4 range of container nodes, such as `172.29.0.0/23`. From a wider range, the cluster takes
+   * a free /23. Defaults to a private range that the host does not use.
+   */
+  readonly subnet?: string | undefined;
+  /** Rejects a `subnet` that overlaps a network of the host. Set if it comes from a file that the user did not name. */
+  readonly isSubnetConfined?: boolean | undefined;
   readonly central: number;
   readonly workers: number;
   /**
@@ -179,8 +186,12 @@ export type ClusterPlan = {
   readonly schema: 1;
   readonly name: string;
   readonly runtime: RuntimeKind;
-  /** The number that determines the cluster's address range. See `nodeAddress`. */
+  /** The number that determines the cluster's default address range. See `nodeAddress`. */
   readonly number: number;
+  /** The /23 of a container cluster. Absent in plans from older versions, so read it with `clusterNetwork`. */
+  readonly subnet?: string | undefined;
+  /** The range that `--subnet` named, which contains `subnet`. */
+  readonly requestedSubnet?: string;
   /** The first port of the cluster's block of ports. Present only in a bare cluster. */
   readonly portBlock?: number;
   readonly discoveryPort: number;

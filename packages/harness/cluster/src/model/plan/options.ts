@@ -23,6 +23,7 @@ export type SpecRequest = Partial<Omit<ClusterSpec, 'runtime'>> & {
 /** Every other field of a spec needs an entry in the table. */
 type FieldWithoutOption =
   | 'isBare'
+  | 'isSubnetConfined'
   | 'kept'
   | 'devCodeDir'
   | 'clusterFile'
@@ -140,6 +141,18 @@ export const clusterOptions: {
       check: 'runtime of a fresh cluster',
     },
     key: { description: 'Whether nodes are processes or containers.', example: 'docker' },
+  },
+  subnet: {
+    flag: 'subnet',
+    ...text('cidr'),
+    help: {
+      up: 'the IPv4 range of container nodes, such as 172.29.0.0/23. From a wider range, the cluster takes a free /23 (default: a private range that the host does not use)',
+      run: 'the IPv4 range of container nodes, as for corral up',
+    },
+    key: {
+      description: 'The IPv4 range of container nodes: a /23, or a wider range to take one from.',
+      example: '172.29.0.0/16',
+    },
   },
   central: {
     flag: 'central',

@@ -26,6 +26,7 @@ import { formatOptions } from '../plan/option-texts.js';
 import { clusterOptions, namePattern, optionList } from '../plan/options.js';
 import type { OptionField } from '../plan/options.js';
 import { optionError } from '../plan/option-error.js';
+import { parseSubnetOption } from '../plan/subnet-option.js';
 
 /** Throws ClusterError E_CONFIG if the spec is invalid. */
 export function checkSpec(spec: ClusterSpec, existing?: ClusterPlan): void {
@@ -39,6 +40,7 @@ export function checkSpec(spec: ClusterSpec, existing?: ClusterPlan): void {
   const texts = formatOptions(spec);
   for (const option of optionList)
     for (const text of texts[option.flag] ?? []) checkValue(option.field, text);
+  if (spec.subnet !== undefined) parseSubnetOption(spec.subnet);
   if (spec.isBare === true) checkBareSize(spec);
   const repeatedPort = ports.find((port, i) => ports.indexOf(port) !== i);
   if (repeatedPort !== undefined) throw optionError('ports', repeatedPort, 'specified twice');
@@ -125,6 +127,7 @@ export function checkCanAddNode(plan: ClusterPlan, role: Role, ownFile?: CloudCo
     name: 'OTHER-NAME',
     ports: undefined,
     publish: undefined,
+    subnet: undefined,
     clusterFile: undefined,
     cloudConfigs: {},
     preset: largerPreset,

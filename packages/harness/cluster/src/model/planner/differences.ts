@@ -42,6 +42,8 @@ import type {
 import { formatOptions, omitEqualOptions, toArguments } from '../plan/option-texts.js';
 import { optionList } from '../plan/options.js';
 import type { OptionField } from '../plan/options.js';
+import { clusterNetwork } from '../plan/addresses.js';
+import { isWithin, parseSubnetOption } from '../plan/subnet-option.js';
 
 type Difference = { readonly text: string; readonly remedy?: Remedy };
 
@@ -55,6 +57,7 @@ const fieldsWithComparison: readonly OptionField[] = [
   'ports',
   'outsideEtcd',
   'set',
+  'subnet',
 ];
 
 /** For a stopped cluster, omits differences that the next start would apply, such as a new cloud-config. */
@@ -69,7 +72,7 @@ export function listDifferences(
 }
 
 function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readonly Difference[] {
-  const diffs = [...compareFixedOptions(spec, plan)];
+  const diffs = [...compareFixedOptions(spec, plan), ...compareSubnet(spec, plan)];
   if (requestsDifferentData(spec, plan)) {
     diffs.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
   }
@@ -140,6 +143,14 @@ function compareFixedOptions(spec: ClusterSpec, plan: ClusterPlan): readonly Dif
     .map(({ flag }) => ({
       text: `${flag}: ${current[flag]?.join(' ') ?? 'none'} -> ${changed[flag]?.join(' ')}`,
     }));
+}
+
+function compareSubnet({ subnet }: ClusterSpec, plan: ClusterPlan): readonly Difference[] {
+  if (subnet === undefined || plan.runtime !== 'docker') return [];
+  const current = clusterNetwork(plan).subnet;
+  return isWithin(parseSubnetOption(current), parseSubnetOption(subnet))
+    ? []
+    : [{ text: `subnet: ${current} -> ${subnet}` }];
 }
 
 function requestsDifferentData({ from }: ClusterSpec, { data }: ClusterPlan): boolean {
@@ -351,6 +362,8 @@ export function clusterExistsError(
     { ...spec, set: { ...requestedSettings(plan), ...spec.set } },
     plan,
   );
+  // The existing cluster may fill its range.
+  const secondSubnet = compareSubnet(spec, plan).length > 0 ? spec.subnet : undefined;
   const remedies = [
     ...new Set(diffs.flatMap(({ remedy }) => (remedy === undefined ? [] : [remedy]))),
   ];
@@ -374,7 +387,7 @@ export function clusterExistsError(
             ? ([`corral reset -n ${name}  # resets it to its initial state`] as const)
             : ([`corral start ${name}  # starts it unchanged`] as const)),
         suggestRecreate(newSpec),
-        `${formatUpCommand({ ...newSpec, name: 'OTHER-NAME', ports: undefined, publish: undefined, clusterFile: undefined })}  # boots a second cluster`,
+        `${formatUpCommand({ ...newSpec, name: 'OTHER-NAME', ports: undefined, publish: undefined, subnet: secondSubnet, clusterFile: undefined })}  # boots a second cluster`,
       ],
     },
   );

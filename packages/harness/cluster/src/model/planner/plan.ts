@@ -45,7 +45,7 @@ import { validateSettings } from '../store-settings/check-settings.js';
 
 type SharedSettings = Pick<
   ClusterPlan,
-  'runtime' | 'number' | 'portBlock' | 'discoveryPort' | 'token'
+  'runtime' | 'number' | 'subnet' | 'portBlock' | 'discoveryPort' | 'token'
 >;
 
 /** Has no side effects. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
@@ -53,6 +53,7 @@ export function makePlan(
   spec: ClusterSpec,
   allocation: {
     readonly number: number;
+    readonly subnet?: string;
     readonly portBlock?: number;
     readonly discoveryPort: number;
     readonly token: string;
@@ -70,6 +71,10 @@ export function makePlan(
     });
   }
   const { runtime = 'process', outsideEtcd = 'redirect' } = spec;
+  if (runtime === 'process' && spec.subnet !== undefined)
+    warnings.push({
+      text: `the subnet ${spec.subnet} is ignored, because process nodes use loopback addresses`,
+    });
   const shared = { ...allocation, runtime };
   const members = Array.from({ length: spec.central }, (_, i) =>
     planNode(spec, 'central', i + 1, shared),
@@ -95,6 +100,8 @@ export function makePlan(
     name: spec.name,
     runtime,
     number: allocation.number,
+    ...(allocation.subnet === undefined ? {} : { subnet: allocation.subnet }),
+    ...(runtime === 'docker' && spec.subnet !== undefined && { requestedSubnet: spec.subnet }),
     ...(allocation.portBlock === undefined ? {} : { portBlock: allocation.portBlock }),
     discoveryPort: allocation.discoveryPort,
     ...planDiscoveryOptions(spec),
@@ -206,7 +213,7 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
   const memberPorts = bare?.barePorts ?? spec.memberPorts;
   const cloudConfig =
     userFile ?? withMemberPorts(builtInCloudConfig(role, shared, spec.preset), memberPorts);
-  const address = nodeAddress(shared.runtime, shared.number, number);
+  const address = nodeAddress(shared.runtime, shared.number, number, shared.subnet);
   // By default, CoreOS names a member after its machine ID. With a built-in cloud-config, use the
   // node's name instead.
   const nameSetting = userFile === undefined ? { ETCD_NAME: name } : {};

@@ -145,6 +145,7 @@ export function readStoredOptions(
   return {
     name: plan.name,
     runtime: plan.runtime,
+    subnet: plan.requestedSubnet,
     central: countNodes('central'),
     workers: countNodes('worker'),
     cloudConfigs: Object.fromEntries(roleFiles),

@@ -106,7 +106,7 @@ function describeLocalEtcd(plan: ClusterPlan, node: NodePlan): LocalEtcd {
   const ports = [2379, 4001, discoveryPort, ...clientPorts(node)];
   const networks =
     runtime === 'docker'
-      ? [`${clusterNetwork(number).prefix}.`, '127.', 'localhost']
+      ? [`${clusterNetwork(plan).prefix}.`, '127.', 'localhost']
       : [`127.${number}.`, ...ports.map((port) => `localhost:${port}`)];
   const plannedUrls = [
     ...(meeting?.by === 'discovery' ? [meeting.url] : []),

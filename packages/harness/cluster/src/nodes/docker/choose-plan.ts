@@ -9,7 +9,9 @@ import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
 import type { ChosenPlan } from '../../model/runtime/provider.js';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
 import { checkCgroups } from './engine/cgroups.js';
-import { findUsedClusterNumbers } from './engine/network.js';
+import { chooseSubnet } from './choose-subnet.js';
+import { listHostNetworks } from '../host/host-networks.js';
+import { listEngineNetworks } from './engine/network.js';
 import { choosePlanInputs, firstContainerPort } from '../host/plan-inputs.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
 import { checkNewMounts } from '../../model/mounts/check-mounts.js';
@@ -28,18 +30,18 @@ export async function chooseDockerPlan(
   plans: readonly ClusterPlan[],
   etcd?: RealEtcd,
 ): Promise<ChosenPlan> {
-  const usedNumbers = new Set([
-    ...(await findUsedClusterNumbers(engine)),
-    ...plans.map(({ number }) => number),
+  const [engineNetworks, hostNetworks] = await Promise.all([
+    listEngineNetworks(engine, { home, name: spec.name }),
+    listHostNetworks(),
   ]);
-  const number = candidateClusterNumbers(`${home}/${spec.name}`).find(
-    (candidate) => !usedNumbers.has(candidate),
+  const numbers = candidateClusterNumbers(`${home}/${spec.name}`).filter((candidate) =>
+    plans.every((other) => other.name === spec.name || other.number !== candidate),
   );
-  if (number === undefined) {
-    throw new ClusterError('E_FAILED', 'all 249 networks for clusters are in use', {
-      remedies: ['corral gc', 'docker network ls'],
-    });
-  }
+  const {
+    number,
+    subnet,
+    warnings: subnetWarnings,
+  } = chooseSubnet(spec, { numbers, engineNetworks, hostNetworks });
   const usedPorts = new Set(plans.flatMap((plan) => [...reservedPorts(plan)]));
   const commonInputs = await choosePlanInputs(
     firstContainerPort(number),
@@ -47,7 +49,7 @@ export async function chooseDockerPlan(
     usedPorts,
     etcd,
   );
-  const { plan, warnings } = makePlan(spec, { ...commonInputs, number });
+  const { plan, warnings } = makePlan(spec, { ...commonInputs, number, subnet });
   const info = await readEngineInfo(engine);
   const location = {
     ...(runsInVm(info) && { isEngineInVm: true }),
@@ -64,6 +66,7 @@ export async function chooseDockerPlan(
     plan: fullPlan,
     warnings: [
       ...warnings,
+      ...subnetWarnings,
       ...diskWarnings,
       ...checkNewMounts(fullPlan, home),
       ...listCapacityWarnings(fullPlan, await readEngineCapacity(engine)),

@@ -207,7 +207,7 @@ export class DockerDiscovery {
       .listContainers({ filters: JSON.stringify(filters) })
       .catch(() => []);
     const script = `[ -e /usr/lib/corral/resolver ] || grep -qF ${publicHost} /etc/hosts ||
-      printf '\\n%s\\n' '${clusterNetwork(plan.number).discovery} ${publicHost}' >>/etc/hosts`;
+      printf '\\n%s\\n' '${clusterNetwork(plan).discovery} ${publicHost}' >>/etc/hosts`;
     await Promise.allSettled(
       nodes.map(({ Id }) => execInContainer(engine, Id, [leafWrapper, 'sh', '-c', script])),
     );
@@ -254,7 +254,7 @@ export class DockerDiscovery {
       NetworkingConfig: {
         EndpointsConfig: {
           [networkName]: {
-            IPAMConfig: { IPv4Address: clusterNetwork(plan.number).discovery },
+            IPAMConfig: { IPv4Address: clusterNetwork(plan).discovery },
             Aliases: [publicHost],
           },
         },

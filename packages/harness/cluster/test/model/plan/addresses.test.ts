@@ -7,7 +7,7 @@ const clusterNumbers = Array.from({ length: 249 }, (_, i) => i + 2);
 it('gives process nodes loopback addresses and containers the lower half of the subnet', () => {
   expect(nodeAddress('process', 7, 101)).toBe('127.7.0.101');
   expect(nodeAddress('docker', 7, 101)).toBe('10.212.14.101');
-  expect(clusterNetwork(7)).toEqual({
+  expect(clusterNetwork({ number: 7 })).toEqual({
     prefix: '10.212.14',
     subnet: '10.212.14.0/23',
     engineRange: '10.212.15.0/24',
@@ -26,7 +26,7 @@ it('gives process nodes loopback addresses and containers the lower half of the 
 });
 
 it('gives every cluster number a distinct, valid subnet', () => {
-  const networks = clusterNumbers.map(clusterNetwork);
+  const networks = clusterNumbers.map((number) => clusterNetwork({ number }));
 
   const prefixes = networks.flatMap(({ prefix, engineRange }) => [
     prefix,

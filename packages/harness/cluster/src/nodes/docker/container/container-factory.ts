@@ -155,7 +155,7 @@ export async function buildContainerOptions(
     node,
     ...getVolumeNames(source),
     mountedDirs: getMountedDirs(source),
-    discoveryAddress: clusterNetwork(plan.number).discovery,
+    discoveryAddress: clusterNetwork(plan).discovery,
     etcd: plan.etcd?.file,
     data: mountsData ? join(clusterDir, initialDataName) : undefined,
     hostMounts: selectRules(plan.mount, node),

@@ -1,13 +1,31 @@
 // Creates and removes a cluster's private Docker network. Corral chooses the subnet itself, and
 // finds the network again by its labels.
-import { networkInterfaces } from 'node:os';
-import { ClusterError } from '@corral/kit';
+import type { Subnet } from '@corral/flannel/internal/subnet';
+import { ClusterError, tryOrUndefined } from '@corral/kit';
 import { createNetwork, engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { clusterNetwork } from '../../../model/plan/addresses.js';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
-import { clusterFilter, resourceName, networkLabels } from './labels.js';
+import { parseSubnets } from '../../../model/plan/subnet-option.js';
+import {
+  belongsToCluster,
+  planFromLabels,
+  clusterFilter,
+  resourceName,
+  networkLabels,
+} from './labels.js';
 import type { ClusterKey } from './labels.js';
+
+export type EngineNetwork = {
+  readonly name: string;
+  readonly ranges: readonly Subnet[];
+  /** The name of the network's interface on the daemon's host. */
+  readonly bridge?: string | undefined;
+  /** Set if the network belongs to a cluster, in any Corral home. */
+  readonly clusterNumber?: number | undefined;
+  /** Whether `--recreate` removes the network before the planned cluster boots. */
+  readonly isReplaced: boolean;
+};
 
 /** Throws ClusterError E_FAILED. */
 export async function ensureNetwork(
@@ -15,7 +33,7 @@ export async function ensureNetwork(
   key: ClusterKey,
   plan: ClusterPlan,
 ): Promise<void> {
-  const { subnet, engineRange, gateway } = clusterNetwork(plan.number);
+  const { subnet, engineRange, gateway } = clusterNetwork(plan);
   const existing = await engine.docker.listNetworks({
     filters: JSON.stringify(clusterFilter(key)),
   });
@@ -53,7 +71,7 @@ export async function hasClientContainers(
   key: ClusterKey,
   plan: ClusterPlan,
 ): Promise<boolean> {
-  const { prefix } = clusterNetwork(plan.number);
+  const { prefix } = clusterNetwork(plan);
   const info = await docker.getNetwork(resourceName(key, undefined)).inspect();
   return Object.values(info.Containers ?? {}).some(
     ({ IPv4Address }) => !IPv4Address.startsWith(`${prefix}.`),
@@ -85,36 +103,19 @@ export async function removeNetwork({ docker }: Engine, name: string): Promise<v
   }
 }
 
-/** Returns the cluster numbers whose subnet would overlap a Docker network or a network of the host. */
-export async function findUsedClusterNumbers({ docker }: Engine): Promise<ReadonlySet<number>> {
-  const networks = await docker.listNetworks();
-  const subnets = networks.flatMap((network) =>
-    (network.IPAM?.Config ?? []).flatMap(({ Subnet }) => (Subnet === undefined ? [] : [Subnet])),
-  );
-  const hostSubnets = Object.values(networkInterfaces()).flatMap((addresses) =>
-    (addresses ?? []).flatMap(({ cidr, family }) =>
-      family === 'IPv4' && cidr !== null ? [cidr] : [],
-    ),
-  );
-  const ranges = [...subnets, ...hostSubnets].flatMap(parseCidr);
-  const usedNumbers = new Set<number>();
-  for (let number = 2; number <= 250; number += 1) {
-    const [range] = parseCidr(clusterNetwork(number).subnet);
-    if (range === undefined) continue;
-    if (ranges.some((used) => used.first <= range.last && range.first <= used.last)) {
-      usedNumbers.add(number);
-    }
-  }
-  return usedNumbers;
-}
-
-/** Returns the address range of an IPv4 CIDR as a one-element list, or an empty list for other input. */
-function parseCidr(cidr: string): readonly { readonly first: number; readonly last: number }[] {
-  const match = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\/(\d+)$/.exec(cidr);
-  if (match === null) return [];
-  const [a = 0, b = 0, c = 0, d = 0, bits = 0] = match.slice(1).map(Number);
-  const size = 2 ** (32 - bits);
-  const address = ((a * 256 + b) * 256 + c) * 256 + d;
-  const first = address - (address % size);
-  return [{ first, last: first + size - 1 }];
+/** `key` identifies the cluster that is being planned, if any. */
+export async function listEngineNetworks(
+  { docker }: Engine,
+  key?: ClusterKey,
+): Promise<readonly EngineNetwork[]> {
+  return (await docker.listNetworks()).map(({ Id, Name, Driver, IPAM, Labels, Options }) => ({
+    name: Name,
+    ranges: parseSubnets((IPAM?.Config ?? []).flatMap((config) => config.Subnet ?? [])),
+    bridge:
+      Driver === 'bridge'
+        ? (Options?.['com.docker.network.bridge.name'] ?? `br-${Id.slice(0, 12)}`)
+        : undefined,
+    clusterNumber: tryOrUndefined(() => planFromLabels(Labels ?? {}, []).number),
+    isReplaced: key !== undefined && belongsToCluster(key, Labels),
+  }));
 }

@@ -177,7 +177,7 @@ export class DockerLinks {
   async resetClients(link: DirectedLink): Promise<void> {
     if ((await this.#options.hasClientContainers?.()) !== true) return;
     const node = link.from === clientEndpoint ? link.to : link.from;
-    const { clientBlocks } = clusterNetwork(this.#plan.number);
+    const { clientBlocks } = clusterNetwork(this.#plan);
     const result = await this.#options.run(node, resetScript(clientBlocks));
     if (result?.code === resetFailedCode) throw this.#resetUnavailableError(link);
   }
@@ -234,7 +234,7 @@ export class DockerLinks {
     // Run all scripts, even if one fails.
     const script = `failed=
 (${filterScript([...rules, ...this.#clientFilters(node, clients)], node.address)}) || failed=yes
-(${trafficScript(rules, clusterNetwork(this.#plan.number).prefix)})
+(${trafficScript(rules, clusterNetwork(this.#plan).prefix)})
 [ $? = 0 ] || failed=yes
 (${delayScript(rules, clients, this.#options.getDelayProgram)})
 code=$?
@@ -265,18 +265,18 @@ exit $code`;
   }
 
   #clientRules(node: NodePlan): ClientRules {
-    const { nodes, number } = this.#plan;
+    const { nodes } = this.#plan;
     // If a cloud-config has named a node "client", the name refers to that node.
     if (nodes.some(({ name }) => name === clientEndpoint))
       return { blocks: [], in: undefined, out: undefined };
     return {
-      blocks: clusterNetwork(number).clientBlocks,
+      blocks: clusterNetwork(this.#plan).clientBlocks,
       ...this.#rulesBetween(node, clientEndpoint),
     };
   }
 
   #clientFilters(node: NodePlan, { blocks, ...rules }: ClientRules): readonly PeerRules[] {
-    const { gateway, subnet } = clusterNetwork(this.#plan.number);
+    const { gateway, subnet } = clusterNetwork(this.#plan);
     const isTunneled = hasIsolatedNetwork(this.#plan);
     const clientPorts = currentClientPorts(node);
     const forwarded = isTunneled ? { subnet, ports: clientPorts } : undefined;

@@ -1,0 +1,191 @@
+// Chooses the number and the subnet of a new container cluster, so that its network hides no
+// address that the host or the nodes need. Does no I/O.
+import { contains, formatSubnet, overlap, subnetSize } from '@corral/flannel/internal/subnet';
+import type { Subnet } from '@corral/flannel/internal/subnet';
+import { ClusterError } from '@corral/kit';
+import { clusterNetwork } from '../../model/plan/addresses.js';
+import type { ClusterSpec, PlanWarning } from '../../model/plan/cluster-plan.js';
+import { optionError } from '../../model/plan/option-error.js';
+import {
+  clusterPrefixLength,
+  isPrivate,
+  isWithin,
+  parseSubnetOption,
+  parseSubnets,
+} from '../../model/plan/subnet-option.js';
+import type { HostNetwork } from '../host/host-networks.js';
+import type { EngineNetwork } from './engine/network.js';
+
+export type SubnetInputs = {
+  /** The cluster numbers, in order of preference. */
+  readonly numbers: readonly number[];
+  readonly engineNetworks: readonly EngineNetwork[];
+  readonly hostNetworks: readonly HostNetwork[];
+};
+
+export type ChosenSubnet = {
+  readonly number: number;
+  readonly subnet: string;
+  readonly warnings: readonly PlanWarning[];
+};
+
+type SubnetRequest = Pick<ClusterSpec, 'subnet' | 'isSubnetConfined' | 'cloudConfigs'>;
+type Candidate = { readonly number: number; readonly range: Subnet };
+type UsedRange = { readonly range: Subnet; readonly description: string };
+
+/**
+ * The ranges to try if the default one is taken. Docker assigns the first two late, on the host and
+ * inside the nodes, and home routers rarely use them.
+ */
+const fallbackRanges = parseSubnets([
+  '172.29.0.0/16',
+  '192.168.192.0/18',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+]);
+
+/** Throws ClusterError E_CONFIG if the requested range is unusable, or E_FAILED if nothing is free. */
+export function chooseSubnet(spec: SubnetRequest, inputs: SubnetInputs): ChosenSubnet {
+  const otherNetworks = inputs.engineNetworks.filter(({ isReplaced }) => !isReplaced);
+  const usedNumbers = new Set(otherNetworks.map(({ clusterNumber }) => clusterNumber));
+  const numbers = inputs.numbers.filter((number) => !usedNumbers.has(number));
+  const hostNetworks = inputs.hostNetworks.filter(
+    (network) => !inputs.engineNetworks.some((other) => isBridgeOf(network, other)),
+  );
+  if (spec.subnet !== undefined && spec.isSubnetConfined === true)
+    checkConfinedRange(spec.subnet, hostNetworks);
+  const usedRanges = [
+    ...otherNetworks.flatMap(({ name, ranges }) =>
+      ranges.map((range) => ({
+        range,
+        description: `the Docker network ${name} (${formatSubnet(range)})`,
+      })),
+    ),
+    ...listFlannelRanges(spec),
+  ];
+  const findBlocker = ({ range }: Candidate): string | undefined => {
+    const local = hostNetworks.find(
+      ({ address }) => address !== undefined && contains(range, address),
+    );
+    return local
+      ? describeNetwork(local)
+      : usedRanges.find((used) => overlap(used.range, range))?.description;
+  };
+  const candidates = listCandidates(spec, numbers);
+  const best = selectLeastOverlap(
+    candidates.filter((candidate) => findBlocker(candidate) === undefined),
+    hostNetworks,
+  );
+  if (best === undefined)
+    throw noSubnetError(
+      spec,
+      candidates.flatMap((candidate) => findBlocker(candidate) ?? []),
+    );
+  const subnet = formatSubnet(best.range);
+  if (best.hidden === undefined && isPrivate(best.range))
+    return { number: best.number, subnet, warnings: [] };
+  const problem = best.hidden
+    ? `overlaps ${describeNetwork(best.hidden)}`
+    : 'is not a private range';
+  const text =
+    `the cluster's subnet ${subnet} ${problem}: other machines with these addresses may be ` +
+    'unreachable until the cluster is removed. To choose another range, use --subnet';
+  return { number: best.number, subnet, warnings: [{ text }] };
+}
+
+function isBridgeOf({ device, range }: HostNetwork, { bridge, ranges }: EngineNetwork): boolean {
+  // Podman and OrbStack do not report the names of their bridges.
+  const isBridge = device === bridge || /^((cni-)?podman|bridge)\d+$/.test(device);
+  return isBridge && ranges.some((outer) => isWithin(range, outer));
+}
+
+/** A file that the user may not have read must not divert the host's traffic to its nodes. */
+function checkConfinedRange(text: string, hostNetworks: readonly HostNetwork[]): void {
+  const range = parseSubnetOption(text);
+  const hidden = hostNetworks.find((network) => overlap(network.range, range));
+  if (hidden === undefined) return;
+  const reason = `overlaps ${describeNetwork(hidden)}, which a file that Corral found by itself must not do`;
+  throw optionError('subnet', text, reason, [
+    'remove the key, so that Corral chooses a free range',
+    'use --subnet to override the file',
+  ]);
+}
+
+/** Finds the flannel networks that the cloud-configs write to etcd. The nodes route those to their containers. */
+function listFlannelRanges({ cloudConfigs }: SubnetRequest): readonly UsedRange[] {
+  return Object.values(cloudConfigs).flatMap((config) =>
+    parseSubnets(config?.text.match(/(?<="Network\\?"\s*:\s*\\?")[\d./]+/g) ?? []).map((range) => ({
+      range,
+      description: `flannel's network in ${config?.file} (${formatSubnet(range)})`,
+    })),
+  );
+}
+
+function listCandidates(
+  { subnet }: SubnetRequest,
+  numbers: readonly number[],
+): readonly Candidate[] {
+  const [preferred] = numbers;
+  if (preferred === undefined) return [];
+  if (subnet !== undefined) return splitRange(parseSubnetOption(subnet), preferred);
+  return [
+    ...numbers.flatMap((number) =>
+      parseSubnets([clusterNetwork({ number }).subnet]).map((range) => ({ number, range })),
+    ),
+    ...fallbackRanges.flatMap((range) => splitRange(range, preferred)),
+  ];
+}
+
+/** The order depends on the cluster's number, so that concurrent boots prefer different subnets. */
+function splitRange({ first, length }: Subnet, number: number): readonly Candidate[] {
+  const size = subnetSize(clusterPrefixLength);
+  const count = subnetSize(length) / size;
+  return Array.from({ length: count }, (_, i) => ({
+    number,
+    range: { first: first + ((number + i) % count) * size, length: clusterPrefixLength },
+  }));
+}
+
+/**
+ * Returns the first candidate that overlaps no network. Failing that, returns one in the widest
+ * network, whose addresses are the least likely to be in use.
+ */
+function selectLeastOverlap(
+  candidates: readonly Candidate[],
+  hostNetworks: readonly HostNetwork[],
+): (Candidate & { readonly hidden?: HostNetwork }) | undefined {
+  const narrowestFirst = hostNetworks.toSorted((a, b) => b.range.length - a.range.length);
+  let best: (Candidate & { readonly hidden: HostNetwork }) | undefined;
+  for (const candidate of candidates) {
+    const hidden = narrowestFirst.find(({ range }) => overlap(range, candidate.range));
+    if (hidden === undefined) return candidate;
+    if (best === undefined || hidden.range.length < best.hidden.range.length)
+      best = { ...candidate, hidden };
+  }
+  return best;
+}
+
+/** `blockers` is empty if there was no candidate, because every cluster number is taken. */
+function noSubnetError({ subnet }: SubnetRequest, blockers: readonly string[]): ClusterError {
+  const examples = [...new Set(blockers)].slice(0, 3).join(' and ');
+  if (subnet !== undefined && blockers.length > 0)
+    return optionError('subnet', subnet, `has no free /23, because it overlaps ${examples}`, [
+      'use another or a wider range, or omit the subnet so that Corral chooses one',
+    ]);
+  const message =
+    blockers.length === 0
+      ? 'all 249 networks for clusters are in use'
+      : `no private range is free for the cluster: its ranges overlap ${examples}`;
+  return new ClusterError('E_FAILED', message, {
+    remedies: [
+      blockers.length === 0 ? 'corral gc' : 'use --subnet to name a free range',
+      'docker network ls',
+    ],
+  });
+}
+
+function describeNetwork({ range, device, address }: HostNetwork): string {
+  return address === undefined
+    ? `the route to ${formatSubnet(range)} through ${device}`
+    : `the network of the interface ${device} (${formatSubnet(range)})`;
+}
