@@ -49,6 +49,9 @@ export async function chooseRuntime(
       why: `the Docker daemon at ${engine.address} is on another machine`,
     };
   }
+  const { explainUnreachableNodes } = await import('./docker/engine/reachability.js');
+  const obstacle = await explainUnreachableNodes(engine);
+  if (obstacle !== undefined) return { runtime: 'process', why: obstacle };
   const { findNodeImage } = await import('@corral/images');
   const latest = 'corral/node:latest';
   const findLatest = (): Promise<string | undefined> =>

@@ -60,9 +60,16 @@ export class DockerProvider implements ClusterProvider {
         },
       );
     }
+    const { explainUnreachableNodes, requireReachableNodes } =
+      await import('./engine/reachability.js');
+    // `prepare` rejects a boot, but too late to save a replaced cluster. A dry run still shows its plan.
+    if (!lacksStateDir) await requireReachableNodes(engine, "use Corral on Docker's host");
+    const obstacle = await explainUnreachableNodes(engine);
+    const networkWarnings =
+      obstacle === undefined ? [] : [{ text: `a boot from here will fail: ${obstacle}` }];
     const chosen = await chooseDockerPlan(engine, key.home, spec, readPlans(home), etcd);
     const imageWarnings = await requireHostImages(engine, chosen.plan.loadImage ?? []);
-    return { ...chosen, warnings: [...chosen.warnings, ...imageWarnings] };
+    return { ...chosen, warnings: [...chosen.warnings, ...imageWarnings, ...networkWarnings] };
   }
 
   async prepare(
@@ -73,6 +80,8 @@ export class DockerProvider implements ClusterProvider {
   ): Promise<void> {
     const { buildImages, findNodeImage } = await import('@corral/images');
     const engine = await this.#connect();
+    const { requireReachableNodes } = await import('./engine/reachability.js');
+    await requireReachableNodes(engine, processRuntimeAdvice);
     if ((await findNodeImage(engine)) !== undefined) return;
     const { checkCgroups } = await import('./engine/cgroups.js');
     checkCgroups(engine.address, await readEngineInfo(engine));

@@ -1,0 +1,75 @@
+// Detects that Corral has the Docker daemon's socket but not its host's network, as in a CI job in a
+// container. The nodes' ports are then published on a loopback interface that Corral cannot reach.
+import { readFileSync } from 'node:fs';
+import type { Engine } from '@corral/images/engine';
+import { isRootless, readEngineInfo, runsInVm } from '@corral/images/internal';
+import { ClusterError, tryOrUndefined } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
+import type { Suggestion } from '@corral/kit/internal';
+import { listEngineNetworks } from './network.js';
+
+/** Returns undefined if the file is missing, as on systems other than Linux. */
+type ReadProcFile = (name: 'mountinfo' | 'net/dev') => string | undefined;
+
+/** Returns why container nodes would be unreachable, or undefined if nothing shows that. Starts no container. */
+export async function explainUnreachableNodes(
+  engine: Engine,
+  read: ReadProcFile = (name) => tryOrUndefined(() => readFileSync(`/proc/self/${name}`, 'utf8')),
+): Promise<string | undefined> {
+  if (await isInBridgedContainer(engine, read('mountinfo') ?? ''))
+    return "Corral runs in a container that has Docker's socket, but a network of its own";
+  const bridge = await findMissingBridge(engine, read('net/dev'));
+  return (
+    bridge &&
+    `Docker's bridge ${bridge} is not in this network namespace, as in a container that has only Docker's socket`
+  );
+}
+
+/** Throws ClusterError E_UNSUPPORTED_SYSTEM, with `firstRemedy` before the general remedies. */
+export async function requireReachableNodes(
+  engine: Engine,
+  firstRemedy: Remedy | Suggestion,
+): Promise<void> {
+  const reason = await explainUnreachableNodes(engine);
+  if (reason === undefined) return;
+  throw new ClusterError(
+    'E_UNSUPPORTED_SYSTEM',
+    `container nodes cannot be reached from here: ${reason}`,
+    {
+      remedies: [
+        firstRemedy,
+        'start this container with --network host, and mount CORRAL_HOME at the same path as on the host',
+      ],
+    },
+  );
+}
+
+/** A daemon that runs inside Corral's container, as in the dev container, does not know that container's ID. */
+async function isInBridgedContainer({ docker }: Engine, mountInfo: string): Promise<boolean> {
+  const id = /\/([0-9a-f]{64})\/(?:userdata\/)?hostname \/etc\/hostname /.exec(mountInfo)?.[1];
+  if (id === undefined) return false;
+  const info = await docker
+    .getContainer(id)
+    .inspect()
+    .catch(() => undefined);
+  const mode = info?.HostConfig.NetworkMode;
+  // A container that shares another's network may thereby share the host's.
+  return mode !== undefined && !/^(host$|container:|ns:)/.test(mode);
+}
+
+/** `devices` is /proc/net/dev, which unlike `os.networkInterfaces` also lists a bridge without containers. */
+async function findMissingBridge(
+  engine: Engine,
+  devices: string | undefined,
+): Promise<string | undefined> {
+  // Podman creates a bridge only while a container uses it.
+  if (devices === undefined || engine.isPodman) return undefined;
+  const networks = await listEngineNetworks(engine);
+  const bridges = networks.flatMap(({ bridge }) => bridge ?? []);
+  const deviceNames = devices.split('\n').map((line) => line.split(':')[0]?.trim());
+  if (bridges.some((bridge) => deviceNames.includes(bridge))) return undefined;
+  // These daemons have their bridges elsewhere, and forward the published ports to the host.
+  const info = await readEngineInfo(engine);
+  if (runsInVm(info) || isRootless(info)) return undefined;
+  return networks.find(({ name }) => name === 'bridge')?.bridge ?? bridges[0];
+}
