@@ -44,16 +44,28 @@ describe.runIf(canBoot('docker'))(
   'Docker with cgroup v2, and rootless Docker',
   { timeout: 600_000 },
   () => {
-    it("keeps a cluster's data through a fault and a restart on cgroup v2", async ({ skip }) => {
+    it("keeps a cluster's data through a fault and a restart on cgroup v2, behind a VPN", async ({
+      skip,
+    }) => {
       const image = await findNodeImage(await connectEngine(process.env));
       const script = `set -e
       docker info --format 'cgroup v{{.CgroupVersion}}'
+      ip link add corp0 type veth peer name corp1
+      ip address add 10.20.30.40/8 dev corp0
+      ip link set corp0 up
+      ip link set corp1 up
       corral up v2 --runtime docker --central 1 --workers 1 --quiet >&2
       corral etcdctl -n v2 set /kept yes >&2
       corral exec n1 -n v2 -- systemctl show --property=ControlGroup --value etcd2.service
       corral fault kill n1 -n v2 >&2
       corral fault heal --all -n v2 >&2
+      corral exec w1 -n v2 -- grep -o 'PRIVATE_IPV4=172.29' /etc/environment
       corral stop v2
+      # A network namespace stands for a CI job that has only the daemon's socket.
+      unshare --net corral up job --runtime auto --dry-run 2>&1 | grep -o 'runtime: process (Docker.s bridge'
+      for command in 'up job --runtime docker' 'up v2 --runtime docker --recreate --yes' 'start v2'; do
+        unshare --net sh -c "ip link set lo up && corral $command" 2>&1 | grep -o -m 1 'cannot be reached from here'
+      done
       corral start v2 --quiet
       corral etcdctl -n v2 get /kept
       corral down v2 >&2`;
@@ -65,7 +77,12 @@ describe.runIf(canBoot('docker'))(
       expect(result.stdout.split('\n')).toEqual([
         'cgroup v2',
         '/system.slice/etcd2.service',
+        'PRIVATE_IPV4=172.29',
         'stopped v2; to restart it: corral start v2',
+        "runtime: process (Docker's bridge",
+        'cannot be reached from here',
+        'cannot be reached from here',
+        'cannot be reached from here',
         'started v2',
         'yes',
         '',

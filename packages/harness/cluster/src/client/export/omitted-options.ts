@@ -34,6 +34,15 @@ const omissionsByOption: Readonly<Record<OptionField, (plan: ClusterPlan) => rea
     // The imported keys are part of the cluster's data, which `--data` exports.
     from: none,
     set: describeServiceOptions,
+    subnet: ({ requestedSubnet }) =>
+      requestedSubnet === undefined
+        ? []
+        : [
+            {
+              what: `--subnet ${requestedSubnet}`,
+              why: 'it is the range of a Docker network on this machine',
+            },
+          ],
     ports: ({ ports = [] }) =>
       ports.map((port) => ({
         what: `--port ${port}`,
