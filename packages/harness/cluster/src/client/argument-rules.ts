@@ -16,6 +16,8 @@ const spec: OptionKeys<ClusterSpec> = {
   name: true,
   runtime: true,
   isBare: true,
+  subnet: true,
+  isSubnetConfined: true,
   central: true,
   workers: true,
   cloudConfigs: true,
