@@ -78,10 +78,14 @@ describe.runIf(canBoot('docker'))('a container node', { timeout: 180_000 }, () =
   });
 
   it.for(['bridge', 'host', '$(docker network create own)'])(
-    'resolves node names in a container on the network %s',
+    'resolves nodes and the host in a container on the network %s',
     async (network, { cluster }) => {
-      expect(await sh(cluster, `docker run --rm --network ${network} tools ${lookUp('n1')}`)).toBe(
-        cluster.plan.nodes[0]?.address,
+      const address = cluster.plan.nodes[0]?.address;
+      const gateway = await sh(cluster, "ip route show default | cut -d ' ' -f 3");
+      const query = `getent -s dns hosts n1. ${address} host.docker.internal.`;
+
+      expect(await sh(cluster, `docker run --rm --network ${network} tools ${query} | xargs`)).toBe(
+        `${address} n1 ${address} n1 ${gateway} host.docker.internal`,
       );
     },
   );
@@ -140,6 +144,20 @@ describe.runIf(canBoot('docker'))('a container node', { timeout: 180_000 }, () =
     );
     await cluster.heal();
   });
+
+  it.for(['corral-dns', 'docker'])(
+    'resolves names in containers behind an INPUT DROP firewall once %s restarts',
+    async (unit, { cluster }) => {
+      const rules = String.raw`*filter\n:INPUT DROP\n-A INPUT -i lo -j ACCEPT\n-A INPUT -i eth0 -j ACCEPT\nCOMMIT\n`;
+      const script = `printf '${rules}' | iptables-restore
+        systemctl reset-failed; systemctl restart ${unit}
+        docker run --rm tools ${lookUp('n1')}
+        iptables -P INPUT ACCEPT`;
+
+      expect(await sh(cluster, script)).toBe(cluster.plan.nodes[0]?.address);
+      expect(await sh(cluster, "iptables-save | grep -c -e '-j NODE-DNS'")).toBe('3');
+    },
+  );
 
   it('resolves names after a firewall replaces all rules, and the forwarder restarts', async ({
     cluster,

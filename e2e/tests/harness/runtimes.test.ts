@@ -1,7 +1,7 @@
 // Tests faults whose behavior may differ between the process and Docker runtimes. The tests share
 // one cluster per runtime, because booting takes longer than most tests. Faults that do not depend
 // on the runtime are tested in ../failover and ../store.
-import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
@@ -149,6 +149,33 @@ describeEachRuntime('a cluster on the %s runtime', (runtime) => {
     await expectReplicated(cluster, '/through', newWorker);
     const counts = await expectNoDataLoss(workload);
     expect(counts.unknown + counts.notTaken, workload.failures.join('; ')).toBe(0);
+  });
+
+  it('resolves a node until it is removed, also on a node that was paused when it was added', async ({
+    cluster,
+  }) => {
+    const lookUp = async (node: string, key: string): Promise<readonly string[]> =>
+      (await cluster.exec(node, ['getent', 'hosts', key])).stdout.split(/\s+/, 2);
+    await cluster.inject({ kind: 'pause', node: 'w1' });
+    const name = await cluster.addNode('worker');
+    await cluster.heal();
+    const { nodes } = await cluster.status();
+    const address = nodes.find((node) => node.name === name)?.address ?? '';
+    await cluster.inject({ kind: 'kill', node: name });
+
+    if (runtime === 'process') {
+      // `exec` rewrites the hosts file of a process node, so first check what its units see.
+      const root = nodes.find((node) => node.name === 'w1')?.root ?? '';
+      expect(readFileSync(join(root, 'etc', 'hosts'), 'utf8')).toContain(`${address} ${name}\n`);
+    }
+    for (const node of ['n1', 'w1']) {
+      expect(await lookUp(node, name), node).toEqual([address, name]);
+      expect(await lookUp(node, address), node).toEqual([address, name]);
+    }
+    await cluster.removeNode(name);
+    // A lookup would now go to the host's name servers, so read the records instead.
+    const path = runtime === 'docker' ? '/etc/corral/dns-hosts' : '/etc/hosts';
+    expect((await cluster.exec('w1', ['grep', '-cw', name, path])).stdout).toBe('0\n');
   });
 
   // containers.test.ts stops and starts a cluster of containers.

@@ -28,6 +28,9 @@ export function linkAddress(cluster: number, from: number, to: number): string {
   return `127.${cluster}.${from}.${to}`;
 }
 
+/** The name by which nodes reach the host, as in Docker Desktop. */
+export const hostAlias = 'host.docker.internal';
+
 /**
  * Returns the hostname for connecting to `node` through a relay. Each node resolves it to a
  * different `linkAddress`.

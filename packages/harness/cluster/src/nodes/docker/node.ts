@@ -42,6 +42,7 @@ import { containerInspectorAccess } from './exec/inspector-access.js';
 import { changeImage, requireNodeImage, recoverImageChange } from './container/change-image.js';
 import type { ContainerRef } from './container/change-image.js';
 import { belongsToCluster, pinnedImageLabel, reportsBootLabel } from './engine/labels.js';
+import { reloadDnsScript } from './container/dns-records.js';
 import { routeScript, routeScriptPath } from './container/member-routes.js';
 import { createTar } from './archive/tar.js';
 import { halt } from './container/halt.js';
@@ -257,6 +258,16 @@ export class DockerNode implements NodeHandle {
     if (code !== 0) throw this.#wrapError(action, new Error(stderr.trim()));
   }
 
+  /** A node that is not running reads the records when it boots or resumes. */
+  async updateDnsRecords(): Promise<void> {
+    await this.#waitForContainer();
+    if ((await this.#inspectContainer()) === undefined) return;
+    const archive = await createTar(this.#factory.renderDnsFiles());
+    const action = 'given the names of the nodes';
+    await this.#runIfPresent(action, () => this.#container.putArchive(archive, { path: '/' }));
+    await this.runIfUp(reloadDnsScript);
+  }
+
   async restartUnit(unit: string, mode: 'stop' | 'kill' = 'stop'): Promise<void> {
     const { state } = await this.#readState();
     if (state !== 'running') {
@@ -440,7 +451,7 @@ export class DockerNode implements NodeHandle {
       });
       // Link rules that were set while the node was paused have not been applied to it yet.
       await this.#options.onResumed(this.plan);
-      await this.updateMemberRoutes();
+      await Promise.all([this.updateMemberRoutes(), this.runIfUp(reloadDnsScript)]);
       await this.unitFaults.resumePending();
       return;
     }

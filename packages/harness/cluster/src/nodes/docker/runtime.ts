@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { Duplex } from 'node:stream';
+import { isDeepStrictEqual } from 'node:util';
 import { findNodeImage } from '@corral/images';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, errorMessage } from '@corral/kit';
@@ -25,6 +26,7 @@ import type {
 import { isPublishedLink } from '../../model/runtime/runtime.js';
 import { ClientProxies } from '../client-proxy/client-proxies.js';
 import { commonImage, destroyCluster } from './engine/cluster-resources.js';
+import { listNodeRecords } from './container/dns-records.js';
 import { routeScript } from './container/member-routes.js';
 import { DockerDiscovery } from './discovery.js';
 import { watchContainerEvents } from './engine/events.js';
@@ -187,10 +189,15 @@ export class DockerRuntime implements NodeRuntime {
   async setPlan(plan: ClusterPlan): Promise<void> {
     this.#events ??= this.#watchEvents();
     const hasNewRoutes = routeScript(plan.nodes) !== routeScript(this.#plan.nodes);
+    const hasNewNames = !isDeepStrictEqual(
+      listNodeRecords(plan.nodes),
+      listNodeRecords(this.#plan.nodes),
+    );
     this.#plan = plan;
     await Promise.all([this.#links.setPlan(plan), this.#clientProxies.setPlan(plan)]);
     if (hasNewRoutes)
       await Promise.all([...this.#nodes.values()].map((node) => node.updateMemberRoutes()));
+    if (hasNewNames) await this.#updateDnsRecords();
   }
 
   openTunnel({ name, address }: NodePlan, port: number): Duplex | undefined {
@@ -270,6 +277,20 @@ export class DockerRuntime implements NodeRuntime {
     await this.#discovery.waitForCreation();
     if (remove) await destroyCluster(this.#options.engine, this.#options.key);
     else await this.discovery.stop();
+  }
+
+  /** A broken node must not prevent adding or removing another. It gets the records at its next start. */
+  async #updateDnsRecords(): Promise<void> {
+    await Promise.all(
+      [...this.#nodes].map(([node, handle]) =>
+        handle.updateDnsRecords().catch((error: unknown) => {
+          this.#options.logger.warn('cannot update the DNS records of a node', {
+            node,
+            error: errorMessage(error),
+          });
+        }),
+      ),
+    );
   }
 
   #linkController(link: DirectedLink): ClientProxies | DockerLinks {

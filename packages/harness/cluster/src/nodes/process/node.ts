@@ -386,7 +386,8 @@ export class ProcessNode implements NodeHandle {
    */
   writeHosts(nodes: readonly NodePlan[]): void {
     const { plan, node } = this.#options;
-    if (this.#state === 'running') writeHosts(this.#root, listHostsEntries(plan, node.name, nodes));
+    if (this.#state === 'running' || this.#state === 'paused')
+      writeHosts(this.#root, listHostsEntries(plan, node.name, nodes));
   }
 
   /**

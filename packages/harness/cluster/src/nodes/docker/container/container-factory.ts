@@ -1,5 +1,6 @@
 // Creates a node's container and supplies its configuration files. The first start reads them from
 // a mounted directory. Before each later start, they are copied into the container.
+import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { createContainer } from '@corral/images/engine';
@@ -14,6 +15,7 @@ import { selectRules } from '../../../model/plan/node-rules.js';
 import { etcdCommand } from '../../../model/store-settings/etcd-plan.js';
 import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
 import { resourceName, pinnedImageLabel } from '../engine/labels.js';
+import { dnsFiles } from './dns-records.js';
 import { routeFiles, withAdvertisedProxy } from './member-routes.js';
 import { MountedDirs } from './mounted-dirs.js';
 import { nodeContainerOptions } from './node-container.js';
@@ -100,6 +102,11 @@ export class NodeContainerFactory {
     return [...(await this.#configFiles()), this.#storeDropIn];
   }
 
+  renderDnsFiles(): readonly ArchiveFile[] {
+    const { plan, nodes } = this.#options;
+    return dnsFiles({ ...plan, nodes: nodes() }, networkInterfaces());
+  }
+
   /** Returns the files that depend on the settings. */
   applySettings(settings: NodeSettings): readonly ArchiveFile[] {
     this.#options = { ...this.#options, node: { ...this.#options.node, ...settings } };
@@ -130,7 +137,12 @@ export class NodeContainerFactory {
       path: `${machineDir}/${name}`,
       text,
     }));
-    return [...files, ...machineFiles, ...(hasIsolatedNetwork(plan) ? routeFiles(nodes()) : [])];
+    return [
+      ...files,
+      ...machineFiles,
+      ...this.renderDnsFiles(),
+      ...(hasIsolatedNetwork(plan) ? routeFiles(nodes()) : []),
+    ];
   }
 
   get #preStartCommand(): string {

@@ -16,6 +16,7 @@ import { dirname, join, relative, sep } from 'node:path';
 import { pathExists, resolveInRoot } from '@corral/units';
 import type { ProgramPaths } from '../../../model/installation/installation.js';
 import { nodeDevDir } from '../environment/mapping.js';
+import { hostAlias } from '../../../model/plan/addresses.js';
 import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
 import type { HostsEntry } from '../../../model/store-settings/etcd-plan.js';
 import type { Mount } from '../../../model/state/mounts.js';
@@ -131,7 +132,9 @@ function writeEtcFiles(root: string, plan: RootPlan): void {
 /** Running programs pick up the change. */
 export function writeHosts(root: string, hosts: readonly HostsEntry[]): void {
   const entries = hosts.map(({ name, address }) => `${address} ${name}\n`).join('');
-  writeManagedFile(root, '/etc/hosts', `127.0.0.1 localhost\n::1 localhost\n${entries}`);
+  // A process node shares the host's network, so the loopback address is the host's.
+  const loopback = `127.0.0.1 localhost\n::1 localhost\n127.0.0.1 ${hostAlias}\n`;
+  writeManagedFile(root, '/etc/hosts', loopback + entries);
 }
 
 /** An existing file without `generatedHeader` belongs to the user, and is not overwritten. */

@@ -202,11 +202,13 @@ export function describeUnitLifecycle(
       ${etcdctl} --version | head -n 1
       echo "$1" > /etc/announced
       awk 'BEGIN { print "awk" }'
-      getent hosts other
+      getent hosts other host.docker.internal
 `;
       const { log, root } = await startNode({ a: oneshot('/opt/bin/announce it') }, files);
 
-      expect(log('a')).toMatch(/^etcdctl version \S+\nawk\n127\.9\.\d+\.2 +other\n$/);
+      expect(log('a')).toMatch(
+        /^etcdctl version \S+\nawk\n127\.9\.\d+\.2 +other\n127\.0\.0\.1 +host\.docker\.internal\n$/,
+      );
       expect(readFileSync(join(root, 'etc', 'announced'), 'utf8')).toBe('it\n');
     });
   });
