@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Action, History, Outcome, TimelineEvent } from '@corral/history-checker';
 import { ClusterError, PollTimeoutError, poll, systemClock } from '@corral/kit';
+import { checkMethodArguments } from '../ignored-arguments.js';
 import type { StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
 import type { ApiName } from '../store/store-apis.js';
@@ -39,6 +40,15 @@ export type NodeClient = {
 const responseTimeoutMs = 20_000;
 
 export class RecordingClient {
+  static {
+    checkMethodArguments('client', this.prototype, {
+      getSettledHistory: [true],
+      via: [true, { timeoutMs: true, signal: true }],
+      halt: [],
+      stop: [true, true],
+    });
+  }
+
   /** The store directory that holds this client's keys, and nothing else. */
   readonly directory = `/corral-check/${randomBytes(4).toString('hex')}`;
   readonly #options: RecordingClientOptions;

@@ -51,11 +51,12 @@ it('warns only once of a repeated mistake, and still injects the fault', async (
   expect(states()).toBe('killed killed running running');
 });
 
-it('also checks waits, commands, specs and checks', async () => {
+it('also checks waits, clients, commands, specs and checks', async () => {
   const { cluster, home, warnings } = await createMemoryCluster();
   const invalidSpec = { config: `${home}/missing.yaml` };
 
   await callUnchecked(cluster.waitFor, 'healthy', { timeout: 5 });
+  await callUnchecked(cluster.recordingClient(), 'via', 'n1', { timeout: 5, timeoutMs: 5 });
   // These calls fail before they reach a node, but after their arguments were checked.
   await Promise.allSettled([
     callUnchecked(cluster.fleet(), 'waitFor', 'a', 'no state', { whithin: 1 }),
@@ -68,6 +69,7 @@ it('also checks waits, commands, specs and checks', async () => {
 
   expect(warnings.map((text) => text.split(': ')[2])).toEqual([
     'waitFor.healthy() ignores the option "timeout"',
+    'client.via() ignores the option "timeout"',
     'fleet.waitFor() ignores the option "whithin"',
     'cluster.exec() ignores the option "timeout"',
     'Cluster.up() ignores the option "central"',
