@@ -11,7 +11,7 @@ const switchIntervalMsMax = 3_000;
 const retryDelayMs = 50;
 
 export type WatcherGroupOptions = {
-  readonly api: StoreApi;
+  readonly api: Pick<StoreApi, 'connect'>;
   readonly directory: string;
   readonly endpoints: () => readonly string[];
   readonly prng: Prng;

@@ -43,7 +43,7 @@ export class Workload {
   readonly directory: string;
   readonly #options: WorkloadOptions;
   readonly #environment: WorkloadEnvironment;
-  readonly #api: StoreApi;
+  readonly #api: Pick<StoreApi, 'connect'>;
   readonly #job: Job;
   readonly #recorder: Recorder;
   readonly #clients: StoreClient[] = [];
@@ -208,7 +208,7 @@ export class Workload {
     } catch {
       throw new ClusterError(
         'E_TIMEOUT',
-        `could not read back the workload's keys within ${withinMs} ms: ${errorMessage(cause)}` +
+        `could not read back the workload's keys within ${withinMs} ms: ${errorMessage(cause ?? 'no response')}` +
           suggestQuickFailover(withinMs, this.#environment.couldBeQuicker, lostWriteMsMax),
         { cause, remedies: ['heal the cluster first'] },
       );
@@ -314,9 +314,6 @@ export class Workload {
   }
 }
 
-function withAccess(api: StoreApi, access: StoreAccess = {}): StoreApi {
-  return {
-    connect: (options) => api.connect({ ...access, ...options }),
-    content: (url) => api.content(url),
-  };
+function withAccess(api: StoreApi, access: StoreAccess = {}): Pick<StoreApi, 'connect'> {
+  return { connect: (options) => api.connect({ ...access, ...options }) };
 }

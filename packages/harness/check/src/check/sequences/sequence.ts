@@ -91,7 +91,7 @@ export async function inject(
   fault: FaultSpec,
 ): Promise<() => Promise<unknown>> {
   // A reset is over at once, and the library warns if it is given a duration.
-  const forMs = 'kind' in fault && fault.kind === 'reset' ? 0 : autoHealMs;
+  const forMs = fault.kind === 'reset' ? 0 : autoHealMs;
   const record = await cluster.inject(fault, withoutWarnings(forMs));
   return async () => record && cluster.heal({ id: record.id });
 }
