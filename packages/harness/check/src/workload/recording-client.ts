@@ -7,6 +7,7 @@ import { checkMethodArguments } from '../ignored-arguments.js';
 import type { StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
 import type { ApiName } from '../store/store-apis.js';
+import { listEventsSince } from './cluster-events.js';
 import { readFinalValues } from './final-reads.js';
 import { settleOperations } from './in-flight.js';
 import { performOperation } from './job.js';
@@ -69,9 +70,7 @@ export class RecordingClient {
 
   /** One history for each API, because each API counts its own indexes. */
   get histories(): ReadonlyMap<ApiName, History> {
-    const marks = (this.#options.marks?.() ?? []).filter(
-      ({ at, until = at }) => until >= this.#startedAt,
-    );
+    const marks = listEventsSince(this.#startedAt, this.#options);
     return new Map(
       [...this.#recorders].map(([api, { operations }]) => [api, { operations, marks }]),
     );
