@@ -180,9 +180,22 @@ class SearchProblemBuilder {
   }
 
   #constrainPrevious(step: Step, previous: KeyVersion): void {
+    const { value } = previous;
+    if (step.expectedPresence === 'absent') {
+      this.#reportContradiction(
+        `a create succeeded, but the response reports ${JSON.stringify(value)} as the previous value`,
+        [step.operation],
+      );
+    }
     step.expectedPresence = 'present';
     if (previous.modifiedIndex === 0) {
-      step.expectedValue ??= previous.value;
+      step.expectedValue ??= value;
+      if (step.expectedValue === value) return;
+      this.#reportContradiction(
+        `the compare with ${JSON.stringify(step.expectedValue)} succeeded, but the response reports ` +
+          `${JSON.stringify(value)} as the previous value`,
+        [step.operation],
+      );
       return;
     }
     this.#observe(previous, step.operation);
@@ -207,9 +220,8 @@ class SearchProblemBuilder {
           { value: step.newValue ?? '', modifiedIndex: index, createdIndex: effectiveCreatedIndex },
           step.operation,
         );
-    const mayCreateOrUpdate = isDeletion || step.effect === 'put';
     if (
-      !mayCreateOrUpdate &&
+      step.effect !== 'put' &&
       effectiveCreatedIndex !== 0 &&
       (effectiveCreatedIndex === index) !== (step.effect === 'renew')
     ) {
@@ -237,17 +249,13 @@ class SearchProblemBuilder {
     const { modifiedIndex: index, createdIndex, value } = observed;
     const existing = this.#versions.get(index);
     const initialIndex = this.#options.initial?.modifiedIndex ?? 0;
-    if (
-      createdIndex > initialIndex &&
-      createdIndex !== index &&
-      !this.#versions.has(createdIndex)
-    ) {
+    if (createdIndex > initialIndex && createdIndex !== index) {
       // The key's createdIndex proves that a write created the key at that index. Record that
       // version, even if no response showed it.
-      this.#versions.set(
-        createdIndex,
-        createVersion(createdIndex, createdIndex, undefined, observer),
-      );
+      const creation =
+        this.#versions.get(createdIndex) ?? createVersion(createdIndex, 0, undefined, observer);
+      creation.createdIndex ||= createdIndex;
+      this.#versions.set(createdIndex, creation);
     }
     if (existing !== undefined) {
       this.#checkConsistent(existing, observed, observer);
@@ -394,7 +402,12 @@ function createSubsetProblem(
     step.expectedValue = undefined;
     step.failedCompare = undefined;
   }
-  for (const version of versions) version.isUnchecked = version.writer === undefined;
+  for (const version of versions) {
+    const { writer, index, createdIndex } = version;
+    version.isUnchecked = writer === undefined;
+    // The subset may lack the deletion after which a put created the key again.
+    if (writer?.effect === 'put' && createdIndex === index) writer.effect = 'renew';
+  }
   return {
     kind: 'problem',
     steps: numberSteps(steps),

@@ -297,6 +297,8 @@ class Search {
       canApply(step, nextState, nextVersionIndex) &&
       !canApply(step, state, nextVersionIndex);
     if (isEnabled(version?.writer)) return true;
+    // A put is possible in every state, but it gets a new createdIndex only after a deletion.
+    if (state.present && !nextState.present && mayBeCreatedByPut(version)) return true;
     for (let step = this.#head.next; step !== undefined; step = step.next) {
       if (step.start > this.#earliestEnd) break;
       if (isEnabled(step)) return true;
@@ -393,6 +395,11 @@ class Search {
     this.#sharedPrefixLength = order.length;
     this.#longest = { order, state: this.#state, blockedStep: this.#earliestEndingStep };
   }
+}
+
+function mayBeCreatedByPut(version: ObservedVersion | undefined): boolean {
+  if (version === undefined || version.createdIndex !== version.index) return false;
+  return version.writer === undefined || version.writer.effect === 'put';
 }
 
 function stateAfter({ step, version }: Move, state: KeyState): KeyState {

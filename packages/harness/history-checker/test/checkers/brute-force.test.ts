@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { checkHistory } from '../../src/index.js';
 import type { Operation, Outcome, KeyVersion } from '../../src/index.js';
 import { isLinearizable } from '../support/brute-force.js';
+import { makeFaultyHistory } from '../support/make-faulty-history.js';
 import { makeHistory } from '../support/make-history.js';
 
 const historyCount = Number(process.env['CORRAL_HISTORIES'] ?? 5_000);
@@ -16,7 +17,11 @@ it(
     let linearizableCount = 0;
 
     for (let seed = firstSeed; seed < firstSeed + historyCount; seed += 1) {
-      const operations = generateSmallHistory(seededPrng(seed));
+      const random = seededPrng(seed);
+      const operations =
+        seed % 2 === 0
+          ? generateSmallHistory(random)
+          : makeFaultyHistory(random, 3 + random.below(5));
       const expected = isLinearizable(operations);
       linearizableCount += expected ? 1 : 0;
       const verdict = checkHistory({ operations, marks: [] });
@@ -27,7 +32,7 @@ it(
     console.log(`${linearizableCount} of ${historyCount} histories were linearizable`);
     if (historyCount >= 1_000) {
       expect(linearizableCount / historyCount).toBeGreaterThan(0.2);
-      expect(linearizableCount / historyCount).toBeLessThan(0.8);
+      expect(linearizableCount / historyCount).toBeLessThan(0.9);
     }
   },
   60_000 + historyCount * 10,

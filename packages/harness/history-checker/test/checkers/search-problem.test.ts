@@ -151,6 +151,18 @@ describe('a contradiction', () => {
       'the compare with index 4 succeeded, but the response reports index 3 as the previous index',
       [completed(swapOfIndex4, version('a', 5, 0), { previous: version('z', 3) })],
     ],
+    [
+      'the compare with "y" succeeded, but the response reports "z" as the previous value',
+      [
+        completed({ kind: 'compareAndDelete', previous: { value: 'y' } }, undefined, {
+          previous: version('z', 0),
+        }),
+      ],
+    ],
+    [
+      'a create succeeded, but the response reports "z" as the previous value',
+      [completed({ kind: 'create', value: 'a' }, version('a', 5), { previous: version('z', 3) })],
+    ],
   ])('is found without a search: %s', (reason, operations) => {
     const evidence = operations.filter(({ outcome }) => outcome.kind === 'ok');
 

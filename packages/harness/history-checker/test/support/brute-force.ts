@@ -91,7 +91,10 @@ function statesAfter(operation: Operation, knownIndexes: readonly number[], stat
       if (action.kind === 'delete' || action.kind === 'compareAndDelete') {
         return { node: undefined, lastIndex, floor: state.floor };
       }
-      const keepsCreatedIndex = action.kind === 'update' || action.kind === 'compareAndSwap';
+      const keepsCreatedIndex =
+        action.kind === 'set'
+          ? action.isPut === true && node !== undefined
+          : action.kind !== 'create';
       const createdIndex = keepsCreatedIndex ? node!.createdIndex : modifiedIndex;
       return {
         node: { value: action.value, modifiedIndex, createdIndex },
@@ -103,10 +106,10 @@ function statesAfter(operation: Operation, knownIndexes: readonly number[], stat
 }
 
 /** Returns the reason why the store would reject the operation, or undefined if it would succeed. */
-function findRejectionReason(
-  { action }: Operation,
+export function findRejectionReason(
+  { action }: Pick<Operation, 'action'>,
   node: KeyVersion | undefined,
-): string | undefined {
+): 'not-found' | 'exists' | 'compare-failed' | undefined {
   if (action.kind === 'get' || action.kind === 'set') {
     return action.kind === 'get' && node === undefined ? 'not-found' : undefined;
   }
