@@ -63,7 +63,7 @@ describe.runIf(canBoot('docker'))(
       corral stop v2
       # A network namespace stands for a CI job that has only the daemon's socket.
       unshare --net corral up job --runtime auto --dry-run 2>&1 | grep -o 'runtime: process (Docker.s bridge'
-      for command in 'up job --runtime docker' 'up v2 --runtime docker --recreate --yes'; do
+      for command in 'up job --runtime docker' 'up v2 --runtime docker --recreate --yes' 'start v2'; do
         unshare --net sh -c "ip link set lo up && corral $command" 2>&1 | grep -o -m 1 'cannot be reached from here'
       done
       corral start v2 --quiet
@@ -80,6 +80,7 @@ describe.runIf(canBoot('docker'))(
         'PRIVATE_IPV4=172.29',
         'stopped v2; to restart it: corral start v2',
         "runtime: process (Docker's bridge",
+        'cannot be reached from here',
         'cannot be reached from here',
         'cannot be reached from here',
         'started v2',

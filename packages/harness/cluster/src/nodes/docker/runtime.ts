@@ -36,6 +36,7 @@ import { DockerLinks } from './links/links.js';
 import { readDelayProgram } from './links/packet-delay.js';
 import { tunnelWrapper } from './links/packet-loss.js';
 import { ensureNetwork, hasClientContainers } from './engine/network.js';
+import { requireReachableNodes } from './engine/reachability.js';
 import { renderMachineFiles } from '../machine/machine-files.js';
 import { containerDisk } from './container/container-factory.js';
 import { containerInspectorAccess } from './exec/inspector-access.js';
@@ -108,6 +109,11 @@ export class DockerRuntime implements NodeRuntime {
         return isUp() ? `http://127.0.0.1:${plan.discoveryPort}` : undefined;
       },
       setOptions: (serviceOptions) => this.#discovery.setOptions(serviceOptions),
+      prepare: async () => {
+        // The provider has already checked this for a new cluster.
+        if (!options.isNew)
+          await requireReachableNodes(options.engine, "use Corral on Docker's host");
+      },
       start: () => this.#startDiscovery(),
       stop: async () => {
         this.#isDiscoveryUp = false;
