@@ -206,6 +206,20 @@ describe('without --disk', () => {
     expect(steps).toEqual(['heal', 'boot n1', 'boot n3', ...lastSteps]);
   });
 
+  it('starts the nodes only after the healing has ended, even if that fails', async () => {
+    const { reset, steps, hooks, getHandle } = await createFixture({ hasDisk: false });
+    await getHandle('n1').kill();
+    hooks.set('heal', async () => {
+      await new Promise(setImmediate);
+      steps.push('healing failed');
+      throw new Error('cannot heal');
+    });
+
+    await expect(reset()).rejects.toThrow('cannot heal');
+
+    expect(steps).toEqual(['healing failed', 'boot n1']);
+  });
+
   it('resumes a removed node that is paused', async () => {
     const { reset, steps, getHandle, overrides } = await createFixture({ hasDisk: false });
     await getHandle('n3').pause();

@@ -45,13 +45,15 @@ function createFixture({
     },
   };
   const modem = { demuxStream: (stream: Readable, stdout: Writable) => stream.pipe(stdout) };
-  const info = { State: { Running: isRunning, StartedAt: 'first boot' } };
+  const info = { State: { Running: isRunning, StartedAt: 'first boot', Restarting: false } };
+  const node = { hasContainer: true };
   const options = {
     engine: { docker: { getContainer: () => container, modem } } as unknown as Engine,
     key: { name: 'x' } as ClusterKey,
     clock: new ManualClock(),
     getContainer: () => container as unknown as Docker.Container,
-    inspect: () => Promise.resolve(info as Docker.ContainerInspectInfo),
+    inspect: () =>
+      Promise.resolve(node.hasContainer ? (info as Docker.ContainerInspectInfo) : undefined),
   };
   const disks = new NodeDisks({ ...options, paths });
   const kill = (): Promise<void> => container.kill({ signal: 'SIGKILL' }).then(() => undefined);
@@ -65,7 +67,7 @@ function createFixture({
     prepareStart: () => expect.unreachable(),
     run: () => expect.unreachable(),
   });
-  return { machine, disks, steps, kill, state: info.State };
+  return { machine, disks, steps, kill, node, state: info.State };
 }
 
 describe('a power loss', () => {
@@ -93,6 +95,15 @@ describe('a power loss', () => {
     const { machine, steps } = createFixture({ isRunning: false });
 
     expect([...(await machine.cutPower()).values()]).toEqual([observed(0), observed(0)]);
+    expect(steps).toEqual(['SIGKILL']);
+  });
+
+  it('only kills a node that Docker is restarting', async () => {
+    const { machine, steps, state } = createFixture({});
+    state.Restarting = true;
+
+    await machine.cutPower();
+
     expect(steps).toEqual(['SIGKILL']);
   });
 
@@ -131,6 +142,31 @@ describe('filling the disks again', () => {
 });
 
 describe('a kill', () => {
+  it.each([
+    [['/data'], ['earlier change', 'SIGKILL']],
+    [[], ['SIGKILL', 'earlier change']],
+  ])('during another change, with the disks %j, gives the order %j', async (paths, order) => {
+    const { disks, steps, kill } = createFixture({ paths });
+    const change = async (): Promise<void> => {
+      await new Promise(setImmediate);
+      steps.push('earlier change');
+    };
+
+    await Promise.all([disks.withoutLimit(change), disks.withoutLimit(kill)]);
+
+    expect(steps).toEqual(order);
+  });
+
+  it('runs no tool on a slow node that has no container', async () => {
+    const { disks, steps, kill, node } = createFixture({});
+    node.hasContainer = false;
+    await disks.apply(true);
+
+    await disks.withoutLimit(kill);
+
+    expect(steps).toEqual(['SIGKILL']);
+  });
+
   it.each([
     [[], ['SIGKILL']],
     [[true], ['lift', 'SIGKILL', 'apply']],

@@ -53,6 +53,7 @@ it.each<Case>([
   ['nothing uses', {}],
   ['Docker has not used yet', { dockerDirs: [missing('disk:/srv')] }],
   ['has a mount of a deleted directory', { mounts: [bind('/data/app//deleted', '/app')] }],
+  ['has a mount outside its contents', { mounts: [bind('/lost+found', '/app')] }],
   ['is mounted twice', { mounts: [bind('/data', '/app')] }],
 ])('empties all of a disk that %s', (_, usage) => {
   expect(plan(usage)).toEqual(untouched);
