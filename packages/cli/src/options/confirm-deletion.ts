@@ -6,6 +6,7 @@ import type { Remedy } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { isNameSetByUser, rejectEnvConflict } from './env-name.js';
 import type { CommonOptions } from './output-format.js';
+import { wasBootedIn, wasCreatedWithoutFile } from './project-cluster.js';
 import { selectCluster } from './select-cluster.js';
 
 export type ConfirmFlags = CommonOptions & { readonly yes?: boolean; readonly input?: boolean };
@@ -29,19 +30,20 @@ export async function selectForDeletion(
   await rejectEnvConflict(context, formatCommand);
   const cluster = await selectCluster(undefined, flags, context);
   const { name } = cluster;
-  if (flags.yes === true || isNameSetByUser(name, context)) return cluster;
+  if (isNameSetByUser(name, context)) return cluster;
   const project = await findProject(context.home, context.folder);
   if (project === undefined || project.clusters.includes(name)) return cluster;
+  // `--yes` does not extend to another project's cluster, which only `corral env` can have selected.
+  if (flags.yes === true && wasCreatedWithoutFile(name, context)) return cluster;
   const remedy: Remedy = `${formatCommand(name)}  # if you mean that cluster`;
-  if (context.ask !== undefined && flags.input !== false) {
+  if (context.ask !== undefined && flags.input !== false && flags.yes !== true) {
     const action = command === 'down' ? 'Remove it with its data' : 'Reset it, and delete its keys';
     const question = `"${name}" was not created from ${escapeControls(project.path)}. ${action}?`;
     if (flags.dryRun !== true) await confirm({ name, question, remedy }, flags, context);
     return cluster;
   }
+  if (await wasBootedIn(project, name, context)) return cluster;
   const bootDir = tryOrUndefined(() => cluster.plan.bootDir);
-  const bootProject = bootDir === undefined ? undefined : await findProject(context.home, bootDir);
-  if (bootProject?.path === project.path) return cluster;
   const origin =
     bootDir === undefined
       ? `it is unknown where "${name}" was booted`

@@ -6,6 +6,9 @@ import { ClusterError } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
+import { wasBootedIn, wasCreatedWithoutFile } from './project-cluster.js';
+
+export const unsetEnvRemedy: Remedy = 'eval "$(corral env --unset)"  # then repeat the command';
 
 type Conflict = { readonly envName: string; readonly projectClusters: readonly string[] };
 
@@ -43,16 +46,30 @@ export async function rejectEnvConflict(
     .flatMap((name) => formatCommand?.(name) ?? []);
   throw new ClusterError('E_FAILED', `${describeConflict(conflict)}, so nothing was changed`, {
     details: conflict,
-    remedies: [...commands, 'eval "$(corral env --unset)"  # then repeat the command'],
+    remedies: [...commands, unsetEnvRemedy],
   });
 }
 
 async function findConflict(context: Context): Promise<Conflict | undefined> {
   const envName = readEnvName(context);
   if (envName === undefined) return undefined;
-  const projectClusters = (await findProject(context.home, context.folder))?.clusters ?? [];
+  const projectClusters = await listOwnClusters(context);
   if (projectClusters.length === 0 || projectClusters.includes(envName)) return undefined;
   return { envName, projectClusters };
+}
+
+/** Returns the clusters from the project's file, or else those that were booted in the project without a file. */
+async function listOwnClusters(context: Context): Promise<readonly string[]> {
+  const project = await findProject(context.home, context.folder);
+  if (project === undefined) return [];
+  if (project.clusters.length > 0) return project.clusters;
+  const names: string[] = [];
+  for (const name of Cluster.list(context.home)) {
+    if (!wasCreatedWithoutFile(name, context) || new Cluster(context.home, name).isTemporary)
+      continue;
+    if (await wasBootedIn(project, name, context)) names.push(name);
+  }
+  return names;
 }
 
 function describeConflict({ envName, projectClusters }: Conflict): string {

@@ -2,7 +2,7 @@
 import { basename, dirname, relative } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import type { ClusterPlan } from '@corral/cluster';
-import { readProjectName, relateToFile } from '@corral/cluster/internal';
+import { findProject, readProjectName, relateToFile } from '@corral/cluster/internal';
 import type { Project } from '@corral/cluster/internal';
 import {
   ClusterError,
@@ -30,6 +30,16 @@ export async function chooseProjectCluster(project: Project): Promise<string | u
 export function wasCreatedWithoutFile(name: string, context: Context): boolean {
   const plan = findPlan(name, context);
   return plan !== undefined && plan.clusterFile === undefined;
+}
+
+/** False if the cluster is from an older release, which did not record where it was booted. */
+export async function wasBootedIn(
+  { path }: Project,
+  name: string,
+  context: Context,
+): Promise<boolean> {
+  const bootDir = findPlan(name, context)?.bootDir;
+  return bootDir !== undefined && (await findProject(context.home, bootDir))?.path === path;
 }
 
 export function describeOrigin(name: string, { path }: Project, context: Context): string {

@@ -315,6 +315,60 @@ describe('after corral env in another project', () => {
     expect(await createProjects({ environment, ...layout }).select('down', ...args)).toBe(expected);
   });
 
+  it.each(['down --yes', 'reset --yes'])(
+    '%s refuses in a project without a cluster',
+    async (line) => {
+      const { home, options } = createProjects({
+        environment,
+        clusters: { blog },
+        bootDir: 'blog',
+      });
+
+      const { stderr } = await runInProcess(line.split(' '), {
+        ...options,
+        ask: () => Promise.resolve('y'),
+      });
+
+      expect(stderr).toContain('"blog" was booted outside this project');
+      expect(Cluster.list(home)).toEqual(['blog']);
+    },
+  );
+
+  it.each([
+    ['shop/src', true],
+    ['blog', false],
+  ])(
+    "counts a cluster without a file that was booted in %s as the project's: %s",
+    async (bootDir, counts) => {
+      const { corral } = createProjects({ environment, clusters: { blog, shop: '' }, bootDir });
+
+      expect((await corral('stop')).stderr.includes(conflict)).toBe(counts);
+    },
+  );
+
+  it.each([
+    ['up', 'blog', true],
+    ['up --config corral.yaml --recreate', 'blog', true],
+    ['up --config corral.yaml --recreate', 'shop', false],
+    ['up --config corral.yaml', 'blog', false],
+  ])(
+    '%s with a nameless file, for a cluster that was booted in %s, refuses: %s',
+    async (line, bootDir, refuses) => {
+      const { corral } = createProjects({
+        environment,
+        clusters: { blog },
+        bootDir,
+        files: { [shop]: '' },
+      });
+
+      const { code, stderr } = await corral(...line.split(' '), '--dry-run');
+
+      expect(code, stderr).toBe(refuses ? 4 : 0);
+      expect(stderr.includes('corral env --unset')).toBe(refuses);
+      expect(stderr).not.toContain('corral down');
+    },
+  );
+
   it('up --recreate refuses below a file without a cluster', async () => {
     const { select } = createProjects({ environment, cwd: 'shop/src', clusters: { blog } });
 

@@ -15,7 +15,7 @@ import type { ClusterFile } from '@corral/cluster/internal';
 import { ClusterError, canonicalPath, tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
-import { readEnvName, rejectEnvConflict } from '../../options/env-name.js';
+import { readEnvName, rejectEnvConflict, unsetEnvRemedy } from '../../options/env-name.js';
 import type { CommonOptions } from '../../options/output-format.js';
 import {
   chooseProjectCluster,
@@ -59,6 +59,7 @@ export async function selectUpTarget(
   if (!Cluster.list(home).includes(name)) await recoverClusters(home, environment);
   const existing = attachIfExists(home, name);
   if (file !== undefined && explicitName === undefined) {
+    if (existing !== undefined && isUnnamed) protectEnvCluster(file, existing, flags, context);
     if (existing === undefined) warnOfEarlierClusters(file, name, context);
     else if (flags.config === undefined) requireCreatedFrom(file, existing.plan, context);
     else warnOfOtherFile(file, existing, context);
@@ -143,6 +144,25 @@ function warnOfEarlierClusters({ file, path }: ClusterFile, name: string, contex
       `warning: "${other}" was also created from ${file}, and stays beside "${name}"; to remove it: corral down ${other}\n`,
     );
   }
+}
+
+/**
+ * A file without a name applies to the cluster that `corral env` selected, which may be another
+ * project's. Throws ClusterError E_CLUSTER_EXISTS instead of recreating that cluster, or of
+ * suggesting its removal.
+ */
+function protectEnvCluster(
+  { file, path }: ClusterFile,
+  cluster: Cluster,
+  { config, recreate = false }: TargetFlags,
+  context: Context,
+): void {
+  if (cluster.name !== readEnvName(context)) return;
+  const { name, plan } = cluster;
+  if (['same', 'renamed'].includes(relateToFile(plan, path))) return;
+  if (config !== undefined && (!recreate || plan.bootDir === canonicalPath(context.folder))) return;
+  const message = `corral env pointed this shell at the cluster "${name}", which was not created from ${file}, so nothing was changed`;
+  throw new ClusterError('E_CLUSTER_EXISTS', message, { remedies: [unsetEnvRemedy] });
 }
 
 /** Throws ClusterError E_CLUSTER_EXISTS. */
