@@ -103,7 +103,7 @@ describe.runIf(canBoot('docker'))('a container node', { timeout: 180_000 }, () =
     });
 
     expect(await sh(cluster, `${run} ${lookUp('db.test')}`)).toBe('192.0.2.1');
-    expect(await sh(cluster, `${run} ${lookUp('discovery.etcd.io')}`)).toMatch(/^10\./);
+    expect(await sh(cluster, `${run} ${lookUp('discovery.etcd.io')}`)).toMatch(/^[\d.]+\.250$/);
   });
 
   it('keeps the DNS settings of daemon.json', async ({ cluster }) => {
@@ -121,7 +121,7 @@ describe.runIf(canBoot('docker'))('a container node', { timeout: 180_000 }, () =
     const address = await sh(cluster, `echo 127.0.0.1 n1 >/etc/hosts; ${query}`);
     await cluster.inject({ kind: 'discovery' });
 
-    expect(address).toMatch(/^10\./);
+    expect(address).toMatch(/^[\d.]+\.250$/);
     for (const command of [
       query,
       `docker run --rm tools ${query}`,
@@ -140,7 +140,7 @@ describe.runIf(canBoot('docker'))('a container node', { timeout: 180_000 }, () =
     await cluster.inject({ kind: 'discovery' });
 
     expect(await sh(cluster, 'mv resolver /usr/lib/corral; cat /etc/hosts')).toMatch(
-      /^10\.\S+ discovery\.etcd\.io$/m,
+      /^[\d.]+\.250 discovery\.etcd\.io$/m,
     );
     await cluster.heal();
   });

@@ -34,14 +34,15 @@ export async function chooseDockerPlan(
     listEngineNetworks(engine, { home, name: spec.name }),
     listHostNetworks(),
   ]);
+  const otherPlans = plans.filter(({ name }) => name !== spec.name);
   const numbers = candidateClusterNumbers(`${home}/${spec.name}`).filter((candidate) =>
-    plans.every((other) => other.name === spec.name || other.number !== candidate),
+    otherPlans.every((other) => other.number !== candidate),
   );
   const {
     number,
     subnet,
     warnings: subnetWarnings,
-  } = chooseSubnet(spec, { numbers, engineNetworks, hostNetworks });
+  } = chooseSubnet(spec, { numbers, engineNetworks, hostNetworks, otherPlans });
   const usedPorts = new Set(plans.flatMap((plan) => [...reservedPorts(plan)]));
   const commonInputs = await choosePlanInputs(
     firstContainerPort(number),

@@ -4,7 +4,7 @@ import { contains, formatSubnet, overlap, subnetSize } from '@corral/flannel/int
 import type { Subnet } from '@corral/flannel/internal/subnet';
 import { ClusterError } from '@corral/kit';
 import { clusterNetwork } from '../../model/plan/addresses.js';
-import type { ClusterSpec, PlanWarning } from '../../model/plan/cluster-plan.js';
+import type { ClusterPlan, ClusterSpec, PlanWarning } from '../../model/plan/cluster-plan.js';
 import { optionError } from '../../model/plan/option-error.js';
 import {
   clusterPrefixLength,
@@ -21,6 +21,8 @@ export type SubnetInputs = {
   readonly numbers: readonly number[];
   readonly engineNetworks: readonly EngineNetwork[];
   readonly hostNetworks: readonly HostNetwork[];
+  /** These clusters keep their subnets even without a network, as after `docker network prune`. */
+  readonly otherPlans: readonly Pick<ClusterPlan, 'name' | 'runtime' | 'number' | 'subnet'>[];
 };
 
 export type ChosenSubnet = {
@@ -61,6 +63,7 @@ export function chooseSubnet(spec: SubnetRequest, inputs: SubnetInputs): ChosenS
         description: `the Docker network ${name} (${formatSubnet(range)})`,
       })),
     ),
+    ...listReservedRanges(inputs),
     ...listFlannelRanges(spec),
   ];
   const findBlocker = ({ range }: Candidate): string | undefined => {
@@ -109,6 +112,17 @@ function checkConfinedRange(text: string, hostNetworks: readonly HostNetwork[]):
     'remove the key, so that Corral chooses a free range',
     'use --subnet to override the file',
   ]);
+}
+
+function listReservedRanges({ otherPlans }: SubnetInputs): readonly UsedRange[] {
+  return otherPlans
+    .filter(({ runtime }) => runtime === 'docker')
+    .flatMap((plan) =>
+      parseSubnets([clusterNetwork(plan).subnet]).map((range) => ({
+        range,
+        description: `the cluster "${plan.name}" (${formatSubnet(range)})`,
+      })),
+    );
 }
 
 /** Finds the flannel networks that the cloud-configs write to etcd. The nodes route those to their containers. */

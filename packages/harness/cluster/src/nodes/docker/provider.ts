@@ -62,7 +62,8 @@ export class DockerProvider implements ClusterProvider {
     }
     const { explainUnreachableNodes, requireReachableNodes } =
       await import('./engine/reachability.js');
-    // `prepare` rejects a boot, but too late to save a replaced cluster. A dry run still shows its plan.
+    // `prepare` rejects a boot, but too late to save a replaced cluster. For a new cluster, this
+    // method only warns, so that a dry run still shows its plan.
     if (!lacksStateDir) await requireReachableNodes(engine, "use Corral on Docker's host");
     const obstacle = await explainUnreachableNodes(engine);
     const networkWarnings =

@@ -14,7 +14,7 @@ export type HostNetwork = {
   readonly address?: number | undefined;
 };
 
-/** A VPN that takes all traffic replaces the default route with wider ones, such as 0.0.0.0/1. */
+/** A VPN that takes all traffic overrides the default route with a few very wide routes, such as 0.0.0.0/1. */
 const specificPrefixLengthMin = 8;
 
 export async function listHostNetworks(): Promise<readonly HostNetwork[]> {

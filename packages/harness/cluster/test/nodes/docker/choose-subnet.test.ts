@@ -42,7 +42,7 @@ function choose(
 ) {
   return chooseSubnet(
     { cloudConfigs: {}, ...spec },
-    { numbers: [7, 8], hostNetworks, engineNetworks },
+    { numbers: [7, 8], hostNetworks, engineNetworks, otherPlans: [] },
   );
 }
 
@@ -54,6 +54,16 @@ describe('the default subnet', () => {
     ['192.168.206.0/23', 'routes to two private ranges', routes('10.0.0.0/8', '172.16.0.0/12')],
   ])('is %s with %s', (expected, _title, networks) => {
     expect(choose({}, networks)).toMatchObject({ subnet: expected, warnings: [] });
+  });
+
+  it.each([
+    ['docker', '172.29.16.0/23'],
+    ['process', subnet],
+  ] as const)('beside a %s cluster without a network is %s', (runtime, expected) => {
+    const otherPlans = [{ name: 'pruned', runtime, number: 135, subnet }];
+    const inputs = { numbers: [7], hostNetworks: vpn, engineNetworks: [], otherPlans };
+
+    expect(chooseSubnet({ cloudConfigs: {} }, inputs).subnet).toBe(expected);
   });
 
   it('is in the widest route, with a warning, if routes cover every private range', () => {
