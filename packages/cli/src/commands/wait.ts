@@ -20,6 +20,7 @@ import { printObject } from '../render/objects.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { readDuration, createProgress } from '../options/options.js';
+import type { StatusView } from '../render/status.js';
 import { extractClusterName, openCluster } from '../options/select-cluster.js';
 import { confirmHealth, loadStatusView } from '../status-view/report.js';
 
@@ -77,12 +78,21 @@ export async function runWait(
       context.abandonStalledWaits?.();
       const unitPlacement = unit === undefined ? [] : await describeUnitPlacement(cluster, unit);
       const unitDetails = unit === undefined ? '' : `\n${await unit.probe.describe(unit.state)}`;
-      const advice = suggestQuickFailover(timeoutMs, canUseQuickFailover(cluster.plan));
-      const currentState = [...unitPlacement, await describeState(cluster)].join('; ');
+      const view = await loadStatusView(cluster);
+      const isStopped = view.status.state === 'stopped';
+      const advice = isStopped
+        ? ''
+        : suggestQuickFailover(timeoutMs, canUseQuickFailover(cluster.plan));
+      const currentState = [...unitPlacement, describeState(view)].join('; ');
       throw new ClusterError(
         'E_TIMEOUT',
         `timed out after ${flags.timeout} waiting for "${flags.for}"; current state: ${currentState}${advice}${unitDetails}`,
-        { cause: error, remedies: [`corral status${nameFlag(cluster.name)}`] },
+        {
+          cause: error,
+          remedies: [
+            isStopped ? `corral start ${cluster.name}` : `corral status${nameFlag(cluster.name)}`,
+          ],
+        },
       );
     });
   if (format === 'table') printOut(context, `${flags.for}\n`);
@@ -151,8 +161,7 @@ async function describeUnitPlacement(
 }
 
 /** For example: "degraded, leader n1, applied n1:41 n3:41, n2 killed 12 s ago by fault #2". */
-async function describeState(cluster: Cluster): Promise<string> {
-  const view = await loadStatusView(cluster);
+function describeState(view: StatusView): string {
   const { status } = view;
   const applied = status.nodes.flatMap(({ name, raft }) =>
     raft === null ? [] : [`${name}:${raft.applied}`],
