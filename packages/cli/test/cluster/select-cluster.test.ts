@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import type { ClusterPlan } from '@corral/cluster';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { selectForDeletion } from '../../src/options/confirm-deletion.js';
+import { confirm, selectForDeletion } from '../../src/options/confirm-deletion.js';
 import {
   extractClusterName,
   findCandidates,
@@ -211,12 +211,26 @@ describe('in a project', () => {
   });
 });
 
+it.each([
+  ['without a terminal', {}, { ask: undefined }],
+  ['with --yes', { yes: true }, {}],
+  ['with --no-input', { input: false }, {}],
+])('skips a confirmation %s', async (_title, flags, overrides) => {
+  const { context, questions } = await createClusters({});
+  const prompt = { name: 'a', question: 'Continue?', remedy: 'corral ls' } as const;
+
+  await confirm(prompt, flags, { ...context, ...overrides });
+
+  expect(questions).toEqual([]);
+});
+
 describe('a name', () => {
   it.each<[string | undefined, CommonOptions, string | undefined, string, boolean]>([
     ['a', {}, 'c', 'a', true],
     ['a', {}, undefined, 'a', true],
     ['a', { name: 'a' }, undefined, 'a', true],
     [undefined, { name: 'b' }, 'c', 'b', true],
+    [undefined, { name: 'b' }, undefined, 'b', true],
     [undefined, {}, 'c', 'c', true],
     [undefined, {}, '', 'default', false],
     [undefined, {}, undefined, 'default', false],

@@ -22,8 +22,13 @@ function corral(...args: readonly string[]): Promise<RunResult> {
 
 describe('corral run', () => {
   it("passes the command's output and exit code through, and removes the cluster", async () => {
-    const script = 'echo to out; echo to err >&2; curl -s "$CORRAL_URL/version"; exit 7';
-    const { code, stdout, stderr } = await corral(...runSmall, '--', 'sh', '-c', script);
+    const script =
+      'echo to out$CORRAL_ENV_NAME; echo to err >&2; curl -s "$CORRAL_URL/version"; exit 7';
+    const { code, stdout, stderr } = await runInProcess([...runSmall, '--', 'sh', '-c', script], {
+      home,
+      // The command must not inherit the marker of `corral env`.
+      environment: { ...environment, CORRAL_ENV_NAME: 'outer' },
+    });
 
     expect(code).toBe(7);
     // There is no timeline, because the cluster had no events and the output is already on the screen.
