@@ -12,5 +12,5 @@ export {
   formatArgument,
   warnOfIgnored,
   withArgumentCheck,
-} from './ignored-arguments.js';
-export type { MethodRules, OptionKeys } from './ignored-arguments.js';
+} from './arguments/ignored-arguments.js';
+export type { MethodRules, OptionKeys } from './arguments/ignored-arguments.js';

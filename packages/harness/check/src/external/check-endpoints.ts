@@ -8,7 +8,7 @@ import { runCheck } from '../check/run.js';
 import type { CheckRun } from '../check/run.js';
 import { defaultWorkloads } from '../check/workloads.js';
 import type { WorkloadName } from '../check/workloads.js';
-import { withArgumentCheck } from '../ignored-arguments.js';
+import { withArgumentCheck } from '../arguments/ignored-arguments.js';
 import { validateCommand } from './validate-command.js';
 import type { ClusterInfo } from './resolve-cluster.js';
 import type { CommandOptions } from './command.js';

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Action, History, Outcome, TimelineEvent } from '@corral/history-checker';
 import { ClusterError, PollTimeoutError, poll, systemClock } from '@corral/kit';
-import { checkMethodArguments } from '../ignored-arguments.js';
+import { checkMethodArguments } from '../arguments/ignored-arguments.js';
 import type { StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
 import type { ApiName } from '../store/store-apis.js';
