@@ -288,13 +288,16 @@ export class DockerRuntime implements NodeRuntime {
   /** A broken node must not prevent adding or removing another. It gets the records at its next start. */
   async #updateDnsRecords(): Promise<void> {
     await Promise.all(
-      [...this.#nodes].map(([node, handle]) =>
-        handle.updateDnsRecords().catch((error: unknown) => {
-          this.#options.logger.warn('cannot update the DNS records of a node', {
-            node,
-            error: errorMessage(error),
-          });
-        }),
+      this.#plan.nodes.map(async ({ name: node }) =>
+        this.#nodes
+          .get(node)
+          ?.updateDnsRecords()
+          .catch((error: unknown) => {
+            this.#options.logger.warn('cannot update the DNS records of a node', {
+              node,
+              error: errorMessage(error),
+            });
+          }),
       ),
     );
   }
