@@ -19,8 +19,7 @@ const ignoresHangUp = env['CORRAL_HANGUP'] === 'ignored';
 delete env['CORRAL_HANGUP'];
 const interrupts = new InterruptHandler({ process, ignoresHangUp });
 interrupts.signal.addEventListener('abort', () => {
-  if (!interrupts.hasCleanup) processWaits.interrupt();
-  processWaits.abandonStalled();
+  processWaits.interrupt({ hasCleanup: interrupts.hasCleanup });
 });
 
 async function prompt(question: string, { isSecret = false } = {}): Promise<string> {

@@ -9,6 +9,7 @@ import { printErr, printOut } from '../context/context.js';
 import { diskUsage } from '../context/disk-usage.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
+import { printNotice } from '../render/progress.js';
 import { pluralize, formatBytes } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
@@ -52,6 +53,7 @@ export async function runDown(
   const clusters = isAll
     ? Cluster.list(context.home).map((existingName) => Cluster.attach(context.home, existingName))
     : await openIfExists(name, flags, context);
+  context.ignoreClosedPipes?.();
   const results: RemovalResult[] = [];
   for (const cluster of clusters) results.push(await removeCluster(cluster, flags, context));
   if (format === 'table') {
@@ -134,7 +136,7 @@ async function removeCluster(
   const startedAt = performance.now();
   if (!dryRun) {
     const progress = createProgress(flags, context, `corral down ${cluster.name}`);
-    await progress.during('removing', cluster.down());
+    await progress.during('removing', removeOrWarn(cluster, context));
   }
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   const clusterSuffix = flags.all === true ? ` of ${cluster.name}` : '';
@@ -148,6 +150,20 @@ async function removeCluster(
     );
   }
   return { name: cluster.name, removed: !dryRun, nodes: nodes.length, bytes };
+}
+
+/** Starts no removal after an interruption, and warns if an interruption leaves one incomplete. */
+export async function removeOrWarn(cluster: Cluster, context: Context): Promise<void> {
+  context.signal.throwIfAborted();
+  try {
+    await cluster.down();
+  } catch (error) {
+    const hint: Hint = `to finish: corral down ${cluster.name}`;
+    // After an interruption, the CLI reports no error itself.
+    if (context.signal.aborted)
+      printNotice(context, `warning: "${cluster.name}" may be partly removed; ${hint}`);
+    throw error;
+  }
 }
 
 /** Returns no nodes if the plan is corrupt, so that such a cluster can still be removed. */

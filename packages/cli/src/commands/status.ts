@@ -1,7 +1,13 @@
 // Implements `corral status` and `corral ls`.
 import { Cluster, formatAge, recoverClusters } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
-import { listOutdatedCode, daemonLiveness } from '@corral/cluster/internal';
+import {
+  listOutdatedCode,
+  daemonLiveness,
+  UnresponsiveDaemonError,
+  briefSilenceMsMax,
+  waitForDaemonResponse,
+} from '@corral/cluster/internal';
 import { errorMessage, escapeControls, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
@@ -135,7 +141,7 @@ export async function runList(flags: CommonOptions, context: Context): Promise<v
   }
   const summaries = await Promise.all(
     names.map((name) =>
-      summarizeCluster(Cluster.attach(context.home, name)).catch((error: unknown) => {
+      summarizeCluster(Cluster.attach(context.home, name), context).catch((error: unknown) => {
         context.signal.throwIfAborted();
         // A corrupt cluster must not prevent the others from being listed.
         printErr(context, `${name}: ${errorMessage(error)}\n`);
@@ -151,12 +157,16 @@ export async function runList(flags: CommonOptions, context: Context): Promise<v
   }
   const wide = format === 'wide';
   const now = systemClock.wallTime();
-  const rows = clusters.map(({ status, createdAt, diskBytes, folder: dir }) => [
+  const rows = clusters.map(({ status, createdAt, diskBytes, folder: dir, unresponsive }) => [
     status.name,
     status.runtime,
-    status.state,
-    `${status.nodes.filter((node) => node.state === 'running').length}/${status.nodes.length}`,
-    status.leader ?? '-',
+    ...(unresponsive === true
+      ? ['unknown', '?', '?']
+      : [
+          status.state,
+          `${status.nodes.filter((node) => node.state === 'running').length}/${status.nodes.length}`,
+          status.leader ?? '-',
+        ]),
     formatAge(createdAt, now),
     formatBytes(diskBytes),
     ...(wide ? [dir] : []),
@@ -173,21 +183,55 @@ export async function runList(flags: CommonOptions, context: Context): Promise<v
     printErr(context, 'no clusters yet; to boot one: corral up\n' satisfies Hint);
 }
 
-async function summarizeCluster(cluster: Cluster): Promise<{
+async function summarizeCluster(
+  cluster: Cluster,
+  context: Context,
+): Promise<{
   readonly status: ClusterStatus;
   readonly createdAt: string;
   readonly diskBytes: number;
   /** The cluster's directory. The name is part of the JSON output of `corral ls`. */
   readonly folder: string;
   readonly temporary?: true;
+  readonly unresponsive?: true;
 }> {
   const { createdAt } = cluster.plan;
-  const [status, diskBytes] = await Promise.all([cluster.status(), diskUsage(cluster.folder)]);
+  const [observation, diskBytes] = await Promise.all([
+    observeCluster(cluster, context),
+    diskUsage(cluster.folder),
+  ]);
   return {
-    status,
+    ...observation,
     createdAt,
     diskBytes,
     folder: cluster.folder,
     ...(cluster.isTemporary && { temporary: true }),
   };
+}
+
+async function observeCluster(
+  cluster: Cluster,
+  context: Context,
+): Promise<{ readonly status: ClusterStatus; readonly unresponsive?: true }> {
+  try {
+    await waitForDaemonResponse(context.home, cluster.name, { silenceMsMax: briefSilenceMsMax });
+    return { status: await cluster.status() };
+  } catch (error) {
+    if (!(error instanceof UnresponsiveDaemonError)) throw error;
+    // The released states have no "unknown". For a cluster, `degraded` covers that case. For a node,
+    // no state does, so the nodes are omitted.
+    const status: ClusterStatus = {
+      schema: 1,
+      name: cluster.name,
+      runtime: cluster.plan.runtime,
+      state: 'degraded',
+      tolerates: 0,
+      leader: null,
+      discovery: null,
+      nodes: [],
+      timings: { total: 0, steps: [] },
+      notes: [error.message],
+    };
+    return { status, unresponsive: true };
+  }
 }

@@ -130,9 +130,20 @@ export async function openCluster(
 ): Promise<Cluster> {
   const cluster = await selectCluster(argument, options, context, announce);
   if (options.dryRun === true) return cluster;
+  const replacement = { hasStarted: false };
   await cluster.replaceOutdatedDaemon((progress) => {
-    if (progress.kind === 'warning') printErr(context, `warning: ${progress.text}\n`);
+    if (progress.kind !== 'warning') return;
+    printErr(context, `warning: ${progress.text}\n`);
+    replacement.hasStarted = true;
+    context.onLeave({
+      undoing: 'Completing the replacement of the daemon',
+      hint: `the cluster may be stopped; to restart it: corral start ${cluster.name}`,
+    });
   });
+  if (replacement.hasStarted) {
+    context.onLeave(undefined);
+    context.signal.throwIfAborted();
+  }
   return cluster;
 }
 

@@ -332,8 +332,12 @@ describe('opening a cluster', () => {
       });
     onTestFinished(() => replace.mockRestore());
 
-    await openCluster('a', { dryRun }, context);
+    const hasCleanup: boolean[] = [];
+    const onLeave = (notice: unknown): void => void hasCleanup.push(notice !== undefined);
 
+    await openCluster('a', { dryRun }, { ...context, onLeave });
+
+    expect(hasCleanup).toEqual(dryRun ? [] : [true, false]);
     expect(readStderr()).toBe(expected);
   });
 

@@ -205,9 +205,9 @@ export async function runStart(
   const cluster = await openCluster(argument, flags, context);
   const progress = createProgress(flags, context, `corral start ${cluster.name}`);
   const hint: Hint = `to retry: corral start ${cluster.name}`;
-  context.onLeave({ undoing: stoppedAgainMessage, hint });
   const startedAt = performance.now();
   const wasRunning = await cluster.isRunning();
+  if (!wasRunning) context.onLeave({ undoing: stoppedAgainMessage, hint });
   const timeout = {
     context,
     timeout: flags.timeout,
@@ -314,7 +314,8 @@ async function confirmAndRemove(
     flags,
     context,
   );
-  await cluster.down();
+  const { removeOrWarn } = await import('../down.js');
+  await removeOrWarn(cluster, context);
   if (flags.quiet !== true) printErr(context, `removed ${description}\n`);
 }
 

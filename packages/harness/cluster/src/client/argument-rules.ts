@@ -110,7 +110,7 @@ export const clusterRules = {
   down: [],
   isRunning: [],
   status: [inspect],
-  watch: [{ after: true, signal: true }],
+  watch: [{ after: true, signal: true, silenceMsMax: true }],
   events: [true],
   resolve: [true, inspect],
   resolveAll: [true],

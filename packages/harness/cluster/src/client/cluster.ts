@@ -74,7 +74,11 @@ import type { WatchOptions } from './event-reader.js';
 import type { ClusterProvider, Environment } from '../model/runtime/provider.js';
 import { requirePrograms } from '../model/installation/installation.js';
 import { ClusterState, listClusters } from '../model/state/cluster-state.js';
-import { replaceOutdatedDaemon, withReplacementLock } from './outdated-daemon.js';
+import {
+  replaceOutdatedDaemon,
+  waitForOutdatedDaemon,
+  withReplacementLock,
+} from './outdated-daemon.js';
 import { unknownClusterError } from './unknown-cluster.js';
 import { stoppedStatus, commitIndexOf, haveApplied, isSettled } from '../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
@@ -318,6 +322,7 @@ export class Cluster extends FaultShorthands {
    */
   async stop(onProgress?: (progress: Progress) => void): Promise<void> {
     const params = { remove: false, orderly: true };
+    await waitForOutdatedDaemon(this.#state);
     await withReplacementLock(this.#state, async () => {
       const response = await this.#daemon.callIfRunning('shutdown', params, {
         onEvent: onProgress,

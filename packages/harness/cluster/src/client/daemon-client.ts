@@ -9,7 +9,7 @@ import {
   isRunning,
   signalProcesses,
 } from '@corral/kit';
-import { WaitInterruptedError, processWaits } from '@corral/kit/internal';
+import { processWaits } from '@corral/kit/internal';
 import type { Wait } from '@corral/kit/internal';
 import type { Progress } from '../model/planner/up-options.js';
 import { shutdownTimeoutMs } from '../model/runtime/stop-node.js';
@@ -19,7 +19,11 @@ import { callDaemon } from '../daemon/rpc/call-daemon.js';
 import type { DaemonCallOptions } from '../daemon/rpc/call-daemon.js';
 import type { CallName, DaemonCalls } from '../daemon/rpc/calls.js';
 import { isDaemonListening, foreignListenerError } from '../daemon/rpc/control-socket.js';
-import { UnresponsiveDaemonError, createDaemonWait } from '../daemon/rpc/daemon-wait.js';
+import {
+  UnresponsiveDaemonError,
+  createDaemonWait,
+  rethrowAbandonedWait,
+} from '../daemon/rpc/daemon-wait.js';
 import type { DaemonWaitOptions } from '../daemon/rpc/daemon-wait.js';
 import { daemonLiveness, findDaemonPid } from '../daemon/rpc/liveness.js';
 import { joinedEvent } from '../daemon/rpc/shared-boot.js';
@@ -87,8 +91,9 @@ export class DaemonClient {
   /** Kills a daemon that does not respond. The caller must then remove the containers and the directory. */
   async shutDownAndRemove(): Promise<void> {
     if (!(await this.isListening())) return;
+    const { isTemporary } = this.#state;
     const wait = {
-      isInterruptible: !this.#state.isTemporary,
+      isInterruptible: false,
       silenceMsMax: killAfterMs,
       advice: `it will be killed after ${killAfterMs / 1000} s`,
     };
@@ -100,7 +105,9 @@ export class DaemonClient {
       );
       await this.waitForExit(wait);
     } catch (error) {
-      if (error instanceof WaitInterruptedError || !(await this.#killIfUnresponsive())) throw error;
+      // Ctrl-C cancels the announced kill, unless the removal is the command's cleanup.
+      const isCanceled = processWaits.isInterrupted && !isTemporary;
+      if (isCanceled || !(await this.#killIfUnresponsive())) throw error;
     }
   }
 
@@ -152,7 +159,11 @@ export class DaemonClient {
     };
     try {
       if (signal?.aborted === true) {
-        await this.call('shutdown', { remove: !keep, orderly: false });
+        await this.call(
+          'shutdown',
+          { remove: !keep, orderly: false },
+          { wait: { isInterruptible: false } },
+        );
         signal.throwIfAborted();
       }
       await this.call('boot', { keep }, { onEvent, signal });
@@ -187,13 +198,25 @@ export class DaemonClient {
  * Whether the daemon is currently shutting the cluster down on its own. Also true if the daemon
  * exits before it responds.
  */
-export async function isShuttingDown(state: ClusterState): Promise<boolean> {
+export async function isShuttingDown(
+  state: ClusterState,
+  wait: DaemonWaitOptions = {},
+): Promise<boolean> {
   try {
-    return await callDaemon(state, 'undoing', {});
+    return await callDaemon(state, 'undoing', {}, { wait });
   } catch (error) {
     if (hasErrorCode(error, 'E_KEEPER_GONE')) return true;
     throw error;
   }
+}
+
+/** Resolves when the daemon has reacted to a call, or if none is running. Throws `UnresponsiveDaemonError`. */
+export async function waitForDaemonResponse(
+  home: string,
+  name: string,
+  wait?: DaemonWaitOptions,
+): Promise<void> {
+  await isShuttingDown(new ClusterState(home, name), wait).catch(rethrowAbandonedWait);
 }
 
 /**
@@ -226,7 +249,7 @@ export async function waitForPreviousDaemon(state: ClusterState): Promise<void> 
 }
 
 /** Describes a wait that does not depend on the daemon's responses. */
-export function createWait(subject: string, failsWhen: 'never' | 'ending'): Wait {
+export function createWait(subject: string, failsWhen: 'overdue' | 'ending'): Wait {
   return {
     isInterruptible: true,
     findStall: (elapsedMs) => (elapsedMs < stallAfterMs ? undefined : { subject, failsWhen }),
@@ -237,7 +260,7 @@ export function createWait(subject: string, failsWhen: 'never' | 'ending'): Wait
 export async function waitForTeardown(
   description: string,
   isDone: () => boolean | Promise<boolean>,
-  wait = createWait(description, 'never'),
+  wait: Wait = { ...createWait(description, 'overdue'), isInterruptible: false },
 ): Promise<void> {
   await processWaits.track(wait, (signal) =>
     poll(async () => ((await isDone()) ? true : undefined), {

@@ -15,12 +15,17 @@ export type WatchOptions = {
    */
   readonly after?: number | undefined;
   readonly signal?: AbortSignal | undefined;
+  /**
+   * Throws ClusterError E_TIMEOUT if the daemon does not respond for this long (at least 3 s). By
+   * default, the stream waits until the daemon resumes.
+   */
+  readonly silenceMsMax?: number | undefined;
 };
 
 /** Streams updates until `signal` aborts. Throws ClusterError E_KEEPER_GONE when the cluster stops. */
 export async function* watchDaemon(
   daemon: DaemonClient,
-  { after, signal }: WatchOptions,
+  { after, signal, silenceMsMax = Infinity }: WatchOptions,
 ): AsyncGenerator<ClusterUpdate, void, undefined> {
   const queue: ClusterUpdate[] = [];
   const watchAbort = new AbortController();
@@ -39,7 +44,7 @@ export async function* watchDaemon(
   signal?.addEventListener('abort', stopWatching, { once: true });
   if (signal?.aborted === true) return;
   daemon
-    .call('watch', { after }, { onEvent, signal: watchAbort.signal })
+    .call('watch', { after }, { onEvent, signal: watchAbort.signal, wait: { silenceMsMax } })
     .catch((error: unknown) => {
       failure = { error };
       wake();

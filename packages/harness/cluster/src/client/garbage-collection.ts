@@ -16,7 +16,7 @@ import type { ClusterKey } from '../nodes/docker/engine/labels.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';
 import { isDaemonListening } from '../daemon/rpc/control-socket.js';
-import { rethrowAbandonedWait } from '../daemon/rpc/daemon-wait.js';
+import { briefSilenceMsMax, rethrowAbandonedWait } from '../daemon/rpc/daemon-wait.js';
 import { findLeftovers, findProcessesByTmpDir, killLeftovers } from '../nodes/process/leftovers.js';
 import {
   ClusterState,
@@ -70,9 +70,10 @@ export async function collectGarbage(
       const isAbandoned = owner !== undefined && !isRunning(owner);
       if (await isDaemonListening(state)) {
         managedDirs.add(state.dir);
+        const wait = { silenceMsMax: briefSilenceMsMax };
         // The call fails if an unrelated program is listening on this cluster's socket. Ignore that,
         // so that the other clusters are still cleaned up.
-        if (isAbandoned || (await isShuttingDown(state).catch(rethrowAbandonedWait)))
+        if (isAbandoned || (await isShuttingDown(state, wait).catch(rethrowAbandonedWait)))
           rollingBack.push(name);
       } else if (isAbandoned) {
         disposable.push(state);

@@ -27,6 +27,7 @@ export async function replaceOutdatedDaemon(
 ): Promise<void> {
   // A temporary cluster ends with the command that created it, which still uses the daemon.
   if (state.isTemporary) return;
+  await waitForOutdatedDaemon(state);
   await withReplacementLock(state, async () => {
     const pid = await findOutdatedDaemon(state);
     if (pid === undefined) return;
@@ -40,6 +41,14 @@ export async function replaceOutdatedDaemon(
     await new DaemonClient(state).waitForExit();
     await startSuccessor();
   });
+}
+
+/**
+ * Call this before taking the replacement lock for work that needs the daemon. A command that waited
+ * for a suspended daemon while holding the lock would block `corral down`.
+ */
+export async function waitForOutdatedDaemon(state: ClusterState): Promise<void> {
+  if (hasOutdatedSecret(state)) await isShuttingDown(state).catch(rethrowAbandonedWait);
 }
 
 /**

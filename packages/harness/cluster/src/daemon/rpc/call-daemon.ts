@@ -15,17 +15,18 @@ const waitOptionsByCall: Partial<Record<CallName, DaemonWaitOptions>> = {
   act: { isInterruptible: true },
   removeNode: { isInterruptible: true },
   shutdown: { isInterruptible: true },
-  checkFault: { goal: 'to check the fault' },
-  heal: { goal: 'to heal faults' },
+  checkFault: { isInterruptible: true, goal: 'to check the fault' },
+  heal: { isInterruptible: true, goal: 'to heal faults' },
+  inject: { goal: 'to inject the fault' },
+  injectIntoUnit: { goal: 'to inject the fault' },
   idle: { goal: 'to finish the change in progress' },
-  // A subscription goes on when the daemon resumes.
-  watch: { silenceMsMax: Infinity },
 };
 
 export type DaemonCallOptions<C extends CallName> = {
   readonly onEvent?: ((event: DaemonCalls[C]['event']) => void) | undefined;
   /** Aborting tells the daemon that the caller has gone away. */
   readonly signal?: AbortSignal | undefined;
+  /** Overrides the defaults of the call. */
   readonly wait?: DaemonWaitOptions;
 };
 
@@ -37,9 +38,10 @@ export async function callDaemon<C extends CallName>(
   state: ClusterState,
   call: C,
   params: DaemonCalls[C]['words'],
-  { onEvent, signal, wait = waitOptionsByCall[call] ?? {} }: DaemonCallOptions<C> = {},
+  { onEvent, signal, wait }: DaemonCallOptions<C> = {},
 ): Promise<DaemonCalls[C]['answer']> {
-  const result = await processWaits.track(createDaemonWait(state, wait), (waitSignal) =>
+  const waitOptions = { ...waitOptionsByCall[call], ...wait };
+  const result = await processWaits.track(createDaemonWait(state, waitOptions), (waitSignal) =>
     sendControlCall(state, call, params, {
       onEvent: (event) => onEvent?.(event as DaemonCalls[C]['event']),
       signal: signal === undefined ? waitSignal : AbortSignal.any([signal, waitSignal]),

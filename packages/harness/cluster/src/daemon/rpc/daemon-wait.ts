@@ -9,6 +9,8 @@ import { daemonLiveness, findDaemonPid } from './liveness.js';
 
 /** Even on an overloaded machine, a daemon's event loop runs far more often than this. */
 const defaultSilenceMsMax = 120_000;
+/** For commands that visit all clusters, which one daemon must not hold up. */
+export const briefSilenceMsMax = 10_000;
 const slowAfterMs = 10_000;
 
 export type DaemonWaitOptions = {
@@ -32,14 +34,18 @@ export function createDaemonWait(
   let silence: Omit<Stall, 'failsWhen'> | undefined;
   return {
     isInterruptible,
-    findStall(elapsedMs) {
+    findStall(elapsedMs, isInterrupted = false) {
       liveness.refresh();
       if (liveness.isUnresponsive) {
         silence ??= describeSilence(state, advice);
-        return { ...silence, failsWhen: liveness.silentMs >= silenceMsMax ? 'now' : 'ending' };
+        const { silentMs } = liveness;
+        return { ...silence, silentMs, failsWhen: silentMs >= silenceMsMax ? 'now' : 'ending' };
       }
-      if (goal === undefined || elapsedMs < slowAfterMs) return undefined;
-      return { subject: `the cluster daemon of "${state.name}" ${goal}`, failsWhen: 'never' };
+      if ((goal === undefined && !isInterrupted) || elapsedMs < slowAfterMs) return undefined;
+      return {
+        subject: `the cluster daemon of "${state.name}" ${goal ?? 'to finish its work'}`,
+        failsWhen: 'overdue',
+      };
     },
   };
 }

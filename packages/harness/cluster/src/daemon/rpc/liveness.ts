@@ -28,7 +28,7 @@ export class Liveness {
   }
 
   get isUnresponsive(): boolean {
-    return this.#silentMs >= unresponsiveAfterMs;
+    return this.silentMs >= unresponsiveAfterMs;
   }
 
   /** Sends a probe, unless one is pending or has just ended. */

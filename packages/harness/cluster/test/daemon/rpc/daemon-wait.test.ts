@@ -23,12 +23,12 @@ async function listStalls(probeMs: number): Promise<readonly string[]> {
 const slow = 'the cluster daemon of "demo" to exit';
 const silent = 'the cluster daemon of "demo", which does not respond';
 
-it('reports a long call to a responsive daemon, but never fails it', async () => {
-  expect(await listStalls(2_000)).toEqual([`never: ${slow}`]);
+it('reports a long call to a responsive daemon, and lets it go on', async () => {
+  expect(await listStalls(2_000)).toEqual([`overdue: ${slow}`]);
 });
 
 it('keeps waiting for a daemon that responds only once a minute', async () => {
-  expect(await listStalls(60_000)).toEqual([`ending: ${silent}`, `never: ${slow}`]);
+  expect(await listStalls(60_000)).toEqual([`ending: ${silent}`, `overdue: ${slow}`]);
 });
 
 it('fails if the daemon never responds', async () => {
