@@ -4,7 +4,7 @@ import type { ClusterUpdate } from '@corral/cluster';
 import { effect } from '@preact/signals';
 import { render } from 'preact';
 import type { StatusResponse } from '../server/api-types.js';
-import { callApi } from './common/api.js';
+import { callApi, noResponseError, responseTimeoutMs } from './common/api.js';
 import { subscribe } from './common/event-stream.js';
 import { Layout } from './layout.js';
 import { persistSteps } from './actions/steps.js';
@@ -33,8 +33,9 @@ function scheduleFlush(previousCount: number, rounds: number): void {
 }
 
 subscribe(() => `api/v1/events?after=${events.value.at(-1)?.id ?? 0}`, {
-  onOpen: () => (connectionError.value = null),
   onMessage(json) {
+    // An open stream is not enough, because the server opens one even if the daemon is suspended.
+    connectionError.value = null;
     if (pendingUpdates.length === 0) scheduleFlush(0, 1);
     pendingUpdates.push(JSON.parse(json) as ClusterUpdate);
   },
@@ -51,14 +52,15 @@ const isHidden = (): boolean => document.hidden;
 
 async function pollWhileHidden(): Promise<void> {
   if (!isHidden()) return;
+  const signal = AbortSignal.timeout(responseTimeoutMs);
   try {
-    const response = await callApi<StatusResponse>('api/v1/status');
+    const response = await callApi<StatusResponse>('api/v1/status', { signal });
     // If the tab became visible during the request, the event stream delivers newer data.
     if (!isHidden()) return;
     applyUpdates([{ kind: 'status', ...response }]);
     connectionError.value = null;
   } catch (reason) {
-    if (isHidden()) connectionError.value = reason;
+    if (isHidden()) connectionError.value = signal.aborted ? noResponseError() : reason;
   }
 }
 

@@ -8,13 +8,18 @@ import { sendEvents } from './event-stream.js';
 import type { StreamMessage } from './event-stream.js';
 import type { ClusterSource } from './cluster-source.js';
 
+/** The stream ends if the daemon is silent for this long, because its last status is then stale. */
+const silenceMsMax = 10_000;
+
 export function statusRoutes(app: FastifyInstance, source: ClusterSource, clock: Clock): void {
   app.get('/api/v1/status', () => readStatus(source));
   app.get('/api/v1/events', (request, reply) => {
     const after = parseLastEventId(request);
     // The daemon's stream cannot be paused, so a slow client is disconnected.
     const options = { clock, whenFull: 'end' } as const;
-    return sendEvents(reply, options, (signal) => toMessages(source.watch({ after, signal })));
+    return sendEvents(reply, options, (signal) =>
+      toMessages(source.watch({ after, signal, silenceMsMax })),
+    );
   });
 }
 

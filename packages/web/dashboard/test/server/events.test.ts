@@ -2,7 +2,7 @@
 import type { ClusterUpdate } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
 import { ManualClock, rawFetch } from '@corral/kit/testing';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { startDashboard } from '../../src/index.js';
 import type { RunningDashboard } from '../../src/index.js';
 import { FakeSource } from '../support/fake-source.js';
@@ -81,6 +81,16 @@ it('sends the error as the last message when the daemon exits', async () => {
 
   expect(await nextEvent(events)).toMatchObject({ type: 'refusal', data: { id: 'E_KEEPER_GONE' } });
   expect(await events.next()).toMatchObject({ done: true });
+});
+
+it('limits how long the daemon may be silent', async () => {
+  const watch = vi.spyOn(source, 'watch');
+  const events = readEvents(url);
+  await nextEvent(events);
+  await events.return();
+
+  expect(watch.mock.lastCall).toMatchObject([{ silenceMsMax: 10_000 }]);
+  await waitForWatchers(0);
 });
 
 it('coalesces status updates for a slow client but delivers every event', async () => {

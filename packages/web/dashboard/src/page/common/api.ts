@@ -29,6 +29,17 @@ export function clusterGoneError(): ApiError {
   });
 }
 
+/** The daemon accepts the page's connections, so a request hangs while the daemon is suspended. */
+export const responseTimeoutMs = 10_000;
+
+export function noResponseError(): ApiError {
+  return new ApiError({
+    id: 'E_TIMEOUT',
+    message: 'The cluster is not responding: its daemon may be suspended or overloaded.',
+    remedies: ['corral ls'],
+  });
+}
+
 /**
  * Sends a request and returns the JSON response. Rejects with an `ApiError`, or with the signal's
  * reason if it is aborted.

@@ -1,13 +1,13 @@
 // Subscribes to server-sent events while the tab is visible. A browser allows six connections per
 // server across all tabs, so a hidden tab closes its streams.
 import type { ErrorResponse } from '../../server/api-types.js';
-import { ApiError, callApi, clusterGoneError } from './api.js';
+import { ApiError, callApi, clusterGoneError, noResponseError, responseTimeoutMs } from './api.js';
 import { browserClock } from './clock.js';
 
 const retryMs = 1_000;
 
 export type StreamListener = {
-  readonly onOpen: () => void;
+  readonly onOpen?: () => void;
   readonly onMessage: (json: string) => void;
   /**
    * Called when the stream cannot connect or the server ends it with an error. Retries continue,
@@ -25,11 +25,13 @@ export function subscribe(getPath: () => string, listener: StreamListener): () =
   return whileVisible(() => {
     let source: EventSource;
     let retryTimer: ReturnType<typeof browserClock.setTimer> | undefined;
+    let openTimer: typeof retryTimer;
     let isOpen = false;
     let isStopped = false;
     const stop = (): void => {
       isStopped = true;
       retryTimer?.cancel();
+      openTimer?.cancel();
       source.close();
     };
     // EventSource does not expose the error response, so a separate request finds the reason.
@@ -43,15 +45,20 @@ export function subscribe(getPath: () => string, listener: StreamListener): () =
       let serverError: ApiError | undefined;
       let wasOpen = false;
       source = new EventSource(getPath());
+      openTimer = browserClock.setTimer(responseTimeoutMs, () =>
+        listener.onDisconnect(noResponseError()),
+      );
       source.onopen = () => {
         wasOpen = isOpen = true;
-        listener.onOpen();
+        openTimer?.cancel();
+        listener.onOpen?.();
       };
       source.onmessage = ({ data }: MessageEvent<string>) => listener.onMessage(data);
       source.addEventListener('refusal', ({ data }: MessageEvent<string>) => {
         serverError = new ApiError(JSON.parse(data) as ErrorResponse);
       });
       source.onerror = () => {
+        openTimer?.cancel();
         source.close();
         isOpen = false;
         retryTimer = browserClock.setTimer(retryMs, connect);
