@@ -26,7 +26,7 @@ export function isNameSetByUser(name: string, context: Context): boolean {
 export async function warnOfEnvConflict(context: Context): Promise<void> {
   const conflict = await findConflict(context);
   if (conflict === undefined) return;
-  const hint: Hint = 'to undo that: eval "$(corral env --unset)"';
+  const hint: Hint = `to switch: eval "$(corral env -n ${conflict.projectClusters[0]})"`;
   printErr(context, `warning: ${describeConflict(conflict)}; ${hint}\n`);
 }
 

@@ -296,7 +296,9 @@ describe('after corral env in another project', () => {
     const { code, stderr } = await createProjects({ environment }).corral(...line.split(' '));
 
     expect(code, stderr).toBe(0);
-    expect(stderr.includes(`warning: ${conflict}`)).toBe(warns);
+    expect(stderr.includes(`warning: ${conflict}; to switch: eval "$(corral env -n shop)"`)).toBe(
+      warns,
+    );
   });
 
   it.each<[string, string, Layout, ...string[]]>([

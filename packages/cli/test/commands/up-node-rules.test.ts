@@ -27,3 +27,11 @@ it('lists each port, mount, disk and image of a dry run once', () => {
     '',
   ]);
 });
+
+it.each([
+  [{ subnet: '10.212.2.0/23' }, ''],
+  [{ requestedSubnet: '172.29.0.0/16' }, '  subnet 172.29.0.0/16\n'],
+  [{ requestedSubnet: '172.29.0.0/16', subnet: '172.29.2.0/23' }, '  subnet 172.29.2.0/23\n'],
+])('shows the subnet only if the user chose its range: %j', (plan, expected) => {
+  expect(formatNodeRules(plan)).toBe(expected);
+});

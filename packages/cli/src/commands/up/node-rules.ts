@@ -1,4 +1,4 @@
-// Formats the mounts, disks, images and ports of a cluster for the output of `corral up`.
+// Formats the subnet, mounts, disks, images and ports of a cluster for the output of `corral up`.
 import type { ClusterPlan } from '@corral/cluster';
 import { formatDiskSize } from '@corral/cluster/internal';
 import type { UpChanges } from '@corral/cluster/internal';
@@ -10,12 +10,18 @@ const targetLabels: Readonly<Record<string, string>> = {
 };
 
 export function formatNodeRules({
+  requestedSubnet,
+  subnet = requestedSubnet,
   ports = [],
   mount = [],
   disk = [],
   publishedPorts = [],
-}: Pick<ClusterPlan, 'ports' | 'mount' | 'disk' | 'publishedPorts'>): string {
+}: Pick<
+  ClusterPlan,
+  'requestedSubnet' | 'subnet' | 'ports' | 'mount' | 'disk' | 'publishedPorts'
+>): string {
   return [
+    requestedSubnet === undefined ? '' : `  subnet ${subnet}\n`,
     ...ports.map((port) => `  port   localhost:${port} forwards to a live member\n`),
     ...mount.map(
       ({ target, source, path, isWritable }) =>

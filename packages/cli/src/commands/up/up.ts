@@ -284,6 +284,7 @@ async function printDryRun(
     central,
     workers,
     changes: texts,
+    subnet: resources.requestedSubnet ?? null,
     mounts: resources.mount ?? [],
     disks: resources.disk ?? [],
     images: resources.loadImage ?? [],

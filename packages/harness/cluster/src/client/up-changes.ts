@@ -56,8 +56,8 @@ export type UpChanges = {
   readonly was: 'absent' | 'stopped' | 'running';
   readonly steps: readonly Step[];
   readonly warnings: readonly string[];
-  /** The mounts, disks, images and ports that the cluster has afterwards. A dry run always sets this. */
-  readonly resources?: Pick<ClusterPlan, RuleField | 'ports'>;
+  /** The subnet, mounts, disks, images and ports that the cluster has afterwards. A dry run always sets this. */
+  readonly resources?: Pick<ClusterPlan, RuleField | 'ports' | 'requestedSubnet'>;
 };
 
 /**
@@ -97,7 +97,12 @@ export async function planUp(
       }),
   };
   if (!dryRun) return { was: 'absent', steps: [boot], warnings: [] };
-  const resources = { ...planNodeRules(options.spec), ports: options.spec.ports ?? [] };
+  const { ports = [], runtime, subnet } = options.spec;
+  const resources = {
+    ...planNodeRules(options.spec),
+    ports,
+    ...(runtime === 'docker' && subnet !== undefined && { requestedSubnet: subnet }),
+  };
   return { was: 'absent', steps: [boot], warnings: warnings.map(({ text }) => text), resources };
 }
 
