@@ -18,6 +18,7 @@ write_files:
   - path: /data/settings
     content: original
   - path: /srv/my dïsk/conf
+    owner: core
     content: original
   - path: /etc/docker/daemon.json
     content: '{"data-root": "/srv/my dïsk/docker"}'
@@ -30,6 +31,12 @@ coreos:
       command: start
     - name: fleet.service
       command: start
+    - name: reader.service
+      command: start
+      content: |
+        [Service]
+        Type=oneshot
+        ExecStart=-/bin/cp -p /mnt/conf /run/conf-at-start
     - name: setup.service
       command: start
       content: |
@@ -153,6 +160,18 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
     expect(
       await exec("cd '/srv/my dïsk'; find . -name junk; cat app/new logs/new file /mnt/conf"),
     ).toBe('new\nnew\nnew\noriginal');
+  });
+
+  it('restores a bind-mounted file from `write_files` before it starts a unit', async () => {
+    await exec(`touch /mnt/conf; mountpoint -q /mnt/conf || mount --bind /srv/my*/conf /mnt/conf
+      echo edited >/mnt/conf; chown nobody:core /mnt/conf; rm -f /run/conf-at-start`);
+
+    await cluster.corral('reset');
+
+    expect(await exec('stat -c %U:%G /run/conf-at-start; cat /run/conf-at-start')).toBe(
+      'core:root\noriginal',
+    );
+    expect(await exec('echo new >/mnt/conf; cat /srv/my*/conf')).toBe('new\n');
   });
 
   it('refuses before it stops a unit if a disk holds the layers of a mounted overlay', async () => {

@@ -1,16 +1,16 @@
 // Stops the user's units and containers on a container node, empties its disks, and starts them again.
+import { posix } from 'node:path';
 import { ClusterError } from '@corral/kit';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import { isUserService } from '../../model/reach/user-programs.js';
 import type { ApplicationControl, SparedData } from '../../model/runtime/application.js';
 import { currentDataDirs } from '../../model/store-settings/observed-store.js';
 import { planDiskResets } from './disks/reset-plan.js';
-import type { BindMount, DiskResetPlan, DiskUsage } from './disks/reset-plan.js';
+import type { DiskResetPlan, DiskUsage } from './disks/reset-plan.js';
 import {
   emptyScript,
-  remountScript,
+  inPlaceProgram,
   restoreProgram,
-  unmountScript,
   usageProgram,
 } from './disks/reset-scripts.js';
 import type { ExecResult } from './exec/exec.js';
@@ -55,10 +55,19 @@ systemctl reset-failed -- "$@"
 kill_containers
 exit 0`;
 
-/** Resumes fleetd, and applies the cloud-config. */
+/** Resumes fleetd, and applies the cloud-config. Takes `inPlaceProgram` and the files for that program. */
 const configureScript = String.raw`systemctl kill --signal=CONT fleet.service
 systemctl stop corral-resume-fleet.timer
 cloudinit='user-cloudinit@var-lib-coreos\x2dinstall-user_data.service'
+program=$1 dropins=/run/systemd/system/$cloudinit.d
+shift
+rm -rf /run/corral-in-place
+settings=$(perl -e "$program" /run/corral-in-place "$@") || exit
+if [ -n "$settings" ]; then
+  trap 'rm -rf /run/corral-in-place "$dropins/corral-in-place.conf"; systemctl daemon-reload' EXIT
+  mkdir -p "$dropins" && printf '[Service]\n%s\n' "$settings" >"$dropins/corral-in-place.conf" &&
+    systemctl daemon-reload || exit
+fi
 systemctl reset-failed "$cloudinit"
 : >/run/corral-resetting
 systemctl restart --job-mode=ignore-dependencies "$cloudinit"
@@ -85,7 +94,6 @@ export class ContainerApplication implements ApplicationControl {
   #stoppedUnits: readonly string[] = [];
   #stoppedContainers = '';
   #spared: readonly SparedData[] = [];
-  readonly #remounts: BindMount[] = [];
 
   constructor(node: Node, disks: readonly string[]) {
     this.#node = node;
@@ -124,11 +132,8 @@ export class ContainerApplication implements ApplicationControl {
   async emptyDisks(): Promise<readonly SparedData[]> {
     // The units may have changed the mounts while they stopped.
     const plans = await this.#planDisks(this.#spared);
-    for (const [index, { path, spared, kept, remounts }] of plans.entries()) {
+    for (const [index, { path, spared, kept }] of plans.entries()) {
       if (spared.some((data) => data.path === path)) continue;
-      this.#remounts.push(...remounts);
-      const mountPoints = remounts.map((mount) => mount.path);
-      if (mountPoints.length > 0) await this.#run('unmount the files', unmountScript, mountPoints);
       await this.#run(`empty the disk ${path}`, 'exec unshare --mount sh -c "$@"', [
         emptyScript,
         'sh',
@@ -151,11 +156,12 @@ export class ContainerApplication implements ApplicationControl {
     );
     const containers = this.#stoppedContainers;
     [this.#stoppedUnits, this.#stoppedContainers] = [[], ''];
-    const remounts = this.#remounts.splice(0);
+    const files = userData.kind === 'cloud-config' ? userData.config.writeFiles : [];
     try {
-      await this.#run('apply the cloud-config', configureScript);
-      for (const { source, path, options } of remounts)
-        await this.#run(`restore the mount ${path}`, remountScript, [source, path, options]);
+      await this.#run('apply the cloud-config', configureScript, [
+        inPlaceProgram,
+        ...files.flatMap(({ path, owner }) => [posix.join('/', path), owner]),
+      ]);
     } finally {
       await this.#run('start the units', startScript, [containers, ...units]);
     }
@@ -165,11 +171,8 @@ export class ContainerApplication implements ApplicationControl {
     if (this.#disks.length === 0) return [];
     const { plan } = this.#node;
     const { dataDir, walDir = dataDir } = currentDataDirs(plan);
-    const userData = getUserData(plan);
-    const files = userData.kind === 'cloud-config' ? userData.config.writeFiles : [];
     const request = JSON.stringify({
       storeDirs: [dataDir, walDir],
-      writtenFiles: files.map(({ path }) => path),
     });
     const output = await this.#run('inspect the disks', 'exec perl -e "$@"', [
       usageProgram,

@@ -18,7 +18,6 @@ export type Mount = {
   readonly device: string;
   readonly root: string;
   readonly path: string;
-  readonly options: string;
   /** The files that the mount cannot lose: the file of a loop device, the layers of an overlay, or a socket. */
   readonly backing: readonly Trace[];
 };
@@ -32,11 +31,7 @@ export type DiskUsage = {
   readonly storeDirs: readonly Trace[];
   /** The devices of the data files that etcd has open. */
   readonly storeDevices: readonly string[];
-  /** The files from the cloud-config's `write_files`. */
-  readonly writtenFiles: readonly Trace[];
 };
-
-export type BindMount = Pick<Mount, 'path' | 'options'> & { readonly source: string };
 
 /** Files on the disk are named by their paths below `path`. */
 export type DiskResetPlan = {
@@ -44,8 +39,6 @@ export type DiskResetPlan = {
   readonly spared: readonly SparedData[];
   /** These entries are emptied in place, so that the mounts and the paths that use them stay valid. */
   readonly kept: readonly string[];
-  /** The cloud-config replaces the files of these mounts, so they must be mounted again afterward. */
-  readonly remounts: readonly BindMount[];
 };
 
 /** The directory of a disk's file system that the node sees. */
@@ -68,7 +61,7 @@ export function planDiskResets(
       ...findSpared(usage, disk, view).map((data) => ({ node, disk: path, ...data })),
     ]);
     const isEmptied = (file: string): boolean => !spared.some((data) => isWithin(file, data.path));
-    if (!isEmptied(path)) return { path, spared, kept: [], remounts: [] };
+    if (!isEmptied(path)) return { path, spared, kept: [] };
 
     const problem = `cannot empty the disk ${path} of ${node}`;
     if (!view.locateTargets([disk.trace]).includes(path))
@@ -89,22 +82,17 @@ export function planDiskResets(
         });
     }
 
-    const binds = usage.mounts.flatMap(({ id, path: target, options }) =>
-      view.locate({ mount: id, path: target }).map((source) => ({ source, path: target, options })),
-    );
     const kept = [
-      ...binds.map(({ source }) => source),
+      ...usage.mounts.flatMap((mount) => view.locate({ mount: mount.id, path: mount.path })),
       ...usage.mounts.flatMap((mount) => view.locate({ mount: mount.parent, path: mount.path })),
       ...[...usage.dockerDirs, ...usage.storeDirs].flatMap(({ steps }) =>
         steps.flatMap((step) => view.locate(step)),
       ),
     ];
-    const writtenFiles = view.locateTargets(usage.writtenFiles);
     return {
       path,
       spared,
       kept: [...new Set(kept)].filter((file) => file !== path && isEmptied(file)),
-      remounts: binds.filter(({ source }) => writtenFiles.includes(source)),
     };
   });
 }

@@ -3,7 +3,7 @@
 
 /**
  * A Perl program that changes nothing, and prints a `DiskUsage` as JSON. Its argument is a JSON object
- * with the paths `storeDirs` and `writtenFiles`.
+ * with the paths `storeDirs`.
  */
 export const usageProgram = String.raw`use strict;
 use Fcntl qw(O_NOFOLLOW);
@@ -68,14 +68,14 @@ my @store_files = grep { readlink =~ m{/member/|\.wal\z} } map { children "/proc
 
 my @mounts;
 for (split /\n/, read_file '/proc/self/mountinfo') {
-  my ($id, $parent, $device, $root, $path, $options) = map { unescape $_ } split / /;
+  my ($id, $parent, $device, $root, $path) = map { unescape $_ } split / /;
   my @backing = read_file("/sys/dev/block/$device/loop/backing_file") =~ /(.+)/;
   # The layers of the node's root are paths on the host. Those of Docker's containers are spared anyway.
   push @backing, map { unescape $_ } map { split /:/ } /,(?:lower|upper|work)dir\+?=([^,]+)/g
     if $path ne '/' && !grep { index($path, "$_/") == 0 } @docker_dirs;
   push @backing, $path if grep({ $_->{device} eq $device } @disks) && -S $path;
   push @mounts, { id => $id, parent => $parent, device => $device, root => $root, path => $path,
-    options => $options, backing => [map { trace $_ } @backing] };
+    backing => [map { trace $_ } @backing] };
 }
 
 print JSON::PP->new->encode({
@@ -84,7 +84,6 @@ print JSON::PP->new->encode({
   dockerDirs => [map { trace $_ } map { ($_, children $_) } @docker_dirs],
   storeDirs => [map { trace $_ } map { ($_, children "$_/member") } to_bytes @{ $request->{storeDirs} }],
   storeDevices => [map { format_device((stat)[0]) } @store_files],
-  writtenFiles => [map { trace $_ } to_bytes @{ $request->{writtenFiles} }],
 });`;
 
 /**
@@ -155,13 +154,29 @@ perl -e "$program" "$@"
 # Otherwise a power loss would bring the old files back.
 sync --file-system .`;
 
-/** Takes mount points. systemd unmounts them, so that it mounts them again for the units that need them. */
-export const unmountScript = `for path; do
-  systemctl stop --job-mode=ignore-dependencies -- "$(systemd-escape --path --suffix=mount "$path")"
-  while mountpoint --quiet "$path"; do umount --lazy "$path" || exit; done
-done`;
+/**
+ * A Perl program that prints the unit settings that make coreos-cloudinit overwrite the sources of bind
+ * mounts in place. Takes a new directory for links, and then the path and owner of each file in `write_files`.
+ *
+ * coreos-cloudinit normally replaces a file, which would leave its mounts on the deleted one. It cannot
+ * replace a mount point, so the settings mount each source on itself, in that unit's namespace only.
+ */
+export const inPlaceProgram = String.raw`use strict;
+my ($link_dir, %owners) = @ARGV;
+sub identify { return join ':', (lstat $_[0])[0, 1] }
 
-/** Takes the source, the mount point and the options of a bind mount, which a unit may have restored already. */
-export const remountScript = `[ "$1" -ef "$2" ] ||
-  systemctl start --job-mode=ignore-dependencies -- "$(systemd-escape --path --suffix=mount "$2")" 2>/dev/null ||
-  mount --bind -o "$3" "$1" "$2"`;
+open my $mounts, '<', '/proc/self/mountinfo' or die "cannot list the mounts: $!\n";
+my %mounted_files = map { $_ => identify $_ }
+  map { $_->[4] =~ s/\\([0-7]{3})/chr oct $1/ger } grep { $_->[3] ne '/' } map { [split / /] } <$mounts>;
+my %is_mounted = reverse %mounted_files;
+my $count = 0;
+for my $path (grep { -f && !$mounted_files{$_} && $is_mounted{ identify $_ } } keys %owners) {
+  # Overwriting does not set the owner. As at a boot, the file belongs to root if its owner is unknown.
+  chown 0, 0, $path;
+  system 'chown', '--', $owners{$path} =~ s/:\z//r, $path;
+  # A link keeps the user's path out of the unit file, where many characters have a special meaning.
+  my $link = "$link_dir/" . $count++;
+  mkdir $link_dir;
+  symlink $path, $link or die "cannot create $link: $!\n";
+  print "BindPaths=$link\n";
+}`;

@@ -15,14 +15,13 @@ const bind = (root: string, path: string, overrides: Partial<Mount> = {}): Mount
   device: '7:1',
   root,
   path,
-  options: 'ro',
   backing: [],
   ...overrides,
 });
 const foreign = (path: string, overrides: Partial<Mount> = {}): Mount =>
   bind('/data', path, { id: 'foreign', device: '0:9', ...overrides });
 const disk = { path: '/srv', device: '7:1', trace: trace('disk:/srv') };
-const untouched = { path: '/srv', spared: [], kept: [], remounts: [] };
+const untouched = { path: '/srv', spared: [], kept: [] };
 const spare = (owner: 'docker' | 'etcd', path: string) => ({
   node: 'n1',
   disk: '/srv',
@@ -42,7 +41,6 @@ function createUsage({ mounts = [], ...usage }: Partial<DiskUsage>): DiskUsage {
     dockerDirs: [trace('root:/docker')],
     storeDirs: [trace('root:/etcd')],
     storeDevices: ['0:9'],
-    writtenFiles: [],
     ...usage,
   };
 }
@@ -135,14 +133,6 @@ it('keeps the sources and the mount points of nested bind mounts', () => {
   ];
 
   expect(plan({ mounts })).toEqual({ ...untouched, kept: ['/srv/a b', '/srv/c', '/srv/a b/in'] });
-});
-
-it('mounts a file again if the cloud-config replaces it', () => {
-  const mounts = [bind('/data/conf', '/etc/conf'), bind('/data/log', '/log', { id: 'log' })];
-
-  expect(plan({ mounts, writtenFiles: [trace('disk:/srv/conf')] })?.remounts).toEqual([
-    { source: '/srv/conf', path: '/etc/conf', options: 'ro' },
-  ]);
 });
 
 it.each<[...Case, string]>([
