@@ -174,6 +174,31 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
     expect(await exec('echo new >/mnt/conf; cat /srv/my*/conf')).toBe('new\n');
   });
 
+  it('spares the data roots of the daemons that keep running, and only those', async () => {
+    await listStarts();
+    await exec(`cd '/srv/my dïsk'; echo {} >/run/second.json
+      detach() { setsid -f systemd-run --scope "$@" </dev/null >/dev/null 2>&1; }
+      detach --unit second unshare --net dockerd --config-file /run/second.json --data-root "$PWD/second" \
+        --exec-root /run/second --pidfile /run/second.pid -H unix:///run/second.sock \
+        --containerd-namespace second --bridge none --iptables=false
+      detach --unit third containerd --root "$PWD/third" --state /run/third --address /run/third.sock
+      systemd-run containerd --root "$PWD/stopped" --state /run/stopped --address /run/stopped.sock`);
+    await expect
+      .poll(
+        () => exec('docker -H unix:///run/second.sock info; ls /run/third.sock /run/stopped.sock'),
+        eventually,
+      )
+      .toContain('/srv/my dïsk/second');
+    await exec('cd /srv/my*; touch mark second/mark third/mark stopped/mark');
+
+    await cluster.corral('reset');
+
+    await exec('systemctl stop second.scope third.scope');
+    expect(await exec('cd /srv/my*; find . -name mark | sort')).toBe(
+      './second/mark\n./third/mark\n',
+    );
+  });
+
   it('refuses before it stops a unit if a disk holds the layers of a mounted overlay', async () => {
     await exec(`cd '/srv/my dïsk'; mkdir a b /mnt/merged
       mount -t overlay -o "lowerdir=$PWD/a:$PWD/b" overlay /mnt/merged`);
@@ -182,6 +207,20 @@ describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, ()
     await expect(cluster.corral('reset')).rejects.toThrow('/mnt/merged needs /srv/my dïsk/a');
 
     expect(await exec('umount /mnt/merged; systemctl show -P InvocationID plain')).toBe(invocation);
+  });
+
+  it("empties a disk that holds Docker's volumes, and leaves them usable", async () => {
+    await listStarts();
+    await exec(`docker kill app; systemctl stop docker; cd /srv/my*/docker
+      mv volumes /data; ln -s /data/volumes volumes
+      docker volume create --label kept=yes db; touch volumes/db/_data/old`);
+
+    await cluster.corral('reset');
+
+    expect(
+      await exec(`docker run --rm -v /usr:/usr -v db:/db links /bin/sh -c 'touch /db/new; ls /db'
+        grep -l kept /data/volumes/metadata.db`),
+    ).toBe('new\n/data/volumes/metadata.db\n');
   });
 
   it('keeps the data, and starts the units again, if it cannot clear the keys', async () => {

@@ -3,7 +3,8 @@
 import { shellQuote } from '@corral/kit';
 import type { UserProgram } from './reach.js';
 
-const stackServicePattern =
+/** A reset also passes this pattern to Perl. */
+export const stackServicePattern =
   /^(etcd2?|fleet|flanneld|locksmithd|update-engine|docker|containerd|dbus|sshd?|sshd-keygen|console-getty|ip6?tables-restore|(systemd|corral)-.*|(sshd|getty|user|user-cloudinit)@.*)\.service$/;
 
 /** Files that hold no data which a program expects to find again. */

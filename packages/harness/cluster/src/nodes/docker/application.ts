@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { ClusterError } from '@corral/kit';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
-import { isUserService } from '../../model/reach/user-programs.js';
+import { isUserService, stackServicePattern } from '../../model/reach/user-programs.js';
 import type { ApplicationControl, SparedData } from '../../model/runtime/application.js';
 import { currentDataDirs } from '../../model/store-settings/observed-store.js';
 import { planDiskResets } from './disks/reset-plan.js';
@@ -101,7 +101,7 @@ export class ContainerApplication implements ApplicationControl {
   }
 
   async checkDisks(): Promise<void> {
-    this.#spared = (await this.#planDisks([])).flatMap(({ spared }) => spared);
+    this.#spared = (await this.#planDisks('before-stop')).flatMap(({ spared }) => spared);
   }
 
   async stop(): Promise<void> {
@@ -131,8 +131,8 @@ export class ContainerApplication implements ApplicationControl {
 
   async emptyDisks(): Promise<readonly SparedData[]> {
     // The units may have changed the mounts while they stopped.
-    const plans = await this.#planDisks(this.#spared);
-    for (const [index, { path, spared, kept }] of plans.entries()) {
+    const plans = await this.#planDisks('after-stop');
+    for (const [index, { path, spared, untouched, kept }] of plans.entries()) {
       if (spared.some((data) => data.path === path)) continue;
       await this.#run(`empty the disk ${path}`, 'exec unshare --mount sh -c "$@"', [
         emptyScript,
@@ -141,6 +141,7 @@ export class ContainerApplication implements ApplicationControl {
         restoreProgram,
         path,
         ...spared.map((data) => `spare=${data.path.slice(path.length)}`),
+        ...untouched.map((file) => `spare=${file.slice(path.length)}`),
         ...kept.map((file) => `keep=${file.slice(path.length)}`),
       ]);
     }
@@ -167,18 +168,24 @@ export class ContainerApplication implements ApplicationControl {
     }
   }
 
-  async #planDisks(alreadySpared: readonly SparedData[]): Promise<readonly DiskResetPlan[]> {
+  async #planDisks(phase: 'before-stop' | 'after-stop'): Promise<readonly DiskResetPlan[]> {
     if (this.#disks.length === 0) return [];
     const { plan } = this.#node;
     const { dataDir, walDir = dataDir } = currentDataDirs(plan);
     const request = JSON.stringify({
       storeDirs: [dataDir, walDir],
+      phase,
+      stackServicePattern: stackServicePattern.source,
     });
     const output = await this.#run('inspect the disks', 'exec perl -e "$@"', [
       usageProgram,
       request,
     ]);
-    return planDiskResets(plan.name, JSON.parse(output) as DiskUsage, alreadySpared);
+    return planDiskResets(
+      plan.name,
+      JSON.parse(output) as DiskUsage,
+      phase === 'after-stop' ? this.#spared : [],
+    );
   }
 
   #exec(script: string, args: readonly string[]): Promise<ExecResult> {

@@ -27,7 +27,12 @@ type Disk = { readonly path: string; readonly device: string; readonly trace: Tr
 export type DiskUsage = {
   readonly disks: readonly Disk[];
   readonly mounts: readonly Mount[];
+  /** The data roots of Docker and containerd, and their entries other than `volumes`. */
   readonly dockerDirs: readonly Trace[];
+  /** The `volumes` directory of each data root, and the `_data` directory of each volume. */
+  readonly volumeDirs: readonly Trace[];
+  /** The files in which Docker describes its volumes. */
+  readonly volumeMetadata: readonly Trace[];
   readonly storeDirs: readonly Trace[];
   /** The devices of the data files that etcd has open. */
   readonly storeDevices: readonly string[];
@@ -37,6 +42,8 @@ export type DiskUsage = {
 export type DiskResetPlan = {
   readonly path: string;
   readonly spared: readonly SparedData[];
+  /** These files stay as they are. They are not reported, because they hold none of the user's data. */
+  readonly untouched: readonly string[];
   /** These entries are emptied in place, so that the mounts and the paths that use them stay valid. */
   readonly kept: readonly string[];
 };
@@ -61,7 +68,7 @@ export function planDiskResets(
       ...findSpared(usage, disk, view).map((data) => ({ node, disk: path, ...data })),
     ]);
     const isEmptied = (file: string): boolean => !spared.some((data) => isWithin(file, data.path));
-    if (!isEmptied(path)) return { path, spared, kept: [] };
+    if (!isEmptied(path)) return { path, spared, untouched: [], kept: [] };
 
     const problem = `cannot empty the disk ${path} of ${node}`;
     if (!view.locateTargets([disk.trace]).includes(path))
@@ -85,13 +92,14 @@ export function planDiskResets(
     const kept = [
       ...usage.mounts.flatMap((mount) => view.locate({ mount: mount.id, path: mount.path })),
       ...usage.mounts.flatMap((mount) => view.locate({ mount: mount.parent, path: mount.path })),
-      ...[...usage.dockerDirs, ...usage.storeDirs].flatMap(({ steps }) =>
+      ...[...usage.dockerDirs, ...usage.volumeDirs, ...usage.storeDirs].flatMap(({ steps }) =>
         steps.flatMap((step) => view.locate(step)),
       ),
     ];
     return {
       path,
       spared,
+      untouched: view.locateTargets(usage.volumeMetadata).filter(isEmptied),
       kept: [...new Set(kept)].filter((file) => file !== path && isEmptied(file)),
     };
   });
@@ -99,7 +107,7 @@ export function planDiskResets(
 
 /** etcd keeps its whole disk, even before it has created its directory. Docker keeps only its directories. */
 function findSpared(
-  { storeDirs, storeDevices, dockerDirs }: DiskUsage,
+  { storeDirs, storeDevices, dockerDirs, volumeDirs }: DiskUsage,
   disk: Disk,
   view: DiskView,
 ): readonly Pick<SparedData, 'owner' | 'path'>[] {
@@ -110,7 +118,11 @@ function findSpared(
     containsDisk(storeDirs) ||
     storeDirs.flatMap(({ steps }) => steps.slice(-1)).some((step) => view.locate(step).length > 0);
   if (holdsStore) return [{ owner: 'etcd', path: disk.path }];
-  const paths = containsDisk(dockerDirs) ? [disk.path] : view.locateTargets(dockerDirs);
+  // A disk for volumes is below a data root too, but it holds the application's data.
+  const paths =
+    containsDisk(dockerDirs) && !containsDisk(volumeDirs)
+      ? [disk.path]
+      : view.locateTargets(dockerDirs);
   return paths.map((path) => ({ owner: 'docker', path }));
 }
 

@@ -3,11 +3,12 @@
 
 /**
  * A Perl program that changes nothing, and prints a `DiskUsage` as JSON. Its argument is a JSON object
- * with the paths `storeDirs`.
+ * with the paths `storeDirs`, the reset's `phase` and `stackServicePattern`.
  */
 export const usageProgram = String.raw`use strict;
 use Fcntl qw(O_NOFOLLOW);
 use JSON::PP;
+use List::Util qw(uniq);
 use constant O_PATH => 010000000;
 my $request = decode_json $ARGV[0];
 
@@ -62,6 +63,36 @@ my $config = eval { decode_json read_file $config_file } // {};
 push @docker_dirs, to_bytes($config->{'data-root'} || ()), $flags =~ /--data-root[= ]([^\s"']+)/g,
   read_file('/etc/containerd/config.toml') =~ /^root *= *["'](.+?)["']/m, '/var/lib/docker', '/var/lib/containerd';
 
+sub read_cgroup {
+  my $lines = read_file "$_[0]/cgroup";
+  return ($lines =~ m{^\d+:name=systemd:(/.+)}m, $lines =~ /^0::(.*)/m)[0];
+}
+my $root_cgroup = read_cgroup('/proc/1') =~ s{/(init\.scope)?\z}{}r;
+
+# Tells whether a process is in a container or in one of the user's services, which the reset has yet to stop.
+sub will_stop {
+  my ($process) = @_;
+  return 0 if $request->{phase} eq 'after-stop';
+  return 1 if readlink("$process/ns/pid") ne readlink '/proc/1/ns/pid';
+  my ($service) = grep { /\.service\z/ } split m{/}, substr read_cgroup($process), length $root_cgroup;
+  return $service && $service !~ $request->{stackServicePattern};
+}
+
+# Every dockerd and containerd keeps a database open in its data root, however that root was configured.
+for my $fd (map { children "$_/fd" } grep { m{/\d+\z} } children '/proc') {
+  my ($process, $file) = ($fd =~ s{/fd/\d+\z}{}r, readlink $fd);
+  my ($dir, $database) = $file =~ m{\A(/.+)/(buildkit/cache|io\.containerd\.metadata\.v1\.bolt/meta)\.db\z}s or next;
+  # A standalone BuildKit has a database of the same name.
+  next if $database eq 'buildkit/cache' && !-d "$process/root$dir/containers";
+  next if will_stop $process;
+  my ($device, $inode) = stat $fd or next;
+  # If the daemon has mounts of its own, its path is not valid here, and only its disk is known.
+  push @docker_dirs, join(':', (stat $file)[0, 1]) eq "$device:$inode" ? $dir
+    : map { $_->{path} } grep { $_->{device} eq format_device $device } @disks;
+}
+@docker_dirs = uniq @docker_dirs;
+my @volume_entries = map { children "$_/volumes" } @docker_dirs;
+
 # etcd's unit may have mounts of its own, which only its open files reveal.
 my @store_files = grep { readlink =~ m{/member/|\.wal\z} } map { children "/proc/$_/fd" }
   output(qw(systemctl show --value --property=MainPID etcd2.service etcd.service)) =~ /\d+/g;
@@ -81,7 +112,9 @@ for (split /\n/, read_file '/proc/self/mountinfo') {
 print JSON::PP->new->encode({
   disks => \@disks,
   mounts => \@mounts,
-  dockerDirs => [map { trace $_ } map { ($_, children $_) } @docker_dirs],
+  dockerDirs => [map { trace $_ } @docker_dirs, grep { !m{/volumes\z} } map { children $_ } @docker_dirs],
+  volumeDirs => [map { trace $_ } map({ "$_/volumes" } @docker_dirs), map { "$_/_data" } grep { -d } @volume_entries],
+  volumeMetadata => [map { trace $_ } grep { -e } map { -d $_ ? "$_/opts.json" : $_ } @volume_entries],
   storeDirs => [map { trace $_ } map { ($_, children "$_/member") } to_bytes @{ $request->{storeDirs} }],
   storeDevices => [map { format_device((stat)[0]) } @store_files],
 });`;

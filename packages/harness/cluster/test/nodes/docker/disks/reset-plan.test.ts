@@ -21,7 +21,7 @@ const bind = (root: string, path: string, overrides: Partial<Mount> = {}): Mount
 const foreign = (path: string, overrides: Partial<Mount> = {}): Mount =>
   bind('/data', path, { id: 'foreign', device: '0:9', ...overrides });
 const disk = { path: '/srv', device: '7:1', trace: trace('disk:/srv') };
-const untouched = { path: '/srv', spared: [], kept: [] };
+const emptied = { path: '/srv', spared: [], untouched: [], kept: [] };
 const spare = (owner: 'docker' | 'etcd', path: string) => ({
   node: 'n1',
   disk: '/srv',
@@ -40,6 +40,8 @@ function createUsage({ mounts = [], ...usage }: Partial<DiskUsage>): DiskUsage {
     ],
     dockerDirs: [trace('root:/docker')],
     storeDirs: [trace('root:/etcd')],
+    volumeDirs: [],
+    volumeMetadata: [],
     storeDevices: ['0:9'],
     ...usage,
   };
@@ -54,7 +56,7 @@ it.each<Case>([
   ['has a mount outside its contents', { mounts: [bind('/lost+found', '/app')] }],
   ['is mounted twice', { mounts: [bind('/data', '/app')] }],
 ])('empties all of a disk that %s', (_, usage) => {
-  expect(plan(usage)).toEqual(untouched);
+  expect(plan(usage)).toEqual(emptied);
 });
 
 describe("Docker's data", () => {
@@ -70,7 +72,7 @@ describe("Docker's data", () => {
       { dockerDirs: [trace('bind:/mnt/d')], mounts: [bind('/data', '/mnt')] },
     ],
   ])('is spared if it is reached through %s', (_, usage) => {
-    expect(plan(usage)).toEqual({ ...untouched, spared: [spare('docker', '/srv/d')] });
+    expect(plan(usage)).toEqual({ ...emptied, spared: [spare('docker', '/srv/d')] });
   });
 
   it.each(['disk:/srv', 'root:/'])('takes the whole disk if it is at %s', (step) => {
@@ -83,7 +85,7 @@ describe("Docker's data", () => {
     const mounts = [foreign('/srv/d', { parent: 'disk' })];
 
     expect(plan({ mounts, dockerDirs: [trace('foreign:/srv/d')] })).toEqual({
-      ...untouched,
+      ...emptied,
       kept: ['/srv/d'],
     });
   });
@@ -92,6 +94,36 @@ describe("Docker's data", () => {
     const earlier = [spare('docker', '/srv/d'), { ...spare('etcd', '/other'), disk: '/other' }];
 
     expect(planDiskResets('n1', createUsage({}), earlier)[0]?.spared).toEqual([earlier[0]]);
+  });
+
+  it('includes the volumes in its data root', () => {
+    expect(
+      plan({
+        dockerDirs: [trace('disk:/srv/d')],
+        volumeDirs: [trace('disk:/srv/d/volumes/db/_data')],
+        volumeMetadata: [trace('disk:/srv/d/volumes/metadata.db')],
+      }),
+    ).toEqual({ ...emptied, spared: [spare('docker', '/srv/d')] });
+  });
+
+  it.each<[string, string[], string[]]>([
+    ['/d/volumes/db/_data/wal', [], []],
+    ['/d/volumes/db/_data', [], []],
+    ['/d/volumes/db', ['/d/volumes/db/_data'], ['/d/volumes/db/opts.json']],
+    ['/d/volumes', ['/d/volumes/db/_data'], ['/d/volumes/metadata.db', '/d/volumes/db/opts.json']],
+  ])('excludes the contents of a volume on a disk at %s', (path, kept, untouched) => {
+    const traceFile = (file: string) => trace(`${file.startsWith(path) ? 'disk' : 'root'}:${file}`);
+    const usage = createUsage({
+      disks: [{ ...disk, path, trace: traceFile(path) }],
+      dockerDirs: [traceFile('/d')],
+      volumeDirs: ['/d/volumes', '/d/volumes/db/_data'].map(traceFile),
+      volumeMetadata: ['/d/volumes/metadata.db', '/d/volumes/db/opts.json'].map(traceFile),
+    });
+    const mounts = [bind('/data', path, { id: 'disk' })];
+
+    expect(planDiskResets('n1', { ...usage, mounts })).toEqual([
+      { path, spared: [], kept, untouched },
+    ]);
   });
 
   it('may back a mount', () => {
@@ -113,14 +145,14 @@ it.each<Case>([
 ])('spares the whole disk if etcd %s', (_, usage) => {
   const disks = [{ ...disk, trace: trace('root:/srv') }];
 
-  expect(plan({ ...usage, disks })).toEqual({ ...untouched, spared: [spare('etcd', '/srv')] });
+  expect(plan({ ...usage, disks })).toEqual({ ...emptied, spared: [spare('etcd', '/srv')] });
 });
 
 it.each(['dockerDirs', 'storeDirs'])(
   'keeps a link that leads off the disk to one of the %s',
   (key) => {
     expect(plan({ [key]: [trace('disk:/srv/link', 'root:/real')] })).toEqual({
-      ...untouched,
+      ...emptied,
       kept: ['/srv/link'],
     });
   },
@@ -132,7 +164,7 @@ it('keeps the sources and the mount points of nested bind mounts', () => {
     bind('/data/c', '/app/in', { id: 'inner', parent: 'bind' }),
   ];
 
-  expect(plan({ mounts })).toEqual({ ...untouched, kept: ['/srv/a b', '/srv/c', '/srv/a b/in'] });
+  expect(plan({ mounts })).toEqual({ ...emptied, kept: ['/srv/a b', '/srv/c', '/srv/a b/in'] });
 });
 
 it.each<[...Case, string]>([
