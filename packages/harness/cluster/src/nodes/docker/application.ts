@@ -61,10 +61,10 @@ systemctl stop corral-resume-fleet.timer
 cloudinit='user-cloudinit@var-lib-coreos\x2dinstall-user_data.service'
 program=$1 dropins=/run/systemd/system/$cloudinit.d
 shift
-rm -rf /run/corral-in-place
+rm -f /run/corral-in-place/*
 settings=$(perl -e "$program" /run/corral-in-place "$@") || exit
 if [ -n "$settings" ]; then
-  trap 'rm -rf /run/corral-in-place "$dropins/corral-in-place.conf"; systemctl daemon-reload' EXIT
+  trap 'rm -f /run/corral-in-place/* "$dropins/corral-in-place.conf"; systemctl daemon-reload' EXIT
   mkdir -p "$dropins" && printf '[Service]\n%s\n' "$settings" >"$dropins/corral-in-place.conf" &&
     systemctl daemon-reload || exit
 fi

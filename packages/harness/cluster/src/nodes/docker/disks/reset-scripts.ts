@@ -189,7 +189,7 @@ sync --file-system .`;
 
 /**
  * A Perl program that prints the unit settings that make coreos-cloudinit overwrite the sources of bind
- * mounts in place. Takes a new directory for links, and then the path and owner of each file in `write_files`.
+ * mounts in place. Takes a directory for links, and then the path and owner of each file in `write_files`.
  *
  * coreos-cloudinit normally replaces a file, which would leave its mounts on the deleted one. It cannot
  * replace a mount point, so the settings mount each source on itself, in that unit's namespace only.
