@@ -37,6 +37,10 @@ const recordBaselines = (count: number): TestRun[] =>
   Array.from({ length: count }, () => recordBaseline(operator()));
 const pausedControl = recordBaseline(operator(), pauseMs);
 
+/** Describes a run in which the requested pause had no effect. */
+const cutShort = (run: TestRun): TestRun => ({ ...run, pause: pausedControl.pause });
+const lagging = recordFaulted(retryingOperator(() => undefined));
+
 const recreateInvoice: Script = (run) => {
   writeInvoice(run, 'delete', 1);
   writeInvoice(run, 'create', 2);
@@ -89,6 +93,20 @@ describe('the reported differences', () => {
       [recordFaulted(operator(['phase'], recreateInvoice)), paused()],
       ['created'],
     ],
+    [
+      'keep a duplicate that only one run has',
+      [
+        recordFaulted(operator(['phase'], (run) => writeInvoice(run, 'create', 2))),
+        faulted(),
+        faulted(),
+      ],
+      ['status.phase', 'created', 'objects'],
+    ],
+    [
+      'include unfinished work until a pause was tried',
+      [lagging],
+      ['status.phase', 'status.reason', 'status.zone', 'objects'],
+    ],
   ])('%s', (_, runs, expected) => {
     expect(diagnose(runs)?.differences?.map(({ what }) => what)).toEqual(expected);
   });
@@ -111,6 +129,12 @@ describe('the next run', () => {
 
     expect(findNext()).toEqual({ purpose: 'repetition' });
     expect(findNext('phase')).toMatchObject({ purpose: 'control', pause: { quietMs: pauseMs } });
+  });
+
+  it('has no pause if a pause had no effect', () => {
+    expect(diagnose([faulted('phase'), cutShort(faulted('phase'))])?.next).toEqual({
+      purpose: 'repetition',
+    });
   });
 
   it('still has a long pause after a run with a short one', () => {
@@ -173,6 +197,31 @@ describe('the uncompared-objects rule', () => {
       next,
     });
   });
+
+  it('needs no second baseline run if the test cannot wait for the operator', () => {
+    expect(
+      uncomparedObjects.check(toEvidence([lagging, cutShort(lagging)], recordBaselines(1))),
+    ).toMatchObject({ category: 'undecided', next: undefined });
+  });
+
+  it.each([
+    ['the usual', 1, undefined],
+    ['an extra', 2, 'undecided'],
+  ])(
+    'judges a repaired state by the paused run, which has %s unconfirmed delete',
+    (_, count, category) => {
+      const doubtCleanup = (run: TestRun, deleteCount: number): TestRun => {
+        const deletes = Array.from({ length: deleteCount }, () => ({
+          ...run.seen.at(-1)!,
+          isSenderUnconfirmed: true,
+        }));
+        return { ...run, seen: [...run.seen.slice(0, -1), ...deletes] };
+      };
+      const runs = [doubtCleanup(faulted('phase'), 1), doubtCleanup(paused(), count)];
+
+      expect(uncomparedObjects.check(toEvidence(runs))?.category).toBe(category);
+    },
+  );
 
   it('does not match a failed test', () => {
     const run = lose(recordFaulted(stuckOperator()));

@@ -246,6 +246,12 @@ describe('a cleanup that waits in plain net/http, possibly for a mock', () => {
   });
 
   it.each<[string, Write[], Write[]]>([
+    ['it omits its last write', [done, failed], [done]],
+    [
+      'it only differs in a minor way',
+      [done],
+      [['?', 'update', 'Claim a', { phase: 'Done', reason: 'Retry' }]],
+    ],
     ['its writes are the usual ones', [done, deleteOrder], [done, deleteOrder]],
     [
       'the operator has not yet reacted to a delete',
@@ -260,6 +266,23 @@ describe('a cleanup that waits in plain net/http, possibly for a mock', () => {
     ],
   ])('lets the run survive if %s', async (_, usual, faulted) => {
     expect(await search(createScript(usual, faulted))).toMatchObject({ ...survived, runCount: 4 });
+  });
+
+  it('takes a write as usual if one baseline run has it', () => {
+    const baselines = [[done], []].map((usual) => recordBaseline(createScript(usual, [])));
+
+    expect(
+      uncomparedObjects.check(createEvidence(createScript([], [done]), { baselines })),
+    ).toBeUndefined();
+  });
+
+  it('includes a change that is recorded after the run has ended', () => {
+    const evidence = createEvidence((run) => {
+      createScript([done], [failed])(run);
+      run.changes.push({ ...run.changes.pop()!, at: run.now + 500 });
+    });
+
+    expect(uncomparedObjects.check(evidence)?.category).toBe('undecided');
   });
 
   it('needs more baseline runs to tell whether a value varies anyway', () => {

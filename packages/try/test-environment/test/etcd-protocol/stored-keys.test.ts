@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { digestValue, singleKeyRange } from '@corral/fault-proxy';
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import { notObserved, observed } from '@corral/kit/internal';
@@ -14,18 +15,23 @@ import { readStoredKeys } from '../../src/protocols/etcd/final-state/stored-keys
 
 type Response = readonly [status: number, body: object | string];
 /** Returns undefined to leave the request without a response. */
-type Handler = (request: string) => Response | undefined;
+type Handler = (request: string, body: string) => Response | undefined;
 
 const notFound: Response = [404, 'not found'];
 /** A timeout that no test reaches, however slow the machine is. */
 const longMs = 600_000;
 
 async function startMember(handle: Handler): Promise<string> {
-  const server = createServer(({ method, url }, response) => {
-    const [status, body] = handle(`${method} ${url}`) ?? [];
-    if (status === undefined) return;
-    response.writeHead(status, { 'x-etcd-index': '5' });
-    response.end(typeof body === 'string' ? body : JSON.stringify(body));
+  const server = createServer((request, response) => {
+    void text(request).then(
+      (requestBody) => {
+        const [status, body] = handle(`${request.method} ${request.url}`, requestBody) ?? [];
+        if (status === undefined) return;
+        response.writeHead(status, { 'x-etcd-index': '5' });
+        response.end(typeof body === 'string' ? body : JSON.stringify(body));
+      },
+      () => response.destroy(),
+    );
   });
   onTestFinished(() => {
     server.close().closeAllConnections();
@@ -112,6 +118,7 @@ describe('the read of the final keys', () => {
       [400, { message: 'user name is empty' }],
     ],
     ['etcd rejected the read of its keys with "status 502"', [502, 'Bad Gateway']],
+    ['etcd rejected the read of its keys with "status 304"', [304, '']],
     ['etcd has more than 10000 keys', [200, { header: {}, more: true }]],
     [
       'etcd has more than 10000 keys',
@@ -128,6 +135,52 @@ describe('the read of the final keys', () => {
 
     expect(await readStoredKeys([member], [createWrite('a', 2)], longMs)).toEqual(
       notObserved(reason),
+    );
+  });
+
+  it('asks for up to 10,000 keys, in a read that needs no leader', async () => {
+    const bodies: unknown[] = [];
+    const member = await startMember((request, body) => {
+      if (request.startsWith('POST')) bodies.push(JSON.parse(body));
+      return notFound;
+    });
+
+    await readStoredKeys([member], [], longMs);
+
+    expect(bodies).toMatchObject([{ limit: 10_000, serializable: true }]);
+  });
+
+  it.each<[string, Response]>([
+    [
+      '10,000 keys',
+      listV3(
+        2,
+        Array.from({ length: 10_000 }, (_, i) => String(i)),
+      ),
+    ],
+    ['8 MiB', [200, '{"header":{}}'.padEnd(8 * 2 ** 20)]],
+  ])('accepts exactly %s', async (_, response) => {
+    const member = await startV3Member(() => response);
+
+    expect((await readStoredKeys([member], [], longMs)).kind).toBe('present');
+  });
+
+  it('takes a member that reports no revision as the oldest', async () => {
+    const members = await Promise.all([
+      startV3Member(() => [200, { header: {} }]),
+      startV3Member(() => listV3(2, ['a'])),
+    ]);
+
+    expect(await readStoredKeys(members, [], longMs)).toMatchObject(withKeys('a'));
+  });
+
+  it('is missing if the v2 API stays one write behind', async () => {
+    const member = await startMember((request) =>
+      request.startsWith('GET') ? [200, { node: { dir: true } }] : notFound,
+    );
+
+    expect(await readStoredKeys([member], [createWrite('/v2/keys/a', 6)], 100)).toEqual(
+      notObserved('etcd did not return its current keys within 0.1 s'),
     );
   });
 

@@ -1,6 +1,16 @@
 import { describe, expect, it } from 'vitest';
+import { deadWatch, idleDeadWatch } from '../../../src/etcd/rules/dead-watch.js';
 import { recordRun } from '../scripted-run.js';
-import { injectedError, classifyRun, killed, timeout, wrongValue } from './scenario.js';
+import {
+  categorize,
+  classifyRun,
+  getHoldMs,
+  injectedError,
+  killed,
+  timeout,
+  wrongValue,
+} from './scenario.js';
+import type { Case } from './scenario.js';
 
 const watch = 'Watch all below config/';
 const event = `${watch}: put config/a`;
@@ -294,5 +304,154 @@ describe('the dead-watch rule, which detects a watch that is never reopened afte
         next: undefined,
       });
     });
+  });
+});
+
+describe('the dead-watch rule alone', () => {
+  const delivered = `${watch}\nPut config/a\n${event}`;
+  const closedEarly = `${delivered}\ncancel\n@5000 cleanup`;
+  const afterClose = (steps = ''): string => `${closed}\n${steps}\n@10000 exit`;
+
+  it.each([
+    ['goes on without the watch', '@5000 cleanup', afterClose(), 'to-review'],
+    ['reads the key instead', 'cleanup', afterClose('Get config/a'), 'to-review'],
+    ['ends too soon for a hold', 'cleanup', closed, 'undecided'],
+  ])(
+    'excuses a test that %s only if it normally cancels within 500 ms of the event',
+    (_, end, trace, category) => {
+      const cancelAfter = (ms: number): string =>
+        categorize(deadWatch, {
+          baseline: `${watch}\nPut config/a\n@100 ${event}\n@${100 + ms} cancel\n${end}`,
+          trace,
+        });
+
+      expect([499, 500].map(cancelAfter)).toEqual(['no match', category]);
+    },
+  );
+
+  it.each<Case>([
+    ['no match', 'one baseline run closes the watch early', { otherBaselines: [closedEarly] }],
+    [
+      'to-review',
+      'one baseline run has no such watch',
+      { otherBaselines: ['Put config/a\n@5000 cleanup'] },
+    ],
+    [
+      'no match',
+      'the watch is normally closed after another event',
+      { baseline: closedEarly.replaceAll('config/a', 'config/b') },
+    ],
+    [
+      'finding',
+      'the test fails without a short-lived watch',
+      { baseline: closedEarly, failure: wrongValue },
+    ],
+    [
+      'no match',
+      'the client reads the key later on',
+      { trace: afterClose('Put jobs/a\nGet config/a') },
+    ],
+    ['to-review', 'the client reads another key', { trace: afterClose('Get jobs/a') }],
+    ['to-review', 'the client only writes a watched key', { trace: afterClose('Put config/b') }],
+    [
+      'to-review',
+      'the test reads the key in every run',
+      { baseline: `${delivered}\nGet config/a\ncleanup`, trace: afterClose('Get config/a') },
+    ],
+    ['undecided', 'a short test can be held', { trace: closed }],
+    [
+      'to-review',
+      'the test outlasts its watch by 500 ms',
+      { baseline: `${delivered}\n@400 cancel\n@900 cleanup` },
+    ],
+    [
+      'no match',
+      'the test outlasts its watch by 501 ms',
+      { baseline: `${delivered}\n@400 cancel\n@901 cleanup` },
+    ],
+    [
+      'to-review',
+      'only the cleanup follows the watch',
+      { baseline: `${delivered}\ncancel\n@100 cleanup\n@100 Get jobs/a` },
+    ],
+    [
+      'to-review',
+      'the watch lasts until the last request',
+      { baseline: `${delivered}\n@20 Get jobs/a\n@20 cancel\ncleanup` },
+    ],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(
+      categorize(deadWatch, { baseline: `${delivered}\ncleanup`, trace: afterClose(), ...changes }),
+    ).toBe(category);
+  });
+
+  it('judges a watch that the server closes after a late start, which has no faulted request', () => {
+    const { seen } = recordRun({ trace: closed });
+    Object.assign(seen.at(-1)!, { failure: undefined });
+    const failure = { name: '', count: 1, kind: 'late-start' } as const;
+
+    expect(
+      categorize(deadWatch, { baseline, trace: afterClose(), overrides: { seen, failure } }),
+    ).toBe('to-review');
+  });
+
+  it.each([
+    [watch, 'no match'],
+    ['Watch other', 'to-review'],
+  ])('judges a rerun that reopens only `%s` of two watches', (reopened, category) => {
+    const trace = `Watch other\n${closed}`;
+    const longerRun = { trace: `${trace}\n${reopened}\n@6600 cleanup` };
+
+    expect(categorize(deadWatch, { baseline, trace, longerRun, heldControl })).toBe(category);
+  });
+
+  it.each([
+    [6_500, 'watch-ended', 1_000],
+    [8_500, 'unavailable', 1_000],
+    [undefined, 'watch-ended', 999],
+  ])(
+    'holds a cleanup at 1000 ms for %s ms after %s, if the watch normally ends at %i ms',
+    (holdMs, kind, ms) => {
+      const baseline = `${delivered}\n@${ms} cancel\n@1000 cleanup`;
+
+      expect(getHoldMs(deadWatch, { baseline, trace: `${delivered} !${kind}` })).toBe(holdMs);
+    },
+  );
+
+  it.each([
+    ['undecided', 5_499],
+    ['to-review', 5_500],
+  ])('returns "%s" if a held run without the fault keeps its watch for %i ms', (category, ms) => {
+    const heldControl = `${delivered}\n@${15 + ms} cancel\n@6600 cleanup`;
+    const longerRun = { trace: afterClose() };
+
+    expect(categorize(deadWatch, { baseline, trace: closed, longerRun, heldControl })).toBe(
+      category,
+    );
+  });
+});
+
+describe('a dead watch that has missed no change', () => {
+  const start = `${watch}\nPut jobs/a`;
+  const outage = `${start} !unavailable\n@2100 Put jobs/a`;
+
+  it.each<Case>([
+    ['to-review', 'it normally lasts until the cleanup', {}],
+    [
+      'no match',
+      'it normally ends before the cleanup',
+      { baseline: `${start}\n@999 cancel\n@1000 cleanup` },
+    ],
+    ['undecided', 'the test fails soon, and can be held', { trace: outage }],
+    ['no match', 'the test fails soon, and cannot be held', { baseline: start, trace: outage }],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(
+      categorize(idleDeadWatch, {
+        baseline: `${start}\n@1000 cancel\n@1000 cleanup`,
+        trace: `${outage}\n@10000 exit`,
+        failure: wrongValue,
+        ...changes,
+      }),
+    ).toBe(category);
   });
 });

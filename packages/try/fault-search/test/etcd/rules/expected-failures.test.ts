@@ -1,5 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { failedCommand, injectedError, classifyRun, timeout, wrongValue } from './scenario.js';
+import { shortWait } from '../../../src/etcd/rules/expected-failures.js';
+import {
+  categorize,
+  classifyRun,
+  failedCommand,
+  injectedError,
+  timeout,
+  wrongValue,
+} from './scenario.js';
+import type { Case } from './scenario.js';
 
 const baseline = 'Put jobs/a';
 const trace = 'Put jobs/a !refused';
@@ -122,5 +131,45 @@ describe('a run that no specific rule explains', () => {
     expect(
       classifyRun({ baseline, trace, overrides: { result: { status: 'skipped' } } }).verdict,
     ).toBe('skipped');
+  });
+});
+
+describe('the slow-recovery rule alone', () => {
+  const event = 'Watch a: put a';
+  const watched = `Watch a\nPut a\n${event}`;
+  const resumed = `Watch a (from 2)\n${event}`;
+
+  it.each<Case>([
+    ['no match', 'a lease has expired', { trace: 'Put a !lease-expired' }],
+    ['no match', 'requests were reordered', { trace: 'Put a !overtaken' }],
+    [
+      'expected',
+      'the test times out 999 ms after an outage',
+      { trace: '@0 Put a !unavailable\n@2999 fail', failure: timeout },
+    ],
+    [
+      'no match',
+      'the test times out 1 s after an outage',
+      { trace: '@0 Put a !unavailable\n@3000 fail', failure: timeout },
+    ],
+    [
+      'no match',
+      'an extra event fails the test',
+      { trace: `${watched} !watch-ended\n${resumed}\n@99 ${event}\n@99 fail` },
+    ],
+    [
+      'expected',
+      'an extra event follows the failure',
+      { trace: `${watched} !watch-ended\n${resumed}\nfail\n${event}` },
+    ],
+    [
+      'expected',
+      'a retried write causes an extra event',
+      { trace: `Watch a\nPut a !answer-lost\nPut a\n${event}\n${event}` },
+    ],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(
+      categorize(shortWait, { baseline: watched, trace, failure: wrongValue, ...changes }),
+    ).toBe(category);
   });
 });

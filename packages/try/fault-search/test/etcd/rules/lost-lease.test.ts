@@ -1,5 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { failedCommand, injectedError, classifyRun, wrongValue } from './scenario.js';
+import { ignoredLeaseError, writeWithoutLease } from '../../../src/etcd/rules/lost-lease.js';
+import { recordRun } from '../scripted-run.js';
+import {
+  categorize,
+  checkRule,
+  classifyRun,
+  failedCommand,
+  injectedError,
+  wrongValue,
+} from './scenario.js';
+import type { Case } from './scenario.js';
 
 const acquire = 'Txn: if leader/a does not exist: put leader/a';
 const elected = `LeaseGrant\n${acquire} (lease 1)`;
@@ -184,5 +194,78 @@ describe('the lost-lease rule, which detects an application that ignores the exp
 
     expect(classifyRun(scripts).verdict).toBe('to-review lost-lease');
     expect(classifyRun({ ...scripts, isStrict: true }).verdict).toBe('finding lost-lease');
+  });
+});
+
+describe('a write after the loss of a lock', () => {
+  const noticed = `${elected}\n@100 LeaseKeepAlive 1 !lease-expired\nPut jobs/a`;
+  const cached = 'LeaseGrant\nPut cache/a (lease 1)';
+
+  it.each<Case>([
+    ['undecided', 'the writes end 1 s after the notice', { trace: `${noticed}\n@1100 Put jobs/b` }],
+    ['to-review', 'the writes go on for longer', { trace: `${noticed}\n@1101 Put jobs/b` }],
+    [
+      'undecided',
+      'its condition also holds for another leader',
+      { trace: `${elected}\nTxn: if leader/a exists: put jobs/a !lease-expired` },
+    ],
+    [
+      'undecided',
+      'the lease expires just before the release',
+      { trace: `${elected}\nDelete leader/a !lease-expired\nPut jobs/a` },
+    ],
+    [
+      'no match',
+      'the lock is only acquired afterwards',
+      { trace: `${cached}\nPut jobs/a !lease-expired\nLeaseGrant\n${acquire} (lease 2)` },
+    ],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(categorize(writeWithoutLease, { baseline: elected, trace: noticed, ...changes })).toBe(
+      category,
+    );
+  });
+
+  it('is not guarded by a condition on the lock if it is in the else branch', () => {
+    const lock = 'LeaseGrant\nTxn: if locks/{lease} does not exist: put locks/{lease} (lease 1)';
+    const trace = `${lock}\nTxn: if locks/{lease} exists: nothing; else put jobs/a !lease-expired`;
+    const { seen } = recordRun({ trace });
+    Object.assign(seen.at(-1)!, { answer: 'condition did not hold' });
+
+    expect(categorize(writeWithoutLease, { baseline: lock, trace, overrides: { seen } })).toBe(
+      'undecided',
+    );
+  });
+});
+
+describe('a request that etcd rejects because of its lease', () => {
+  const baseline = 'LeaseGrant\n@10 Put a (lease 1)';
+  const scenario = { baseline, trace: `${baseline} !lease-expired`, failure: wrongValue };
+
+  it.each<Case>([
+    ['finding', 'the test fails at once', { trace: `${scenario.trace}\n@10 fail` }],
+    [
+      'no match',
+      'it only revokes the lease',
+      { trace: 'LeaseGrant\nLeaseRevoke 1 !lease-expired' },
+    ],
+    [
+      'no match',
+      'it is no write',
+      { trace: 'LeaseGrant\nGet a -> refused: requested lease not found !lease-expired' },
+    ],
+    ['no match', 'the fault was no expiry', { trace: 'LeaseGrant !refused\nPut a (lease 1)' }],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(categorize(ignoredLeaseError, { ...scenario, ...changes })).toBe(category);
+  });
+
+  it.each([
+    ['did not report', []],
+    ['only logged', [leaseError.message]],
+  ])('says that background work %s the error', (reaction, output) => {
+    const callers = { 'Put a#1': {} };
+
+    expect(checkRule(ignoredLeaseError, { ...scenario, callers, output })?.message).toContain(
+      reaction,
+    );
   });
 });

@@ -1,5 +1,18 @@
 import { describe, expect, it } from 'vitest';
-import { injectedError, classifyRun, killed, wrongValue } from './scenario.js';
+import {
+  lostRegistration,
+  unnoticedLostRegistration,
+} from '../../../src/etcd/rules/lost-registration.js';
+import { recordRun } from '../scripted-run.js';
+import {
+  categorize,
+  classifyRun,
+  getHoldMs,
+  injectedError,
+  killed,
+  wrongValue,
+} from './scenario.js';
+import type { Case } from './scenario.js';
 
 const put = 'Put services/a';
 const heldControl = `LeaseGrant\n${put} (lease 1)\nLeaseKeepAlive 1\nGet services/a\n@3000 LeaseKeepAlive 1\n@12000 LeaseKeepAlive 1\n@14000 cleanup`;
@@ -179,5 +192,207 @@ describe('the lost-registration rule, which detects a service that does not regi
         `${category} lost-registration`,
       );
     });
+  });
+});
+
+describe('the lost-registration rule alone', () => {
+  const { baseline, lost, comparisonRun } = createScripts();
+  const leased = `LeaseGrant\n${put} (lease 1)`;
+  const renewed = `${leased}\nLeaseKeepAlive 1`;
+  const end = '@10000 cleanup';
+  const scenario = { baseline, comparisonRun, trace: `${lost}\n${end}`, failure: wrongValue };
+  const unread = { finalState: undefined };
+
+  describe('after etcd has reported the expiry', () => {
+    it.each<Case>([
+      ['to-review', 'the test passes', { failure: undefined }],
+      [
+        'no match',
+        'the test passes, and the key returns in a rerun',
+        { trace: lost, failure: undefined, longerRun: { trace: `${lost}\n${registerAgain}` } },
+      ],
+      ['no match', 'the lease is normally not renewed', { baseline: leased }],
+      [
+        'finding',
+        'the lease normally has another ID',
+        { baseline: `LeaseGrant\n${registerAgain}\nLeaseKeepAlive 2` },
+      ],
+      [
+        'no match',
+        'the test has granted the lease',
+        { callers: { 'LeaseGrant#1': { isTest: true } } },
+      ],
+      [
+        'finding',
+        'another write to the key follows',
+        { trace: `${lost}\nTxn: put services/a\n${end}` },
+      ],
+      [
+        'finding',
+        'the key is put again with the expired lease',
+        { trace: `${lost}\n${put} (lease 1)\n${end}` },
+      ],
+      [
+        'finding',
+        'the key was deleted before its registration',
+        { trace: `@5 Delete services/a\n${lost}\n${end}` },
+      ],
+      [
+        'no match',
+        'the lease was revoked before',
+        { trace: `${renewed}\nLeaseRevoke 1\nLeaseKeepAlive 1 !lease-expired\n${end}` },
+      ],
+      [
+        'no match',
+        'the registration itself got the fault',
+        { trace: `${leased} !answer-lost\nexpire\nLeaseKeepAlive 1\n${end}` },
+      ],
+    ])('returns "%s" when %s', (category, _, changes) => {
+      expect(categorize(lostRegistration, { ...scenario, ...changes })).toBe(category);
+    });
+
+    it('holds the test for 6.5 s after the notice', () => {
+      const trace = `${renewed}\n@100 Get a !lease-expired\n@400 LeaseKeepAlive 1`;
+
+      expect(getHoldMs(lostRegistration, { ...scenario, trace })).toBe(300 + 6_500);
+    });
+
+    it('does not hold the cleanup if the key is normally removed before it', () => {
+      const baseline = `${renewed}\n@999 LeaseRevoke 1\n@1000 cleanup`;
+
+      expect(getHoldMs(lostRegistration, { ...scenario, baseline, trace: lost })).toBeUndefined();
+    });
+
+    // The fault hits at 500 ms, so the lease must last until 6000 ms. Its TTL is 10 s.
+    const control = (steps: string): string =>
+      `${renewed}\n@500 LeaseKeepAlive 1\n${steps}\n${end}`;
+
+    it.each<Case>([
+      [
+        'finding',
+        'renews within half of the TTL',
+        { heldControl: control('@1000 LeaseKeepAlive 1') },
+      ],
+      ['undecided', 'stops renewing earlier', { heldControl: control('@999 LeaseKeepAlive 1') }],
+      [
+        'finding',
+        'deregisters after the hold',
+        { heldControl: control('@3000 LeaseKeepAlive 1\n@5999 LeaseRevoke 1') },
+      ],
+      [
+        'undecided',
+        'deregisters during the hold',
+        { heldControl: control('@3000 LeaseKeepAlive 1\n@5998 LeaseRevoke 1') },
+      ],
+      [
+        'undecided',
+        'fails to register',
+        { heldControl: control('Delete services/a').replace('(lease 1)', '(lease 2)') },
+      ],
+      ['undecided', 'never registers', { heldControl: control('').replace(put, 'Put other') }],
+    ])('returns "%s" when a held run without the fault %s', (category, _, changes) => {
+      expect(
+        categorize(lostRegistration, { ...scenario, trace: lost, longerRun: scenario, ...changes }),
+      ).toBe(category);
+    });
+  });
+
+  describe('after the renewals have stopped', () => {
+    const stopped = `${renewed}\nLeaseKeepAlive 1 !renewal-lost`;
+    const trace = `${stopped}\nexpire\n${end}`;
+    const processKilled = `${renewed}\nPut a !killed-after\nexpire\n${end}`;
+
+    it.each<Case>([
+      ['finding', 'there is one renewal less than usual', {}],
+      ['no match', 'there are as many renewals as usual', { baseline: renewed }],
+      [
+        'no match',
+        'the key is normally not registered',
+        { baseline: 'LeaseGrant\nLeaseKeepAlive 1' },
+      ],
+      ['no match', 'the key still exists', { trace: `${stopped}\n${end}` }],
+      ['no match', 'the fault has killed the process', { trace: processKilled }],
+      [
+        'no match',
+        'the keys are unknown after such a kill',
+        { trace: processKilled, overrides: unread },
+      ],
+      [
+        'no match',
+        'the keys are unknown, but the test got the notice as an error',
+        {
+          trace: `${leased}\nexpire\nLeaseKeepAlive 1\nLeaseKeepAlive 1 !renewal-lost`,
+          failure: injectedError,
+          overrides: unread,
+        },
+      ],
+      [
+        'no match',
+        'the application cannot know of the expiry yet',
+        { trace: `${renewed}\nGet a !lease-expired\n${end}` },
+      ],
+      [
+        'no match',
+        'the application deregisters',
+        { trace: `${stopped}\n@10000 LeaseRevoke 1\n${end}` },
+      ],
+      [
+        'no match',
+        'the cleanup of a passed test deregisters',
+        { trace: `${trace}\nLeaseRevoke 1`, failure: undefined },
+      ],
+      ['finding', 'the cleanup of a failed test deregisters', { trace: `${trace}\nLeaseRevoke 1` }],
+    ])('returns "%s" when %s', (category, _, changes) => {
+      expect(categorize(lostRegistration, { ...scenario, trace, ...changes })).toBe(category);
+    });
+  });
+
+  describe('before the application can notice the expiry', () => {
+    const trace = `${renewed}\nGet a !lease-expired`;
+
+    it.each<Case>([
+      [
+        'undecided',
+        'a key without a lease was written first',
+        { baseline: `Put a\n${baseline}`, trace: `Put a\n${trace}` },
+      ],
+      [
+        'undecided',
+        'the faulted request writes the key too',
+        { trace: `${renewed}\nTxn: put services/a !lease-expired` },
+      ],
+      ['no match', 'the notice has arrived after all', { trace: lost }],
+      [
+        'no match',
+        'the faulted request deregisters',
+        { trace: `${renewed}\nLeaseRevoke 1 !lease-expired` },
+      ],
+      ['no match', 'the test fails, and has no step to hold', { baseline: renewed }],
+      [
+        'undecided',
+        'the test fails in a callback',
+        { baseline: renewed, failure: { ...wrongValue, isHoldable: false } },
+      ],
+    ])('returns "%s" when %s', (category, _, changes) => {
+      expect(categorize(unnoticedLostRegistration, { ...scenario, trace, ...changes })).toBe(
+        category,
+      );
+    });
+
+    it.each([
+      [30_000, 21_500],
+      [30_002, undefined],
+      [undefined, undefined],
+    ])(
+      'holds the test until the next renewal only for a TTL of up to 30 s (%s ms)',
+      (ttlMs, holdMs) => {
+        const { seen } = recordRun({ trace });
+        Object.assign(seen[0]!, { ttlMs });
+
+        expect(
+          getHoldMs(unnoticedLostRegistration, { ...scenario, trace, overrides: { seen } }),
+        ).toBe(holdMs);
+      },
+    );
   });
 });

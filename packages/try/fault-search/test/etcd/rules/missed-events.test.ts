@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { injectedError, classifyRun, wrongValue } from './scenario.js';
+import { missedEvents } from '../../../src/etcd/rules/missed-events.js';
+import { recordRun } from '../scripted-run.js';
+import { categorize, classifyRun, getHoldMs, injectedError, wrongValue } from './scenario.js';
+import type { Case } from './scenario.js';
 
 const watch = 'Watch all below config/';
 const event = `${watch}: put config/a`;
@@ -153,6 +156,60 @@ describe('the missed-events rule, which detects changes that a reopened watch ha
 
     expect(classifyRun({ baseline, trace, failure: wrongValue, callers }).verdict).toBe(
       'to-review missed-events',
+    );
+  });
+});
+
+describe('the missed-events rule alone', () => {
+  const reopened = `${closed}\n@100 ${watch}`;
+  const scenario = { baseline: `${baseline}\nGet config/a\ncleanup`, trace: reopened };
+  const read = 'Get all below config/';
+
+  it.each<Case>([
+    [
+      'undecided',
+      'the test ends 499 ms after the new watch',
+      { trace: `${reopened}\n@599 cleanup` },
+    ],
+    [
+      'to-review',
+      'the test ends 500 ms after the new watch',
+      { trace: `${reopened}\n@600 cleanup` },
+    ],
+    [
+      'undecided',
+      'the read of the keys fails',
+      { trace: `${reopened}\n${read} -> refused: no leader` },
+    ],
+    ['no match', 'a passed test reads the key as usual', { trace: `${reopened}\nGet config/a` }],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(categorize(missedEvents, { ...scenario, ...changes })).toBe(category);
+  });
+
+  it('takes a read whose response has no revision as current', () => {
+    const { seen } = recordRun({ trace: `${reopened}\n${read}` });
+    Object.assign(seen.at(-1)!, { revision: undefined });
+
+    expect(categorize(missedEvents, { ...scenario, overrides: { seen } })).toBe('no match');
+  });
+
+  it('holds only a failed test, for 6.5 s after the new watch', () => {
+    expect(getHoldMs(missedEvents, scenario)).toBeUndefined();
+    expect(getHoldMs(missedEvents, { ...scenario, failure: wrongValue })).toBe(85 + 6_500);
+  });
+
+  it.each([
+    ['expected', 'reads the keys along with the new watch', `${reopened}\n@100 ${read}`],
+    ['expected', 'reads the keys of one of two watches', `Watch other\n${reopened}\n${read}`],
+    ['finding', 'reads before the new watch', `${closed}\n${read}\n${watch}`],
+    ['finding', 'reads other keys', `${reopened}\nGet jobs/a`],
+    ['finding', 'only makes its usual read', `${reopened}\nGet config/a`],
+    ['finding', 'fails to read the keys', `${reopened}\n${read} -> refused: no leader`],
+  ])('returns "%s" when a held rerun %s', (category, _, steps) => {
+    const longerRun = { trace: `${steps}\n@7000 cleanup` };
+
+    expect(categorize(missedEvents, { ...scenario, failure: wrongValue, longerRun })).toBe(
+      category,
     );
   });
 });

@@ -25,6 +25,7 @@ const counter = {
 };
 const queue = { baseline: 'Put queue/#1', trace: 'Put queue/#1 !answer-lost\nPut queue/#2' };
 const register = 'LeaseGrant\nPut services/a (lease 1)\nLeaseKeepAlive 1';
+const registerTwo = `${register}\nLeaseGrant\nPut services/b (lease 2)\nLeaseKeepAlive 2`;
 const registration = {
   baseline: `${register}\n@500 LeaseKeepAlive 1\n@9000 LeaseKeepAlive 1\n@10000 cleanup`,
   trace: `${register} !renewal-lost\n@2000 expire\n@10000 cleanup`,
@@ -49,6 +50,19 @@ describe('a passed run whose final state is unknown', () => {
     ['applied-twice', 'a retry with another key', queue],
     ['lost-registration', 'a lease that is no longer renewed', registration],
     ['dead-watch', 'a watch that is not reopened', deadWatch],
+    [
+      'dead-watch',
+      'a dead watch beside an idle one',
+      { baseline: `Watch idle\n${watching}`, trace: `Watch idle\n${deadWatch.trace}` },
+    ],
+    [
+      'lost-registration',
+      'the second of two leases is no longer renewed',
+      {
+        baseline: `${registerTwo}\nLeaseKeepAlive 1`,
+        trace: `${registerTwo} !renewal-lost\nLeaseKeepAlive 1\nexpire\n@10000 cleanup`,
+      },
+    ],
     ['missed-events', 'a watch that is reopened at a later revision', reopenedWatch],
   ])('skips %s after %s', (rule, _, scenario) => {
     expect(classifyRun(scenario)).toMatchObject({

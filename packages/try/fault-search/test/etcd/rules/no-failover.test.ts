@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { injectedError, classifyRun, killed, timeout } from './scenario.js';
+import { noFailover } from '../../../src/etcd/rules/no-failover.js';
+import { categorize, classifyRun, injectedError, killed, timeout } from './scenario.js';
+import type { Case } from './scenario.js';
 
 const baseline = 'Put jobs/a';
 const trace = 'Put jobs/a !leader-killed\n@10000 exit';
@@ -54,5 +56,50 @@ describe('the no-failover rule, which detects a client that does not switch to a
       verdict: 'propagated injected-error',
       next: undefined,
     });
+  });
+});
+
+describe('the no-failover rule alone', () => {
+  const cutOff = '@100 Put jobs/a !leader-killed';
+
+  it.each<Case>([
+    ['no match', 'the test passes', { failure: undefined }],
+    [
+      'no match',
+      'the test also fails after a restart',
+      { comparisonRun: { ...survivedRestart, failure: timeout } },
+    ],
+    [
+      'no match',
+      'the client does not retry after a restart',
+      { comparisonRun: { trace: 'Put jobs/a !unavailable' } },
+    ],
+    [
+      'no match',
+      'a live member could still respond',
+      { trace: `${cutOff}\n@8099 fail`, output: ['waiting'] },
+    ],
+    ['finding', 'no member responds for 8 s', { trace: `${cutOff}\n@8100 fail` }],
+    [
+      'finding',
+      'the connection is refused',
+      { trace: cutOff, output: ['waiting', 'connection refused'] },
+    ],
+    ['no match', 'a later request gets a response', { trace: `${cutOff}\n@9000 Get jobs/a` }],
+    [
+      'no match',
+      'the faulted request gets a response',
+      { trace: 'Put jobs/a -> taken !leader-killed\n@9000 fail' },
+    ],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(
+      categorize(noFailover, {
+        baseline,
+        trace,
+        failure: timeout,
+        comparisonRun: survivedRestart,
+        ...changes,
+      }),
+    ).toBe(category);
   });
 });

@@ -1,5 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { failedCommand, injectedError, classifyRun, timeout, wrongValue } from './scenario.js';
+import { ownWrite } from '../../../src/etcd/rules/own-write.js';
+import {
+  categorize,
+  checkRule,
+  classifyRun,
+  failedCommand,
+  injectedError,
+  timeout,
+  wrongValue,
+} from './scenario.js';
+import type { Case } from './scenario.js';
 
 const create = 'Txn: if users/ann does not exist: put users/ann';
 
@@ -96,5 +106,29 @@ describe('the own-write rule, which detects a retry that conflicts with its own 
     expect(classifyRun({ ...scripts, failure: injectedError }).verdict).toBe(
       'propagated injected-error',
     );
+  });
+});
+
+describe('the own-write rule alone', () => {
+  it.each<Case>([
+    ['no match', 'the client got the first response', { trace: `${create} !no-leader\n${create}` }],
+    [
+      'finding',
+      'the retry of a new client gets the second fault',
+      {
+        baseline: `${create}\nB: ${create}`,
+        trace: `${create} !answer-lost\nB: ${create} !answer-lost`,
+      },
+    ],
+    ['finding', 'the test gets the first error after the retry', { failure: injectedError }],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(categorize(ownWrite, { ...retryAfterLostResponse(create), ...changes })).toBe(category);
+  });
+
+  it.each([
+    [create, '', 'mistook its own write'],
+    ['Delete users/ann', 'Put users/ann', 'retried a delete'],
+  ])('explains the conflict of `%s`', (request, setUp, message) => {
+    expect(checkRule(ownWrite, retryAfterLostResponse(request, setUp))?.message).toContain(message);
   });
 });

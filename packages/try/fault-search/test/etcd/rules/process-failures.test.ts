@@ -1,5 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { failedCommand, injectedError, classifyRun, killed, timeout } from './scenario.js';
+import { crashed, hung } from '../../../src/etcd/rules/process-failures.js';
+import { recordRun } from '../scripted-run.js';
+import {
+  categorize,
+  checkRule,
+  classifyRun,
+  failedCommand,
+  injectedError,
+  killed,
+  timeout,
+} from './scenario.js';
+import type { Case } from './scenario.js';
 
 const scripts = { baseline: 'Get jobs/a', trace: 'Get jobs/a !answer-lost' };
 const nilPanic = 'panic: runtime error: invalid memory address or nil pointer dereference';
@@ -138,5 +149,86 @@ describe('a test that hangs after a lease has expired', () => {
     const trace = `${baseline} !lease-expired\nPut cache/a (lease 1)\nPut cache/a (lease 1)\n@10000 exit`;
 
     expect(classifyRun({ baseline, trace, overrides: killed }).verdict).toBe('finding hung');
+  });
+});
+
+describe('the crashed rule alone', () => {
+  const output = [nilPanic, 'goroutine 7 [running]:', 'shop.load()', '\t/shop/store.go:3 +0x1d'];
+  const crash = { kind: 'crash', message: 'panic: closed channel' } as const;
+
+  it.each<Case>([
+    ['no match', 'a passed test has printed a panic', { output }],
+    ['no match', 'a hung test has printed a panic', { output, overrides: killed }],
+    [
+      'finding',
+      'an ignored error cannot explain the panic',
+      { failure: { ...crash, mayIgnoreErrors: true } },
+    ],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(categorize(crashed, { ...scripts, ...changes })).toBe(category);
+  });
+
+  it.each([crash.message, ''])('groups crashes by their message (%j)', (message) => {
+    expect(checkRule(crashed, { ...scripts, failure: { ...crash, message } })?.cause).toBe(message);
+  });
+});
+
+describe('the hung rule alone', () => {
+  it('takes an awaited write as missing if its request has changed nothing', () => {
+    const trace = 'Watch b\nPut a !refused\nDelete b';
+    const { seen } = recordRun({ trace });
+    Object.assign(seen.at(-1)!, { wrote: [] });
+    const baseline = 'direct: Put b\nWatch b\nPut a\nDelete b';
+
+    expect(categorize(hung, { baseline, trace, overrides: { ...killed, seen } })).toBe('to-review');
+  });
+
+  it.each<Case>([
+    [
+      'no match',
+      'the test has failed before it hung',
+      { failure: timeout, overrides: { isHung: true } },
+    ],
+    [
+      'to-review',
+      'an expired lease is used only once',
+      { trace: 'Get b !lease-expired\nPut a (lease 1)\nGet b' },
+    ],
+    [
+      'finding',
+      'the poll for the missing key fails',
+      { trace: 'Put a !refused\nGet b -> refused: no leader' },
+    ],
+    [
+      'finding',
+      'the watch has ended by the fault',
+      { trace: 'Watch b\n@20 cancel\n@20 Put a !refused' },
+    ],
+    ['to-review', 'only another key was written', { trace: 'Watch b\nPut a !answer-lost' }],
+    [
+      'to-review',
+      'only the first of two awaited writes was made',
+      { baseline: 'Watch b\nPut b\nPut b', trace: 'Watch b\nPut b\nPut b !refused' },
+    ],
+    [
+      'finding',
+      'a client only writes the missing key',
+      { baseline: 'Put a\nDelete a', trace: 'Put a !refused\nDelete a' },
+    ],
+    [
+      'finding',
+      'the missing write normally precedes the fault',
+      { baseline: 'Watch b\nPut b\nPut a\nGet c', trace: 'Watch b\nPut a !refused' },
+    ],
+    ['finding', 'the failed request is normally not sent', { trace: 'Watch b\nPut c !refused' }],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(
+      categorize(hung, {
+        baseline: 'Watch b\nGet b\nPut a\nPut b\nGet c',
+        trace: 'Put a !refused',
+        overrides: killed,
+        ...changes,
+      }),
+    ).toBe(category);
   });
 });

@@ -1,7 +1,7 @@
 // Classifies a scripted run with all etcd rules at once, so that the tests also cover which rule
-// takes precedence.
+// takes precedence. The tests of a rule's exact conditions apply that rule alone.
 import { classify } from '../../../src/classifier/classify.js';
-import type { Evidence, FollowUp } from '../../../src/classifier/rule.js';
+import type { Diagnosis, Evidence, FollowUp, Rule } from '../../../src/classifier/rule.js';
 import { etcdRules } from '../../../src/etcd/rules/index.js';
 import type { TestFailure } from '../../../src/runners/runner.js';
 import { formatFaultId } from '../../../src/runs/fault-id.js';
@@ -17,10 +17,14 @@ export type Scenario = RunScript & {
   readonly heldControl?: string;
   /** A run of the same test with a different fault. Some rules request one for comparison. */
   readonly comparisonRun?: RunScript;
+  readonly isSelected?: boolean;
   readonly isStrict?: boolean;
   /** The traces of the further baseline runs. Default: one more run like `baseline`. */
   readonly otherBaselines?: readonly string[];
 };
+
+/** A row of a table of tests: the expected result, a description, and how the scenario differs from the table's. */
+export type Case = [expected: string, description: string, changes: Partial<Scenario>];
 
 export type ScenarioResult = {
   /**
@@ -60,26 +64,9 @@ export const killed: Partial<TestRun> = { code: 137, isHung: true, result: { sta
 export const failedCommand: Partial<TestRun> = { code: 1, result: undefined, test: undefined };
 
 export function classifyRun(scenario: Scenario): ScenarioResult {
-  const { baseline: script, longerRun, comparisonRun, isStrict = false } = scenario;
-  const baseline = recordRun(typeof script === 'string' ? { trace: script } : script);
-  const record = (faulted: RunScript): TestRun => ({ ...recordRun(faulted), baseline });
-  const run = record(scenario);
+  const evidence = createEvidence(scenario);
+  const { run } = evidence;
   if (run.failure === undefined) throw new Error('the trace has no fault');
-  const comparison = comparisonRun && record(comparisonRun);
-  const comparisonFaultId = comparison?.failure && formatFaultId(comparison.failure);
-  const evidence: Evidence = {
-    run,
-    baselines: [
-      baseline,
-      ...(scenario.otherBaselines?.map((trace) => recordRun({ trace })) ?? [baseline]),
-    ],
-    repetitions: longerRun === undefined ? [] : [{ ...record(longerRun), isHeld: true }],
-    heldControl:
-      scenario.heldControl === undefined ? undefined : recordRun({ trace: scenario.heldControl }),
-    findProbe: (fault) => (formatFaultId(fault) === comparisonFaultId ? comparison : undefined),
-    isSelected: false,
-    isStrict,
-  };
   const tallies = { all: { total: 2, failed: 0 }, controls: { total: 0, failed: 0 } };
   const { outcome, next } = classify(run.failure, evidence, etcdRules, tallies);
   const { rank: category, evidence: rule, proof = [], skippedChecks } = outcome.classification;
@@ -91,5 +78,44 @@ export function classifyRun(scenario: Scenario): ScenarioResult {
     // `isUrgent` marks a run that a rule needs for its decision, as opposed to a routine rerun.
     next: next?.isUrgent === true ? next : undefined,
     skippedChecks: skippedChecks?.map((check) => `${check.rule}: ${check.reason}`),
+  };
+}
+
+export function checkRule(rule: Rule, scenario: Scenario): Diagnosis | undefined {
+  return rule.check(createEvidence(scenario));
+}
+
+/** Returns the category that one rule gives the run, or else `skipped` or `no match`. */
+export function categorize(rule: Rule, scenario: Scenario): string {
+  const diagnosis = checkRule(rule, scenario);
+  if (diagnosis === undefined) return 'no match';
+  return diagnosis.missingEvidence === undefined ? diagnosis.category : 'skipped';
+}
+
+/** Returns how long the rule asks to hold the test in a rerun, if it does. */
+export function getHoldMs(rule: Rule, scenario: Scenario): number | undefined {
+  const next = checkRule(rule, scenario)?.next;
+  return next?.purpose === 'repetition' ? next.hold?.maxMs : undefined;
+}
+
+function createEvidence(scenario: Scenario): Evidence {
+  const { baseline: script, longerRun, comparisonRun, isStrict = false } = scenario;
+  const baseline = recordRun(typeof script === 'string' ? { trace: script } : script);
+  const record = (faulted: RunScript): TestRun => ({ ...recordRun(faulted), baseline });
+  const run = record(scenario);
+  const comparison = comparisonRun && record(comparisonRun);
+  const comparisonFaultId = comparison?.failure && formatFaultId(comparison.failure);
+  return {
+    run,
+    baselines: [
+      baseline,
+      ...(scenario.otherBaselines?.map((trace) => recordRun({ trace })) ?? [baseline]),
+    ],
+    repetitions: longerRun === undefined ? [] : [{ ...record(longerRun), isHeld: true }],
+    heldControl:
+      scenario.heldControl === undefined ? undefined : recordRun({ trace: scenario.heldControl }),
+    findProbe: (fault) => (formatFaultId(fault) === comparisonFaultId ? comparison : undefined),
+    isSelected: scenario.isSelected ?? false,
+    isStrict,
   };
 }

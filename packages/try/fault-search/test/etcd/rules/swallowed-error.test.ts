@@ -1,5 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { failedCommand, injectedError, classifyRun, wrongValue } from './scenario.js';
+import { swallowedError } from '../../../src/etcd/rules/swallowed-error.js';
+import {
+  categorize,
+  classifyRun,
+  failedCommand,
+  getHoldMs,
+  injectedError,
+  wrongValue,
+} from './scenario.js';
+import type { Case } from './scenario.js';
 
 const baseline = 'Put limits/a\nGet limits/a\ncleanup';
 const trace = 'Put limits/a\nGet limits/a !answer-lost';
@@ -136,5 +145,46 @@ describe('the swallowed-error rule, which detects an application that hides a fa
     const details = { output: [injectedError.message], callers: { 'Get limits/a#1': caller } };
 
     expect(classifyRun({ ...scenario, ...details }).verdict).toBe(verdict);
+  });
+});
+
+describe('the swallowed-error rule alone', () => {
+  const failed = '@100 Get limits/a !refused';
+
+  it.each<Case>([
+    ['finding', 'the test fails at once', { trace: `${failed}\n@100 fail` }],
+    ['finding', 'the test fails after 100 ms', { trace: `${failed}\n@200 fail` }],
+    [
+      'undecided',
+      'the test fails later, and cannot be held',
+      { baseline: 'Get limits/a', trace: `${failed}\n@201 fail` },
+    ],
+    [
+      'finding',
+      'the key is reported as missing much later',
+      { trace: `${trace}\n@1000 fail`, failure: { ...injectedError, message: 'key not found' } },
+    ],
+    [
+      'undecided',
+      'the fault misses the held rerun',
+      { trace: `${failed}\n@1000 fail`, longerRun: { trace: baseline } },
+    ],
+    [
+      'finding',
+      'a function without an error result logs nothing',
+      { callers: { 'Get limits/a#1': { errorPath: 'none' } } },
+    ],
+    ['finding', 'background work logs nothing', { callers: { 'Get limits/a#1': {} } }],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(categorize(swallowedError, { ...scenario, ...changes })).toBe(category);
+  });
+
+  it.each([
+    ['refused', 6_500],
+    ['unavailable', 8_500],
+  ])('holds the test for 6.5 s after the end of the fault %s', (kind, holdMs) => {
+    const trace = `Get limits/a !${kind}\n@1000 fail`;
+
+    expect(getHoldMs(swallowedError, { ...scenario, trace })).toBe(holdMs);
   });
 });

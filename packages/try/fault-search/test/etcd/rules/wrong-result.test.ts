@@ -1,5 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { classifyRun, timeout, wrongValue } from './scenario.js';
+import { wrongResult } from '../../../src/etcd/rules/wrong-result.js';
+import {
+  categorize,
+  checkRule,
+  classifyRun,
+  injectedError,
+  timeout,
+  wrongValue,
+} from './scenario.js';
+import type { Case } from './scenario.js';
 
 describe('the wrong-result rule, which detects a test that fails although the application seemed to recover', () => {
   it('reports a bug when an assertion fails after a successful retry', () => {
@@ -166,5 +175,87 @@ describe('the wrong-result rule, which detects a test that fails although the ap
     expect(classifyRun({ baseline, trace, failure: wrongValue }).verdict).toBe(
       'to-review unexplained',
     );
+  });
+});
+
+describe('the wrong-result rule alone', () => {
+  const refused = '@100 Put a !refused';
+  const scenario = { baseline: '@100 Put a', trace: refused, failure: wrongValue };
+  const closed = 'Watch a\nPut a\n@200 Watch a: put a !watch-ended';
+  const lostLock =
+    'LeaseGrant\nTxn: if lock does not exist: put lock (lease 1)\nGet a !lease-expired';
+
+  it.each<Case>([
+    [
+      'no match',
+      'the test passes after a kill',
+      { trace: 'Put a !killed-after', failure: undefined },
+    ],
+    [
+      'finding',
+      'the test gets an error after a kill',
+      { trace: 'Put a !killed-after', failure: injectedError },
+    ],
+    ['finding', 'the retry takes 49 ms', { trace: `${refused}\n@149 Put a` }],
+    ['undecided', 'the retry takes 50 ms', { trace: `${refused}\n@150 Put a` }],
+    [
+      'no match',
+      'the retry only comes with the failure',
+      { trace: `${refused}\n@120 Put a\n@120 fail` },
+    ],
+    ['no match', 'a request is given up in an outage', { trace: 'Put a !unavailable\n@9000 fail' }],
+    [
+      'no match',
+      'a lease runs out after a lost renewal',
+      { trace: 'LeaseKeepAlive 1 !renewal-lost\nLeaseKeepAlive 1\nGet a\n@9000 fail' },
+    ],
+    ['no match', 'a former leader steps down', { trace: `${lostLock}\nDelete lock\n@9000 fail` }],
+    [
+      'finding',
+      'a former leader requests a new lease',
+      { trace: `${lostLock}\nDelete lock\nLeaseGrant\n@9000 fail` },
+    ],
+    ['finding', 'a former leader only reads', { trace: `${lostLock}\nGet a\n@9000 fail` }],
+    [
+      'finding',
+      'a former leader only writes in the last second',
+      { trace: `${lostLock}\n@8000 Delete lock\n@9000 fail` },
+    ],
+  ])('returns "%s" when %s', (category, _, changes) => {
+    expect(categorize(wrongResult, { ...scenario, ...changes })).toBe(category);
+  });
+
+  it.each([
+    ['1 s after a closed watch', closed, 1_200, 100],
+    ['1 s after the new watch', `${closed}\nGet a\n@700 Watch a`, 1_700, 100],
+    ['1 s after the first response', 'Put a !unavailable\n@2500 Put a', 3_500, 100],
+    ['1 s after an outage', '@200 Put a !no-leader', 3_200, 100],
+    ['1 s longer than usual', closed, 4_000, 3_000],
+    ['5.5 s longer than usual after an expiry', lostLock, 5_600, 100],
+  ])('requires that the test has waited for %s', (_, steps, failedAt, usualMs) => {
+    const failAt = (ms: number): string =>
+      categorize(wrongResult, {
+        ...scenario,
+        baseline: `@${usualMs} Put a`,
+        trace: `${steps}\n@${ms} fail`,
+      });
+
+    expect([failedAt - 1, failedAt].map(failAt)).toEqual(['no match', 'finding']);
+  });
+
+  it('urgently requests a run that only delays a slowly retried request', () => {
+    expect(checkRule(wrongResult, { ...scenario, trace: `${refused}\n@500 Put a` })?.next).toEqual({
+      purpose: 'probe',
+      fault: { name: 'Put a', count: 1, kind: 'no-leader' },
+      isUrgent: true,
+    });
+  });
+
+  it('shows no retry after a late start, which has no faulted request', () => {
+    const overrides = { failure: { name: '', count: 1, kind: 'late-start' } } as const;
+
+    expect(
+      checkRule(wrongResult, { ...scenario, trace: '@2100 Put a\n@9000 fail', overrides }),
+    ).toMatchObject({ category: 'finding', proof: [] });
   });
 });

@@ -8,11 +8,15 @@ import {
   unrepeatableCall,
 } from '../../../src/kubernetes/rules/direct-call.js';
 import type { TestRun } from '../../../src/runs/test-run.js';
-import { createEvidence, fault, record } from './evidence.js';
+import { injectedError } from '../scripted-run.js';
+import { createEvidence, fault, record, writeInvoice } from './evidence.js';
 
 type Behavior = {
   /** Whether the claim exists in the end. */
   readonly hasClaim?: boolean;
+  readonly invoiceCount?: number;
+  /** The order's final status. */
+  readonly status?: object;
   readonly fails?: boolean;
   readonly isPaused?: boolean;
   readonly isSwallowed?: boolean;
@@ -32,6 +36,8 @@ function recordCall(isFaulted: boolean, behavior: Behavior = {}): TestRun {
       Object.assign(run.requests.at(-1)!, { isErrorSwallowed: isSwallowed });
       if (hasClaim) run.write('operator', 'create', 'Claim a');
     }
+    for (let i = 0; i < (behavior.invoiceCount ?? 1); i += 1) writeInvoice(run, 'create', i);
+    if (behavior.status) run.write('operator', 'update', 'Order tea', { status: behavior.status });
     run.reconcileCall = undefined;
     if (behavior.fails) run.fail('unexpected objects');
     run.cleanUp('Order tea', 0);
@@ -59,6 +65,12 @@ describe('the guard against extra calls', () => {
 
   it('requests nothing if the fault hit no direct call', () => {
     expect(guarded.check(toEvidence(recordCall(true, { isDirect: false })))).toEqual(diagnosis);
+  });
+
+  it('requests nothing once that run exists', () => {
+    const control = recordCall(false, { isPaused: true });
+
+    expect(guarded.check(toEvidence(recordCall(true), [], [control]))).toEqual(diagnosis);
   });
 
   it('does not match if its rule does not', () => {
@@ -94,9 +106,49 @@ describe('the unrepeatableCall rule, when extra calls alone fail the test', () =
   });
 });
 
+describe('the unrepeatableCall rule, when extra calls alone pass the test', () => {
+  const control = recordCall(false, { isPaused: true, invoiceCount: 2 });
+
+  it.each([
+    ['as many duplicates as extra calls create', { invoiceCount: 2 }, control, 'to-review'],
+    ['more duplicates', { invoiceCount: 3 }, control, undefined],
+    [
+      'duplicates that cannot be compared',
+      { invoiceCount: 2 },
+      loseRecording(control),
+      'undecided',
+    ],
+    ['a missing object', { hasClaim: false }, loseRecording(control), undefined],
+  ])('judges a run with %s', (_, behavior, controlRun, category) => {
+    const evidence = toEvidence(recordCall(true, behavior), [], [controlRun]);
+
+    expect(unrepeatableCall.check(evidence)?.category).toBe(category);
+  });
+});
+
 describe('the swallowedError rule, when the test passes with extra calls', () => {
   const settled = recordCall(true, { isPaused: true });
   const damaged = recordCall(true, { hasClaim: false });
+
+  it.each([
+    ['fail the test', recordCall(true, { isPaused: true, fails: true })],
+    ['repair nothing', recordCall(true, { isPaused: true, hasClaim: false })],
+    ['are not recorded', loseRecording(settled)],
+  ])('does not match if the extra calls %s', (_, paused) => {
+    expect(swallowedError.check(toEvidence(damaged, [paused]))).toBeUndefined();
+  });
+
+  it.each([
+    ['a harmless value in the same field', { message: 'retried' }],
+    ['a difference in another field', { phase: 'Next' }],
+  ])('reports the serious damage as repaired if the extra calls leave %s', (_, status) => {
+    const run = recordCall(true, { status: { message: injectedError, reason: 'Retry' } });
+    const paused = recordCall(true, { isPaused: true, status });
+
+    expect(swallowedError.check(toEvidence(run, [paused]))?.differences).toMatchObject([
+      { what: 'status.message' },
+    ]);
+  });
 
   it('asks for one repetition without extra calls', () => {
     expect([

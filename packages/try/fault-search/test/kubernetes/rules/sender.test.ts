@@ -1,4 +1,5 @@
 import { inferRoles } from '@corral/fault-proxy/kubernetes';
+import { notObserved } from '@corral/kit/internal';
 import { describe, expect, it } from 'vitest';
 import type { Evidence, FollowUp, Rule } from '../../../src/classifier/rule.js';
 import {
@@ -44,7 +45,10 @@ describe('the test-request rule, which recognizes a fault that hit the test inst
   const rule = createTestRequestRule(roles);
 
   it('matches when the test fails with the injected error', () => {
-    expect(rule.check(createEvidence(failsWithError))?.category).toBe('test-request');
+    expect(rule.check(createEvidence(failsWithError))).toMatchObject({
+      category: 'test-request',
+      isSenderInDoubt: true,
+    });
   });
 
   it('attributes a lost response to the test when the test fails in an extra run that rejects the same request', () => {
@@ -74,7 +78,14 @@ describe('the unattributed rule, which recognizes a faulted request whose sender
     expect(rule.check(createEvidence(hidesError))).toMatchObject({
       category: 'unattributed',
       next: undefined,
+      skippedChecks: [],
     });
+  });
+
+  it('names the skipped checks if the objects were not recorded', () => {
+    const run = { ...recordFaulted(hidesError), objectChanges: notObserved('lost') };
+
+    expect(rule.check(createEvidence(hidesError, { run }))?.skippedChecks).toHaveLength(2);
   });
 
   it('asks for an extra run with a rejected request, because a lost response leaves no trace in the logs', () => {
@@ -121,6 +132,8 @@ describe('the unknown-sender rule, which handles a possible bug when the sender 
       category: 'to-review',
       message: expect.stringContaining('may come from the test code') as string,
       occurrences: 2,
+      isSenderInDoubt: true,
+      isProven: false,
     });
   });
 

@@ -30,7 +30,10 @@ describe('the passesWithPause rule, which detects a test that does not wait long
   it('asks for a manual review when the failed test passes in a rerun with a pause', () => {
     const evidence = createEvidence(stuck, { repetitions: [recordFaulted(startOrder, 32_000)] });
 
-    expect(passesWithPause.check(evidence)?.category).toBe('to-review');
+    expect(passesWithPause.check(evidence)).toMatchObject({
+      category: 'to-review',
+      run: { code: 1 },
+    });
   });
 
   it('does not match when the test also fails in a rerun with a pause', () => {
@@ -101,6 +104,25 @@ describe('the failsWithPauseAlone rule, which detects a test that fails just bec
     expect(checkWithControl((run) => run.fail('it is not pending', 3))).toMatchObject({
       category: 'to-review',
       message: expect.stringContaining('fail at order_test.go:3.') as string,
+    });
+  });
+
+  describe('when the test fails in its cleanup with and without the fault', () => {
+    const script: Script = (run) => {
+      stuck(run);
+      run.failure = { kind: 'assertion', message: 'timed out', phase: 'clean-up', at: run.now };
+    };
+    const repetitions = [recordFaulted(script, 32_000)];
+    const baselines = [...stillStuck.baselines, recordBaseline(script, 6_000)];
+
+    it('matches, even if the failure has no location', () => {
+      expect(
+        failsWithPauseAlone.check(createEvidence(script, { repetitions, baselines }))?.message,
+      ).toContain('fail at its end.');
+    });
+
+    it.each([{ repetitions }, { baselines }])('needs both paused runs (%#)', (runs) => {
+      expect(failsWithPauseAlone.check(createEvidence(script, runs))).toBeUndefined();
     });
   });
 

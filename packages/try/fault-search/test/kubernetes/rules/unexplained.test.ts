@@ -5,6 +5,7 @@ import {
   intermittentDifference,
   provokedError,
   unchangedState,
+  unknownState,
 } from '../../../src/kubernetes/rules/unexplained.js';
 import type { Script } from '../scripted-run.js';
 import {
@@ -23,6 +24,18 @@ describe('the unchangedState rule, which handles a failed test whose objects loo
       category: 'to-review',
       next: { purpose: 'repetition', pause: { quietMs: 6_000 } },
     });
+  });
+
+  it.each([
+    [undefined, 'an event'],
+    [1, 'the result of Reconcile'],
+  ])('suggests what the test checks (direct call: %s)', (reconcileCall, example) => {
+    const evidence = createEvidence((run) => {
+      run.reconcileCall = reconcileCall;
+      script(run);
+    });
+
+    expect(unchangedState.check(evidence)?.message).toContain(example);
   });
 
   it('does not match when the fault changes the objects', () => {
@@ -71,6 +84,43 @@ describe('the unchangedState rule, which handles a failed test whose objects loo
   });
 });
 
+describe('the unknownState rule, which handles a failed test whose objects were not compared', () => {
+  const script = retryingOperator((run, isFaulted) => isFaulted && run.fail('too many calls'));
+  const lagged = { ...notObserved('the watch lagged'), isTransient: true };
+  const recordAmbiguous = (operator: Script) =>
+    recordFaulted((run) => {
+      operator(run);
+      Object.assign(run.requests.at(-1)!, { isSenderGuessed: true });
+    });
+
+  it.each([
+    ['the watch has lagged', { ...recordFaulted(script), objectChanges: lagged }, 'to-review'],
+    [
+      'nothing can be recorded',
+      { ...recordFaulted(script), objectChanges: notObserved('encrypted') },
+      undefined,
+    ],
+    ['a sender is ambiguous', recordAmbiguous(script), 'to-review'],
+    ['the objects seem to differ anyway', recordAmbiguous(stuckOperator()), undefined],
+    ['the objects were compared', recordFaulted(script), undefined],
+  ])('judges a run in which %s', (_, run, category) => {
+    expect(unknownState.check(createEvidence(script, { run }))?.category).toBe(category);
+  });
+
+  it.each([
+    ['has failed after a long wait', stuckOperator(40_000), undefined],
+    ['has failed at once', stuckOperator(), 'to-review'],
+    ['has passed', retryingOperator((run) => void (run.now += 40_000)), 'to-review'],
+  ])('weighs a comparable repetition that %s', (_, repeated, category) => {
+    const run = { ...recordFaulted(stuckOperator(40_000)), objectChanges: lagged };
+    const repetitions = [run, recordFaulted(repeated)];
+
+    expect(unknownState.check(createEvidence(script, { run, repetitions }))?.category).toBe(
+      category,
+    );
+  });
+});
+
 describe('the provokedError rule, which detects an operator error that the test itself causes', () => {
   function logsError({ at = 20_000, isInBaseline = true }): Script {
     return (run) => {
@@ -83,6 +133,39 @@ describe('the provokedError rule, which detects an operator error that the test 
 
   it('asks for a manual review when the operator logs a late error that also occurs in runs without the fault', () => {
     expect(provokedError.check(createEvidence(logsError({})))?.category).toBe('to-review');
+  });
+
+  // The objects are unchanged from the fault at 30 ms until the final checks at 40,050 ms.
+  it.each([
+    [530, undefined],
+    [531, 'to-review'],
+    [40_049, 'to-review'],
+    [40_050, undefined],
+  ])('judges an error that is logged %i ms into the run', (at, category) => {
+    const from = 100_000;
+    const evidence = createEvidence((run) => {
+      logsError({ at: from + at })(run);
+      run.output.push('reconciling');
+      if (run.failure !== undefined) run.output.push('err="another error"');
+      run.overrides = { from };
+    });
+
+    expect(provokedError.check(evidence)?.category).toBe(category);
+  });
+
+  it.each([
+    ['write', '409 Conflict', 31, undefined],
+    ['write', '409 Conflict', 30, 'to-review'],
+    ['write', '409 Conflict', 40_050, 'to-review'],
+    ['write', 'taken', 31, 'to-review'],
+    ['read', '404 Not Found', 31, 'to-review'],
+  ] as const)('weighs a %s with the response "%s" at %i ms', (sort, answer, at, category) => {
+    const evidence = createEvidence((run) => {
+      logsError({})(run);
+      run.requests.push({ ...run.requests[0]!, verb: 'update', sort, answer, at });
+    });
+
+    expect(provokedError.check(evidence)?.category).toBe(category);
   });
 
   it.each([
@@ -104,6 +187,14 @@ describe('the failedRepetition rule, which detects a test that passes with a fau
       run: repetitions[1],
       occurrences: 1,
     });
+  });
+
+  it('does not match when the first run has failed too', () => {
+    const repetitions = [recordFaulted(stuckOperator())];
+
+    expect(
+      failedRepetition.check(createEvidence(stuckOperator(), { repetitions })),
+    ).toBeUndefined();
   });
 
   it('ignores a failure in a rerun that Corral paused', () => {

@@ -66,3 +66,22 @@ it('reports a bug without a rerun when the test already waits long enough for th
     next: undefined,
   });
 });
+
+it('requests no second paused rerun if the first one was too short', () => {
+  const evidence = createEvidence(script, { repetitions: [recordFaulted(script, 300)] });
+
+  expect(wrongResult.check(evidence)?.next?.purpose).toBe('control');
+});
+
+it("reports the first run's differences, even if a repetition has none", () => {
+  const repetition = recordFaulted(
+    retryingOperator((run) => {
+      run.now += 40_000;
+      run.fail('too many calls');
+    }),
+  );
+
+  expect(
+    wrongResult.check(createEvidence(script, { repetitions: [repetition] }))?.differences,
+  ).toMatchObject([{ key: 'Claim missing' }]);
+});
