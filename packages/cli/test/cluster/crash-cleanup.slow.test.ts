@@ -309,6 +309,8 @@ describe('a running cluster', () => {
       interrupt('SIGINT', 'start'),
       runAsSubprocess(['wait', '--timeout', '1s'], { home }),
     ]);
+    await interrupt('SIGINT', 'down');
+    expect(findDaemonPid(home), 'an interrupted `down` spares the daemon').toBe(daemonPid);
     const removal = await corral('down');
 
     expect(results).toMatchObject([null, 130, 6].map((code) => ({ code, stdout: '' })));
