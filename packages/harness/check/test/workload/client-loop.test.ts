@@ -192,7 +192,7 @@ describe('the history', () => {
 
   it('has only the events since the start', async () => {
     const events = [99, 100].map((at) => ({ kind: 'note', at, text: '' }) as const);
-    const { start, workload, advance } = setUp({}, { marks: () => events });
+    const { start, workload, advance } = setUp({ timeoutMs: 90 }, { marks: () => events });
 
     await advance(100);
     await start();

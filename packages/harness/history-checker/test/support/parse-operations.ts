@@ -1,7 +1,7 @@
 // Parses a short notation for the operations on one key, such as `0-1 set a@5/5, 2- delete if=a`.
 // Each has its start and end time, its action, and the version that it wrote or read, as
 // `VALUE@modifiedIndex/createdIndex`. The indexes are optional. Without an end time, the outcome is unknown.
-// `if=` is the compared value, `was=` the previous version, `index=` the store's index, and `error=` a rejection.
+// `if=` is the compared value or `@index`, `was=` the previous version, `index=` the store's index, and `error=` a rejection.
 import type { Action, KeyVersion, Operation, Outcome } from '../../src/index.js';
 
 type Rejection = Extract<Outcome, { kind: 'refused' }>;
@@ -40,7 +40,7 @@ export function parseVersion(text: string | undefined): KeyVersion | undefined {
 
 function parseAction(verb: string, value: string, compared: string | undefined): Action {
   if (compared !== undefined) {
-    const previous = { value: compared };
+    const previous = compared.startsWith('@') ? { modifiedIndex: Number(compared.slice(1)) } : { value: compared };
     return verb === 'delete'
       ? { kind: 'compareAndDelete', previous }
       : { kind: 'compareAndSwap', value, previous };

@@ -23,8 +23,8 @@ const active = { units: [app, { name: storeUnit, state: 'active' }] };
 const inactive = { units: [app, { name: storeUnit, state: 'inactive' }] };
 const progress = { term: 2, commit: 5, applied: 5 };
 
-function statusOf(memberId: string): RaftStatus {
-  return { ...progress, role: memberId === 'n2' ? 'leader' : 'follower', memberId, leaderId: 'n2' };
+function statusOf(memberId: string, leaderId = 'n2'): RaftStatus {
+  return { ...progress, role: memberId === leaderId ? 'leader' : 'follower', memberId, leaderId };
 }
 
 class ScriptedNode extends MemoryNode {
@@ -258,13 +258,37 @@ describe('a failed check', () => {
     expect(nodes.filter(({ problems }) => problems !== undefined)).toMatchObject([{ name: 'n2' }]);
   });
 
+  it('of the member list is reported on the first node if the leader is external', async () => {
+    const { collect, store, members } = createFixture();
+    members.push({ id: 'x', name: 'x', peerUrls: [], clientUrls: ['x'] });
+    store.getRaftStatus = (url) => Promise.resolve(statusOf(url, 'x'));
+    expect((await collect(true)).state).toBe('healthy');
+    store.listMembers.mockResolvedValue(undefined);
+
+    expect((await collect(true)).nodes[0]?.problems).toMatchObject([{ service: 'member list' }]);
+  });
+
+  it.for([
+    ['problems', { name: 'docker.service', state: 'failed' }, false],
+    ['unconfirmed', { name: 'fleet.service', state: 'activating' }, true],
+  ] as const)('of the member list keeps the other entries in `%s`', async ([field, unit, isFinal]) => {
+    const { collector, collect, store, handles } = createFixture();
+    handles[1]!.info = { units: [unit] };
+    store.listMembers.mockResolvedValue({ kind: 'refused', reason: 'no user', isFinal });
+    collector.markDisturbed();
+
+    const { nodes } = await collect(true);
+
+    expect(nodes[1]?.[field]).toMatchObject([{ service: unit.name }, { service: 'member list' }]);
+  });
+
   it.for<readonly [string, Partial<NodeInfo>]>([
     ['is down', { state: 'killed' }],
-    ['has a failed service', { units: [{ name: storeUnit, state: 'failed' }] }],
+    ['has a failed service', { units: [{ name: 'fleet.service', state: 'failed' }] }],
   ])('is not retried if another node %s', async ([, info]) => {
-    const { collect, n1, w1 } = createFixture();
+    const { collect, n1, handles } = createFixture();
     n1.info = { missingUnits: notObserved('timed out') };
-    w1.info = info;
+    handles[2]!.info = info;
 
     expect((await collect(true)).state).toBe('degraded');
     expect(n1.inspections).toEqual([]);
