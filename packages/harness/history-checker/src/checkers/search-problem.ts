@@ -101,7 +101,12 @@ class SearchProblemBuilder {
     const { initial } = this.#options;
     const versions = [...this.#versions.values()];
     if (!isSorted(versions)) versions.sort((a, b) => a.index - b.index);
-    if (initial !== undefined && versions[0]?.index === initial.modifiedIndex) versions.shift();
+    // The oldest version must be the initial one, which is the only version without an observer.
+    const oldest = initial && versions.shift();
+    if (oldest?.observer !== undefined) {
+      const reason = `index ${oldest.index} was seen, but the key's initial version is newer`;
+      return { kind: 'contradiction', reason, operations: [oldest.observer] };
+    }
     if (this.#options.isSubset === true) return createSubsetProblem(this.#steps, versions);
     const unindexedWrites = assignWritersByValue(this.#unindexedWrites, versions);
     if (!Array.isArray(unindexedWrites))

@@ -163,7 +163,7 @@ describe('a contradiction', () => {
       'a create succeeded, but the response reports "z" as the previous value',
       [completed({ kind: 'create', value: 'a' }, version('a', 5), { previous: version('z', 3) })],
     ],
-['a write of "" returned the value "a"', [completed(remove, version('a', 5))]],
+    ['a write of "" returned the value "a"', [completed(remove, version('a', 5))]],
   ])('is found without a search: %s', (reason, operations) => {
     const evidence = operations.filter(({ outcome }) => outcome.kind === 'ok');
 

@@ -40,7 +40,9 @@ export function parseVersion(text: string | undefined): KeyVersion | undefined {
 
 function parseAction(verb: string, value: string, compared: string | undefined): Action {
   if (compared !== undefined) {
-    const previous = compared.startsWith('@') ? { modifiedIndex: Number(compared.slice(1)) } : { value: compared };
+    const previous = compared.startsWith('@')
+      ? { modifiedIndex: Number(compared.slice(1)) }
+      : { value: compared };
     return verb === 'delete'
       ? { kind: 'compareAndDelete', previous }
       : { kind: 'compareAndSwap', value, previous };
