@@ -42,6 +42,11 @@ it.for<Case>([
   ['ten failures that were sent earlier', true, failures(10, 100)],
   ['a failure that ends after 999 ms', true, [failed(write(90, 1_099))]],
   ['a failure that ends after 1 s', false, [failed(write(90)), failed(write(90, 1_100))]],
+  [
+    'a rejected compare',
+    true,
+    [{ ...write(2_000), outcome: { kind: 'refused', reason: 'compare-failed', index: 1 } }],
+  ],
   ['a failed read', true, [failed(read(2_000))]],
   ['a timeout of an earlier write', true, [timeout(99)]],
   ['a timeout', false, [timeout(100)]],

@@ -155,7 +155,7 @@ describe('a failed test', () => {
 
   it('recognizes the cluster of its fixture among concurrent tests', ({ task }) => {
     const [test, other, cluster] = [new FakeTest(), new FakeTest(), {}];
-    Object.assign(test.context, { cluster });
+    Object.assign(test.context, { cluster, unsetFixture: undefined });
     test.start();
     other.start();
 
@@ -163,6 +163,7 @@ describe('a failed test', () => {
     const { history } = startWorkload('own', cluster);
     Object.assign(task, { concurrent: undefined });
 
+    expect(trackWorkloads(test.task).hasFixture(undefined)).toBe(false);
     expect(findTestOf(history, undefined)).toBe(test);
   });
 

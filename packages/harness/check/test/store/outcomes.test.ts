@@ -212,6 +212,18 @@ it('the v2 client takes an error with status 500 for an unknown outcome, and a m
   ]);
 });
 
+it('the v2 client takes an error during an election for an unknown outcome', async () => {
+  const { url } = await serve(500, { errorCode: 301, message: 'During Leader Election', index: 1 });
+
+  expect((await connect('v2', url).perform('/k', write)).outcome.kind).toBe('unknown');
+});
+
+it('the v3 client records a read with a malformed response as not taken', async () => {
+  const { url } = await serve(200, { header: { revision: 'none' } });
+
+  expect((await connect('v3', url).perform('/k', read)).outcome.kind).toBe('not-taken');
+});
+
 it('the v2 client learns the key of an entry from the response, and lists no directories', async () => {
   const node = { key: '/d/7', value: 'a', modifiedIndex: 7, createdIndex: 7 };
   const { url } = await serve(200, {

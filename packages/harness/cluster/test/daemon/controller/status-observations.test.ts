@@ -8,7 +8,11 @@ import type { StatusCollectorOptions } from '../../../src/daemon/controller/stat
 import type { InspectOptions, NodeInfo } from '../../../src/model/runtime/runtime.js';
 import { MembershipTracker } from '../../../src/model/status/membership-tracker.js';
 import type { NoResponse } from '../../../src/model/store-adapters/http-probe.js';
-import type { Member, RaftStatus, StoreAdapter } from '../../../src/model/store-adapters/store-adapter.js';
+import type {
+  Member,
+  RaftStatus,
+  StoreAdapter,
+} from '../../../src/model/store-adapters/store-adapter.js';
 import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
 import { storeUnit } from '../../../src/model/store-settings/store-unit.js';
 import { MemoryNode, MemoryRuntime } from '../../support/memory-runtime.js';
@@ -47,11 +51,18 @@ function createFixture(options: Partial<StatusCollectorOptions> = {}) {
   const handles = plan.nodes.map((node) => new ScriptedNode(node));
   /** The next responses at each URL. */
   const responses: Record<string, Response[]> = {};
-  const members = ['n1', 'n2', 'n3'].map((id): Member => ({ id, name: id, peerUrls: [], clientUrls: [] }));
+  const members = plan.nodes.slice(0, 3).map((node): Member => ({
+    id: node.name,
+    name: node.name,
+    peerUrls: [v2Adapter.getPeerUrl(node)],
+    clientUrls: [],
+  }));
   const store = {
     ...v2Adapter,
     getRaftStatus: (url) => Promise.resolve(responses[url]?.shift() ?? statusOf(url)),
-    listMembers: vi.fn<StoreAdapter['listMembers']>(() => Promise.resolve({ kind: 'done', value: members })),
+    listMembers: vi.fn<StoreAdapter['listMembers']>(() =>
+      Promise.resolve({ kind: 'done', value: members }),
+    ),
     listLearners: () => Promise.resolve([]),
   } satisfies StoreAdapter;
   const collector = new StatusCollector({
@@ -69,9 +80,23 @@ function createFixture(options: Partial<StatusCollectorOptions> = {}) {
     ...options,
   });
   const collect = (isThorough?: boolean) =>
-    collector.collect(handles, (handle) => Promise.resolve({ ...running, ...(handle as ScriptedNode).info }), isThorough);
+    collector.collect(
+      handles,
+      (handle) => Promise.resolve({ ...running, ...handles.find((node) => node === handle)?.info }),
+      isThorough,
+    );
   const collectN1 = async (isThorough?: boolean) => (await collect(isThorough)).nodes[0];
-  return { collector, collect, collectN1, handles, n1: handles[0]!, w1: handles[3]!, responses, members, store };
+  return {
+    collector,
+    collect,
+    collectN1,
+    handles,
+    n1: handles[0]!,
+    w1: handles[3]!,
+    responses,
+    members,
+    store,
+  };
 }
 
 describe('a healthy cluster', () => {
@@ -80,12 +105,28 @@ describe('a healthy cluster', () => {
 
     const status = await collect();
 
-    expect(status).toMatchObject({ state: 'healthy', leader: 'n2', discovery: null, isQuick: true });
-    for (const field of ['otherMembers', 'alarms', 'publishedPorts', 'notes']) expect(status).not.toHaveProperty(field);
+    expect(status).toMatchObject({
+      state: 'healthy',
+      leader: 'n2',
+      discovery: null,
+      isQuick: true,
+    });
+    for (const field of ['otherMembers', 'alarms', 'publishedPorts', 'notes'])
+      expect(status).not.toHaveProperty(field);
     const { address, hostname } = plan.nodes[0]!;
     expect(status.nodes[0]).toStrictEqual({
-      ...running, name: 'n1', role: 'central', address, hostname, clientUrls: ['n1'], peerUrls: [], memberId: 'n1', pid: null,
-      raft: { role: 'follower', ...progress }, faults: [], dev: {},
+      ...running,
+      name: 'n1',
+      role: 'central',
+      address,
+      hostname,
+      clientUrls: ['n1'],
+      peerUrls: [],
+      memberId: 'n1',
+      pid: null,
+      raft: { role: 'follower', ...progress },
+      faults: [],
+      dev: {},
     });
     expect(status.nodes[3]?.raft).toBeNull();
     await collect(true);
@@ -95,7 +136,10 @@ describe('a healthy cluster', () => {
   it('reports its discovery, notes and published ports', async () => {
     const publishedPorts = [80, 81].map((port) => ({ node: 'w1', port, hostPort: port }));
     const { collect } = createFixture({
-      runtime: Object.assign(new MemoryRuntime(), { discovery: { url: 'd' }, notes: () => ['a note'] }),
+      runtime: Object.assign(new MemoryRuntime(), {
+        discovery: { url: 'd' },
+        notes: () => ['a note'],
+      }),
       getPlan: () => ({ ...plan, publishedPorts }),
       findPortProblem: ({ port }) => (port === 81 ? 'in use' : undefined),
     });
@@ -103,7 +147,10 @@ describe('a healthy cluster', () => {
     const status = await collect();
 
     expect(status).toMatchObject({ discovery: { url: 'd', size: 3 }, notes: ['a note'] });
-    expect(status.publishedPorts).toStrictEqual([publishedPorts[0], { ...publishedPorts[1], problem: 'in use' }]);
+    expect(status.publishedPorts).toStrictEqual([
+      publishedPorts[0],
+      { ...publishedPorts[1], problem: 'in use' },
+    ]);
   });
 });
 
@@ -112,13 +159,20 @@ describe('the status of a node', () => {
     const { collect, n1, responses } = createFixture({ listWarnings: () => ['first'] });
     Object.assign(n1, { doorUrls: ['proxy'], plan: { ...n1.plan, observedRole: 'central' } });
     n1.info = { container: null, code: 'abc', warnings: ['second'], units: [app] };
-    responses['n1'] = [{ ...statusOf('n1'), waitsForQuorum: true, alarms: [{ alarm: 'NOSPACE', memberId: 'n1' }] }];
+    responses['n1'] = [
+      { ...statusOf('n1'), waitsForQuorum: true, alarms: [{ alarm: 'NOSPACE', memberId: 'n1' }] },
+    ];
 
     const { nodes, alarms } = await collect();
 
     expect(alarms).toMatchObject([{ alarm: 'NOSPACE', node: 'n1' }]);
     expect(nodes[0]).toMatchObject({
-      observedRole: 'central', doorUrls: ['proxy'], pid: 7, code: 'abc', warnings: ['first', 'second'], waitsForQuorum: true,
+      observedRole: 'central',
+      doorUrls: ['proxy'],
+      pid: 7,
+      code: 'abc',
+      warnings: ['first', 'second'],
+      waitsForQuorum: true,
       userUnits: [{ name: 'app.service', state: 'running' }],
     });
   });
@@ -128,32 +182,44 @@ describe('the status of a node', () => {
     [true, 'running', true, undefined],
     [true, 'stopped', false, undefined],
     [false, 'running', false, undefined],
-  ] as const)('if thorough is %s, and it is %s with current code %s, predates the build: %s', async ([isThorough, state, isCurrent, expected]) => {
-    const { collectN1, n1 } = createFixture();
-    Object.assign(n1, { info: { state }, runsInstalledCode: () => isCurrent });
+  ] as const)(
+    'if thorough is %s, and it is %s with current code %s, predates the build: %s',
+    async ([isThorough, state, isCurrent, expected]) => {
+      const { collectN1, n1 } = createFixture();
+      Object.assign(n1, { info: { state }, runsInstalledCode: () => isCurrent });
 
-    expect((await collectN1(isThorough))?.predatesBuild).toBe(expected);
-  });
+      expect((await collectN1(isThorough))?.predatesBuild).toBe(expected);
+    },
+  );
 
   it.for([
     ['stalled', false, ['damage', 'disk', 'disk', 'damage']],
     ['failed', true, ['', 'disk', 'disk', '']],
-  ] as const)('blames a %s disk on running members, and damage only without another cause', async ([problem, isError, expected]) => {
-    const { collect, handles, n1 } = createFixture({
-      findDiskFault: () => ({ fault: 1, remedy: 'corral fault heal 1', problem, isError }),
-    });
-    for (const node of handles) node.info = { isGone: true, state: node === n1 ? 'killed' : 'running' };
+  ] as const)(
+    'blames a %s disk on running members, and damage only without another cause',
+    async ([problem, isError, expected]) => {
+      const { collect, handles, n1 } = createFixture({
+        findDiskFault: () => ({ fault: 1, remedy: 'corral fault heal 1', problem, isError }),
+      });
+      for (const node of handles)
+        node.info = { isGone: true, state: node === n1 ? 'killed' : 'running' };
 
-    const { nodes } = await collect();
+      const { nodes } = await collect();
 
-    expect(nodes.map((node) => ['disk', 'damage'].filter((key) => key in node).join())).toEqual(expected);
-  });
+      expect(nodes.map((node) => ['disk', 'damage'].filter((key) => key in node).join())).toEqual(
+        expected,
+      );
+    },
+  );
 
   it('has no member if the node is down', async () => {
     const { collect, handles } = createFixture();
     for (const node of handles) node.info = { state: 'stopped' };
 
-    expect(await collect()).toMatchObject({ leader: null, nodes: handles.map(() => ({ raft: null })) });
+    expect(await collect()).toMatchObject({
+      leader: null,
+      nodes: handles.map(() => ({ raft: null })),
+    });
   });
 
   it('excuses a member that is behind after a disturbance', async () => {
@@ -185,14 +251,17 @@ describe('a member without a response', () => {
     [['n1'], 'none', 'is running, but does not respond at n1'],
     [['n1'], 'rejected', 'rejects TLS connections to n1'],
     [[], 'none', 'listens on no client URL'],
-  ] as const)('at %j is unreachable if its unit is active: %s', async ([clientUrls, response, text]) => {
-    const { collectN1, n1, responses } = createFixture();
-    responses['n1'] = [response, response];
-    Object.assign(n1, { clientUrls, onInspect: () => active });
+  ] as const)(
+    'at %j is unreachable if its unit is active: %s',
+    async ([clientUrls, response, text]) => {
+      const { collectN1, n1, responses } = createFixture();
+      responses['n1'] = [response, response];
+      Object.assign(n1, { clientUrls, onInspect: () => active });
 
-    expect((await collectN1())?.unreachable).toContain(text);
-    expect(n1.inspections).toEqual([{ units: true }, { units: true, fresh: true }]);
-  });
+      expect((await collectN1())?.unreachable).toContain(text);
+      expect(n1.inspections).toEqual([{ units: true }, { units: true, fresh: true }]);
+    },
+  );
 
   it.for<readonly [string, Partial<NodeInfo>[], Response, object]>([
     ['was stopped', [inactive, active], 'none', { raft: null }],
@@ -238,7 +307,12 @@ describe('a node whose role may have changed', () => {
 
   it('is inspected if it is a worker for which a member was added', async () => {
     const { collect, w1, members } = createFixture();
-    members.push({ id: 'new', name: 'w1', peerUrls: [v2Adapter.getPeerUrl(w1.plan)], clientUrls: [] });
+    members.push({
+      id: 'new',
+      name: 'w1',
+      peerUrls: [v2Adapter.getPeerUrl(w1.plan)],
+      clientUrls: [],
+    });
     w1.onInspect = () => active;
 
     expect((await collect()).otherMembers).toMatchObject([{ id: 'new' }]);
@@ -271,16 +345,19 @@ describe('a failed check', () => {
   it.for([
     ['problems', { name: 'docker.service', state: 'failed' }, false],
     ['unconfirmed', { name: 'fleet.service', state: 'activating' }, true],
-  ] as const)('of the member list keeps the other entries in `%s`', async ([field, unit, isFinal]) => {
-    const { collector, collect, store, handles } = createFixture();
-    handles[1]!.info = { units: [unit] };
-    store.listMembers.mockResolvedValue({ kind: 'refused', reason: 'no user', isFinal });
-    collector.markDisturbed();
+  ] as const)(
+    'of the member list keeps the other entries in `%s`',
+    async ([field, unit, isFinal]) => {
+      const { collector, collect, store, handles } = createFixture();
+      handles[1]!.info = { units: [unit] };
+      store.listMembers.mockResolvedValue({ kind: 'refused', reason: 'no user', isFinal });
+      collector.markDisturbed();
 
-    const { nodes } = await collect(true);
+      const { nodes } = await collect(true);
 
-    expect(nodes[1]?.[field]).toMatchObject([{ service: unit.name }, { service: 'member list' }]);
-  });
+      expect(nodes[1]?.[field]).toMatchObject([{ service: unit.name }, { service: 'member list' }]);
+    },
+  );
 
   it.for<readonly [string, Partial<NodeInfo>]>([
     ['is down', { state: 'killed' }],
