@@ -1,6 +1,7 @@
 // Tests that the library warns of the options and arguments that it ignores, and of no others.
 import { checkEndpoints } from '@corral/check/check';
 import { linksBetween } from '@corral/check';
+import { runSequence } from '@corral/check/internal/check';
 import { expect, it } from 'vitest';
 import { runCheck } from '../../src/client/check/run.js';
 import { Cluster } from '../../src/client/cluster.js';
@@ -65,6 +66,7 @@ it('also checks waits, clients, commands, specs and checks', async () => {
     callUnchecked({ bootTestCluster }, 'bootTestCluster', { ...invalidSpec, name: 'a' }, {}),
     callUnchecked({ runCheck }, 'runCheck', cluster, { time: 1 }),
     callUnchecked({ checkEndpoints }, 'checkEndpoints', {}, { faults: ['kill'] }),
+    callUnchecked({ runSequence }, 'runSequence', {}, {}, {}, { attempt: 1 }),
   ]);
 
   expect(warnings.map((text) => text.split(': ')[2])).toEqual([
@@ -77,6 +79,7 @@ it('also checks waits, clients, commands, specs and checks', async () => {
     'the cluster fixture ignores the option "spec.name"',
     'runCheck() ignores the option "time"',
     'checkEndpoints() ignores the option "faults"',
+    'runSequence() ignores the option "attempt"',
   ]);
 });
 

@@ -1,6 +1,7 @@
 // What all aimed sequences share. A sequence steers a healthy cluster into one situation that random
 // faults rarely reach, without giving up quorum, and checks the guarantee that matters there.
 import { randomBytes } from 'node:crypto';
+import { withArgumentCheck } from '../../arguments/ignored-arguments.js';
 import type { ClusterView } from '../../cluster-view.js';
 import type { ClusterWaiter } from '../../cluster-waiter.js';
 import type { FaultSpec } from '../../faults.js';
@@ -41,7 +42,13 @@ const autoHealMs = 180_000;
  * Runs a sequence on a healthy cluster, and heals its faults. It starts over, up to `attempts` times
  * in total, while the situation does not arise and `signal` has not aborted. A violation is never retried.
  */
-export async function runSequence(
+export const runSequence = withArgumentCheck(
+  'runSequence',
+  [true, true, true, { attempts: true, signal: true }],
+  attemptSequence,
+);
+
+async function attemptSequence(
   sequence: Sequence,
   cluster: SequenceCluster,
   client: SequenceClient,
@@ -53,7 +60,7 @@ export async function runSequence(
   await cluster.waitFor.healthy(sequenceWait);
   const result = await sequence(cluster, client).finally(() => cluster.heal());
   if (result.kind !== 'not-covered' || attempts <= 1 || signal?.aborted === true) return result;
-  return runSequence(sequence, cluster, client, { attempts: attempts - 1, signal });
+  return attemptSequence(sequence, cluster, client, { attempts: attempts - 1, signal });
 }
 
 /** Returns the same cluster and client, except that `signal` makes their waits reject. */
