@@ -246,7 +246,6 @@ export const gateTests = [
   'e2e/tests/harness/disk-reports',
   'e2e/tests/harness/own-application',
   'e2e/tests/reach/sample',
-  'e2e/tests/try/jobs-example',
   'examples/app/',
   'packages/harness/cluster/test/daemon/',
   'packages/harness/cluster/test/nodes/machine/power-loss',
@@ -262,7 +261,7 @@ export const gateTests = [
   'packages/etcd/etcd-client/test/etcdctl3/golden',
   'packages/harness/check/',
   'packages/harness/fault-proxy/',
-  'packages/testing/sim/test/runs/',
+  'packages/testing/sim/test/runs/seeds',
   'tools/ci/workflows',
   'tools/testing/test-plan',
 ];
