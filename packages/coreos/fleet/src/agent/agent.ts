@@ -18,8 +18,6 @@ import { HeartbeatSender } from './heartbeat-sender.js';
 import { LoadedUnits } from './loaded-units.js';
 import { unitsToLoad, unitsToStart, unitsToStop, unitsToUnload } from './unit-records.js';
 import { StatePublisher } from './state-publisher.js';
-import { StartThrottle } from './start-throttle.js';
-import { rankOf } from '../model/cluster-size.js';
 
 export type AgentOptions = {
   readonly machineId: string;
@@ -40,7 +38,6 @@ export type AgentOptions = {
   readonly storeMembers: FenceOptions['members'] | undefined;
   readonly peers: Pick<PeerQuorum, 'hasPeers' | 'confirmOutage' | 'recordHeartbeat'>;
   readonly fenceStorage: FenceStorage;
-  readonly isOverloaded?: () => boolean;
   readonly onHeartbeat?: () => void;
   readonly onProblem?: ProblemListener | undefined;
 };
@@ -54,7 +51,6 @@ export class Agent {
   readonly #fence: Fence | undefined;
   readonly #heartbeats: HeartbeatSender;
   readonly #statePublisher: StatePublisher;
-  readonly #startThrottle: StartThrottle;
   readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
   #isRestored = false;
@@ -70,11 +66,7 @@ export class Agent {
       onChange: (unit) => this.#statePublisher.markChanged(unit),
       requestReconcile: () => this.#reconcileTask.wake(),
     });
-    this.#statePublisher = new StatePublisher({
-      ...options,
-      loaded: this.#loaded,
-      isSheddingLoad: () => this.isSheddingLoad,
-    });
+    this.#statePublisher = new StatePublisher({ ...options, loaded: this.#loaded });
     if (members !== undefined) {
       this.#fence = new Fence({
         ...options,
@@ -92,10 +84,6 @@ export class Agent {
       },
       onAlive: () => view.refresh(),
     });
-    this.#startThrottle = new StartThrottle({
-      ...options,
-      onRetry: () => this.#reconcileTask.wake(),
-    });
     this.#reconcileTask = new PeriodicTask({
       clock,
       periodMs: retryIntervalMs,
@@ -112,25 +100,12 @@ export class Agent {
   }
 
   /**
-   * Whether the machine should send little but heartbeats. After an overload has stopped all units, the other
-   * requests would keep the heartbeats too slow to start them again.
-   */
-  get isSheddingLoad(): boolean {
-    if (!this.#heartbeats.isSlow || this.#options.isOverloaded?.() !== true) return false;
-    return [...this.#loaded.byName].every(
-      ([name, { job }]) =>
-        job?.requirements.isGlobal === true || !this.#statePublisher.mayBeRunning(name),
-    );
-  }
-
-  /**
    * Unloads all units, and then removes the machine from the registry. Rejects if the store does
    * not respond. The units are stopped even in that case.
    */
   async close(): Promise<void> {
     this.#unsubscribeView();
     await Promise.all([this.#reconcileTask.close(), this.#fence?.close()]);
-    this.#startThrottle.reset();
     await this.#loaded.unloadAll();
     await this.#loaded.reload();
     try {
@@ -148,7 +123,6 @@ export class Agent {
       this.#statePublisher.abandon(),
       this.#heartbeats.abandon(),
     ]);
-    this.#startThrottle.reset();
     // The countdown may expire while the other tasks wait for their last requests.
     await this.#fence?.close();
   }
@@ -201,19 +175,12 @@ export class Agent {
     const unwanted = unitsToUnload(this.#desiredUnits(cluster), byName);
     for (const name of unwanted) void loaded.unload(name);
     const desired = this.#desiredUnits(cluster);
-    const missing = unitsToLoad(desired, byName);
-    const hasWork = missing.length > 0 || unitsToStart(desired, byName).length > 0;
-    const isPostponed =
-      hasWork && this.#startThrottle.postpones(rankOf(this.#options.machineId, cluster.machines));
-    if (!isPostponed) {
-      this.#startThrottle.reset();
-      await Promise.all(missing.map((job) => loaded.load(job)));
-      await loaded.reload();
-    }
+    await Promise.all(unitsToLoad(desired, byName).map((job) => loaded.load(job)));
+    await loaded.reload();
     await Promise.all(unitsToStop(desired, byName).map(({ name }) => loaded.stop(name)));
     // The machine's lease may have expired in the meantime.
     if (this.#heartbeats.aliveSinceMs === undefined) return;
-    if (!isPostponed) for (const start of unitsToStart(desired, byName)) void loaded.start(start);
+    for (const start of unitsToStart(desired, byName)) void loaded.start(start);
     for (const { name, run } of desired.values()) {
       if (run === undefined || run.isCompleted || byName.get(name)?.completed !== run.id) continue;
       await this.#options.presence.setCompleted(name, run.id);

@@ -27,7 +27,6 @@ export type FenceOptions = {
   readonly logger: Logger;
   readonly ttlMs: number;
   readonly storage: FenceStorage;
-  readonly isOverloaded?: () => boolean;
   /** Stops the units. Until the countdown restarts, it is repeated once per TTL, or soon if it rejects. */
   readonly onFence: () => Promise<void>;
 };
@@ -59,6 +58,7 @@ export class Fence {
   #deadlineTimer: Timer;
   #countdownFromMs: number;
   #isFenced = false;
+  #isClosed = false;
   #lastHeartbeatMs = -Infinity;
   #membersRefreshedMs = -Infinity;
   #hasRefreshFailed = false;
@@ -94,7 +94,7 @@ export class Fence {
     });
     this.#voteTask = new PeriodicTask({
       ...whileLate,
-      round: () => this.#pollPeers(),
+      round: () => this.#startPoll(),
       failure: 'cannot poll the other machines',
     });
   }
@@ -109,6 +109,7 @@ export class Fence {
 
   async close(): Promise<void> {
     await Promise.all([this.#checkTask.close(), this.#voteTask.close()]);
+    this.#isClosed = true;
     this.#deadlineTimer.cancel();
     await this.#stopTask.close();
     this.#options.members.close();
@@ -133,7 +134,7 @@ export class Fence {
   }
 
   async #check(): Promise<void> {
-    const { members, peers, clock, ttlMs, isOverloaded } = this.#options;
+    const { members, clock, ttlMs } = this.#options;
     if (clock.now() < this.#lateFromMs) {
       this.#outage = undefined;
       if (!this.#isMemberListDue) return;
@@ -147,10 +148,7 @@ export class Fence {
     // they can still prove an outage in time.
     const isNeeded = clock.now() - this.#countdownFromMs >= ttlMs * lateHeartbeatFraction;
     const isInTime = isLongOutage(this.#deadlineMs - clock.now(), ttlMs);
-    // On an overloaded host, they would time out.
-    const isFutile = (): boolean => peers.hasPeers && isOverloaded?.() === true;
-    if (this.#outage !== undefined || (isNeeded && isInTime && !isFutile()))
-      await this.#probeMembers();
+    if (this.#outage !== undefined || (isNeeded && isInTime)) await this.#probeMembers();
   }
 
   async #probeMembers(): Promise<void> {
@@ -169,12 +167,25 @@ export class Fence {
     if (isLongOutage(lastSeenMs - sinceMs, ttlMs)) this.#restartCountdown(lastSeenMs);
   }
 
+  /**
+   * Waits only briefly for the result, because lost requests must be retried soon. The poll stays open
+   * meanwhile, because the other machines may just be slow.
+   */
+  async #startPoll(): Promise<void> {
+    const { clock, ttlMs } = this.#options;
+    if (this.#isFenced || clock.now() - this.#countdownFromMs < ttlMs / votesPerTtl) return;
+    await new Promise<void>((resolve, reject) => {
+      const timer = clock.setTimer(Math.min(1_000, ttlMs / 8), resolve);
+      this.#pollPeers()
+        .finally(() => timer.cancel())
+        .then(resolve, reject);
+    });
+  }
+
   async #pollPeers(): Promise<void> {
-    const { peers, clock, ttlMs } = this.#options;
-    const countdownAgeMs = clock.now() - this.#countdownFromMs;
-    if (this.#isFenced || countdownAgeMs < ttlMs / votesPerTtl) return;
-    const polledAtMs = await peers.confirmOutage();
-    if (polledAtMs === undefined) return;
+    const polledAtMs = await this.#options.peers.confirmOutage();
+    // Votes that arrive after the deadline may have been cast after an engine moved the units.
+    if (polledAtMs === undefined || this.#isFenced || this.#isClosed) return;
     this.#logOutage('most machines cannot reach etcd; units keep running');
     this.#restartCountdown(polledAtMs);
   }

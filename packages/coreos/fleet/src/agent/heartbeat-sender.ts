@@ -24,7 +24,6 @@ export type HeartbeatSenderOptions = {
    * store counts the key's TTL from `atMs` or later.
    */
   readonly onBeat: (atMs: number) => void;
-  readonly isOverloaded?: () => boolean;
   readonly onProblem?: ProblemListener | undefined;
 };
 
@@ -120,10 +119,8 @@ export class HeartbeatSender {
    * attempt fails, so that a lost hedge delays no retry.
    */
   async #renewWithHedge(): Promise<number> {
-    const { clock, ttlMs, isOverloaded } = this.#options;
-    const [usualMs, slowMs] = [ttlMs * hedgeFraction, 2 * this.#lastLatencyMs];
-    // On an overloaded host, the response is probably just slow again, and a hedge would add load.
-    const hedgeMs = slowMs > usualMs && isOverloaded?.() === true ? slowMs : usualMs;
+    const { clock, ttlMs } = this.#options;
+    const hedgeMs = ttlMs * hedgeFraction;
     let timer: Timer | undefined;
     const hedge = new Promise<number>((resolve) => {
       timer = clock.setTimer(hedgeMs, () => void this.#renew().then(resolve, () => undefined));

@@ -14,7 +14,6 @@ export type StatePublisherOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ttlMs: number;
-  readonly isSheddingLoad?: () => boolean;
 };
 
 const concurrentWritesMax = 8;
@@ -35,8 +34,6 @@ export class StatePublisher {
   readonly #published = new Map<string, { readonly text: string; readonly isLaunched: boolean }>();
   /** Recently stopped units, each with the time until which it is still reported as launched. */
   readonly #stopped = new Map<string, { readonly untilMs: number; readonly timer: Timer }>();
-  /** The units that were inactive or failed when they were last read, and have not changed since. */
-  readonly #inactive = new Set<string>();
   #refreshDueMs = -Infinity;
 
   /** Starts publishing immediately. */
@@ -67,12 +64,7 @@ export class StatePublisher {
     this.#markDirty(unit);
   }
 
-  mayBeRunning(unit: string): boolean {
-    return !this.#inactive.has(unit);
-  }
-
   #markDirty(unit: string): void {
-    this.#inactive.delete(unit);
     this.#dirty.add(unit);
     this.#publishTask.wake();
   }
@@ -97,24 +89,16 @@ export class StatePublisher {
   }
 
   async #publish(): Promise<void> {
-    const { units, clock, ttlMs, isSheddingLoad } = this.#options;
+    const { units, clock, ttlMs } = this.#options;
     const { byName } = this.#options.loaded;
     const nowMs = clock.now();
     const isRefreshDue = nowMs >= this.#refreshDueMs;
-    const skipsStopped = isRefreshDue && byName.size > 0 && isSheddingLoad?.() === true;
-    const due = isRefreshDue
-      ? [...byName.keys()].filter((name) => !skipsStopped || this.mayBeRunning(name))
-      : [];
-    const names = [...new Set([...due, ...this.#dirty])];
+    const names = [...new Set([...(isRefreshDue ? byName.keys() : []), ...this.#dirty])];
     this.#dirty.clear();
     try {
       const present = names.filter((name) => byName.has(name));
       const statuses = present.length === 0 ? [] : await units.states(present);
       const states = new Map(statuses.map((status) => [status.name, status]));
-      for (const { name, activeState } of statuses) {
-        const isInactive = activeState === 'inactive' || activeState === 'failed';
-        if (isInactive && !this.#dirty.has(name)) this.#inactive.add(name);
-      }
       for (let offset = 0; offset < names.length; offset += concurrentWritesMax) {
         const batch = names.slice(offset, offset + concurrentWritesMax);
         await Promise.all(

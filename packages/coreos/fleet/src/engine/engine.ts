@@ -177,7 +177,7 @@ export class Engine {
     this.#lastResponse = { nowMs, wallMs };
     if (isLongOutage(silenceMs, agentTtlMs)) {
       this.#liveness = { ...this.#liveness, storeAvailableSinceMs: nowMs };
-      // Under overload, every heartbeat can end such a gap.
+      // With a slow store, every heartbeat can end such a gap.
       if (this.#isStandby || this.#leadingSinceMs !== undefined) view.refresh();
     }
     if (view.latest !== undefined)

@@ -42,7 +42,7 @@ export type FleetdOptions = {
   readonly etcd: EtcdClientOptions;
   /** Carries outage votes to the reports port of other machines. Defaults to HTTP. */
   readonly peerTransport?: Transport;
-  /** While this returns true, a machine of a large cluster postpones work that can wait. */
+  /** @deprecated This option is ignored. */
   readonly isHostOverloaded?: () => boolean;
   readonly machineId: string;
   readonly publicIp: () => string;
@@ -100,9 +100,7 @@ export class Fleetd {
     const view = new ClusterView({
       ...shared,
       enableWatches,
-      isHostOverloaded: options.isHostOverloaded,
       hasSlowHeartbeats: () => this.#agent.hasSlowHeartbeats,
-      isSheddingLoad: () => this.#agent.isSheddingLoad,
       verifyIntervalMs: enableWatches ? Math.min(verifyIntervalMs, agentTtlMs) : pollIntervalMs,
     });
     this.#logger = logger;
@@ -117,7 +115,6 @@ export class Fleetd {
       view,
       clock,
       voter: this.voter,
-      isHostOverloaded: options.isHostOverloaded,
       transport: options.peerTransport ?? new HttpTransport({ dialMap: options.etcd.dialMap }),
       port: config.reportsPort,
       ttlMs: agentTtlMs,
@@ -129,7 +126,6 @@ export class Fleetd {
       ...shared,
       view,
       peers: this.#peers,
-      isOverloaded: () => view.isOverloaded,
       units,
       ttlMs: agentTtlMs,
       readUnitFile: options.readUnitFile,

@@ -22,7 +22,6 @@ import type { FleetdOptions } from './daemon.js';
 import { FenceFile } from './fence-file.js';
 import { localAddress, readMachineId } from './machine.js';
 import { inheritedSockets, serve } from './sockets.js';
-import { isHostOverloaded } from './host-load.js';
 
 const owner = connectToOwner(process.env, () => process.exit(1));
 /** The node's own address, if it shares the network with its host and other nodes. */
@@ -67,7 +66,6 @@ function buildOptions(config: FleetdConfig): FleetdOptions {
     machineId: readMachineId(config.machineIdFile),
     publicIp: () => config.publicIp || (nodeAddress ?? localAddress()),
     units: localUnitManager(process.env),
-    isHostOverloaded,
     fenceMemory: new FenceFile({ path: config.fenceFile, uptimeMs, logger }),
     clock: systemClock,
     logger,

@@ -3,8 +3,11 @@
 // any engine that wants to reschedule units.
 import type { Clock } from '@corral/kit';
 
-/** The result of a poll that was won. Its votes bind engines no matter who collected them. */
-export type Majority = {
+/**
+ * The result of a poll that was won. It is only sent, never read: in a cluster of more than eight machines,
+ * the fleetds of an earlier release rely on the results of the machines with the lowest IDs.
+ */
+type Majority = {
   /** The time since the poll started. */
   readonly ageMs: number;
   readonly voteCount: number;
@@ -18,7 +21,7 @@ export type OutageVote = {
   readonly hasVoted: boolean;
   /** The time since the machine's last heartbeat or won vote. Set only in the response that casts a vote. */
   readonly isolatedMs?: number;
-  /** The last majority that the machine knows. Set only together with `isolatedMs`. */
+  /** The last majority that the machine has won. Set only together with `isolatedMs`. */
   readonly majority?: Majority;
 };
 
@@ -62,6 +65,8 @@ export class OutageVoter {
 
   /** Records that a majority voted for an outage, in a poll that started at `atMs`. */
   recordMajority(atMs: number, majority?: Omit<Majority, 'ageMs'>): void {
+    // Polls overlap, so an earlier one can end later.
+    if (atMs < this.#lastMajorityMs) return;
     this.#lastMajorityMs = atMs;
     this.#lastMajority = majority;
   }
@@ -91,22 +96,10 @@ export class OutageVoter {
 export function decodeVote(text: string, machineId: string): OutageVote | undefined {
   try {
     const vote = JSON.parse(text) as Readonly<Record<string, unknown>>;
-    const { hasVoted, isolatedMs, majority } = vote;
+    const { hasVoted, isolatedMs } = vote;
     if (vote['machineId'] !== machineId || typeof hasVoted !== 'boolean') return undefined;
-    return {
-      machineId,
-      hasVoted,
-      ...(typeof isolatedMs === 'number' && { isolatedMs }),
-      ...(isMajority(majority) && { majority }),
-    };
+    return { machineId, hasVoted, ...(typeof isolatedMs === 'number' && { isolatedMs }) };
   } catch {
     return undefined;
   }
-}
-
-function isMajority(value: unknown): value is Majority {
-  const { ageMs, voteCount, isolatedMaxMs } = (value ?? {}) as Readonly<Record<string, unknown>>;
-  return [ageMs, voteCount, isolatedMaxMs].every(
-    (field) => typeof field === 'number' && field >= 0,
-  );
 }

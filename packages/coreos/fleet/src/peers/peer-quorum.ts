@@ -7,9 +7,8 @@ import type { Clock } from '@corral/kit';
 import type { Machine } from '../model/snapshot.js';
 import type { ClusterView } from '../registry/cluster-view.js';
 import { decodeVote, outageVotePath } from './outage-voter.js';
-import type { Majority, OutageVote, OutageVoter } from './outage-voter.js';
+import type { OutageVote, OutageVoter } from './outage-voter.js';
 import { peerUrl } from './peer-url.js';
-import { VoteStrategy } from './vote-strategy.js';
 
 export type PeerQuorumOptions = {
   readonly machineId: string;
@@ -23,7 +22,6 @@ export type PeerQuorumOptions = {
   /** The TTL of the engine lease, which must outlast an engine's poll. */
   readonly leaseMs: number;
   readonly movesInMinority: boolean;
-  readonly isHostOverloaded?: (() => boolean) | undefined;
 };
 
 type Peer = Pick<Machine, 'id' | 'publicIp' | 'isEngineDisabled' | 'canVote'>;
@@ -37,12 +35,10 @@ export class PeerQuorum {
   /** The machines whose last response to this engine admitted a vote. */
   readonly #knownVoters = new Set<string>();
   readonly #unsubscribeView: () => void;
-  readonly #strategy: VoteStrategy;
 
   /** `previous` is the instance that this one replaces on a reload. */
   constructor(options: PeerQuorumOptions, previous?: PeerQuorum) {
     this.#options = options;
-    this.#strategy = new VoteStrategy(options);
     if (previous !== undefined && options.port !== 0) {
       for (const [id, peer] of previous.#peers) this.#peers.set(id, peer);
       for (const id of previous.#knownVoters) this.#knownVoters.add(id);
@@ -62,20 +58,32 @@ export class PeerQuorum {
   /** Records a successful heartbeat, which ends this machine's part in an outage. */
   recordHeartbeat(atMs: number): void {
     this.#options.voter.recordHeartbeat(atMs);
-    this.#strategy.recordHeartbeat();
   }
 
   /** Returns the start of a poll that was won. No engine reschedules units within one TTL from then. */
   async confirmOutage(): Promise<number | undefined> {
     if (!this.hasPeers) return undefined;
-    const { isolatedMs } = this.#options.voter.cast();
+    const { voter, clock, ttlMs } = this.#options;
+    const startMs = clock.now();
+    const { isolatedMs } = voter.cast();
     if (isolatedMs === undefined) return undefined;
-    const attempt = this.#strategy.plan(this.#listCandidates(), this.#peers.size + 1, isolatedMs);
-    if (attempt === undefined) return undefined;
-    const { coordinators, timeoutMs } = attempt;
-    return coordinators === undefined
-      ? this.#poll(isolatedMs, timeoutMs)
-      : this.#adoptMajority(coordinators, isolatedMs, timeoutMs);
+    const majority = { voteCount: 1, isolatedMaxMs: isolatedMs };
+    const isOutage = await reachesCount(
+      this.#outageQuorum(this.#peers.size + 1) - 1,
+      [...this.#peers.values()].map(async (peer) => {
+        const vote = await this.#request('POST', peer);
+        // Engines may have forgotten a machine that was cut off much earlier, so its vote binds nobody.
+        if (vote?.isolatedMs === undefined || vote.isolatedMs > isolatedMs + ttlMs / 2)
+          return false;
+        majority.voteCount += 1;
+        majority.isolatedMaxMs = Math.max(majority.isolatedMaxMs, vote.isolatedMs);
+        return true;
+      }),
+    );
+    if (!isOutage) return undefined;
+    // Late votes still add to `majority`, for machines that know more peers and so need more votes.
+    voter.recordMajority(startMs, majority);
+    return startMs;
   }
 
   /**
@@ -109,80 +117,6 @@ export class PeerQuorum {
     this.#options.transport.close();
   }
 
-  /** Returns the registered voters with a lower ID than this machine's, in order. */
-  #listCandidates(): readonly Peer[] {
-    const peers = [...this.#peers.values()];
-    const updatedMs = Math.max(...peers.map(({ lastSeenMs }) => lastSeenMs));
-    return peers
-      .filter(
-        ({ id, canVote, lastSeenMs }) =>
-          id < this.#options.machineId && canVote === true && lastSeenMs === updatedMs,
-      )
-      .sort((a, b) => (a.id < b.id ? -1 : 1));
-  }
-
-  async #poll(isolatedMs: number, timeoutMs?: number): Promise<number | undefined> {
-    const { voter, clock } = this.#options;
-    const startMs = clock.now();
-    const majority = { voteCount: 1, isolatedMaxMs: isolatedMs };
-    const isOutage = await reachesCount(
-      this.#outageQuorum(this.#peers.size + 1) - 1,
-      [...this.#peers.values()].map(async (peer) => {
-        const vote = await this.#request('POST', peer, timeoutMs);
-        if (vote?.isolatedMs === undefined || !this.#isBinding(vote.isolatedMs, isolatedMs))
-          return false;
-        majority.voteCount += 1;
-        majority.isolatedMaxMs = Math.max(majority.isolatedMaxMs, vote.isolatedMs);
-        return true;
-      }),
-    );
-    if (!isOutage) return undefined;
-    this.#strategy.recordMajority();
-    // Late votes still add to `majority`, for machines that know more peers and so need more votes.
-    voter.recordMajority(startMs, majority);
-    return startMs;
-  }
-
-  /** Accepts a coordinator's majority if it extends the countdown, and the same votes would have won a poll of this machine. */
-  async #adoptMajority(
-    coordinators: readonly Peer[],
-    isolatedMs: number,
-    timeoutMs?: number,
-  ): Promise<number | undefined> {
-    const { voter, clock } = this.#options;
-    // The age was measured later than this, so the poll is taken to be older than it is.
-    const startMs = clock.now();
-    const accepted: Majority[] = [];
-    let voterCount = 0;
-    await reachesCount(
-      1,
-      coordinators.map(async (peer) => {
-        const { majority, isolatedMs: peerIsolatedMs } =
-          (await this.#request('POST', peer, timeoutMs)) ?? {};
-        if (peerIsolatedMs !== undefined) voterCount += 1;
-        if (majority === undefined) return false;
-        const { ageMs, voteCount, isolatedMaxMs } = majority;
-        const isAccepted =
-          ageMs < isolatedMs &&
-          voteCount >= this.#outageQuorum(this.#peers.size + 1) &&
-          this.#isBinding(isolatedMaxMs + ageMs, isolatedMs);
-        if (isAccepted) accepted.push(majority);
-        return isAccepted;
-      }),
-    );
-    if (voterCount === 0) this.#strategy.recordUselessCoordinators();
-    const [majority] = accepted;
-    if (majority === undefined) return undefined;
-    this.#strategy.recordMajority();
-    voter.recordMajority(startMs - majority.ageMs, majority);
-    return startMs - majority.ageMs;
-  }
-
-  /** Engines may have forgotten a machine that was cut off much earlier than this one, so its vote binds nobody. */
-  #isBinding(voterIsolatedMs: number, isolatedMs: number): boolean {
-    return voterIsolatedMs <= isolatedMs + this.#options.ttlMs / 2;
-  }
-
   #remember(machines: ReadonlyMap<string, Machine>): void {
     const { machineId, port, clock } = this.#options;
     if (port === 0) return;
@@ -201,16 +135,11 @@ export class PeerQuorum {
     return this.#options.movesInMinority ? machineCount : Math.floor(machineCount / 2) + 1;
   }
 
-  async #request(
-    method: 'GET' | 'POST',
-    { id, publicIp }: Peer,
-    timeoutMs?: number,
-  ): Promise<OutageVote | undefined> {
+  async #request(method: 'GET' | 'POST', { id, publicIp }: Peer): Promise<OutageVote | undefined> {
     const { transport, port, ttlMs, leaseMs } = this.#options;
-    // The timeout leaves an agent time for several polls before its countdown expires.
-    // An engine must also have time to act before its lease expires.
-    const usualTimeoutMs = Math.min(1_000, ttlMs / 8, method === 'GET' ? leaseMs / 3 : Infinity);
-    const request = { method, path: outageVotePath, timeoutMs: timeoutMs ?? usualTimeoutMs };
+    // An agent waits long for the votes of slow machines. An engine must act before its lease expires.
+    const timeoutMs = method === 'POST' ? ttlMs / 3 : Math.min(1_000, ttlMs / 8, leaseMs / 3);
+    const request = { method, path: outageVotePath, timeoutMs };
     const url = peerUrl(publicIp, port);
     if (url === undefined) return undefined;
     const result = await transport.exchange(url.origin, request);

@@ -15,7 +15,7 @@ import { EngineLeaseStore } from './engine-lease-store.js';
 import { RegistryKeys } from './keys.js';
 import { RegistryDecoder } from './registry-decoder.js';
 import { UnitFileStore } from './unit-file-store.js';
-import { largeClusterMin, rankOf } from '../model/cluster-size.js';
+import { largeClusterMin } from '../model/cluster-size.js';
 
 export type ClusterViewOptions = {
   readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
@@ -27,8 +27,6 @@ export type ClusterViewOptions = {
   readonly verifyIntervalMs: number;
   readonly enableWatches: boolean;
   readonly hasSlowHeartbeats?: () => boolean;
-  readonly isSheddingLoad?: () => boolean;
-  readonly isHostOverloaded?: (() => boolean) | undefined;
 };
 
 /** Changes within this time are picked up by a single update. */
@@ -43,7 +41,6 @@ const readPauseFactor = 9;
 /** The events of one ordinary change: a unit's start, or a machine's arrival. */
 const burstEventCounts = { job: 6, machines: 1 };
 const [burstPollMs, heartbeatCheckMs] = [1_000, 500];
-const sheddingMaxMs = 60_000;
 /** The entries that all machines together read per millisecond during a burst. This limits the load on the store. */
 const polledEntriesPerMs = 1;
 /** A request costs about as much as this many entries in its response. */
@@ -109,11 +106,6 @@ export class ClusterView {
     return this.#readAtMs;
   }
 
-  /** Whether the host is short of CPU, and the cluster is so large that its machines may be the cause. */
-  get isOverloaded(): boolean {
-    return this.#isLarge && this.#options.isHostOverloaded?.() === true;
-  }
-
   /** Calls `listener` after each change or verification. Returns a function that unsubscribes. */
   onUpdate(listener: (cluster: SchedulingState) => void): () => void {
     this.#listeners.add(listener);
@@ -163,52 +155,43 @@ export class ClusterView {
     });
   }
 
-  get #isLarge(): boolean {
-    return (this.#latest?.machines.size ?? 0) >= largeClusterMin;
-  }
-
   get #isThrottled(): boolean {
-    return !this.#isLeading && this.#isLarge;
+    return !this.#isLeading && (this.#latest?.machines.size ?? 0) >= largeClusterMin;
   }
 
   /**
    * Reads of the units, and the starts that follow, would delay slow heartbeats until the machine stops its units.
    * That causes more reads and starts. The wait is limited, because the store may simply be far away.
    */
-  #deferIfSlow(): 'nothing' | 'units' | 'everything' {
-    const { clock, verifyIntervalMs, hasSlowHeartbeats, isSheddingLoad } = this.#options;
-    if (!this.#isThrottled || hasSlowHeartbeats?.() !== true) return 'nothing';
+  #deferIfSlow(): boolean {
+    const { clock, verifyIntervalMs, hasSlowHeartbeats } = this.#options;
+    if (!this.#isThrottled || hasSlowHeartbeats?.() !== true) return false;
     const nowMs = clock.now();
     const startMs = this.#deferral?.startMs ?? nowMs;
-    const isShedding = isSheddingLoad?.() === true;
-    if (nowMs - startMs >= (isShedding ? sheddingMaxMs : verifyIntervalMs)) return 'nothing';
+    if (nowMs - startMs >= verifyIntervalMs) return false;
     this.#deferral = { startMs, nextCheckMs: nowMs + heartbeatCheckMs };
-    return isShedding ? 'everything' : 'units';
+    return true;
   }
 
   #getPollMs(name: 'job' | 'machines', lastReadMs: number): number {
     if (!this.#isThrottled || this.#latest === undefined) return 0;
-    // Outage votes rely on a recent list of machines, so it waits only for an overloaded host, and briefly.
-    if (name === 'machines' && !this.isOverloaded) return burstPollMs;
+    // Outage votes rely on a recent list of machines.
+    if (name === 'machines') return burstPollMs;
     const { machineId, verifyIntervalMs } = this.#options;
     const { machines, jobs } = this.#latest;
-    const entryCount = (name === 'job' ? jobs.size : machines.size) + entriesPerRequest;
+    const entryCount = jobs.size + entriesPerRequest;
     // Different intervals keep the machines from reading all at once.
-    const readerCount = machines.size / 2 + rankOf(machineId, machines);
+    const rank = [...machines.keys()].filter((id) => id < machineId).length;
+    const readerCount = machines.size / 2 + rank;
     const shareMs = (readerCount * entryCount) / polledEntriesPerMs;
-    const pauseMs =
-      name === 'job'
-        ? Math.min(Math.max(shareMs, readPauseFactor * lastReadMs), verifyIntervalMs)
-        : Math.min(shareMs, verifyIntervalMs / 4);
+    const pauseMs = Math.min(Math.max(shareMs, readPauseFactor * lastReadMs), verifyIntervalMs);
     return Math.max(burstPollMs, pauseMs);
   }
 
   async #update(): Promise<void> {
     const { clock, enableWatches, verifyIntervalMs } = this.#options;
     const [jobs, machines] = this.#mirrors;
-    const deferred = this.#deferIfSlow();
-    if (deferred === 'everything') return;
-    if (deferred === 'units') {
+    if (this.#deferIfSlow()) {
       await machines.readIfStale();
       if (machines.content.node !== this.#publishedMachines) await this.#publish();
       return;

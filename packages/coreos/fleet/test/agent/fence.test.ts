@@ -35,7 +35,7 @@ function startFence(
   clock: Clock,
   savedAgeMs?: number,
   hasPeers = true,
-  isOverloaded = false,
+  confirmOutage = (): Promise<number | undefined> => Promise.resolve(undefined),
 ): StartedFence {
   const stopTimesMs: number[] = [];
   const probeTimesMs: number[] = [];
@@ -53,8 +53,7 @@ function startFence(
       },
       close: () => undefined,
     },
-    peers: { hasPeers, confirmOutage: () => Promise.resolve(undefined) },
-    isOverloaded: () => isOverloaded,
+    peers: { hasPeers, confirmOutage },
     storage: { ageMs: () => savedAgeMs, keep: () => undefined },
     onFence: () => Promise.resolve(void stopTimesMs.push(clock.now())),
   });
@@ -74,20 +73,27 @@ describe('Fence', () => {
   });
 
   it.each([
-    [true, 0],
-    [false, 5],
-  ])(
-    'with peers: %s, probes %i times on an overloaded host, and stops units in time',
-    async (hasPeers, probeCount) => {
-      const clock = new ManualClock();
-      const { fence, probeTimesMs, stopTimesMs } = startFence(clock, undefined, hasPeers, true);
-      fence.recordHeartbeat(0);
+    ['counts a slow poll from its start', 6_000, 2_000 + countdownMs],
+    ['ignores a poll that is won after the deadline', 12_000, countdownMs],
+  ])('%s', async (_title, wonAtMs, stopMs) => {
+    const clock = new ManualClock();
+    const results = [clock.sleep(wonAtMs).then(() => 2_000)];
+    const { stopTimesMs } = startFence(clock, 0, true, () => Promise.resolve(results.shift()));
 
-      await clock.advance(ttlMs);
+    await clock.advance(1.5 * ttlMs);
 
-      expect([probeTimesMs.length, stopTimesMs]).toEqual([probeCount, [countdownMs]]);
-    },
-  );
+    expect(stopTimesMs).toEqual([stopMs]);
+  });
+
+  it('polls again while earlier polls are open, until the deadline', async () => {
+    const clock = new ManualClock();
+    const pollTimesMs: number[] = [];
+    startFence(clock, 0, true, () => new Promise(() => void pollTimesMs.push(clock.now())));
+
+    await clock.advance(2 * ttlMs);
+
+    expect(pollTimesMs).toEqual([2_000, 3_500, 5_000, 6_500, 8_000, 9_500]);
+  });
 
   it.each([
     [true, 2],

@@ -57,33 +57,3 @@ it('repeats a heartbeat that gets no response, and leaves only after both have e
   expect(beatsMs).toEqual([0, 11_000, 16_000]);
   expect(leftAtMs).toBe(25_000);
 });
-
-it.each([
-  [false, 6_000],
-  [true, 8_000],
-])(
-  'after a heartbeat of 4 s (overloaded: %s), repeats the next one after %i ms',
-  async (isOverloaded, hedgeMs) => {
-    const clock = new ManualClock();
-    const durationsMs = [4_000, 9_000];
-    const renewalsMs: number[] = [];
-    const sender = new HeartbeatSender({
-      ...defaults,
-      presence: {
-        announce: () => Promise.resolve(true),
-        renew: () => {
-          renewalsMs.push(clock.now());
-          return clock.sleep(durationsMs.shift() ?? 0);
-        },
-        leave: () => Promise.resolve(),
-      },
-      clock,
-      isOverloaded: () => isOverloaded,
-    });
-
-    await clock.advance(25_000);
-    await sender.close();
-
-    expect(renewalsMs[2]! - renewalsMs[1]!).toBe(hedgeMs);
-  },
-);

@@ -50,6 +50,11 @@ class Machines {
     );
   }
 
+  /** Returns the response to a request for the machine's vote. */
+  requestVote(id: string): unknown {
+    return this.#voters.get(id)!.cast();
+  }
+
   hasPeers(id: string): boolean {
     return this.#quorums.get(id)!.hasPeers;
   }
@@ -71,11 +76,7 @@ class Machines {
   }
 
   async keepsUnits(id: string): Promise<boolean> {
-    return (await this.confirmOutage(id)) !== undefined;
-  }
-
-  confirmOutage(id: string): Promise<number | undefined> {
-    return this.#quorums.get(id)!.confirmOutage();
+    return (await this.#quorums.get(id)!.confirmOutage()) !== undefined;
   }
 
   /** The first machine of `present` runs the engine. */
@@ -111,6 +112,7 @@ it.each([
   [3, false],
   [4, false],
   [5, false],
+  [12, false],
   [4, true],
 ])(
   'lets exactly one side of a partition run the units (%i machines, movesInMinority: %s)',
@@ -179,139 +181,34 @@ describe('an agent without the store', () => {
   });
 });
 
-describe('in a large cluster', () => {
-  const count = 40;
+it.each([4, 12, 50])('a bare majority of %i machines wins its first polls', async (count) => {
   const ids = Array.from({ length: count }, (_, i) => `m${i + 1}`).sort();
-  const coordinators = ids.slice(0, 3);
+  const machines = new Machines(count);
+  machines.hanging = ids.splice(0, count / 2 - 1);
+  await machines.advance(ttlMs / 3, []);
 
-  it('all machines keep their units with a few requests each', async () => {
-    const machines = new Machines(count);
-    await machines.advance(ttlMs / 2, []);
+  for (const id of ids) expect(await machines.keepsUnits(id), id).toBe(true);
+});
 
-    for (const id of ids) expect(await machines.keepsUnits(id), id).toBe(true);
+describe('in a half-upgraded cluster', () => {
+  const vote = { machineId: 'm1', hasVoted: true, isolatedMs: 2_000 };
+  const majority = { ageMs: 2_000, voteCount: 9, isolatedMaxMs: 15_000 };
 
-    expect(machines.timeoutsMs.length).toBeLessThan(6 * count);
+  it('a vote includes the last majority, which release 02bd135a adopts instead of polling', async () => {
+    const machines = new Machines(12);
+    machines.unreachable = ['m2', 'm3', 'm4'];
+    await machines.advance(15_000, []);
+    await machines.keepsUnits('m1');
+    await machines.advance(2_000, []);
+
+    expect(machines.requestVote('m1')).toEqual({ ...vote, majority });
   });
 
   it.each([
-    [false, 0.4],
-    [true, 0.55],
-  ])('an election causes no votes (overloaded: %s, %d TTLs)', async (isOverloaded, ttls) => {
-    const machines = new Machines(count, { isHostOverloaded: () => isOverloaded });
-    await machines.advance(ttls * ttlMs, []);
-
-    for (const id of ids) await machines.keepsUnits(id);
-
-    expect(machines.timeoutsMs).toEqual([]);
-  });
-
-  it("a coordinator's majority counts once, from the start of its poll", async () => {
-    const machines = new Machines(count);
-    await machines.advance(ttlMs / 2, []);
-    await machines.keepsUnits('m1');
-    await machines.advance(ttlMs / 8, []);
-
-    expect(await machines.confirmOutage('m9')).toBe(ttlMs / 2);
-    await machines.advance(ttlMs / 6, []);
-    expect(await machines.confirmOutage('m9')).toBeUndefined();
-  });
-
-  it('a machine rejects a majority that lost the store much earlier', async () => {
-    const machines = new Machines(count);
-    await machines.advance(ttlMs, ['m9']);
-    await machines.advance(ttlMs / 2, []);
-
-    expect([await machines.keepsUnits('m1'), await machines.keepsUnits('m9')]).toEqual([
-      true,
-      false,
-    ]);
-  });
-
-  it('a machine rejects a majority of fewer machines than it knows', async () => {
-    const machines = new Machines(count);
-    await machines.advance(ttlMs / 2, []);
-    await machines.keepsUnits('m1');
-
-    machines.register([...ids, ...ids.map((id) => `new-${id}`)]);
-
-    expect(await machines.keepsUnits('m9')).toBe(false);
-  });
-
-  it('the next machines take over from silent coordinators, in any order of attempts', async () => {
-    const machines = new Machines(count);
-    const survivors = ids.slice(3).reverse();
-    const confirmed = new Set<string>();
-    machines.unreachable = coordinators;
-    await machines.advance(ttlMs / 2, []);
-
-    // All attempts end before the time at which each machine would poll for itself.
-    for (let attempt = 0; attempt < 3; attempt += 1) {
-      for (const id of survivors) if (await machines.keepsUnits(id)) confirmed.add(id);
-      await machines.advance(ttlMs / 24, []);
-    }
-
-    expect(confirmed).toEqual(new Set(survivors));
-    expect(machines.timeoutsMs.length).toBeLessThan(20 * count);
-  });
-
-  it('only one machine takes over from silent coordinators on an overloaded host', async () => {
-    const machines = new Machines(count, { isHostOverloaded: () => true });
-    const [next = '', second = '', ...others] = ids.slice(3);
-    machines.unreachable = coordinators;
-    await machines.advance((ttlMs * 3) / 5, []);
-    for (const id of ids.slice(3)) await machines.keepsUnits(id);
-    await machines.advance(ttlMs / 5, []);
-
-    expect(await machines.keepsUnits(second), 'asks before the next has polled').toBe(false);
-    for (const id of [next, ...others]) expect(await machines.keepsUnits(id), id).toBe(true);
-  });
-
-  it('the next machines take over from coordinators that reach the store again', async () => {
-    const machines = new Machines(count);
-    await machines.advance(ttlMs / 2, []);
-    for (const id of ids) await machines.keepsUnits(id);
-    await machines.advance(ttlMs / 2, coordinators);
-    machines.timeoutsMs.length = 0;
-
-    for (const id of ids.slice(3)) expect(await machines.keepsUnits(id), id).toBe(true);
-    expect(machines.timeoutsMs.length).toBeLessThan(12 * count);
-  });
-
-  it.each(['an earlier outage', 'a shared majority'])(
-    'units survive the loss of the first 19 machines after %s',
-    async (history) => {
-      const machines = new Machines(count);
-      if (history === 'an earlier outage') await machines.advance(ttlMs, ids);
-      else {
-        await machines.advance(ttlMs / 2, []);
-        for (const id of ids) await machines.keepsUnits(id);
-      }
-      machines.unreachable = ids.slice(0, 19);
-      await machines.advance((ttlMs * 2) / 3, []);
-
-      for (const id of ids.slice(19)) expect(await machines.keepsUnits(id), id).toBe(true);
-    },
-  );
-
-  it('machines escalate only slowly on an overloaded host, but still share a majority', async () => {
-    const machines = new Machines(count, { isHostOverloaded: () => true });
-    machines.unreachable = ids;
-    for (let check = 0; check < 22; check += 1) {
-      await machines.advance(ttlMs / 24, []);
-      for (const id of ids) await machines.keepsUnits(id);
-    }
-    expect(machines.timeoutsMs.length).toBeLessThan(25 * count);
-
-    machines.unreachable = [];
-    await machines.advance(ttlMs / 5, []);
-    for (const id of ids) expect(await machines.keepsUnits(id), id).toBe(true);
-  });
-
-  it('a machine polls for itself in time if the coordinators still reach the store', async () => {
-    const machines = new Machines(count);
-    await machines.advance((ttlMs * 2) / 3, coordinators);
-
-    expect(await machines.keepsUnits('m9')).toBe(true);
+    ['24f4c606', vote],
+    ['02bd135a', { ...vote, majority }],
+  ])('a vote of release %s counts', (_release, response) => {
+    expect(decodeVote(JSON.stringify(response), 'm1')).toEqual(vote);
   });
 });
 

@@ -17,7 +17,6 @@ let clock: ManualClock;
 let connection: StoreConnection;
 let view: ClusterView;
 let hasSlowHeartbeats: boolean;
-let isSheddingLoad: boolean;
 
 beforeEach(async () => {
   cluster = new TestCluster(client());
@@ -30,7 +29,6 @@ beforeEach(async () => {
     await cluster.place(unit, machineId);
   }
   hasSlowHeartbeats = false;
-  isSheddingLoad = false;
   clock = new ManualClock();
   connection = new StoreConnection(client());
   view = new ClusterView({
@@ -42,7 +40,6 @@ beforeEach(async () => {
     verifyIntervalMs,
     enableWatches: true,
     hasSlowHeartbeats: () => hasSlowHeartbeats,
-    isSheddingLoad: () => isSheddingLoad,
   });
   await catchUp();
   return () => view.close();
@@ -239,28 +236,23 @@ it.each([
 );
 
 it.each([
-  [6, 2, false],
-  [7, 1, false],
-  [7, 0, true],
-])(
-  'with %i more machines, sends %i reads while heartbeats are slow (shedding load: %s)',
-  async (count, readCount, isShedding) => {
-    for (let i = 0; i < count; i += 1) await cluster.addMachine(`new${i}`);
-    await catchUp();
-    hasSlowHeartbeats = true;
-    isSheddingLoad = isShedding;
+  [6, 2],
+  [7, 1],
+])('with %i more machines, sends %i reads while heartbeats are slow', async (count, readCount) => {
+  for (let i = 0; i < count; i += 1) await cluster.addMachine(`new${i}`);
+  await catchUp();
+  hasSlowHeartbeats = true;
 
-    view.refresh();
-    await clock.advance(5_000);
-    const keys = [...connection.requestedKeys];
-    hasSlowHeartbeats = false;
-    await connection.waitUntilIdle();
-    await clock.advance(2_000);
+  view.refresh();
+  await clock.advance(5_000);
+  const keys = [...connection.requestedKeys];
+  hasSlowHeartbeats = false;
+  await connection.waitUntilIdle();
+  await clock.advance(2_000);
 
-    expect(keys).toHaveLength(readCount);
-    expect((await catchUp()).toSorted()).toEqual(['job', 'machines']);
-  },
-);
+  expect(keys).toHaveLength(readCount);
+  expect((await catchUp()).toSorted()).toEqual(['job', 'machines']);
+});
 
 it('offers no digest while it cannot read', async () => {
   connection.cutKeys = /\/job$/;

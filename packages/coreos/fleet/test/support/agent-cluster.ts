@@ -46,12 +46,10 @@ export class AgentCluster extends TestCluster {
       units = new RestartableUnits(),
       metadata = {},
       publicIp = '10.0.0.1',
-      isOverloaded = () => false,
     }: {
       readonly units?: FakeUnits;
       readonly metadata?: Readonly<Record<string, string>>;
       readonly publicIp?: string;
-      readonly isOverloaded?: () => boolean;
     } = {},
   ): TestMachine {
     const { prefix, clock } = this;
@@ -85,7 +83,6 @@ export class AgentCluster extends TestCluster {
       },
       ttlMs: agentTtlMs,
       storeMembers,
-      isOverloaded,
       peers,
       fenceStorage: { ageMs: () => undefined, keep: () => undefined },
       machine: () => ({ ...buildMachine(machineId, metadata), publicIp }),
