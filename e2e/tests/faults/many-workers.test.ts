@@ -15,17 +15,19 @@ const workers = parseWorkers(process.env['CORRAL_WORKERS'] || '50');
 /** fleet moves units only while most machines are up. */
 const lostWorkerCount = Math.min(5, Math.floor(workers / 2));
 const units = Array.from({ length: 2 * workers }, (_, i) => `app${i + 1}.service`);
-const starvationMs = 60_000;
+/** The `agent_ttl` that `up` chooses. */
+const ttlSeconds = workers > 20 ? workers : 10;
+/** A machine that has stopped its heartbeats expires within this time. */
+const rateWindowMs = 2_000 * ttlSeconds;
+const starvationMs = Math.max(60_000, 3_000 * ttlSeconds);
 const recoveryTimeoutMs = 180_000;
-/** Twice the preset's `agent_ttl`, so that a machine that stopped its heartbeats expires within it. */
-const rateWindowMs = 20_000;
 /** Allows for periodic requests that fall into one window and not into another. */
 const rateTolerance = 1.25;
 /**
  * Requests per second. In each TTL, a machine sends six heartbeats, two lease reads and two watches, and a
- * unit's three keys are refreshed 2.4 times. The leading and standby engines add a constant.
+ * unit's three keys are refreshed up to 2.4 times. The leading and standby engines add a constant.
  */
-const idleRateMax = 1.2 * (workers + 3) + 0.75 * units.length + 5;
+const idleRateMax = (12 * (workers + 3) + 7.5 * units.length) / ttlSeconds + 5;
 
 const test = sharedTest
   .extend('unitNames', { scope: 'file' }, () => units)
@@ -115,7 +117,7 @@ describe.runIf(workers > 0)(`${workers} workers with ${units.length} units`, () 
   });
 
   // Units may run twice during the fault, because a starved fleetd cannot stop them in time.
-  test('recover from a minute of CPU starvation', async ({ cluster, unitLog, idleRate, skip }) => {
+  test('recover from CPU starvation', async ({ cluster, unitLog, idleRate, skip }) => {
     const skipReason = cpuLimitSkipReason();
     if (skipReason !== undefined) {
       reportNotTested(skipReason);

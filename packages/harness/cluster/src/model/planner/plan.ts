@@ -2,6 +2,7 @@
 // stored on disk, so that a restarted cluster is the same cluster.
 import { createHash } from 'node:crypto';
 import { nodeAddress } from '../plan/addresses.js';
+import { chooseAgentTtl } from './agent-ttl.js';
 import { checkCanAddNode, checkCloudConfigTargets, checkSpec } from './check-spec.js';
 import { asOwnCloudConfig, validateCloudConfig } from '../plan/cloud-config.js';
 import {
@@ -50,7 +51,7 @@ type SharedSettings = Pick<
 
 /** Has no side effects. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
 export function makePlan(
-  spec: ClusterSpec,
+  requestedSpec: ClusterSpec,
   allocation: {
     readonly number: number;
     readonly subnet?: string;
@@ -61,9 +62,10 @@ export function makePlan(
     readonly etcd?: RealEtcd | undefined;
   },
 ): { readonly plan: ClusterPlan; readonly warnings: readonly PlanWarning[] } {
-  checkSpec(spec);
-  checkCloudConfigTargets(spec);
-  const warnings: PlanWarning[] = [];
+  checkSpec(requestedSpec);
+  checkCloudConfigTargets(requestedSpec);
+  const { spec, warnings: ttlWarnings } = chooseAgentTtl(requestedSpec);
+  const warnings = [...ttlWarnings];
   if (spec.central % 2 === 0) {
     const oddCount = spec.central - 1;
     warnings.push({
