@@ -11,10 +11,13 @@ import type { ClockState, SimProcess } from '../time/process.js';
 import { SimClientTransport } from './client-transport.js';
 import type { ClientContext } from './client-transport.js';
 import { SimPeerTransport } from './peer-transport.js';
+import type { SimDaemon } from './peer-transport.js';
 
 export const keyPrefix = '/fleet/';
 /** The longest time that systemd takes to start or stop a unit. */
 const unitLatencyMaxMs = 100;
+/** How long a slow fleetd runs between two stalls. */
+const timeSliceMs = 20;
 
 export type FleetMachineOptions = {
   readonly host: string;
@@ -25,7 +28,7 @@ export type FleetMachineOptions = {
   readonly reportsPort: number;
   readonly prng: Prng;
   /** Returns the fleetd that runs on another machine. */
-  readonly findDaemon: (host: string) => Fleetd | undefined;
+  readonly findDaemon: (host: string) => SimDaemon | undefined;
   /** Called when a unit such as "web.service" starts or stops. */
   readonly onUnit: (unit: string, isActive: boolean) => void;
 };
@@ -62,8 +65,8 @@ export class FleetMachine {
     return this.#running;
   }
 
-  get daemon(): Fleetd | undefined {
-    return this.#fleetd;
+  get daemon(): SimDaemon | undefined {
+    return this.#fleetd && this.#process && { fleetd: this.#fleetd, process: this.#process };
   }
 
   get isUp(): boolean {
@@ -129,6 +132,17 @@ export class FleetMachine {
       clock: process,
       logger: silentLogger,
     });
+  }
+
+  /** Lets fleetd run only briefly between stalls of random length, as on a host that is short of CPU. */
+  slowDown(durationMs: number, stallMaxMs: number): void {
+    const process = this.#process;
+    if (process === undefined || durationMs <= 0) return;
+    const stallMs = stallMaxMs * this.#options.prng.next();
+    const cycleMs = stallMs + timeSliceMs;
+    process.pause();
+    this.#sim.schedule(stallMs, () => process.resume());
+    this.#sim.schedule(cycleMs, () => this.slowDown(durationMs - cycleMs, stallMaxMs));
   }
 
   /** Kills fleetd, as with SIGKILL. Its units keep running. */

@@ -17,7 +17,6 @@ export type DesiredUnit = {
   readonly targetState: TargetState;
 };
 
-const initialUnitCount = 6;
 const unitsMax = 12;
 const retryMs = 500;
 
@@ -26,7 +25,7 @@ export class FleetUser {
   readonly desiredUnits = new Map<string, DesiredUnit>();
   /** A unit appears here before it is submitted, because machines may start it before the user gets a response. */
   readonly globalUnits = new Set<string>();
-  /** When the registry last accepted a request to stop each unit. */
+  /** When the registry last accepted a request to stop each unit. Infinity while a request is in flight. */
   readonly stopRequestTimes = new Map<string, number>();
   readonly #sim: ClientContext;
   readonly #prng: Prng;
@@ -59,11 +58,11 @@ export class FleetUser {
     return this.#isBusy;
   }
 
-  start(): void {
-    void this.#run();
+  start(initialUnitCount: number): void {
+    void this.#run(initialUnitCount);
   }
 
-  async #run(): Promise<void> {
+  async #run(initialUnitCount: number): Promise<void> {
     for (let i = 0; i < initialUnitCount; i += 1) await this.#create();
     const { loop, options } = this.#sim;
     for (;;) {
@@ -96,6 +95,7 @@ export class FleetUser {
 
   async #toggle(name: string, desired: DesiredUnit): Promise<void> {
     const targetState = desired.targetState === 'launched' ? 'loaded' : 'launched';
+    if (targetState === 'loaded') this.stopRequestTimes.set(name, Infinity);
     await this.#retryUntilDone(() => this.#registry.setTargetState(name, targetState));
     if (targetState === 'loaded') this.stopRequestTimes.set(name, this.#sim.loop.now);
     this.desiredUnits.set(name, { ...desired, targetState });

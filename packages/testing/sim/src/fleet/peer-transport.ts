@@ -5,10 +5,12 @@ import type { Fleetd } from '@corral/fleet';
 import type { Network } from '../network/network.js';
 import type { SimProcess } from '../time/process.js';
 
+export type SimDaemon = { readonly fleetd: Fleetd; readonly process: SimProcess };
+
 export type PeerTransportOptions = {
   readonly host: string;
   readonly process: SimProcess;
-  readonly findDaemon: (host: string) => Fleetd | undefined;
+  readonly findDaemon: (host: string) => SimDaemon | undefined;
 };
 
 export class SimPeerTransport implements Transport {
@@ -20,19 +22,25 @@ export class SimPeerTransport implements Transport {
     this.#options = options;
   }
 
-  async exchange(endpoint: string, { method, timeoutMs = 0 }: HttpRequest): Promise<HttpResult> {
+  exchange(endpoint: string, { method, timeoutMs = 0 }: HttpRequest): Promise<HttpResult> {
     const { host, process, findDaemon } = this.#options;
     const network = this.#network;
     const peer = new URL(endpoint).hostname;
-    await process.sleep(network.delay());
-    const voter = network.isLinkUp(host, peer) ? findDaemon(peer)?.voter : undefined;
-    const vote = method === 'POST' ? voter?.cast() : voter?.read();
-    if (vote === undefined || !network.isLinkUp(peer, host)) {
-      await process.sleep(timeoutMs);
-      return { ok: false, failure: { kind: 'unknown', error: new Error('request timed out') } };
-    }
-    await process.sleep(network.delay());
-    return { ok: true, answer: { status: 200, headers: {}, body: JSON.stringify(vote) } };
+    return new Promise((resolve) => {
+      const timeout = process.setTimer(timeoutMs, () =>
+        resolve({ ok: false, failure: { kind: 'unknown', error: new Error('request timed out') } }),
+      );
+      const daemon = network.isLinkUp(host, peer) ? findDaemon(peer) : undefined;
+      daemon?.process.after(network.delay(), () => {
+        const { voter } = daemon.fleetd;
+        const body = JSON.stringify(method === 'POST' ? voter.cast() : voter.read());
+        if (!network.isLinkUp(peer, host)) return;
+        process.after(network.delay(), () => {
+          timeout.cancel();
+          resolve({ ok: true, answer: { status: 200, headers: {}, body } });
+        });
+      });
+    });
   }
 
   close(): void {

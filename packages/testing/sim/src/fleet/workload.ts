@@ -8,8 +8,10 @@ import { startFleetFaults } from './fleet-faults.js';
 import { FleetMachine } from './fleet-machine.js';
 import { FleetUser } from './fleet-user.js';
 import type { DesiredUnit } from './fleet-user.js';
+import { scheduleOutage } from './scripted-outage.js';
 
 const zones = ['a', 'b'];
+const initialUnitCount = 6;
 /** How long a lost machine's units may stay down after its TTL has expired. */
 const rescheduleTimeoutMs = 5_000;
 /** How long a requested stop may take. It can end after the user has started the unit again. */
@@ -50,8 +52,15 @@ export class FleetWorkload {
 
   start(): void {
     for (const machine of this.#machines) machine.boot();
-    this.#user.start();
-    const { ttlMs, faults: kinds } = this.#options;
+    const { machines, ttlMs, faults: kinds, outage } = this.#options;
+    this.#user.start(outage === undefined ? initialUnitCount : machines);
+    if (outage !== undefined)
+      scheduleOutage(this.#nemesis, {
+        sim: this.#sim,
+        machines: this.#machines,
+        kind: outage,
+        ttlMs,
+      });
     startFleetFaults(this.#nemesis, {
       sim: this.#sim,
       machines: this.#machines,
@@ -98,7 +107,6 @@ export class FleetWorkload {
       this.#sim.loop.now - (this.#user.stopRequestTimes.get(unit) ?? -Infinity);
     const shouldRun =
       this.#user.desiredUnits.get(unit)?.targetState === 'launched' &&
-      !this.#user.isBusy &&
       stopRequestAgeMs > stopDelayMaxMs;
     const hasOnlyStoreOutages = !this.#hasMachineFault && Object.keys(options.everyMs).length === 0;
     verdicts.expect(

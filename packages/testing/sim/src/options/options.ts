@@ -49,6 +49,9 @@ export const fleetFaultKinds = [
 ] as const;
 export type FleetFaultKind = (typeof fleetFaultKinds)[number];
 
+/** What hinders the machines' votes in the `outage` profile. */
+export type FleetOutageKind = 'cut links' | 'slow machines';
+
 export type FleetOptions = {
   readonly machines: number;
   /** A machine loses its units after this long without a heartbeat. */
@@ -61,6 +64,8 @@ export type FleetOptions = {
   readonly reportsPort?: number;
   /** The fault kinds to inject. By default the seed picks some. */
   readonly faults?: readonly FleetFaultKind[];
+  /** Adds one long loss of the store's quorum, and launches a unit for each machine before it. */
+  readonly outage?: FleetOutageKind;
 };
 
 export type SimOptions = {

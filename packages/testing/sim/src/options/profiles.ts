@@ -34,6 +34,7 @@ const profiles = {
   }),
   membership: (base) => ({ ...onlyFaults('membership', 'kill', 'isolate')(base), spares: 2 }),
   pause: onlyFaults('pause', 'clock', 'clog'),
+  outage: withFleetOutage,
 } as const satisfies Record<string, OptionsTransform>;
 
 export type ProfileName = keyof typeof profiles;
@@ -75,7 +76,7 @@ function withV3(base: SimOptions, prng: Prng): SimOptions {
   return { ...settings, largeKeys: 6_000, snapshotCount: Math.max(20, base.snapshotCount) };
 }
 
-function withFleet(base: SimOptions): SimOptions {
+function withFleet(base: SimOptions, prng: Prng): SimOptions {
   // Inject store faults less often than usual, because fleet machines take seconds to be lost and
   // to come back.
   const kinds = ['kill', 'power', 'isolate', 'partition', 'pause', 'slowDisk', 'reset'] as const;
@@ -101,6 +102,23 @@ function withFleet(base: SimOptions): SimOptions {
     snapshotCount: Math.max(200, base.snapshotCount),
     // fleet relies on clocks that run at nearly the same rate.
     clockSpread: Math.min(base.clockSpread, 0.01),
-    fleet: { machines: 4, ttlMs: 6_000, isFencing: true },
+    fleet: { ...drawFleetSize(prng), isFencing: true },
   };
+}
+
+function withFleetOutage(base: SimOptions, prng: Prng): SimOptions {
+  const outage = prng.next() < 0.5 ? 'cut links' : 'slow machines';
+  return {
+    ...withFleet(base, prng),
+    everyMs: {},
+    clients: 0,
+    fleet: { ...drawFleetSize(prng), ttlMs: 30_000, isFencing: true, faults: [], outage },
+  };
+}
+
+/** Large clusters are rare, because their runs take much longer. */
+function drawFleetSize(prng: Prng): { readonly machines: number; readonly ttlMs: number } {
+  const roll = prng.next();
+  if (roll < 0.6) return { machines: 4, ttlMs: 6_000 };
+  return roll < 0.9 ? { machines: 12, ttlMs: 10_000 } : { machines: 50, ttlMs: 30_000 };
 }

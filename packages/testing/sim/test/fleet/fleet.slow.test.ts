@@ -1,4 +1,4 @@
-// Simulates four machines that run the real fleetd against a three-member store. Faults affect both
+// Simulates machines that run the real fleetd against a three-member store. Faults affect both
 // the machines and the store.
 import { expect, it } from 'vitest';
 import { runSeed } from '../../src/index.js';
@@ -7,16 +7,25 @@ import { profile } from '../../src/options/profiles.js';
 const fleet = { machines: 4, ttlMs: 6_000, isFencing: true } as const;
 const noStoreFaults = { everyMs: {}, clients: 0, faultyMs: 40_000 };
 
-it('restores all units after faults, and never runs one on two machines', async () => {
-  const { failure, counts } = await runSeed(8, { change: profile('fleet', { faultyMs: 40_000 }) });
+it.each([
+  [4, 6_000],
+  [12, 10_000],
+  [50, 30_000],
+])(
+  'restores all units of %i machines after faults, and never runs one twice',
+  async (machines, ttlMs) => {
+    const { failure, counts } = await runSeed(8, {
+      change: profile('fleet', { faultyMs: 40_000, fleet: { ...fleet, machines, ttlMs } }),
+    });
 
-  expect(failure).toBeUndefined();
-  // The user launches six units at the start, so expect more starts than that.
-  expect(counts.get('unit started')).toBeGreaterThan(6);
-});
+    expect(failure).toBeUndefined();
+    // The user launches six units at the start, so expect more starts than that.
+    expect(counts.get('unit started')).toBeGreaterThan(6);
+  },
+);
 
 it('produces the same run twice from one seed', async () => {
-  const change = profile('fleet', { faultyMs: 5_000 });
+  const change = profile('fleet', { faultyMs: 5_000, fleet });
 
   const [first, second] = [await runSeed(3, { change }), await runSeed(3, { change })];
 

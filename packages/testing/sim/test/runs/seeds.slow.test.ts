@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { runSeed } from '../../src/index.js';
 import { profile, profileNames } from '../../src/options/profiles.js';
 import type { ProfileName } from '../../src/options/profiles.js';
+import { expectUnitsToSurvive } from '../fleet/outage-run.js';
 
 const seedsByProfile: Partial<Record<ProfileName, readonly number[]>> = {
   // A random mix of faults needs more seeds to cover their combinations.
@@ -27,8 +28,16 @@ describe('runSeed', () => {
     expect(otherSeed.trace).not.toBe(first.trace);
   });
 
-  // The fleet profile has its own test file.
-  it.each(profileNames.filter((name) => name !== 'fleet'))(
+  // With these seeds, units would stop if the first vote came later, or if slow votes did not count.
+  it.each([
+    ['cut links', 3],
+    ['slow machines', 1],
+  ] as const)("keeps fleet's units running without a quorum, and with %s", (outage, seed) =>
+    expectUnitsToSurvive(12, outage, seed),
+  );
+
+  // The profiles with fleet have their own test files.
+  it.each(profileNames.filter((name) => name !== 'fleet' && name !== 'outage'))(
     'violates no invariant with the `%s` profile',
     async (name) => {
       for (const seed of seedsByProfile[name] ?? [2, 3]) {
