@@ -47,7 +47,7 @@ const stopRetriesPerTtl = 48;
  * - `stopMarginFraction`: units are stopped this long before the TTL expires, so that they have
  *   time to exit.
  */
-const [lateHeartbeatFraction, stopMarginFraction] = [1 / 4, 1 / 12];
+const [lateHeartbeatFraction, stopMarginFraction] = [1 / 5, 1 / 12];
 
 export class Fence {
   readonly #options: FenceOptions;
@@ -134,7 +134,7 @@ export class Fence {
   }
 
   async #check(): Promise<void> {
-    const { members, clock, ttlMs } = this.#options;
+    const { members, clock } = this.#options;
     if (clock.now() < this.#lateFromMs) {
       this.#outage = undefined;
       if (!this.#isMemberListDue) return;
@@ -144,11 +144,8 @@ export class Fence {
       this.#hasRefreshFailed = false;
       return;
     }
-    // Probes add to the load of a slow store, so start them only if no recent vote has been won, and
-    // they can still prove an outage in time.
-    const isNeeded = clock.now() - this.#countdownFromMs >= ttlMs * lateHeartbeatFraction;
-    const isInTime = isLongOutage(this.#deadlineMs - clock.now(), ttlMs);
-    if (this.#outage !== undefined || (isNeeded && isInTime)) await this.#probeMembers();
+    // Probe even while votes are won, because the machines may lose each other later.
+    if (!this.#isFenced) await this.#probeMembers();
   }
 
   async #probeMembers(): Promise<void> {
@@ -183,8 +180,9 @@ export class Fence {
   }
 
   async #pollPeers(): Promise<void> {
-    const polledAtMs = await this.#options.peers.confirmOutage();
+    const { peers, clock } = this.#options;
     // Votes that arrive after the deadline may have been cast after an engine moved the units.
+    const polledAtMs = await peers.confirmOutage(() => clock.now() < this.#deadlineMs);
     if (polledAtMs === undefined || this.#isFenced || this.#isClosed) return;
     this.#logOutage('most machines cannot reach etcd; units keep running');
     this.#restartCountdown(polledAtMs);

@@ -60,8 +60,11 @@ export class PeerQuorum {
     this.#options.voter.recordHeartbeat(atMs);
   }
 
-  /** Returns the start of a poll that was won. No engine reschedules units within one TTL from then. */
-  async confirmOutage(): Promise<number | undefined> {
+  /**
+   * Returns the start of a poll that was won. No engine reschedules units within one TTL from then.
+   * The poll is lost unless `isInTime` still holds when the deciding vote arrives.
+   */
+  async confirmOutage(isInTime: () => boolean): Promise<number | undefined> {
     if (!this.hasPeers) return undefined;
     const { voter, clock, ttlMs } = this.#options;
     const startMs = clock.now();
@@ -80,7 +83,7 @@ export class PeerQuorum {
         return true;
       }),
     );
-    if (!isOutage) return undefined;
+    if (!isOutage || !isInTime()) return undefined;
     // Late votes still add to `majority`, for machines that know more peers and so need more votes.
     voter.recordMajority(startMs, majority);
     return startMs;

@@ -62,14 +62,23 @@ function startFence(
 }
 
 describe('Fence', () => {
-  it('probes the members only while that can still prove an outage in time', async () => {
+  it('probes the members from a late heartbeat until the deadline', async () => {
     const clock = new ManualClock();
     const { fence, probeTimesMs } = startFence(clock);
     fence.recordHeartbeat(0);
 
     await clock.advance(5 * ttlMs);
 
-    expect(probeTimesMs).toEqual([3_000, 3_500, 4_000, 4_500, 5_000]);
+    expect([probeTimesMs.find((ms) => ms > 0), probeTimesMs.at(-1)]).toEqual([2_400, 10_900]);
+  });
+
+  it('keeps probing while it wins votes', async () => {
+    const clock = new ManualClock();
+    const { probeTimesMs } = startFence(clock, 0, true, () => Promise.resolve(clock.now()));
+
+    await clock.advance(2 * ttlMs);
+
+    expect(probeTimesMs.at(-1)).toBe(2 * ttlMs);
   });
 
   it.each([

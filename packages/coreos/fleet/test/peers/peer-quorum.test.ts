@@ -75,8 +75,8 @@ class Machines {
     this.sendHeartbeats(connected);
   }
 
-  async keepsUnits(id: string): Promise<boolean> {
-    return (await this.#quorums.get(id)!.confirmOutage()) !== undefined;
+  async keepsUnits(id: string, isInTime = true): Promise<boolean> {
+    return (await this.#quorums.get(id)!.confirmOutage(() => isInTime)) !== undefined;
   }
 
   /** The first machine of `present` runs the engine. */
@@ -338,5 +338,16 @@ it.each(['', 'null', '{"error":{"code":404}}', '{"machineId":"m2","hasVoted":fal
   'does not take %j for a vote of m1',
   (text) => {
     expect(decodeVote(text, 'm1')).toBeUndefined();
+  },
+);
+
+it.each([true, false])(
+  'offers a majority to others only if it was won in time: %s',
+  async (isInTime) => {
+    const machines = new Machines(3);
+    await machines.advance(ttlMs / 2, []);
+
+    expect(await machines.keepsUnits('m1', isInTime)).toBe(isInTime);
+    expect(JSON.stringify(machines.requestVote('m1')).includes('majority')).toBe(isInTime);
   },
 );
