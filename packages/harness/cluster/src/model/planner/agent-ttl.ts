@@ -19,10 +19,16 @@ export function chooseAgentTtl(spec: ClusterSpec): {
 } {
   const { workers, preset = 'plain', set = {}, cloudConfigs } = spec;
   const hasPresetTtl = settingPattern.test(defaultCloudConfigs[preset].worker);
-  const hasUserTtl =
-    toFlagEntries(set).some(([name]) => name === settingName) ||
-    Object.values(cloudConfigs).some((file) => settingPattern.test(file?.text ?? ''));
-  if (workers <= presetTtlWorkersMax || !hasPresetTtl || hasUserTtl) return { spec, warnings: [] };
+  const hasTtlOption = toFlagEntries(set).some(([name]) => name === settingName);
+  if (workers <= presetTtlWorkersMax || !hasPresetTtl || hasTtlOption)
+    return { spec, warnings: [] };
+  const fileWithTtl = Object.values(cloudConfigs).find((file) =>
+    settingPattern.test(file?.text ?? ''),
+  );
+  if (fileWithTtl !== undefined) {
+    const advice = `${fileWithTtl.file} sets agent_ttl only for its nodes, and all machines need the same value: to set it for all, use --set ${settingName}=DURATION`;
+    return { spec, warnings: [{ text: advice }] };
+  }
   const text = `using --set ${settingName}=${workers}s, because ${workers} workers share this host: the units of a lost machine move after ${workers} s. Pass that option to choose another TTL`;
   return { spec: { ...spec, set: { ...set, [settingName]: `${workers}s` } }, warnings: [{ text }] };
 }

@@ -28,15 +28,20 @@ it.each<[string, Partial<ClusterSpec>, string | undefined, boolean]>([
   ['50 workers of another preset', { preset: 'easy', central: 1, workers: 50 }, '50s', true],
   ['a preset without fleet', { preset: 'plain' }, undefined, false],
   ["the user's option", { set: { 'fleet.agent_ttl': '5s' } }, '5s', false],
-  ["a TTL in the user's file", withWorkerFile('agent-ttl: 5s'), undefined, false],
+  ["a TTL in the user's file", withWorkerFile('agent-ttl: 5s'), undefined, true],
   ['a TTL in a comment', withWorkerFile('# agent_ttl: 5s'), '21s', true],
-])('gives present and added nodes the same TTL with %s', (_title, changes, ttl, isPrinted) => {
-  const { plan, warnings } = makePlan({ ...spec, ...changes }, allocation);
-  const nodes = [...plan.nodes, planAddedNode(plan, 'worker')];
+])(
+  'gives present and added nodes the same TTL option with %s',
+  (_title, changes, ttl, isPrinted) => {
+    const { plan, warnings } = makePlan({ ...spec, ...changes }, allocation);
+    const nodes = [...plan.nodes, planAddedNode(plan, 'worker')];
 
-  expect(new Set(nodes.map(({ options }) => options?.['fleet.agent-ttl']))).toEqual(new Set([ttl]));
-  expect(warnings.some(({ text }) => text.includes('--set fleet.agent-ttl='))).toBe(isPrinted);
-});
+    expect(new Set(nodes.map(({ options }) => options?.['fleet.agent-ttl']))).toEqual(
+      new Set([ttl]),
+    );
+    expect(warnings.some(({ text }) => text.includes('--set fleet.agent-ttl='))).toBe(isPrinted);
+  },
+);
 
 it('finds no difference when the same `up` is repeated', () => {
   expect(listDifferences(spec, makePlan(spec, allocation).plan)).toEqual([]);
