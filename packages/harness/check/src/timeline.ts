@@ -18,9 +18,22 @@ export class Timeline {
     return [...this.#daemonEvents, ...this.#localEvents].sort((a, b) => a.at - b.at);
   }
 
-  /** Adds an instantaneous event that the cluster's daemon does not know about. */
-  note(timestamp: number, text: string, kind: TimelineEvent['kind'] = 'note'): void {
-    this.#localEvents.push({ at: timestamp, kind, text });
+  /**
+   * Adds an instantaneous event that the cluster's daemon does not know about. A note with `nodes`
+   * records that the service's unit runs again on those nodes.
+   */
+  note(
+    timestamp: number,
+    text: string,
+    kind: TimelineEvent['kind'] = 'note',
+    nodes?: readonly string[],
+  ): void {
+    this.#localEvents.push({
+      at: timestamp,
+      kind,
+      text,
+      ...(nodes === undefined ? {} : { nodes }),
+    });
   }
 
   /** Replaces the events from the daemon with its current list. */

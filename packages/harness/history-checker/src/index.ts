@@ -7,6 +7,7 @@ export type {
   IndexCleared,
   History,
   LockAttempt,
+  NodeCopy,
   TimelineEvent,
   Operation,
   Outcome,

@@ -1,17 +1,24 @@
 // Checks a set history, like Jepsen's set test: the final read must return every acknowledged ID
 // exactly once, and no ID that was never added. An indeterminate add may be present or absent.
-import type { History, Operation, TimelineEvent } from '../history/history.js';
+// Each node's own copy, if it was requested, must equal the final read.
+import type { History, NodeCopy, Operation, TimelineEvent } from '../history/history.js';
 
 const listedIdsMax = 5;
 const idLengthMax = 40;
+const failureLengthMax = 200;
 
 export type SetVerdict = {
-  /** `unknown` means that the history proves nothing. */
+  /** `unknown` means that the history proves neither of the others. */
   readonly kind: 'complete' | 'violation' | 'unknown';
   /** The findings, on one line. */
   readonly reason: string;
   /** The acknowledged adds that the final read did not return, in the order of their responses. */
   readonly lost: readonly Operation[];
+  /**
+   * Present for a violation, in the order of this union. An `unexpected` ID was never added, or its
+   * add was rejected. `diverged` means that a node's copy differs from the final read.
+   */
+  readonly anomalies?: readonly ('lost' | 'duplicated' | 'unexpected' | 'diverged')[];
 };
 
 export function checkSet({ operations, marks, set }: History): SetVerdict {
@@ -47,6 +54,16 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
   const lost = acknowledged
     .filter(({ key }) => !readIds.has(key))
     .sort((a, b) => responseTime(a) - responseTime(b));
+  const { copies = [] } = set;
+  const differences = copies.flatMap(describeDifference);
+  const anomalies = (
+    [
+      lost.length > 0 && 'lost',
+      duplicated.length > 0 && 'duplicated',
+      rejected.length + invented.length > 0 && 'unexpected',
+      differences.length > 0 && 'diverged',
+    ] as const
+  ).filter((anomaly) => anomaly !== false);
   const findings = [
     lost.length > 0 && describeLost(lost, acknowledged.length, marks),
     duplicated.length > 0 &&
@@ -54,9 +71,13 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
     rejected.length > 0 &&
       `${countIds(rejected)} read although the add had failed with no effect (${listIds(rejected)})`,
     invented.length > 0 && describeInvented(invented),
+    ...differences,
+    ...copies.flatMap(describeFailure),
   ].filter((finding) => finding !== false);
-  if (findings.length > 0) return { kind: 'violation', reason: findings.join('; '), lost };
+  if (anomalies.length > 0)
+    return { kind: 'violation', reason: findings.join('; '), lost, anomalies };
   const reason = `the final read returned every acknowledged write (${acknowledged.length})`;
+  if (findings.length > 0) return undecided(`${reason}, but ${findings.join('; ')}`);
   return { kind: 'complete', reason, lost };
 }
 
@@ -73,6 +94,21 @@ function describeInvented(ids: readonly string[]): string {
     `${countIds(ids)} read but never added (${listIds(ids)}): ` +
     'check that read() returns only IDs, and that no earlier test left its data behind'
   );
+}
+
+function describeDifference(copy: NodeCopy): readonly string[] {
+  if ('failure' in copy) return [];
+  const differences = (['missing', 'extra'] as const)
+    .filter((list) => copy[list].length > 0)
+    .map((list) => `${countIds(copy[list])} ${list} (${listIds(copy[list])})`);
+  if (differences.length === 0) return [];
+  return [`the copy on ${copy.node} differs from the final read: ${differences.join(' and ')}`];
+}
+
+function describeFailure(copy: NodeCopy): readonly string[] {
+  if (!('failure' in copy)) return [];
+  const failure = shorten(copy.failure.trim().replace(/\s+/g, ' '), failureLengthMax);
+  return [`the copy on ${copy.node} could not be read: ${failure}`];
 }
 
 function describeLost(
@@ -111,7 +147,11 @@ function countIds({ length }: readonly string[]): string {
 function listIds(ids: readonly string[]): string {
   const listed = ids
     .slice(0, listedIdsMax)
-    .map((id) => (id.length > idLengthMax ? `${id.slice(0, idLengthMax)}...` : id))
+    .map((id) => shorten(id, idLengthMax))
     .map((id) => (/^\d+$/.test(id) ? id : JSON.stringify(id)));
   return [...listed, ...(ids.length > listedIdsMax ? ['...'] : [])].join(', ');
+}
+
+function shorten(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? `${text.slice(0, lengthMax)}...` : text;
 }

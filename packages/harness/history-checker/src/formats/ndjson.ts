@@ -1,7 +1,7 @@
 // Reads and writes histories as newline-delimited JSON. The first line is metadata. It is followed,
 // in time order, by two lines per operation (invocation and completion) and one per cluster event.
-// Lock holds, watch events and a set's final read come last, and are absent in older files. Times
-// are integer nanoseconds.
+// Lock holds, watch events and a set's copies and final read come last, and are absent in older
+// files. Times are integer nanoseconds.
 import type {
   Action,
   Change,
@@ -9,6 +9,7 @@ import type {
   History,
   KeyVersion,
   LockAttempt,
+  NodeCopy,
   TimelineEvent,
   Operation,
   Outcome,
@@ -33,6 +34,9 @@ export class HistoryFormatError extends Error {
 
 const formatId = 'corral-history/1';
 
+/** Readers limit a line to 16 MiB, and JSON needs up to six bytes for a character. */
+const lineCharactersMax = 2_000_000;
+
 /** Yields the lines of a history file, without line endings. */
 export function* writeHistory(history: History, meta: HistoryMetadata = {}): Generator<string> {
   yield JSON.stringify({ kind: 'meta', format: formatId, ...meta });
@@ -50,10 +54,11 @@ export function* writeHistory(history: History, meta: HistoryMetadata = {}): Gen
       format: () => toLine(returnedAt, kind, { op, client, ...completion }),
     });
   });
-  for (const { at: time, until, kind, text } of history.marks) {
+  for (const { at: time, until, kind, text, nodes } of history.marks) {
     const mark = {
       mark: kind,
       text,
+      nodes,
       ...(until === undefined ? {} : { until: toNanoseconds(until) }),
     };
     events.push({ time, format: () => toLine(time, 'mark', mark) });
@@ -61,7 +66,7 @@ export function* writeHistory(history: History, meta: HistoryMetadata = {}): Gen
   // The sort is stable, so an invocation stays before its completion even if their times are equal.
   for (const event of events.sort((a, b) => a.time - b.time)) yield event.format();
   yield* holdAndWatcherLines(history.holds ?? [], history.watchers ?? []);
-  if (history.set !== undefined) yield JSON.stringify({ kind: 'set', ...history.set });
+  if (history.set !== undefined) yield* setLines(history.set);
 }
 
 /** Parses the lines of a history file, skipping empty ones. Throws a HistoryFormatError for an invalid line. */
@@ -76,6 +81,8 @@ export class HistoryReader {
   #lineNumber = 0;
   #meta: HistoryMetadata | undefined;
   #set: History['set'];
+  readonly #finalReadParts: (readonly string[])[] = [];
+  readonly #copyParts = new Map<string, NodeCopy[]>();
   readonly #operations = new Map<number, Operation>();
   readonly #marks: TimelineEvent[] = [];
   readonly #holds: LockAttempt[] = [];
@@ -100,7 +107,9 @@ export class HistoryReader {
     if (kind === 'hold') this.#addHold(event);
     else if (kind === 'watcher') this.#addWatcher(event);
     else if (kind === 'change') this.#addChange(event);
-    else if (kind === 'set') this.#set = this.#readSet(event);
+    else if (kind === 'copy') this.#addCopy(event);
+    else if (kind === 'read') this.#finalReadParts.push(this.#readStrings(event, 'ids'));
+    else if (kind === 'set') this.#finishSet(event);
     else this.#addTimedEvent(this.#readNumber(event, 't') / 1e6, kind, event);
   }
 
@@ -114,6 +123,8 @@ export class HistoryReader {
 
   finish(): HistoryFile {
     if (this.#meta === undefined) this.#fail('the file is empty');
+    if (this.#finalReadParts.length > 0 || this.#copyParts.size > 0)
+      this.#fail('the "copy" and "read" lines must be followed by a "set" line');
     return {
       meta: this.#meta,
       history: {
@@ -135,7 +146,8 @@ export class HistoryReader {
       'note',
     ] as const);
     const text = this.#readString(event, 'text');
-    this.#marks.push({ at: time, kind, text, ...(until === undefined ? {} : { until }) });
+    const nodes = event['nodes'] === undefined ? {} : { nodes: this.#readStrings(event, 'nodes') };
+    this.#marks.push({ at: time, kind, text, ...nodes, ...(until === undefined ? {} : { until }) });
   }
 
   #addInvocation(time: number, event: JsonEvent): void {
@@ -243,11 +255,32 @@ export class HistoryReader {
     watcher.changes.push({ index, key, value });
   }
 
-  #readSet({ finalRead }: JsonEvent): History['set'] {
-    if (finalRead === undefined) return {};
-    if (Array.isArray(finalRead) && finalRead.every((id) => typeof id === 'string'))
-      return { finalRead };
-    return this.#fail('"finalRead" must be an array of strings');
+  #addCopy(event: JsonEvent): void {
+    const node = this.#readString(event, 'node');
+    const part: NodeCopy =
+      event['failure'] === undefined
+        ? {
+            node,
+            missing: this.#readStrings(event, 'missing'),
+            extra: this.#readStrings(event, 'extra'),
+          }
+        : { node, failure: this.#readString(event, 'failure') };
+    const parts = this.#copyParts.get(node) ?? [];
+    if (parts[0] !== undefined && ('failure' in parts[0] || 'failure' in part))
+      this.#fail(`the copy of ${node} has a "failure", so it must have only one line`);
+    parts.push(part);
+    this.#copyParts.set(node, parts);
+  }
+
+  #finishSet(event: JsonEvent): void {
+    const parts = this.#finalReadParts.splice(0);
+    if (event['finalRead'] !== undefined) parts.push(this.#readStrings(event, 'finalRead'));
+    const copies = [...this.#copyParts].map(([node, copyParts]) => joinCopyParts(node, copyParts));
+    this.#copyParts.clear();
+    this.#set = {
+      ...(parts.length === 0 ? {} : { finalRead: parts.flat() }),
+      ...(copies.length === 0 ? {} : { copies }),
+    };
   }
 
   #parse(text: string): JsonEvent {
@@ -270,6 +303,12 @@ export class HistoryReader {
     const value = event[name];
     if (typeof value !== 'string') this.#fail(`"${name}" must be a string`);
     return value;
+  }
+
+  #readStrings(event: JsonEvent, name: string): readonly string[] {
+    const value = event[name];
+    if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value;
+    return this.#fail(`"${name}" must be an array of strings`);
   }
 
   #readEnum<T extends string>(event: JsonEvent, name: string, values: readonly T[]): T {
@@ -316,6 +355,51 @@ function* holdAndWatcherLines(
       yield JSON.stringify({ kind: 'change', watcher: watcher.name, ...change });
     }
   }
+}
+
+/** The `set` line comes last, so that a truncated file cannot pass for a shorter final read. */
+function* setLines({ finalRead, copies = [] }: NonNullable<History['set']>): Generator<string> {
+  for (const part of copies.flatMap(splitCopy)) yield JSON.stringify({ kind: 'copy', ...part });
+  const parts = splitIds(finalRead ?? []);
+  for (const ids of parts.slice(0, -1)) yield JSON.stringify({ kind: 'read', ids });
+  yield JSON.stringify({ kind: 'set', finalRead: parts.at(-1) ?? finalRead });
+}
+
+function splitCopy(copy: NodeCopy): readonly NodeCopy[] {
+  const { node } = copy;
+  if ('failure' in copy) return [{ node, failure: copy.failure.slice(0, lineCharactersMax) }];
+  const parts = [
+    ...splitIds(copy.missing).map((missing) => ({ node, missing, extra: [] })),
+    ...splitIds(copy.extra).map((extra) => ({ node, missing: [], extra })),
+  ];
+  return parts.length === 0 ? [copy] : parts;
+}
+
+function joinCopyParts(node: string, parts: readonly NodeCopy[]): NodeCopy {
+  const join = (list: 'missing' | 'extra'): readonly string[] =>
+    parts.flatMap((part) => ('failure' in part ? [] : part[list]));
+  return (
+    parts.find((part) => 'failure' in part) ?? {
+      node,
+      missing: join('missing'),
+      extra: join('extra'),
+    }
+  );
+}
+
+/** Splits `ids` into lists that each fit on one line. */
+function splitIds(ids: readonly string[]): readonly (readonly string[])[] {
+  const parts: string[][] = [];
+  let freeCharacters = 0;
+  for (const id of ids) {
+    if (id.length >= freeCharacters) {
+      parts.push([]);
+      freeCharacters = lineCharactersMax;
+    }
+    parts.at(-1)?.push(id);
+    freeCharacters -= id.length + 1;
+  }
+  return parts;
 }
 
 function toLine(time: number, kind: string, rest: object): string {

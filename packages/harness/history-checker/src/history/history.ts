@@ -93,6 +93,8 @@ export type TimelineEvent = {
   readonly until?: number;
   readonly kind: 'fault' | 'election' | 'membership' | 'note';
   readonly text: string;
+  /** For a fault, the nodes that it hit. For a note, the nodes on which the service's unit runs again. */
+  readonly nodes?: readonly string[];
 };
 
 /**
@@ -164,6 +166,18 @@ export type IndexCleared = {
   readonly isKept?: boolean;
 };
 
+/**
+ * How one node's own copy of a set still differed from the final read after it had time to catch
+ * up, or why the copy could not be read. Both lists are empty if the copy equals the final read.
+ */
+export type NodeCopy =
+  | {
+      readonly node: string;
+      readonly missing: readonly string[];
+      readonly extra: readonly string[];
+    }
+  | { readonly node: string; readonly failure: string };
+
 export type History = {
   readonly operations: readonly Operation[];
   readonly marks: readonly TimelineEvent[];
@@ -174,7 +188,8 @@ export type History = {
   /**
    * Present if the clients added IDs to a set. Each operation is then a `create` whose key is the
    * ID, and an indeterminate one returns when its client gave up. `finalRead` has the IDs that were
-   * read after the last operation, if that read succeeded.
+   * read after the last operation, if that read succeeded. `copies` has one entry for each node
+   * whose own copy was requested too.
    */
-  readonly set?: { readonly finalRead?: readonly string[] };
+  readonly set?: { readonly finalRead?: readonly string[]; readonly copies?: readonly NodeCopy[] };
 };

@@ -1,6 +1,6 @@
 // Tests the reasons that the set checker gives, and the histories on which it cannot decide.
 import { describe, expect, it } from 'vitest';
-import type { Operation, Outcome, TimelineEvent } from '../../src/index.js';
+import type { NodeCopy, Operation, Outcome, TimelineEvent } from '../../src/index.js';
 import { checkSet } from '../../src/internal.js';
 
 const acknowledged: Outcome = { kind: 'ok', node: undefined, previous: undefined };
@@ -48,6 +48,41 @@ describe('checkSet', () => {
     expect(check([add('1'), ...rejected], ['1', '2', '3'])).toBe(
       'violation: 2 IDs were read although the add had failed with no effect (2, 3)',
     );
+  });
+
+  const equal = { node: 'w1', missing: [], extra: [] };
+  const different = { node: 'w2', missing: ['1'], extra: ['8', '9'] };
+  const unreadable = { node: 'w3', failure: 'timed\n  out\n' };
+  const checkCopies = (finalRead: readonly string[], copies: readonly NodeCopy[]) => {
+    const operations = [add('1'), add('2'), add('3', 1, { kind: 'not-taken' })];
+    return checkSet({ operations, marks: [], set: { finalRead, copies } });
+  };
+
+  it.each([
+    ['complete', [equal], 'the final read returned every acknowledged write (2)'],
+    [
+      'unknown',
+      [equal, unreadable],
+      'the final read returned every acknowledged write (2), but the copy on w3 could not be read: timed out',
+    ],
+    [
+      'violation',
+      [unreadable, different, { ...equal, extra: ['8'] }],
+      'the copy on w2 differs from the final read: 1 ID was missing (1) and 2 IDs were extra (8, 9); ' +
+        'the copy on w1 differs from the final read: 1 ID was extra (8); ' +
+        'the copy on w3 could not be read: timed out',
+    ],
+  ])('names each copy that differs or is unreadable (%s)', (kind, copies, reason) => {
+    expect(checkCopies(['1', '2'], copies)).toMatchObject({ kind, reason });
+  });
+
+  it.each([
+    [['1', '2'], [unreadable], undefined],
+    [['1'], [unreadable], ['lost']],
+    [['1', '2', '3'], [], ['unexpected']],
+    [['1', '1', 'x'], [different], ['lost', 'duplicated', 'unexpected', 'diverged']],
+  ])('lists the anomalies of the final read %j', (finalRead, copies, anomalies) => {
+    expect(checkCopies(finalRead, copies).anomalies).toEqual(anomalies);
   });
 
   it('cannot decide without a final read', () => {

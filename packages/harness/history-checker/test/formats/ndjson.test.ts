@@ -4,6 +4,7 @@ import { HistoryFormatError, readHistory, writeHistory, type History } from '../
 import { makeHistory } from '../support/make-history.js';
 
 const meta = '{"kind":"meta","format":"corral-history/1"}';
+const copy = '{"kind":"copy","node":"w1","missing":["1"],"extra":[]}';
 const invocation =
   '{"t":1,"kind":"invoke","op":0,"client":1,"f":"get","key":"/a","in":{"quorum":true}}';
 
@@ -11,7 +12,10 @@ describe('NDJSON history files', () => {
   it('round-trips operations, marks and metadata', () => {
     const shape = { operations: 200, clients: 4, keys: 3, unknownRate: 0.1, integerTimes: true };
     const { operations } = makeHistory(seededPrng(1), shape);
-    const marks = [{ at: 3, until: 5, kind: 'fault', text: 'kill n1' }] as const;
+    const marks = [
+      { at: 3, until: 5, kind: 'fault', text: 'kill n1', nodes: ['n1'] },
+      { at: 4, kind: 'note', text: 'start n2' },
+    ] as const;
     const history: History = { operations, marks };
 
     const lines = [...writeHistory(history, { seed: 7 })];
@@ -67,6 +71,31 @@ describe('NDJSON history files', () => {
     expect(readHistory(writeHistory(history)).history).toEqual(history);
   });
 
+  it.each([
+    {},
+    { finalRead: [] },
+    {
+      finalRead: ['1', '2'],
+      copies: [
+        { node: 'w1', missing: [], extra: [] },
+        { node: 'w2', missing: ['1'], extra: ['3'] },
+        { node: 'w3', failure: 'timed out' },
+      ],
+    },
+  ])('round-trips the final read and the copies of a set (case %#)', (set) => {
+    expect(readHistory(writeHistory({ operations: [], marks: [], set })).history.set).toEqual(set);
+  });
+
+  it('keeps the lines of a large set below 16 MiB', () => {
+    const ids = Array.from({ length: 30 }, (_, i) => String(i).padEnd(99_999, '\0'));
+    const set = { finalRead: ids, copies: [{ node: 'w1', missing: ids, extra: ids }] };
+
+    const lines = [...writeHistory({ operations: [], marks: [], set })];
+
+    expect(Math.max(...lines.map(({ length }) => length))).toBeLessThan(16 * 1024 ** 2);
+    expect(readHistory(lines).history.set).toEqual(set);
+  });
+
   it('fills in the value and the indexes that the response to a write omits', () => {
     const { history } = readHistory([
       meta,
@@ -84,6 +113,17 @@ describe('NDJSON history files', () => {
   it.each([
     [[invocation], `line 1: expected ${meta.slice(0, -1)}, ...} first`],
     [[], 'line 0: the file is empty'],
+    [
+      [meta, '{"t":1,"kind":"mark","mark":"note","text":"","nodes":"w1"}'],
+      'line 2: "nodes" must be an array of strings',
+    ],
+    [[meta, copy.replace('"1"', '1')], 'line 2: "missing" must be an array of strings'],
+    [
+      [meta, copy, '{"kind":"copy","node":"w1","failure":"x"}'],
+      'line 3: the copy of w1 has a "failure"',
+    ],
+    [[meta, '{"kind":"set"}', copy], 'line 3: the "copy" and "read" lines must be followed by'],
+    [[meta, '{"kind":"read","ids":[]}'], 'line 2: the "copy" and "read" lines must be followed by'],
     [[meta, 'what'], 'line 2: not a JSON object: what'],
     [
       [meta, '', '{"t":1,"kind":"done"}'],
