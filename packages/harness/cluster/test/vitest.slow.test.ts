@@ -68,6 +68,22 @@ describe('the shared cluster fixture', () => {
   );
 });
 
+sharedTest('a kill lasts on the timeline until its node has started again', async ({ cluster }) => {
+  await cluster.kill('n1');
+  await cluster.heal();
+
+  const { events } = await cluster.events();
+  const findTime = (kind: string): number =>
+    events.findLast((event) => event.kind === kind)?.at ?? NaN;
+  const {
+    at = NaN,
+    until = NaN,
+    nodes,
+  } = cluster.timeline.marks.findLast(({ kind }) => kind === 'fault') ?? {};
+  expect(nodes).toEqual(['n1']);
+  expect(Math.round(until - at)).toBeGreaterThan(findTime('healed') - findTime('fault'));
+});
+
 describe('a workload with `add` and `read`', () => {
   sharedTest(
     'runs without etcd, records the faults, and ends with a reset',

@@ -1,11 +1,11 @@
 // Reads a cluster's events from its daemon, either as a live stream of updates or as a history that
 // fills a timeline.
 import { systemClock } from '@corral/kit';
-import type { Clock } from '@corral/kit';
-import { describeFault } from '@corral/check';
-import type { Timeline, TimelineEvent } from '@corral/check';
+import type { Timeline } from '@corral/check';
 import type { DaemonClient } from './daemon-client.js';
-import { eventEndTime, highestEventId } from '../model/events/event-times.js';
+import { toTimelineEvents } from './timeline-events.js';
+import { highestEventId } from '../model/events/event-times.js';
+import type { NodeHealing } from '../model/events/event-times.js';
 import type { ClusterUpdate, ClusterEvent, EventHistory } from '../model/events/events.js';
 
 export type WatchOptions = {
@@ -70,6 +70,9 @@ export class EventReader {
   readonly #timeline: Timeline;
   readonly #createdAt = systemClock.now();
   readonly #events: ClusterEvent[] = [];
+  /** The key is the node and the start time. */
+  readonly #healings = new Map<string, NodeHealing>();
+  #centralNodes: readonly string[] = [];
 
   constructor(daemon: DaemonCaller, timeline: Timeline) {
     this.#daemon = daemon;
@@ -79,7 +82,7 @@ export class EventReader {
   /** Returns the events after the ID `after`. A stopped cluster has none. */
   async read(after: number): Promise<EventHistory> {
     const history = await this.#daemon.callIfRunning('events', { after, elections: true });
-    return history ?? { events: [], isWhole: after === 0 };
+    return { events: history?.events ?? [], isWhole: history?.isWhole ?? after === 0 };
   }
 
   /**
@@ -93,51 +96,22 @@ export class EventReader {
     // A concurrent call may already have added some of these events.
     const lastId = highestEventId(this.#events);
     this.#events.push(...(history?.events ?? []).filter(({ id }) => id > lastId));
-    const timelineEvents = toTimelineEvents(this.#events, systemClock);
+    for (const healing of history?.healings ?? []) {
+      const key = `${healing.node} ${healing.at}`;
+      this.#healings.set(key, { ...this.#healings.get(key), ...healing });
+    }
+    this.#centralNodes = history?.centralNodes ?? this.#centralNodes;
+    // A workload's operations have monotonic times, so the events need them too.
+    const offset = systemClock.now() - systemClock.wallTime();
+    const timelineEvents = toTimelineEvents(
+      this.#events,
+      [...this.#healings.values()],
+      this.#centralNodes,
+    ).map((event) => ({
+      ...event,
+      at: event.at + offset,
+      ...(event.until === undefined ? {} : { until: event.until + offset }),
+    }));
     this.#timeline.learn(timelineEvents.filter(({ at, until = at }) => until >= this.#createdAt));
   }
-}
-
-/** Converts timestamps from wall time to the monotonic clock, so that they line up with a workload's operations. */
-function toTimelineEvents(
-  events: readonly ClusterEvent[],
-  clock: Pick<Clock, 'now' | 'wallTime'>,
-): readonly TimelineEvent[] {
-  const clockOffset = clock.now() - clock.wallTime();
-  /**
-   * When each fault was healed, by fault ID. The events are processed newest first, because a
-   * restarted cluster reuses fault IDs.
-   */
-  const healTimes = new Map<number | null, number>();
-  const timelineEvents = events.toReversed().flatMap((event): TimelineEvent[] => {
-    const at = event.at + clockOffset;
-    switch (event.kind) {
-      case 'fault': {
-        // A one-shot fault takes effect at some point during its injection.
-        const until =
-          event.fault === null ? eventEndTime(event) + clockOffset : healTimes.get(event.fault);
-        healTimes.delete(event.fault);
-        const untilField = until === undefined ? {} : { until };
-        return [{ at, ...untilField, kind: 'fault', text: describeFault(event.spec) }];
-      }
-      case 'healed':
-        if (event.isPartial !== true) healTimes.set(event.fault, at);
-        return [];
-      case 'order':
-        return [{ at, kind: 'note', text: `${event.action} ${event.node}` }];
-      case 'member': {
-        const until = eventEndTime(event) + clockOffset;
-        return [{ at, until, kind: 'membership', text: `${event.node} ${event.change}` }];
-      }
-      case 'node':
-        return [{ at, kind: 'note', text: `${event.node} ${event.state}` }];
-      case 'election':
-        return [
-          { at, kind: 'election', text: `${event.leader} became leader, term ${event.term}` },
-        ];
-      case 'rollout':
-        return [{ at, kind: 'note', text: event.text }];
-    }
-  });
-  return timelineEvents.reverse();
 }

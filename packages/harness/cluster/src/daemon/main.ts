@@ -205,7 +205,13 @@ const handlers: CallHandlers = {
     await monitor.watch(params, (update) => context.emit(update), context.signal);
     return undefined;
   },
-  events: ({ after = 0, elections = false }) => monitor.history(after, elections),
+  events: async ({ after = 0, elections = false }) => ({
+    ...(await monitor.history(after, elections)),
+    healings: controller.healings.list(),
+    centralNodes: controller.nodes.plan.nodes
+      .filter(({ role }) => role === 'central')
+      .map(({ name }) => name),
+  }),
   async act({ node, action }, context) {
     monitor.record({ kind: 'order', node, action });
     await controller.lifecycle.act(node, action, warningEmitter(context));

@@ -12,6 +12,7 @@ import { resetCluster } from './reset.js';
 import { InspectorRelays } from '../dev/inspector-relays.js';
 import { groupLeaderLast } from '../rollout/select-nodes.js';
 import { FaultManager } from './faults.js';
+import { HealingLog } from './healing-log.js';
 import { killAsLeader } from './kill-as-leader.js';
 import { listMemberLinks, requireNoExternalVoters } from './member-links.js';
 import { isStartFailure, listDamageWarnings, requirePossibleQuorum } from './node-damage.js';
@@ -42,6 +43,7 @@ export class Controller implements ControllerParts {
   readonly lifecycle: NodeLifecycle;
   readonly changes: ChangeQueue;
   readonly faults: FaultManager;
+  readonly healings: HealingLog;
   readonly inspectors: InspectorRelays;
   readonly upgrades: UpgradeManager;
   readonly requestFaults: RequestFaultTracker;
@@ -51,12 +53,13 @@ export class Controller implements ControllerParts {
     this.options = options;
     this.upgrades = new UpgradeManager(options.prng);
     this.inspectors = new InspectorRelays(clock);
+    this.healings = new HealingLog(clock);
     this.faults = new FaultManager({
       runtime,
       clock,
       logger,
       getHandle: (name) => this.nodes.getHandle(name),
-      start: (name) => this.lifecycle.heal(name),
+      start: (name) => this.healings.track(name, () => this.lifecycle.heal(name)),
       getPlan: () => this.nodes.plan,
       hasRecovered: async (name) => hasWorkingDisk(await this.nodes.status({ units: false }), name),
       chooseSeed: () => options.prng.below(2 ** 31),

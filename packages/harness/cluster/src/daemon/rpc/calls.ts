@@ -10,6 +10,7 @@ import type { RequestFaultSpec, RequestFaultStatus } from '../../model/runtime/r
 import type { HealTarget, NodeAction } from '../../model/runtime/runtime.js';
 import type { ComponentName } from '../dev/components.js';
 import type { CodeRolloutReport } from '../dev/code-rollout.js';
+import type { NodeHealing } from '../../model/events/event-times.js';
 import type { ClusterUpdate, EventHistory } from '../../model/events/events.js';
 import type { CloudConfigFile, ClusterSpec, Role } from '../../model/plan/cluster-plan.js';
 import type { NodeFileRequest } from '../../model/planner/added-node.js';
@@ -50,7 +51,11 @@ export type DaemonCalls = {
   /** With `elections`, the daemon first reads the members' logs to find elections that it has not recorded yet. */
   readonly events: CallSignature<
     { readonly after?: number | undefined; readonly elections?: boolean | undefined },
-    EventHistory
+    // A timeline needs the additional fields. The daemons of older releases omit them.
+    EventHistory & {
+      readonly healings?: readonly NodeHealing[];
+      readonly centralNodes?: readonly string[];
+    }
   >;
   readonly act: CallSignature<
     { readonly node: string; readonly action: NodeAction },

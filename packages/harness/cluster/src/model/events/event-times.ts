@@ -1,6 +1,9 @@
 // Helpers for the times and IDs of events. Does no I/O.
 import type { ClusterEvent } from './events.js';
 
+/** The start or resumption of a node whose fault was healed, in wall time. `until` is absent while it lasts. */
+export type NodeHealing = { readonly node: string; readonly at: number; readonly until?: number };
+
 /** An application may notice the event at any time between `event.at` and this time. */
 export function eventEndTime(event: ClusterEvent): number {
   return event.at + (event.tookMs ?? 0);

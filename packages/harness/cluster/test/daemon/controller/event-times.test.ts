@@ -52,6 +52,18 @@ it.each([
   expect(events).toMatchObject([{ kind: 'fault', at: 1_000 }]);
 });
 
+it('records how long a node takes to start after its fault is healed', async () => {
+  const { controller, clock, node } = await createFixture();
+  await controller.inject({ kind: 'kill', node: 'w1' }, 100);
+  node.start = () => clock.sleep(300);
+
+  await clock.advance(200);
+  expect(controller.healings.list()).toEqual([{ node: 'w1', at: 1_100 }]);
+
+  await clock.advance(200);
+  expect(controller.healings.list()).toEqual([{ node: 'w1', at: 1_100, until: 1_400 }]);
+});
+
 it('records a replaced fault as healed at the moment its replacement starts', async () => {
   const { controller, clock, events, node } = await createFixture();
   await controller.inject({ kind: 'pause', node: 'w1' }, 0);
