@@ -1,8 +1,10 @@
 // Renders a verdict as a single HTML page.
 import type { History, Operation } from '../history/history.js';
 import { describeAction, describeOutcome, describeVersion } from '../history/describe.js';
+import { isServed } from '../history/node-activity.js';
 import { findWriteGaps } from '../history/writes.js';
 import type { Verdict, Violation } from '../checkers/check.js';
+import { checkDurability } from '../checkers/durability.js';
 import { checkSet } from '../checkers/set.js';
 import { drawDiagram } from './draw-diagram.js';
 import { escapeHtml } from './escape.js';
@@ -36,31 +38,28 @@ export function renderHistory(
 
 function renderRegisters(verdict: Verdict, history: History): [string, readonly string[]] {
   // Any store passes if it responds to nothing, so such a history gets no check mark.
-  const hasResponse = history.operations.some(
-    ({ outcome }) => outcome.kind === 'ok' || outcome.kind === 'refused',
-  );
-  const [title, body] = hasResponse
+  const [title, body] = history.operations.some(isServed)
     ? renderVerdict(verdict, history)
     : renderUndecided('The store evaluated no request.');
-  return [title, [body, renderTimeline(history)]];
+  const timeline = renderTimeline(history, [
+    { name: 'violation', operations: verdict.kind === 'violation' ? [verdict.impossible] : [] },
+    {
+      name: 'lost',
+      operations: verdict.kind === 'linearizable' ? [] : checkDurability(history).lost,
+    },
+  ]);
+  return [title, [body, timeline]];
 }
 
 function renderSet(history: History): [string, readonly string[]] {
-  const { kind, reason, lost } = checkSet(history);
+  const { kind, reason, lost, anomalies } = checkSet(history);
+  const titleWithoutLoss = anomalies?.[0] === 'diverged' ? 'Diverged copies' : 'Unexpected IDs';
   const { symbol, title } = {
     complete: { symbol: '✓', title: 'No lost writes' },
-    violation: { symbol: '✗', title: lost.length > 0 ? 'Lost writes' : 'Unexpected IDs' },
+    violation: { symbol: '✗', title: lost.length > 0 ? 'Lost writes' : titleWithoutLoss },
     unknown: { symbol: '?', title: 'Undecided' },
   }[kind];
-  const timeline = renderTimeline(history, {
-    lanes: [
-      { name: 'writes', operations: history.operations },
-      ...(lost.length > 0 ? [{ name: 'lost', operations: lost }] : []),
-    ],
-    label: 'Faults and writes over time',
-    legend:
-      'Bars above a line count acknowledged writes. Bars below it count writes that failed or timed out.',
-  });
+  const timeline = renderTimeline(history, [{ name: 'lost', operations: lost }]);
   const summary = `<p class="reason">${escapeHtml(capitalize(reason))}.</p>`;
   return [title, [`<h1><b>${symbol}</b> ${title}</h1>`, summary, timeline]];
 }
@@ -113,7 +112,7 @@ function renderViolation(violation: Violation, history: History): string {
     `<div class="scene">${drawDiagram(diagram)}</div>`,
     legend,
     `<h2>${subject} enough to show the violation</h2>`,
-    '<table><tr><th>invoked (ms)<th>returned (ms)<th>client<th>member<th>key<th>operation<th>result</tr>',
+    '<table><tr><th>invoked (ms)<th>returned (ms)<th>client<th>node<th>key<th>operation<th>result</tr>',
     ...operations.map((operation) => renderRow(operation, operation === violation.impossible)),
     '</table>',
   ].join('\n');

@@ -6,12 +6,14 @@ export const style = `
   --paper: #fff; --ink: #1b1f24; --soft: #59636e; --line: #d8dee4;
   --write: #dbe9fb; --read: #fff; --edge: #8c959f; --blamed: #1f5fb0;
   --wrong: #b3261e; --wrong-fill: #fde7e5; --state: #eef1f4; --fault: #f6d58a; --vote: #cdbdf0;
+  --served: #7fa8dc; --outage: #c77c02; --recovery: #0b8a6f; --anomaly: #e0140a;
 }
 @media screen and (prefers-color-scheme: dark) {
   :root {
     --paper: #14171c; --ink: #e6e9ed; --soft: #9aa4af; --line: #30363d;
     --write: #1d3350; --read: #14171c; --edge: #6e7781; --blamed: #7db2f5;
     --wrong: #ff8a80; --wrong-fill: #4a1d1a; --state: #22272e; --fault: #6b4e12; --vote: #43356b;
+    --served: #456fa5; --outage: #e0a030; --recovery: #3fd0ae; --anomaly: #ff4d42;
   }
 }
 @media print { :root { color-scheme: light; } }
@@ -42,8 +44,16 @@ svg .cross { fill: var(--wrong); font-weight: bold; }
 .last rect { stroke: var(--wrong); stroke-width: 2; }
 .band rect { fill: var(--fault); opacity: 0.45; }
 .election rect, .membership rect { fill: var(--vote); }
-svg .answered { fill: var(--blamed); }
-svg .unanswered { fill: var(--wrong); }
+svg .answered { fill: var(--served); }
+svg .unanswered, .event.note rect { fill: var(--soft); }
+svg .anomaly { fill: var(--anomaly); }
+.anomaly.stripe, .timeline .band rect { opacity: 0.3; }
+.event.fault rect { fill: var(--outage); }
+svg .recovery { stroke: var(--recovery); stroke-width: 3; }
+.recovery.unit { stroke-dasharray: 5 2; }
+.recovery.none { stroke: var(--soft); stroke-dasharray: 1 3; }
+.timeline-legend { display: flex; flex-wrap: wrap; gap: 0 18px; margin: 0 0 6px; color: var(--soft); font-size: 13px; }
+.timeline-legend svg { display: inline; margin-right: 6px; }
 .band.note rect { fill: var(--line); }
 table { border-collapse: collapse; font-size: 13px; }
 th { text-align: left; font-weight: 600; color: var(--soft); }

@@ -40,10 +40,10 @@ describe('renderHistory', () => {
     const page = renderHistory(checkHistory(history), history);
 
     expect(page).toMatch(
-      />n1<\/text><path class="answered" d="M[^"]+"\/><path class="unanswered" d="M/,
+      />n1<\/text><\/g><path class="answered" d="M[^"]+"\/><path class="unanswered" d="M/,
     );
-    expect(page).toMatch(/>n2<\/text><path class="answered" d="M/);
-    expect(page).toMatch(/y="14">kill n1<[^]*y="29">n2 leads, term 3</);
+    expect(page).toMatch(/>n2<\/text><\/g><path class="answered" d="M/);
+    expect(page).toMatch(/y="13"[^>]*>kill n1<[^]*y="36"[^>]*>n2 leads, term 3</);
     expect(page).not.toMatch(/NaN|undefined|Infinity/);
   });
 
