@@ -1,4 +1,4 @@
-// Tests that what a power loss or a full disk reports is what happened on the disks from `--disk`.
+// Tests that what a power loss, a corruption or a full disk reports is what happened on the disks from `--disk`.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
@@ -65,6 +65,56 @@ describe.runIf(hasDocker)('a node with two disks', { timeout: 180_000 }, () => {
 
       expect(JSON.parse(output)).toMatchObject({ unsyncedData: toReport(5) });
       expect((await cluster.powerLoss('n1'))?.unsyncedData).toEqual(toReport(0));
+    });
+  });
+
+  describe('in a corruption', () => {
+    it('flips one bit at the reported offset, and loses no unsynced data', async () => {
+      await exec(`mkdir -p 'logs/é x'; seq 9999 | tee logs/copy >'logs/é x/1.blk'`);
+
+      const fault = await cluster.corrupt('n1', { files: '/data/**/? x/**/[0-9].b*' });
+
+      expect(fault?.damage).toMatchObject([{ path: '/data/logs/é x/1.blk', mode: 'flip' }]);
+      await expect(cluster.corrupt('n1')).rejects.toThrow('are not mounted');
+      await cluster.heal();
+      // For each difference, cmp prints the position, which starts at 1, and both bytes in octal.
+      const differences = await exec(
+        'seq 9999 | cmp logs/copy; cmp -l logs/copy logs/*/1.blk 2>&1 || :',
+      );
+      const [, position, before = '', after = ''] =
+        /^ *(\d+) +(\d+) +(\d+)\n$/.exec(differences) ?? [];
+      expect(Number(position) - 1).toBe(fault?.damage?.[0]?.offset);
+      expect((parseInt(before, 8) ^ parseInt(after, 8)).toString(2)).toMatch(/^10*$/);
+    });
+
+    it('truncates the same file for the same seed, also in a pause and on a full disk', async () => {
+      const writeFiles = 'for i in $(seq 50); do seq 999 >/other/$i.log; done';
+      const options = { files: '/other/*.log', mode: 'truncate', seed: 7 } as const;
+      await exec(writeFiles);
+      const [damage] = (await cluster.corrupt('n1', options))?.damage ?? [];
+      await cluster.heal();
+      await exec(writeFiles);
+      await cluster.fillDisk('n1');
+      await cluster.pause('n1');
+
+      await cluster.corrupt('n1', options);
+      await cluster.heal();
+
+      expect(await exec(`find /other -name '*.log' ! -size 3888c -printf '%p %s'`)).toBe(
+        `${damage?.path} ${damage?.offset}`,
+      );
+    });
+
+    it('leaves the node running if only links, empty files or files off the disk match', async () => {
+      await exec(`mkdir -p none/mounted /tmp/outside; cd none; echo 1 | tee mounted/file >/tmp/outside/file
+        ln -s /tmp/outside dir; ln -s /tmp/outside/file link; mkfifo fifo; : >empty
+        mount -t tmpfs tmpfs mounted; echo intact >mounted/file; echo 1 >../none.txt`);
+
+      for (const files of ['/data/none/**', '/data/none/dir/file', '/tmp/outside/*', '/*.txt'])
+        await expect(cluster.corrupt('n1', { files })).rejects.toThrow('no non-empty regular file');
+
+      expect(await cluster.faults()).toEqual([]);
+      expect(await exec('cat none/mounted/file')).toBe('intact\n');
     });
   });
 

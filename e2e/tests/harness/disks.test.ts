@@ -63,19 +63,23 @@ describe.runIf(hasDocker)('a worker with two disks', options, () => {
     ['/run/corral-disks/0', 'mount -o loop /tmp/scratch'],
     ['/run/corral-disks/0', 'mount -t tmpfs -o size=1m tmpfs'],
     [disk, 'mount -o loop /tmp/scratch'],
-  ])('neither fills nor shuts down another file system at %s (%s)', async ([path, mount]) => {
-    await exec('for i in $(seq 0 63); do [ -e /dev/loop$i ] || mknod /dev/loop$i b 7 $i; done');
-    await exec(`rm -f /tmp/scratch; mkfs.ext4 -q /tmp/scratch 8M; ${mount} '${path}'`);
-    onTestFinished(async () => {
-      await exec(`cd /; umount '${path}'`);
-    });
+  ])(
+    'does not fill, shut down or corrupt another file system at %s (%s)',
+    async ([path, mount]) => {
+      await exec('for i in $(seq 0 63); do [ -e /dev/loop$i ] || mknod /dev/loop$i b 7 $i; done');
+      await exec(`rm -f /tmp/scratch; mkfs.ext4 -q /tmp/scratch 8M; ${mount} '${path}'`);
+      onTestFinished(async () => {
+        await exec(`cd /; umount '${path}'`);
+      });
 
-    await expect(cluster.fillDisk('w1')).rejects.toThrow(`${path} is no longer the disk`);
-    await expect(cluster.failDisk('w1')).rejects.toThrow(`${path} is no longer the disk`);
+      await expect(cluster.fillDisk('w1')).rejects.toThrow(`${path} is no longer the disk`);
+      await expect(cluster.failDisk('w1')).rejects.toThrow(`${path} is no longer the disk`);
+      await expect(cluster.corrupt('w1')).rejects.toThrow(`${path} is no longer the disk`);
 
-    expect(await exec(`cd '${path}'; echo intact >file; sync file; cat file`)).toBe('intact\n');
-    expect(await cluster.faults()).toEqual([]);
-  });
+      expect(await exec(`cd '${path}'; echo intact >file; sync file; cat file`)).toBe('intact\n');
+      expect(await cluster.faults()).toEqual([]);
+    },
+  );
 
   it('does not break a loop device whose file is not the one of the disk', async () => {
     const file = '/usr/lib/corral/disk-files/0.ext4';
@@ -138,6 +142,23 @@ describe.runIf(hasDocker)('a worker with two disks', options, () => {
     await cluster.heal();
 
     expect(await exec(`cat unsynced-${kind} || :`)).toBe(expected);
+  });
+
+  it('corrupts a file although a write is held back', async (context) => {
+    await sync('slow');
+    await blockWriter(context);
+
+    await cluster.corrupt('w1', { files: `${disk}/slow` });
+    await cluster.heal();
+
+    expect(await exec('echo 1 | cmp -l slow - | wc -l')).toBe('1\n');
+  });
+
+  it('corrupts nothing on a node without a disk, or on a failed disk', async () => {
+    await cluster.failDisk('w1');
+
+    await expect(cluster.corrupt('n1')).rejects.toThrow('n1 has no disk of its own');
+    await expect(cluster.corrupt('w1')).rejects.toThrow('a disk fault has shut down');
   });
 
   it('stays slow after a pause and after a reboot', async (context) => {

@@ -38,6 +38,7 @@ handle() {
     write) dd if=/dev/zero "of=$data/${2:-$INSTANCE}" bs=4096 count=1 oflag=append conv=notrunc,fsync status=none && echo ok ;;
     start-appending) append_forever "$2" &>/dev/null & ;;
     data-size) cat "$data/$2" 2>/dev/null | wc -c ;;
+    nonzero-bytes) tr -d '\0' <"$data/$2" | wc -c ;;
     log) cat "$log/$2" 2>/dev/null ;;
   esac
 }

@@ -48,6 +48,20 @@ export function shutdown(expected: { signal: 'SIGTERM' | ''; losesData: boolean 
   };
 }
 
+/** All programs append zeros to the file `corruptible`, because the fault damages only one file. */
+export const corruption: Observer = async (program) => {
+  const { duringFault, afterHealing } = await shutdown({ signal: '', losesData: false })(program);
+  expect(await program.request('write corruptible')).toBe('ok');
+  expect(await program.request('nonzero-bytes corruptible')).toBe('0');
+  return {
+    duringFault,
+    async afterHealing() {
+      await afterHealing();
+      expect(await program.request('nonzero-bytes corruptible'), 'damaged bytes').toBe('1');
+    },
+  };
+};
+
 export const stall: Observer = async (program) => {
   const connection = await openConnection(program);
   return {

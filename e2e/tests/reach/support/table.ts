@@ -58,6 +58,13 @@ export const rows: readonly Row[] = [
     isInSample: true,
   },
   {
+    kind: 'corrupt',
+    title: '`corrupt`',
+    commands: ['corrupt w1 --files /srv/data/corruptible'],
+    effect: 'It dies, and then reads the damaged file',
+    observer: observe.corruption,
+  },
+  {
     kind: 'disk',
     title: '`disk --delay`',
     commands: ['disk w1 --delay 1s'],

@@ -22,7 +22,7 @@ import {
   nodeFaults,
 } from '@corral/check/faults';
 import {
-  describeUnsyncedData,
+  describeDataReport,
   formatMiss,
   needsMachineControl,
   getParameterValues,
@@ -93,8 +93,8 @@ export async function injectNodeFault(
       const actual =
         record !== undefined && 'node' in record.spec ? getParameterValues(record.spec) : values;
       const text = descriptor.formatInjection?.(names, actual) ?? `${descriptor.past} ${names}`;
-      const unsynced = describeUnsyncedData(record ?? {});
-      return unsynced === undefined ? text : `${text} · ${unsynced}`;
+      const dataText = describeDataReport(record ?? {});
+      return dataText === undefined ? text : `${text} · ${dataText}`;
     },
     lostNode: (leader ?? lostNodes[0])?.name,
     losesLeader: leader !== undefined,
@@ -443,7 +443,7 @@ export async function runFaultList(
     formatAge(fault.since, wallTime),
     formatFaultExpiry(fault, wallTime),
     ...(wide ? [fault.since, fault.until ?? '-'] : []),
-    [fault.reach?.reached.join('; ') ?? '-', describeUnsyncedData(fault) ?? []].flat().join(' · '),
+    [fault.reach?.reached.join('; ') ?? '-', describeDataReport(fault) ?? []].flat().join(' · '),
   ]);
   const header = [
     'ID',

@@ -3,7 +3,7 @@ import { nameFlag } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { getAffectedNodes } from '@corral/check/faults';
 import type { FaultRecord } from '@corral/check/faults';
-import { describeUnsyncedData, takesDown } from '@corral/check/internal/faults';
+import { describeDataReport, takesDown } from '@corral/check/internal/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
@@ -59,10 +59,12 @@ export async function healOnInterrupt(
 /** Describes what healing cannot undo. */
 function describeLastingEffect(record: FaultRecord | undefined): string | undefined {
   if (record === undefined) return 'the fault has already happened, and left nothing to heal';
+  const dataText = describeDataReport(record);
+  if (record.damage !== undefined)
+    return `the fault has already ${dataText}, and healing does not repair that`;
   if (record.spec.kind !== 'power-loss') return undefined;
   const text = `the power of ${record.spec.node} was already cut, and healing does not bring back unsynced data`;
-  const unsynced = describeUnsyncedData(record);
-  return unsynced === undefined ? text : `${text} · ${unsynced}`;
+  return dataText === undefined ? text : `${text} · ${dataText}`;
 }
 
 /**
@@ -80,7 +82,12 @@ async function undoFault(
     );
     const forMs = until === null ? 0 : Date.parse(until) - systemClock.wallTime();
     if (!('node' in spec) || nodes.length === 0 || (until !== null && forMs <= 0)) return;
-    await cluster.inject({ ...spec, node: nodes.join(',') }, { forMs, onReach: () => undefined });
+    const node = nodes.join(',');
+    // A kill takes the place of a `corrupt` fault, which must not damage a second file.
+    await cluster.inject(spec.kind === 'corrupt' ? { kind: 'kill', node } : { ...spec, node }, {
+      forMs,
+      onReach: () => undefined,
+    });
   };
   // Only a running node can be paused.
   const pauses = earlierFaults.filter(({ spec }) => spec.kind === 'pause');

@@ -42,6 +42,7 @@ Disks, power and clocks:
   Disk faults and power losses reach Corral's etcd, and every program that uses a path from --disk.
   Clock faults reach only Corral's own programs. A fault warns if it misses one of your units.
   Disk and clock faults last until they are healed, even if the node restarts.
+  "corrupt" needs a --disk. Healing it boots the node, and leaves the file damaged.
 
 Links:
   FROM:TO is the traffic from one node to another, in that direction. FROM without :TO is the

@@ -1,5 +1,10 @@
 // Reads the options that set a fault's parameters, such as `--delay` or `--loss`.
-import { getDescriptor, listParameters, parameterTypes } from '@corral/check/internal/faults';
+import {
+  getDescriptor,
+  isTextType,
+  listParameters,
+  parameterTypes,
+} from '@corral/check/internal/faults';
 import type { FaultParameter, ParameterValues } from '@corral/check/internal/faults';
 import type { LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
 import { UsageError } from '../render/error.js';
@@ -18,7 +23,9 @@ export function readFaultParameters(
     if (text === true) values[name] = true;
     if (typeof text !== 'string' || parameter.value === 'switch') continue;
     texts[name] = text;
-    values[name] = parseValue(parameter, parameterTypes[parameter.value], text);
+    values[name] = isTextType(parameter.value)
+      ? parseText(parameter, text)
+      : parseValue(parameter, parameterTypes[parameter.value], text);
   }
   const descriptor = getDescriptor(kind);
   const problem = descriptor.findProblem?.(
@@ -27,6 +34,11 @@ export function readFaultParameters(
   );
   if (problem !== undefined) throw new UsageError(problem);
   return { values: { ...defaults, ...values }, texts };
+}
+
+function parseText({ flag, choices }: FaultParameter, text: string): string {
+  if (choices === undefined || choices.includes(text)) return text;
+  throw new UsageError(`--${flag} ${text}: expected ${choices.join(' or ')}`);
 }
 
 function parseValue(

@@ -3,7 +3,7 @@ import { isSettled, nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import type { FaultReach, PowerLossReport } from '@corral/check/internal/faults';
+import type { FaultReach, DataReport } from '@corral/check/internal/faults';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { printObject } from '../render/objects.js';
@@ -36,7 +36,7 @@ export async function loadStatusView(
   return { status, faults, wallTime: systemClock.wallTime() };
 }
 
-export type FaultReport = PowerLossReport & {
+export type FaultReport = DataReport & {
   readonly description: string;
   readonly reach?: FaultReach | undefined;
 };
@@ -57,7 +57,7 @@ export async function reportAction(
   context: Context,
 ): Promise<void> {
   const format = readOutputFormat(flags);
-  const { description, reach, losses, unsyncedData }: FaultReport =
+  const { description, reach, losses, unsyncedData, damage }: FaultReport =
     typeof action === 'string' ? { description: action } : action;
   const showsStatus = format !== 'table' || flags.quiet !== true;
   const status = showsStatus ? await confirmHealth(cluster, settledStatus) : settledStatus;
@@ -65,6 +65,7 @@ export async function reportAction(
     return printObject(context, format, {
       ...status,
       ...(reach && { reach }),
+      ...(damage && { damage }),
       ...(losses && { losses, unsyncedData }),
     });
   const reachLine = reach === undefined ? '' : ` reached ${reach.reached.join('; ')}\n`;

@@ -207,6 +207,16 @@ describe('an interruption', () => {
     expect(stderr).toMatch(/^the power of w1 was already cut, .* 77 bytes in w1:\/data/);
   });
 
+  it('does not repeat the corruption that its fault has replaced', async () => {
+    const { daemon, corral, interruptAt } = createFixture();
+    daemon.inject({ kind: 'corrupt', node: 'w1' });
+    interruptAt('inject');
+
+    await corral('fault stop w1');
+
+    expect(daemon.faults.at(-1)?.spec).toEqual({ kind: 'kill', node: 'w1' });
+  });
+
   it('before the injection injects nothing', async () => {
     const { daemon, corral, interruptAt } = createFixture();
     interruptAt('status');
@@ -592,6 +602,23 @@ it('reports what a fault missed and lost, when it is injected and in the list', 
     losses,
     reach: daemon.reach,
   });
+});
+
+it('names the file and the offset of a corruption', async () => {
+  const { daemon, corral } = createFixture();
+  const damage = [{ node: 'w1', path: '/data/a\n', mode: 'truncate', offset: 5 }] as const;
+  daemon.recordFields = { damage };
+  const text = String.raw`truncated w1:/data/a\u000a at offset 5`;
+
+  const injection = await corral('fault corrupt w1 --files /data/* --mode truncate -q');
+
+  expect(daemon.faults).toMatchObject([{ spec: { files: '/data/*', mode: 'truncate' } }]);
+  expect(injection.stdout).toContain(text);
+  expect((await corral('fault ls')).stdout).toContain(text);
+  expect(JSON.parse((await corral('fault corrupt w1 -o json')).stdout)).toMatchObject({ damage });
+  expect((await corral('fault corrupt w1 --mode x')).stderr).toContain(
+    '--mode x: expected flip or truncate',
+  );
 });
 
 it('lists the faults in each format', async () => {

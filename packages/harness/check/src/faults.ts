@@ -8,12 +8,21 @@ import type {
 } from './fault-kinds/descriptor.js';
 import type { FaultParameter, ParameterValues } from './fault-kinds/parameters.js';
 import { faultDescriptors } from './fault-kinds/registry.js';
+import { describeDamage } from './file-damage.js';
+import type { FileDamage } from './file-damage.js';
+import { describeUnsyncedData } from './power-loss-report.js';
 import type { PowerLossReport } from './power-loss-report.js';
 
-export { describeUnsyncedData } from './power-loss-report.js';
-export type { PowerLossReport, UnsyncedData } from './power-loss-report.js';
+export { describeDamage };
+export type { DamageMode, FileDamage } from './file-damage.js';
+export type { UnsyncedData } from './power-loss-report.js';
 
-export { formatPercent, parameterTypes, toParameterSchema } from './fault-kinds/parameters.js';
+export {
+  formatPercent,
+  isTextType,
+  parameterTypes,
+  toParameterSchema,
+} from './fault-kinds/parameters.js';
 export type { FaultParameter, ParameterValues };
 
 /**
@@ -67,11 +76,17 @@ export type FaultRecord = {
   readonly until: string | null;
   /** Absent only if an older release injected the fault. */
   readonly reach?: FaultReach;
-} & PowerLossReport;
+} & DataReport;
+
+/** What a fault did to the data of its nodes. Healing does not undo it. */
+export type DataReport = PowerLossReport & {
+  /** For a `corrupt` fault, the file that it damaged on each node. */
+  readonly damage?: readonly FileDamage[];
+};
 
 /** The result of a fault that is over at once, such as `reset`. */
 export type OneShotResult = Pick<FaultRecord, 'spec' | 'reach'> &
-  Partial<Record<'id' | 'until' | keyof PowerLossReport, undefined>>;
+  Partial<Record<'id' | 'until' | keyof DataReport, undefined>>;
 
 /** What a fault applies to, given the programs that ran when it was injected. */
 export type FaultReach = {
@@ -102,6 +117,11 @@ export type FaultMiss = {
 
 export function formatMiss({ message, remedy }: FaultMiss): string {
   return `${message}; fix: ${remedy}`;
+}
+
+/** Returns undefined for a fault that leaves the data alone. */
+export function describeDataReport({ damage = [], ...report }: DataReport): string | undefined {
+  return damage.length > 0 ? damage.map(describeDamage).join('; ') : describeUnsyncedData(report);
 }
 
 export const faultKinds = Object.keys(faultDescriptors) as readonly Fault['kind'][];
@@ -143,12 +163,12 @@ export const faultParameters = {
 export const blockingKinds = linkFaultKinds.filter((kind) => linkFaults[kind].blocks === true);
 
 /**
- * The kinds of a check: those of `corral fault`, with `cut` split in two.
+ * The kinds of a check of etcd: those of `corral fault` except `corrupt`, with `cut` split in two.
  * `partition` isolates the target nodes from all others, and `one-way` does so in one direction
  * only. If all central nodes are targets, they are isolated from each other.
  */
 export type CheckFaultKind =
-  | NodeFaultKind
+  | Exclude<NodeFaultKind, 'corrupt'>
   | 'partition'
   | 'one-way'
   | Exclude<LinkFaultKind, 'cut'>;
@@ -158,15 +178,17 @@ export const checkLinkFaultKinds: readonly CheckFaultKind[] = linkFaultKinds.fla
   kind === 'cut' ? (['partition', 'one-way'] as const) : [kind],
 );
 
+const checkNodeFaultKinds = nodeFaultKinds.filter((kind) => kind !== 'corrupt');
+
 /** The kinds that work with any store. Programs pass this list with a seed, so it must not change. */
 export const checkFaultKinds: readonly CheckFaultKind[] = [
-  ...nodeFaultKinds.filter((kind) => !needsMachineControl(kind)),
+  ...checkNodeFaultKinds.filter((kind) => !needsMachineControl(kind)),
   ...checkLinkFaultKinds,
 ];
 
 export const allCheckFaultKinds: readonly CheckFaultKind[] = [
   ...checkFaultKinds,
-  ...nodeFaultKinds.filter(needsMachineControl),
+  ...checkNodeFaultKinds.filter(needsMachineControl),
 ];
 
 type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
@@ -238,6 +260,7 @@ export function getMachineEffect(spec: Fault): MachineEffect | undefined {
 
 /** Whether the kind acts on a node's disk or clock. */
 export function needsMachineControl(kind: string): boolean {
+  if (kind === 'corrupt') return true;
   const descriptor = findNodeDescriptor(kind);
   return descriptor?.machineRule !== undefined || descriptor?.losesUnsyncedData === true;
 }

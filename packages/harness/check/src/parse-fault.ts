@@ -97,11 +97,20 @@ function parseNodeName(fields: Fields, name: string): string {
   return value;
 }
 
-function parseValue(name: string, parameter: FaultParameter, value: unknown): number | boolean {
+function parseValue(
+  name: string,
+  parameter: FaultParameter,
+  value: unknown,
+): number | boolean | string {
   const { type, minimum = 0, maximum = Number.MAX_VALUE } = toParameterSchema(parameter);
   if (type === 'boolean') {
     if (typeof value === 'boolean') return value;
     throw createInvalidError(name, 'true or false', value);
+  }
+  if (type === 'string') {
+    const { choices } = parameter;
+    if (typeof value === 'string' && (choices?.includes(value) ?? true)) return value;
+    throw createInvalidError(name, choices?.join(' or ') ?? 'a string', value);
   }
   const isInRange = typeof value === 'number' && value >= minimum && value <= maximum;
   if (isInRange && (type === 'number' || Number.isSafeInteger(value))) return value;

@@ -41,11 +41,17 @@ it('the table in the docs lists every kind, and where it works', () => {
       ...columns.map(([runtime, store]) =>
         getUnsupportedReason({ kind } as Fault, runtime, store) === undefined
           ? 'yes'
-          : store === 'etcd' && ['disk', 'power-loss'].includes(kind)
+          : store === 'etcd' && ['disk', 'power-loss', 'corrupt'].includes(kind)
             ? 'with --disk'
             : 'no',
       ),
     ]),
+  );
+});
+
+it('keeps the kinds of a check of etcd and their order, on which its seeds depend', () => {
+  expect(allCheckFaultKinds.join(' ')).toBe(
+    'kill pause stop partition one-way refuse reset slow drop power-loss disk clock',
   );
 });
 

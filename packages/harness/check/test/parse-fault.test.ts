@@ -15,6 +15,7 @@ describe('parseFault', () => {
     { kind: 'kill', node: 'n1,n2' },
     { kind: 'clock', node: 'n1', offsetMs: -3_600_000 },
     { kind: 'disk', node: 'n1', delayMs: 10, full: true },
+    { kind: 'corrupt', node: 'w1', files: '/a/**/.b*', mode: 'truncate', seed: 0 },
     { kind: 'power-loss', node: 'all' },
     { kind: 'power-loss', node: 'n1', seed: 0 },
   ])('accepts %j unchanged', (fault) => {
@@ -35,6 +36,10 @@ describe('parseFault', () => {
     [{ kind: 'disk', node: 'n1', full: false }, 'disk needs "delayMs"'],
     [{ kind: 'disk', node: 'n1', full: 'yes' }, '"full" must be true or false'],
     [{ kind: 'disk', node: 'n1', full: true, error: true }, 'but not both'],
+    [{ kind: 'corrupt', node: 'w1', mode: 'zero' }, '"mode" must be flip or truncate'],
+    [{ kind: 'corrupt', node: 'w1', files: ['/a'] }, '"files" must be a string'],
+    [{ kind: 'corrupt', node: 'w1', files: '*.log' }, '"files" must be an absolute'],
+    [{ kind: 'corrupt', node: 'w1', files: '/a/../b' }, '"files" must be an absolute'],
     [{ kind: 'power-loss', node: 'n1', seed: 0.5 }, '"seed" must be a whole number'],
     [{ kind: 'cut', links: [] }, /"links" must be .*, but got \[\]/],
     [{ kind: 'cut', links: [{ from: 'n1' }] }, '"to" must be a node name'],

@@ -1,4 +1,5 @@
 // Formats cluster events as lines that can be interleaved with log lines.
+import { describeDamage } from '@corral/check/internal/faults';
 import type { Cluster, ClusterEvent, LogLine } from '@corral/cluster';
 import {
   describeInjection,
@@ -90,5 +91,8 @@ function describeEvent(event: ClusterEvent): string {
     return `fault #${event.fault} healed: ${describeHealing(event.spec)}`;
   if (event.kind === 'rollout') return `rolling out ${event.text}`;
   if (event.kind !== 'fault' || event.fault === null) return formatEventTitle(event);
-  return `fault #${event.fault}: ${describeInjection(event.spec)}`;
+  return [
+    `fault #${event.fault}: ${describeInjection(event.spec)}`,
+    ...(event.damage ?? []).map(describeDamage),
+  ].join(' · ');
 }

@@ -4,8 +4,13 @@ import { parseDuration } from '@corral/kit/internal/duration';
 export type FaultParameter = {
   /** Without the leading dashes. */
   readonly flag: string;
-  /** The format of the flag's value. See `parameterTypes`. A `switch` has no value, and is a boolean in JSON. */
-  readonly value: keyof typeof parameterTypes | 'switch';
+  /**
+   * The format of the flag's value. See `parameterTypes` for the numeric formats. A `switch` has no value, and is a
+   * boolean in JSON. A `glob` and a `choice` are strings.
+   */
+  readonly value: keyof typeof parameterTypes | 'switch' | 'glob' | 'choice';
+  /** The valid values of a `choice`. */
+  readonly choices?: readonly string[];
   readonly help: string;
   /** The flag's default value, in command-line syntax. */
   readonly usual?: string;
@@ -15,7 +20,7 @@ export type FaultParameter = {
   readonly max?: number;
 };
 
-export type ParameterValues = Readonly<Record<string, number | boolean | undefined>>;
+export type ParameterValues = Readonly<Record<string, number | boolean | string | undefined>>;
 
 type ParameterType = {
   /** Completes "expected ...". */
@@ -67,13 +72,19 @@ export const parameterTypes = {
   },
 } satisfies Record<string, ParameterType>;
 
+export function isTextType(type: FaultParameter['value']): type is 'glob' | 'choice' {
+  return type === 'glob' || type === 'choice';
+}
+
 /** Returns the JSON Schema of a parameter's field. */
-export function toParameterSchema({ value: type, max }: FaultParameter): {
-  readonly type: 'boolean' | 'integer' | 'number';
+export function toParameterSchema({ value: type, max, choices }: FaultParameter): {
+  readonly type: 'boolean' | 'integer' | 'number' | 'string';
+  readonly enum?: readonly string[];
   readonly minimum?: number;
   readonly maximum?: number;
 } {
   if (type === 'switch') return { type: 'boolean' };
+  if (isTextType(type)) return { type: 'string', ...(choices && { enum: choices }) };
   const minimum = type === 'offset' ? -(max ?? Number.MAX_VALUE) : 0;
   return {
     type: type === 'number' ? 'integer' : 'number',

@@ -1,5 +1,6 @@
 // Lists all kinds of faults, in the order in which help and error messages show them.
 import { clock } from './clock.js';
+import { corrupt } from './corrupt.js';
 import { cut } from './cut.js';
 import { discovery } from './discovery.js';
 import { disk } from './disk.js';
@@ -18,6 +19,7 @@ export const faultDescriptors = {
   pause,
   stop,
   'power-loss': powerLoss,
+  corrupt,
   disk,
   clock,
   discovery,

@@ -168,6 +168,7 @@ export const clusterRules = {
   kill: [true, { ...fault, unit: true }],
   pause: [true, { ...fault, unit: true }],
   powerLoss: [true, { ...fault, seed: true }],
+  corrupt: [true, { ...fault, files: true, mode: true, seed: true }],
   slowDisk: [true, { ...fault, delayMs: true }],
   fillDisk: [true, fault],
   failDisk: [true, fault],

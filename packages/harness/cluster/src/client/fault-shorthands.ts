@@ -3,7 +3,7 @@ import { linksBetween } from '@corral/check';
 import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
 import type { LinkFault } from '@corral/check/faults';
 import { formatMiss } from '@corral/check/internal/faults';
-import type { FaultReach, OneShotResult } from '@corral/check/internal/faults';
+import type { DamageMode, FaultReach, OneShotResult } from '@corral/check/internal/faults';
 import { escapeControls } from '@corral/kit';
 import type { ClusterStatus } from '../model/status/status.js';
 import type { InspectOptions } from '../model/runtime/runtime.js';
@@ -25,6 +25,15 @@ type PartitionOptions = LinkFaultOptions & { readonly oneWay?: boolean };
 type UnitFaultOptions = FaultOptions & {
   /** Hits only this unit and its containers, and leaves the node running. */
   readonly unit?: string | undefined;
+};
+
+type CorruptOptions = FaultOptions & {
+  /** An absolute glob in the node. The default is all files on its disks. */
+  readonly files?: string | undefined;
+  /** The default is `flip`. */
+  readonly mode?: DamageMode | undefined;
+  /** Chooses the file and the offset. The default is random. */
+  readonly seed?: number | undefined;
 };
 
 /** Names or roles of nodes, or `all`. A fault hits them together. */
@@ -76,6 +85,12 @@ export abstract class FaultShorthands {
       { kind: 'power-loss', node: toList(node), seed: options.seed },
       options,
     );
+  }
+
+  /** Kills a node, and flips a bit in a file on its disks or truncates the file. The result's `damage` says where. */
+  corrupt(node: Targets, options: CorruptOptions = {}): Promise<FaultRecord | undefined> {
+    const { files, mode, seed } = options;
+    return this.#injectWith({ kind: 'corrupt', node: toList(node), files, mode, seed }, options);
   }
 
   /** Makes each sync on a node take `delayMs`, which is approximate on a real disk. */

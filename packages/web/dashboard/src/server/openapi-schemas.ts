@@ -46,6 +46,13 @@ const published = {
   type: 'boolean',
   description: 'Whether the links of `client` include the ports from `--publish`.',
 };
+const fileDamage = {
+  ...list(
+    objectSchema({ node: string, path: string, mode: kind('flip', 'truncate'), offset: integer }),
+  ),
+  description:
+    'The file that a `corrupt` fault damaged on each node. `offset` is that of the changed byte, or the size after the truncation.',
+};
 
 function faultSchema(
   name: NodeFaultKind | LinkFaultKind,
@@ -232,6 +239,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
     since: time,
     until: orNull(time),
     'reach?': ref('FaultReach'),
+    'damage?': fileDamage,
     'losses?': {
       ...list(
         objectSchema({
@@ -344,7 +352,12 @@ export const schemas: Readonly<Record<string, Schema>> = {
       kind: string,
     }),
     oneOf: [
-      objectSchema({ kind: kind('fault'), fault: orNull(integer), spec: ref('FaultSpec') }),
+      objectSchema({
+        kind: kind('fault'),
+        fault: orNull(integer),
+        spec: ref('FaultSpec'),
+        'damage?': fileDamage,
+      }),
       objectSchema({
         kind: kind('healed'),
         fault: integer,

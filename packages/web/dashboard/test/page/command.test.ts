@@ -21,6 +21,10 @@ const cases: readonly (readonly [UserAction, string])[] = [
     'fault power-loss n1 --seed 0',
   ],
   [
+    { kind: 'fault', spec: { kind: 'corrupt', node: 'n1', files: '/a/b', seed: 0 } },
+    'fault corrupt n1 --files /a/b --seed 0',
+  ],
+  [
     { kind: 'fault', spec: { kind: 'pause', node: 'n2' }, forMs: 1_500 },
     'fault pause n2 --for 1500ms',
   ],

@@ -12,6 +12,7 @@ import type { FaultReach } from '@corral/check/internal/faults';
 import { formatList } from '../../model/events/describe-fault.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
+import { slotOf } from '../../model/plan/node-slots.js';
 import type { DiskCoverage } from '../../model/runtime/machine-faults.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { formatDiskRemedy, storeDiskRule } from '../../model/reach/disk-remedy.js';
@@ -25,6 +26,8 @@ export async function requireAvailable(
   handles: readonly NodeHandle[],
   cluster: ClusterPlan,
 ): Promise<readonly (DiskCoverage | undefined)[]> {
+  if (spec.kind === 'corrupt')
+    return Promise.all(handles.map((handle) => requireDisk(spec, handle, cluster)));
   rejectIfUnsupported(spec, getUnsupportedReason(spec, cluster.runtime));
   if ('links' in spec && spec.published === true) {
     const peers = listClientPeers(spec.links);
@@ -50,6 +53,21 @@ export function requireClientTraffic(spec: Fault, { reached, missed }: FaultReac
       ? 'add --published, or published: true in code'
       : 'add --published, after publishing the port of your service with --publish',
   ]);
+}
+
+async function requireDisk(
+  spec: Fault,
+  { machine, plan }: NodeHandle,
+  { runtime }: ClusterPlan,
+): Promise<DiskCoverage | undefined> {
+  const coverage = await machine?.getDiskCoverage();
+  if (coverage === undefined || coverage.disks.length === 0)
+    rejectIfUnsupported(
+      spec,
+      getUnsupportedReason(spec, runtime) ?? `${plan.name} has no disk of its own`,
+      [formatDiskRemedy(`${slotOf(plan)}=PATH`, runtime)],
+    );
+  return coverage;
 }
 
 async function requireMachineControl(
@@ -79,9 +97,16 @@ function rejectIfUnsupported(
   reason: string | undefined,
   remedies: readonly Remedy[] = [],
 ): void {
-  if (reason === undefined) return;
+  if (reason !== undefined) throw createUnavailableError(spec, reason, remedies);
+}
+
+export function createUnavailableError(
+  spec: Fault,
+  reason: string,
+  remedies: readonly Remedy[],
+): ClusterError {
   const message = `fault ${spec.kind} is not available here: ${reason}`;
-  throw new ClusterError('E_FAULT_UNAVAILABLE', message, {
+  return new ClusterError('E_FAULT_UNAVAILABLE', message, {
     details: { fault: spec.kind },
     remedies,
   });

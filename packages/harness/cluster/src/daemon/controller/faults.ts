@@ -27,6 +27,7 @@ import { decideReach } from '../../model/reach/reach.js';
 import type { ReachFacts } from '../../model/reach/reach.js';
 import { healthyLinkRule, publishedEndpoint } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
+import { Corruption } from './corruption.js';
 import { requireAvailable, requireClientTraffic } from './fault-availability.js';
 import { listErrors, throwAll, waitForAll, withRollbackErrors } from './fault-errors.js';
 import { MachineFaults, listMachineFaults } from './machine-faults.js';
@@ -46,7 +47,7 @@ export type FaultManagerOptions = {
   readonly runtime: NodeRuntime;
   readonly getPlan: () => ClusterPlan;
   readonly hasRecovered: MachineFaultsOptions['hasRecovered'];
-  /** Returns the seed for a power loss that has none. */
+  /** Returns the seed for a power loss or a `corrupt` fault that has none. */
   readonly chooseSeed: () => number;
   /** Throws ClusterError E_UNKNOWN_NODE. */
   readonly getHandle: (node: string) => NodeHandle;
@@ -146,6 +147,13 @@ export class FaultManager {
       return this.#unitPauses.enqueue(unit, () => this.#hitUnit(request, unit, forMs));
     }
     const { spec, facts } = await this.check(request);
+    if (spec.kind === 'corrupt') {
+      const seededSpec = { ...spec, seed: spec.seed ?? this.#options.chooseSeed() };
+      const corruption = new Corruption(seededSpec, facts, this.#options.getHandle);
+      // `check` leaves this out, because it also validates faults before the service has written its files.
+      await corruption.requireFiles();
+      return this.#takeDown(seededSpec, facts, clock.wallTime(), forMs, corruption);
+    }
     // Take the event's timestamp before injecting, because applications notice that a node is dying
     // before all its processes have exited.
     const at = clock.wallTime();
@@ -262,12 +270,24 @@ export class FaultManager {
     for (const { timer } of this.#active.values()) timer?.cancel();
   }
 
-  #register(spec: Fault, facts: ReachFacts, at: number): FaultRecord {
+  #register(
+    spec: Fault,
+    facts: ReachFacts,
+    at: number,
+    report: Pick<FaultRecord, 'damage'> = {},
+  ): FaultRecord {
     this.#lastId += 1;
     const since = new Date(this.#options.clock.wallTime()).toISOString();
-    const record = { id: this.#lastId, spec, since, until: null, reach: decideReach(spec, facts) };
+    const record = {
+      id: this.#lastId,
+      spec,
+      since,
+      until: null,
+      reach: decideReach(spec, facts),
+      ...report,
+    };
     this.#active.set(record.id, { record, at, facts, timer: undefined });
-    this.#options.recordEvent?.({ kind: 'fault', fault: record.id, spec }, at);
+    this.#options.recordEvent?.({ kind: 'fault', fault: record.id, spec, ...report }, at);
     return record;
   }
 
@@ -299,6 +319,7 @@ export class FaultManager {
     facts: ReachFacts,
     at: number,
     forMs: number,
+    corruption?: Corruption,
   ): Promise<FaultRecord> {
     const { getHandle, chooseSeed, clock } = this.#options;
     const { action = 'kill', losesUnsyncedData } = nodeFaults[request.kind];
@@ -316,7 +337,7 @@ export class FaultManager {
     const actions = runOnNodes(nodes, async (node) =>
       losesUnsyncedData
         ? disks.set(node, await this.#machines.cutPower(node))
-        : getHandle(node)[action](),
+        : (corruption?.killAndDamage(node) ?? getHandle(node)[action]()),
     );
     // Queue this now, so that no node can start between its kill and the loss of its data.
     const killed = actions.then(({ succeeded }) => succeeded);
@@ -330,7 +351,12 @@ export class FaultManager {
     );
     for (const node of succeeded) this.forgetNode(node, at);
     if (action !== 'pause') for (const node of succeeded) this.#unitPauses.forget(node);
-    let record = this.#register(withNodes(spec, succeeded), facts, at);
+    let record = this.#register(
+      withNodes(spec, succeeded),
+      facts,
+      at,
+      corruption && { damage: corruption.damage },
+    );
     try {
       if (losses !== undefined) {
         const counts = (await losses).filter(({ node }) => simulated.includes(node));
@@ -342,6 +368,7 @@ export class FaultManager {
         const fault = this.#active.get(record.id);
         if (fault !== undefined) fault.record = { ...fault.record, ...report };
       }
+      corruption?.throwIfIncomplete();
       if (errors.length > 0) throw errors[0];
     } catch (error) {
       throw withRollbackErrors(error, await listErrors([this.#restart(record.id, newlyDown)]));

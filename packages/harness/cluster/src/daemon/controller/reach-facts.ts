@@ -33,7 +33,9 @@ export async function collectNodeFacts(
 ): Promise<NodeFacts> {
   const node = handle.plan;
   const isLinkFault = 'links' in spec;
-  const canMiss = isLinkFault ? plan.runtime === 'process' : needsMachineControl(spec.kind);
+  const canMiss = isLinkFault
+    ? plan.runtime === 'process'
+    : needsMachineControl(spec.kind) && spec.kind !== 'corrupt';
   const resetsConnections = isLinkFault && linkFaults[spec.kind].resetsConnections === true;
   const usesDisks = spec.kind === 'disk' || spec.kind === 'power-loss';
   let programs: readonly UserProgram[] = [];

@@ -5,6 +5,7 @@ import type { CallName, DaemonCalls } from './calls.js';
 import { sendControlCall } from './control-socket.js';
 import { createDaemonWait } from './daemon-wait.js';
 import type { DaemonWaitOptions } from './daemon-wait.js';
+import { explainUnknownFault } from './unknown-fault.js';
 
 /** The interruptible calls either change nothing, or are completed without their caller. */
 const waitOptionsByCall: Partial<Record<CallName, DaemonWaitOptions>> = {
@@ -45,6 +46,8 @@ export async function callDaemon<C extends CallName>(
     sendControlCall(state, call, params, {
       onEvent: (event) => onEvent?.(event as DaemonCalls[C]['event']),
       signal: signal === undefined ? waitSignal : AbortSignal.any([signal, waitSignal]),
+    }).catch((error: unknown) => {
+      throw explainUnknownFault(error, state.name);
     }),
   );
   // The daemon sends an undefined result as JSON `null`, so convert it back.

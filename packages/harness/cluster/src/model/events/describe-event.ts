@@ -1,4 +1,5 @@
 // Describes cluster events as text. Does no I/O.
+import { describeDamage } from '@corral/check/internal/faults';
 import type { ClusterEvent } from './events.js';
 import { describeInjection, describeHealing } from './describe-fault.js';
 
@@ -6,7 +7,10 @@ import { describeInjection, describeHealing } from './describe-fault.js';
 export function formatEventTitle(event: ClusterEvent): string {
   switch (event.kind) {
     case 'fault':
-      return toSentenceCase(describeInjection(event.spec));
+      return [
+        toSentenceCase(describeInjection(event.spec)),
+        ...(event.damage ?? []).map(describeDamage),
+      ].join(' · ');
     case 'healed':
       return toSentenceCase(describeHealing(event.spec));
     case 'order':
@@ -35,6 +39,6 @@ export function describeAction({
 }
 
 export function toSentenceCase(text: string): string {
-  // Only capitalize a leading "the", because node names must keep their case.
-  return /^(the)\b/.test(text) ? `${text[0]?.toUpperCase() ?? ''}${text.slice(1)}` : text;
+  // Only capitalize a leading article, because node names must keep their case.
+  return /^(the\b|a )/.test(text) ? `${text[0]?.toUpperCase() ?? ''}${text.slice(1)}` : text;
 }

@@ -1,6 +1,7 @@
 // The types of the update stream that the daemon sends to watchers. It carries the status whenever
 // that changes, and events. Each event has an ID from which a watcher can resume.
 import type { Fault, FaultRecord } from '@corral/check';
+import type { FileDamage } from '@corral/check/internal/faults';
 import type { NodeAction } from '../runtime/runtime.js';
 import type { Role } from '../plan/cluster-plan.js';
 import type { ClusterStatus, NodeStatus } from '../status/status.js';
@@ -18,7 +19,12 @@ export type ElectionStep = {
 
 export type ClusterEventData =
   /** `fault` is the ID from the `FaultRecord`, or null for a one-shot fault. */
-  | { readonly kind: 'fault'; readonly fault: number | null; readonly spec: Fault }
+  | {
+      readonly kind: 'fault';
+      readonly fault: number | null;
+      readonly spec: Fault;
+      readonly damage?: readonly FileDamage[];
+    }
   /** With `isPartial`, `spec` names the healed nodes, and the fault stays active on its other nodes. */
   | {
       readonly kind: 'healed';

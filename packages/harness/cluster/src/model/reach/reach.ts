@@ -71,6 +71,11 @@ export function decideReach(spec: Fault, facts: ReachFacts): FaultReach {
     case 'pause':
     case 'stop':
       return { reached: [processes], missed: [] };
+    case 'corrupt':
+      return {
+        reached: [processes, ...nodes.map(({ name }) => `one file on a disk of ${name}`)],
+        missed: [],
+      };
     case 'discovery':
       return { reached: ['the discovery service'], missed: [] };
     case 'no-leader':

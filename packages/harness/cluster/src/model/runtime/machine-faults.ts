@@ -1,5 +1,6 @@
 // The interface through which the daemon breaks a node's disk, power and wall clock. These faults
 // apply to Corral's own programs on the node, and to the disks from `--disk`.
+import type { DamageMode, FileDamage } from '@corral/check/internal/faults';
 import type { Observation } from '@corral/kit/internal';
 
 /** The combined effect of a node's active disk and clock faults. */
@@ -36,6 +37,18 @@ export type DiskCoverage = {
   readonly store: 'simulated' | 'disk' | 'none';
 };
 
+export type CorruptionRequest = {
+  /** An absolute glob in the node. Undefined stands for all files on its disks. */
+  readonly files: string | undefined;
+  readonly mode: DamageMode;
+  readonly seed: number;
+};
+
+export type DamagedFile = Pick<FileDamage, 'path' | 'offset'>;
+
+/** Why no file of a node can be damaged at the moment. */
+export type CorruptionObstacle = 'not-mounted' | 'failed-disk' | 'no-match' | 'old-image';
+
 export interface MachineFaultControl {
   getDiskCoverage(): Promise<DiskCoverage>;
   /** Whether an older release created the node, so that it cannot enter containers that do not run as root. */
@@ -44,6 +57,10 @@ export interface MachineFaultControl {
   checkRule?(effect: Partial<MachineRule>): Promise<string | undefined>;
   /** Replaces `NodeHandle.kill` in a power loss. It also discards what was not synced to the node's disks. */
   cutPower?(): Promise<UnsyncedBytes>;
+  /** Returns why `corrupt` would fail for this glob, without disturbing the node. */
+  findCorruptionObstacle?(files: string | undefined): Promise<CorruptionObstacle | undefined>;
+  /** Replaces `NodeHandle.kill` in a `corrupt` fault. The node is killed even if no file can be damaged. */
+  corrupt?(request: CorruptionRequest): Promise<DamagedFile | CorruptionObstacle>;
   /** Fills the space that programs have freed on the node's disks since the rule made them full. */
   refillDisks?(): Promise<void>;
   /** Whether a disk still fails although the rule no longer says so. */

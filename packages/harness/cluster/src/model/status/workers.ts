@@ -43,6 +43,7 @@ function listWorkers({ status }: View): readonly NodeStatus[] {
 /** Each condition follows the worker's name. */
 function listConditions(worker: NodeStatus, view: View): readonly string[] {
   if (worker.faults.includes('power-loss')) return ['lost power'];
+  if (worker.faults.includes('corrupt')) return ['was killed by a corrupt fault'];
   if (worker.state !== 'running') return [`is ${worker.state}`];
   const names = listWorkers(view).map(({ name }) => name);
   const isCutOff = isWorkerCutOff(worker, view.status);

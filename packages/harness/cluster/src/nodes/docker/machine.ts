@@ -3,6 +3,9 @@
 import type Docker from 'dockerode';
 import { observed } from '@corral/kit/internal';
 import type {
+  CorruptionObstacle,
+  CorruptionRequest,
+  DamagedFile,
   DiskCoverage,
   MachineRule,
   PowerLossResult,
@@ -29,10 +32,17 @@ import { isStoreOnDisk } from '../../model/store-settings/store-disk.js';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 
 export type ContainerMachineOptions = MachineOptions & {
-  readonly disks: Pick<NodeDisks, 'paths' | 'apply' | 'refill' | 'canLimit' | 'needsReboot'>;
+  readonly disks: Pick<
+    NodeDisks,
+    'paths' | 'apply' | 'refill' | 'canLimit' | 'needsReboot' | 'findCorruptionObstacle'
+  >;
   readonly getNode: () => NodePlan;
   /** Returns undefined if no disk was mounted. */
   readonly cutPower: () => Promise<UnsyncedBytes | undefined>;
+  /** Returns undefined if the node was already down. */
+  readonly corrupt: (
+    request: CorruptionRequest,
+  ) => Promise<DamagedFile | CorruptionObstacle | undefined>;
   readonly getContainer: () => Docker.Container;
   /** Returns undefined if the node has no container. */
   readonly inspect: () => Promise<Docker.ContainerInspectInfo | undefined>;
@@ -95,6 +105,14 @@ export class ContainerMachine extends Machine {
   async cutPower(): Promise<UnsyncedBytes> {
     const { cutPower, disks } = this.#options;
     return (await cutPower()) ?? new Map(disks.paths.map((path) => [path, observed(0)]));
+  }
+
+  findCorruptionObstacle(files: string | undefined): Promise<CorruptionObstacle | undefined> {
+    return this.#options.disks.findCorruptionObstacle(files);
+  }
+
+  async corrupt(request: CorruptionRequest): Promise<DamagedFile | CorruptionObstacle> {
+    return (await this.#options.corrupt(request)) ?? 'not-mounted';
   }
 
   refillDisks(): Promise<void> {

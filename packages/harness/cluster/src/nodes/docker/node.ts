@@ -148,6 +148,7 @@ export class DockerNode implements NodeHandle {
       disks: this.#disks,
       getNode: () => this.plan,
       cutPower: () => this.#kill((kill) => this.#disks.cutPower(kill, startNodeRemedy(this))),
+      corrupt: (request) => this.#kill((kill) => this.#disks.corrupt(request, kill)),
       prepareStart: () => this.#prepareStart(true, () => undefined),
       run: (script) => this.run(script),
     });

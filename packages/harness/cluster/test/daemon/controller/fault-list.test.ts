@@ -256,7 +256,13 @@ function observeEffects({ runtime, node }: FaultFixture): readonly string[] {
 }
 
 function predictEffects(specs: readonly Fault[]): readonly string[] {
-  const states = { kill: 'killed', 'power-loss': 'killed', pause: 'paused', stop: 'stopped' };
+  const states = {
+    kill: 'killed',
+    'power-loss': 'killed',
+    corrupt: 'killed',
+    pause: 'paused',
+    stop: 'stopped',
+  };
   const effects = specs.flatMap((spec): readonly string[] => {
     if (spec.kind === 'discovery') return ['discovery'];
     if (spec.kind === 'no-leader')

@@ -5,10 +5,12 @@ import { RecordingLog } from '@corral/kit/testing';
 import type { Fault } from '@corral/check';
 import { describe, expect, it, vi } from 'vitest';
 import { Controller } from '../../../src/daemon/controller/controller.js';
+import { formatEventTitle } from '../../../src/model/events/describe-event.js';
 import { describeHealing } from '../../../src/model/events/describe-fault.js';
 import type { ClusterEventData } from '../../../src/model/events/events.js';
 import type { RealEtcd } from '../../../src/model/plan/cluster-plan.js';
 import { healthyMachineRule } from '../../../src/model/runtime/machine-faults.js';
+import type { MachineFaultControl } from '../../../src/model/runtime/machine-faults.js';
 import { reportDisks } from '../../../src/model/status/disks.js';
 import { explainMissing } from '../../../src/model/status/missing-nodes.js';
 import { MemoryRuntime } from '../../support/memory-runtime.js';
@@ -360,4 +362,81 @@ it('does not wait for a node to become ready while its disk is stalled', async (
   await controller.lifecycle.act('n1', 'start');
 
   expect(node('n1').state).toBe('running');
+});
+
+describe('a corrupt fault', () => {
+  const spec = { kind: 'corrupt', node: 'n1,n2', files: '/data/*' } as const;
+
+  /** The offset of the damage is the node's seed. `overrides` apply to n2. */
+  async function createDiskFixture(overrides: Partial<MachineFaultControl> = {}) {
+    const fixture = await createFixture();
+    for (const node of ['n1', 'n2'].map(fixture.node))
+      Object.assign(node.machine, {
+        getDiskCoverage: () => Promise.resolve({ disks: ['/data'], store: 'simulated' }),
+        corrupt: ({ seed }) => node.kill().then(() => ({ path: '/data/log', offset: seed })),
+      } satisfies Partial<MachineFaultControl>);
+    Object.assign(fixture.node('n2').machine, overrides);
+    return fixture;
+  }
+
+  it('reports its damage, and keeps the nodes down until it is healed', async () => {
+    const { controller, inject, events, states, node } = await createDiskFixture();
+
+    const { damage } = await inject({ ...spec, node: 'n1', seed: 0 });
+
+    expect(controller.faults.list()).toMatchObject([{ damage: [{ node: 'n1', mode: 'flip' }] }]);
+    expect(events.map((event) => formatEventTitle({ ...event, id: 1, at: 0 }))).toEqual([
+      `A corrupt fault killed n1, seed 0 · flipped a bit in n1:/data/log at offset ${damage?.[0]?.offset}`,
+    ]);
+    expect(node('n1').machine.seeds, 'simulated power losses').toEqual([]);
+    expect(states()).toBe('killed running running');
+    await controller.heal({});
+    expect(states()).toBe('running running running');
+  });
+
+  it('reports a seed that repeats the damage, which differs between the nodes', async () => {
+    const { controller, inject } = await createDiskFixture();
+    const first = await inject(spec);
+    await controller.heal({});
+
+    expect((await inject(first.spec)).damage).toEqual(first.damage);
+    expect(new Set(first.damage?.map(({ offset }) => offset)).size).toBe(2);
+  });
+
+  it.for([
+    ['no-match', 'n2 has no non-empty regular file in /data that matches /data/*'],
+    ['not-mounted', 'the disks of n2 are not mounted'],
+    ['failed-disk', 'a disk fault has shut down the disks of n2'],
+    ['old-image', 'n2 runs the image of an older release'],
+  ] as const)('touches no node if one has the obstacle %s', async ([obstacle, message]) => {
+    const { inject, events, states } = await createDiskFixture({
+      findCorruptionObstacle: () => Promise.resolve(obstacle),
+    });
+
+    const injection = inject(spec);
+
+    await expect(injection).rejects.toThrow(message);
+    await expect(injection).rejects.toMatchObject({ code: 'E_FAULT_UNAVAILABLE' });
+    expect([states(), events]).toEqual(['running running running', []]);
+  });
+
+  it('starts all nodes again if it fails on one, and names the damage that remains', async () => {
+    const { controller, inject, states } = await createDiskFixture({
+      corrupt: () => Promise.reject(new Error('cannot open')),
+    });
+
+    await expect(inject(spec)).rejects.toThrow(
+      /already flipped a bit in n1:.*\ncannot corrupt a file of n2: cannot open/,
+    );
+    expect([states(), controller.faults.list()]).toEqual(['running running running', []]);
+  });
+
+  it('tells how to give a process node a disk', async () => {
+    const { inject } = await createFixture();
+
+    await expect(inject({ ...spec, node: 'n1' })).rejects.toMatchObject({
+      code: 'E_FAULT_UNAVAILABLE',
+      remedies: ['create the cluster with --runtime docker --disk n1=PATH'],
+    });
+  });
 });

@@ -26,6 +26,7 @@ const allNames = ['n1', 'n2', 'n3', 'w1', 'w2'];
 const states: Readonly<Record<string, NodeStatus['state']>> = {
   kill: 'killed',
   'power-loss': 'killed',
+  corrupt: 'killed',
   stop: 'stopped',
   pause: 'paused',
 };
@@ -88,6 +89,7 @@ it.for<[readonly Fault[], string]>([
   [[kill('w1,w2')], 'workers w1 w2 are killed'],
   [[{ kind: 'stop', node: 'w2' }], 'worker w2 is stopped'],
   [[{ kind: 'pause', node: 'w1' }, kill('w2')], 'worker w1 is paused · worker w2 is killed'],
+  [[{ kind: 'corrupt', node: 'w1' }], 'worker w1 was killed by a corrupt fault'],
   [[{ kind: 'power-loss', node: 'w1' }], 'worker w1 lost power'],
   [[{ kind: 'disk', node: 'w1,w2', full: true }], 'workers w1 w2 have a disk fault'],
   [

@@ -3,7 +3,7 @@
 import type { NodeAction, NodeStatus } from '@corral/cluster';
 import { formatFaultLabel } from '@corral/cluster/words';
 import { clientEndpoint, nodeFaultKinds, getAffectedNodes } from '@corral/check/faults';
-import { describeUnsyncedData, formatMiss } from '@corral/check/internal/faults';
+import { describeDataReport, formatMiss } from '@corral/check/internal/faults';
 import { select, selection } from '../diagram/selection.js';
 import { Button, CopyableCommand, ErrorMessage } from '../common/components.js';
 import { now, clusterState } from '../common/state.js';
@@ -207,7 +207,9 @@ function FaultList() {
               Heal
             </Button>
             {reach !== undefined && <p class="aside">Reached {reach.reached.join('; ')}</p>}
-            {report.losses !== undefined && <p class="aside">{describeUnsyncedData(report)}</p>}
+            {(report.losses ?? report.damage) !== undefined && (
+              <p class="aside">{describeDataReport(report)}</p>
+            )}
             {reach?.missed.map((miss) => (
               <p key={miss.message} class="missed">
                 Warning: {formatMiss(miss)}

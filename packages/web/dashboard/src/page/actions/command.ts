@@ -2,7 +2,12 @@
 import { nameFlag } from '@corral/cluster/status';
 import { shellQuote } from '@corral/kit/page';
 import { getPartitionSides, clusterFaults } from '@corral/check/faults';
-import { getParameterValues, listParameters, parameterTypes } from '@corral/check/internal/faults';
+import {
+  getParameterValues,
+  isTextType,
+  listParameters,
+  parameterTypes,
+} from '@corral/check/internal/faults';
 import type { NodeFault } from '@corral/check/internal/faults';
 import type { Fault, LinkFault } from '@corral/check/faults';
 import type { UserAction } from './user-action.js';
@@ -54,10 +59,12 @@ function faultParameterFlags(spec: NodeFault | LinkFault): readonly string[] {
   const flags = listParameters(spec.kind).flatMap(([name, { flag, value: type }]) => {
     const value = values[name];
     if (value === undefined || value === false) return [];
+    if (isTextType(type)) return [{ value, args: [`--${flag}`, String(value)] }];
     const text = type === 'switch' ? [] : [parameterTypes[type].format(Number(value))];
     return [{ value, args: [`--${flag}`, ...text] }];
   });
-  const nonZero = flags.filter(({ value }) => value !== 0);
+  // An omitted flag means 0, except that an omitted seed is random.
+  const nonZero = flags.filter(({ value, args }) => value !== 0 || args[0] === '--seed');
   // The command requires at least one parameter flag, so keep the first one if all are zero.
   return (nonZero.length === 0 ? flags.slice(0, 1) : nonZero).flatMap(({ args }) => args);
 }

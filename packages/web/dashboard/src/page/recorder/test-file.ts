@@ -187,7 +187,7 @@ function generateFaultCall(
   const values = 'node' in spec || 'links' in spec ? getParameterValues(spec) : {};
   for (const [name, value] of Object.entries(values))
     fields.push(
-      `${name}: ${typeof value === 'number' ? formatNumberLiteral(value) : String(value)}`,
+      `${name}: ${typeof value === 'number' ? formatNumberLiteral(value) : JSON.stringify(value)}`,
     );
   return `cluster.inject(${formatArgs(`{ ${fields.join(', ')} }`, forMs)})`;
 }

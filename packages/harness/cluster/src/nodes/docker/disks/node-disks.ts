@@ -4,7 +4,12 @@ import type { Engine } from '@corral/images/engine';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Remedy } from '@corral/kit';
 import { notObserved, observed } from '@corral/kit/internal';
-import type { UnsyncedBytes } from '../../../model/runtime/machine-faults.js';
+import type {
+  CorruptionObstacle,
+  CorruptionRequest,
+  DamagedFile,
+  UnsyncedBytes,
+} from '../../../model/runtime/machine-faults.js';
 import { readSingleFile } from '../archive/tar.js';
 import { machineDir } from '../container/container-factory.js';
 import { liftDiskLimit, runDiskTool } from '../engine/disk-tool.js';
@@ -23,6 +28,7 @@ export type NodeDisksOptions = {
 };
 
 const exitTimeoutMs = 2_000;
+const allFiles = '/**';
 const outdatedImageReason =
   'the image of an older release cannot count it; update the node with "corral upgrade"';
 
@@ -87,12 +93,42 @@ export class NodeDisks {
     return this.#enqueue(async () => {
       if ((await this.#readBoot()) === undefined) return killOnly();
       try {
-        // systemd must not restart the programs, and only a signal from outside can stop PID 1.
-        await this.#options.getContainer().kill({ signal: 'SIGSTOP' });
+        await this.#stopInit();
         return parseUnsyncedBytes(await this.#run('power-off'), this.paths);
       } catch (cause) {
         const message = `the node was killed, but its disks kept their unsynced data: ${errorMessage(cause)}`;
         throw new ClusterError('E_FAILED', message, { cause, remedies: [startRemedy] });
+      } finally {
+        await kill();
+      }
+    });
+  }
+
+  findCorruptionObstacle(files = allFiles): Promise<CorruptionObstacle | undefined> {
+    return this.#enqueue(async () => {
+      try {
+        const output = await this.#run('match', [files]);
+        return output === 'match' ? undefined : parseObstacle(output);
+      } catch (error) {
+        if (errorMessage(error).startsWith('usage: disks')) return 'old-image';
+        throw error;
+      }
+    });
+  }
+
+  /** Damages a file after the node's programs have died, and before `kill` unmounts the disks. */
+  corrupt(
+    { files = allFiles, mode, seed }: CorruptionRequest,
+    kill: () => Promise<void>,
+  ): Promise<DamagedFile | CorruptionObstacle> {
+    return this.#enqueue(async () => {
+      try {
+        if ((await this.#readBoot()) === undefined) return 'not-mounted';
+        await this.#stopInit();
+        const output = await this.#run('corrupt', [files, mode, String(seed)]);
+        const [, offset, hexPath] = /^(\d+) ([\da-f]+)$/.exec(output) ?? [];
+        if (hexPath === undefined) return parseObstacle(output);
+        return { path: Buffer.from(hexPath, 'hex').toString(), offset: Number(offset) };
       } finally {
         await kill();
       }
@@ -122,18 +158,24 @@ export class NodeDisks {
     return (await archive.then(readSingleFile, () => '')).trim().split('\n');
   }
 
+  /** systemd must not restart the programs that the tool kills, and only a signal from outside can stop PID 1. */
+  async #stopInit(): Promise<void> {
+    await this.#options.getContainer().kill({ signal: 'SIGSTOP' });
+  }
+
   /** Succeeds if the node goes down in the meantime, because its next boot reads the rule. */
-  async #run(command: DiskCommand): Promise<string> {
+  async #run(command: DiskCommand, operands: readonly string[] = []): Promise<string> {
     const { engine, key, clock, inspect, getContainer } = this.#options;
     const info = await inspect();
     if (info === undefined) return '';
     try {
-      return await runDiskTool(engine, key, info, command);
+      return await runDiskTool(engine, key, info, command, operands);
     } catch (error) {
       // The node may have been killed from outside, and Docker can report an exit late.
       if (this.#mayBeLimited) await this.#lift();
       await waitAtMost(clock, exitTimeoutMs, (abortSignal) => getContainer().wait({ abortSignal }));
-      if (command === 'power-off' || (await this.#readBoot()) === info.State.StartedAt) throw error;
+      const changesData = command === 'power-off' || command === 'corrupt';
+      if (changesData || (await this.#readBoot()) === info.State.StartedAt) throw error;
       return '';
     }
   }
@@ -154,6 +196,13 @@ export class NodeDisks {
     this.#lastChange = result.catch(() => undefined);
     return result;
   }
+}
+
+/** The output is empty if the node is down. */
+function parseObstacle(output: string): CorruptionObstacle {
+  if (output === '' || output === 'not-mounted') return 'not-mounted';
+  if (output === 'failed-disk' || output === 'no-match') return output;
+  throw new Error(`unexpected output of the disk tool: ${output}`);
 }
 
 /** Parses the output of `disks power-off`, which is empty in the images of older releases. */

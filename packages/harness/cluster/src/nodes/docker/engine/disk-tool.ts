@@ -13,7 +13,7 @@ export const diskFilesDir = '/usr/lib/corral/disk-files';
 /** Loop devices and /dev/loop-control. A device's number is not known until it is attached. */
 export const loopDeviceRules = ['b 7:* rwm', 'c 10:237 rwm'];
 
-export type DiskCommand = 'apply' | 'lift' | 'power-off';
+export type DiskCommand = 'apply' | 'lift' | 'power-off' | 'match' | 'corrupt';
 
 const timeoutMs = 45_000;
 
@@ -23,11 +23,12 @@ export async function runDiskTool(
   key: ClusterKey,
   node: Docker.ContainerInspectInfo,
   command: DiskCommand,
+  operands: readonly string[] = [],
 ): Promise<string> {
   if (!node.State.Running || node.State.Restarting) return '';
-  const args = ['/usr/lib/corral/disks', command];
+  const args = ['/usr/lib/corral/disks', command, ...operands];
   // The other commands may find PID 1 stopped, which `leaf` would wait for.
-  const wrapper = command === 'apply' ? ['/usr/lib/corral/leaf'] : [];
+  const wrapper = command === 'apply' || command === 'match' ? ['/usr/lib/corral/leaf'] : [];
   const signal = AbortSignal.timeout(timeoutMs);
   const { code, stdout, stderr } = node.State.Paused
     ? await runInSidecar(

@@ -37,7 +37,7 @@ function createFixture({
     wait: () => Promise.resolve((info.State.Running = !exits)),
     getArchive: async () => Readable.from([await createTar([{ path: '/status', text: status }])]),
     exec({ Cmd: args }: { Cmd: readonly string[] }) {
-      steps.push(args.at(-1) ?? '');
+      steps.push(args.slice(args.indexOf('/usr/lib/corral/disks') + 1).join(' '));
       return Promise.resolve({
         start: () => Promise.resolve(Readable.from([output])),
         inspect: () => Promise.resolve({ ExitCode: exitCode }),
@@ -63,12 +63,43 @@ function createFixture({
     plan: {},
     node: { name: 'w1' },
     cutPower: () => disks.cutPower(kill, 'corral node start w1'),
+    corrupt: (request) => disks.corrupt(request, kill),
     getNode: () => expect.unreachable(),
     prepareStart: () => expect.unreachable(),
     run: () => expect.unreachable(),
   });
   return { machine, disks, steps, kill, node, state: info.State };
 }
+
+describe('a corruption', () => {
+  const request = { files: undefined, mode: 'flip', seed: 7 } as const;
+
+  it('damages the file while systemd is stopped, and before the kill', async () => {
+    const path = '/my disk/é\n';
+    const { machine, steps } = createFixture({
+      output: `0 ${Buffer.from(path).toString('hex')}\n`,
+    });
+
+    expect(await machine.corrupt(request)).toEqual({ path, offset: 0 });
+    expect(steps).toEqual(['SIGSTOP', 'corrupt /** flip 7', 'SIGKILL']);
+  });
+
+  it('kills the node even if the tool fails', async () => {
+    const { machine, steps } = createFixture({ output: 'cannot open', exitCode: 1, exits: true });
+
+    await expect(machine.corrupt(request)).rejects.toThrow('cannot open');
+    expect(steps.at(-1)).toBe('SIGKILL');
+  });
+
+  it.for<readonly [Setup, string | undefined]>([
+    [{ output: 'match\n' }, undefined],
+    [{ output: 'no-match\n' }, 'no-match'],
+    [{ isRunning: false }, 'not-mounted'],
+    [{ output: 'usage: disks mount|apply|lift|power-off\n', exitCode: 1 }, 'old-image'],
+  ])('with %j has the obstacle %s', async ([setup, obstacle]) => {
+    expect(await createFixture(setup).machine.findCorruptionObstacle('/a')).toBe(obstacle);
+  });
+});
 
 describe('a power loss', () => {
   it('drops the data before the kill, and returns the amount or the reason for each disk', async () => {
