@@ -1,0 +1,24 @@
+#cloud-config
+# Runs a NATS server in a container, with its data on the node's disk.
+coreos:
+  etcd2:
+    proxy: on
+    discovery: https://discovery.etcd.io/5b0e7c94d1a3428f9c6d2e8a7f41b063
+    listen-client-urls: http://0.0.0.0:2379
+  units:
+    - name: etcd2.service
+      command: start
+    - name: nats.service
+      command: start
+      content: |
+        [Unit]
+        Requires=docker.service
+        After=docker.service
+
+        [Service]
+        ExecStartPre=-/usr/bin/docker rm --force nats
+        ExecStart=/usr/bin/docker run --name nats --network host \
+          --volume /srv/nats:/data --volume /opt/nats/nats.conf:/nats.conf:ro \
+          corral-example/nats:2 --config /nats.conf --name %H
+        ExecStop=/usr/bin/docker stop nats
+        Restart=always
