@@ -8,13 +8,13 @@ import type {
 } from './fault-kinds/descriptor.js';
 import type { FaultParameter, ParameterValues } from './fault-kinds/parameters.js';
 import { faultDescriptors } from './fault-kinds/registry.js';
-import { describeDamage } from './file-damage.js';
-import type { FileDamage } from './file-damage.js';
+import { describeDamage } from './fault-kinds/file-damage.js';
+import type { FileDamage } from './fault-kinds/file-damage.js';
 import { describeUnsyncedData } from './power-loss-report.js';
 import type { PowerLossReport } from './power-loss-report.js';
 
 export { describeDamage };
-export type { DamageMode, FileDamage } from './file-damage.js';
+export type { DamageMode, FileDamage } from './fault-kinds/file-damage.js';
 export type { UnsyncedData } from './power-loss-report.js';
 
 export {

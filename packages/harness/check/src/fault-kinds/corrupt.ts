@@ -1,6 +1,6 @@
 // A crash of a node that also damages one file on its disks from `--disk`.
-import { damageModes } from '../file-damage.js';
-import type { DamageMode } from '../file-damage.js';
+import { damageModes } from './file-damage.js';
+import type { DamageMode } from './file-damage.js';
 import type { NodeFaultDescriptor } from './descriptor.js';
 
 type Corrupt = {
