@@ -26,7 +26,10 @@ class PausableClock extends ManualClock {
   }
 }
 
-type StartedFence = Record<'stopTimesMs' | 'probeTimesMs' | 'refreshTimesMs', readonly number[]> & {
+type StartedFence = Record<
+  'stopTimesMs' | 'probeTimesMs' | 'refreshTimesMs' | 'saveTimesMs',
+  readonly number[]
+> & {
   readonly fence: Fence;
 };
 
@@ -40,6 +43,7 @@ function startFence(
   const stopTimesMs: number[] = [];
   const probeTimesMs: number[] = [];
   const refreshTimesMs: number[] = [];
+  const saveTimesMs: number[] = [];
   const fence = new Fence({
     clock,
     ttlMs,
@@ -54,11 +58,11 @@ function startFence(
       close: () => undefined,
     },
     peers: { hasPeers, confirmOutage },
-    storage: { ageMs: () => savedAgeMs, keep: () => undefined },
+    storage: { ageMs: () => savedAgeMs, keep: () => void saveTimesMs.push(clock.now()) },
     onFence: () => Promise.resolve(void stopTimesMs.push(clock.now())),
   });
   onTestFinished(() => fence.close());
-  return { fence, stopTimesMs, probeTimesMs, refreshTimesMs };
+  return { fence, stopTimesMs, probeTimesMs, refreshTimesMs, saveTimesMs };
 }
 
 describe('Fence', () => {
@@ -92,6 +96,21 @@ describe('Fence', () => {
     await clock.advance(1.5 * ttlMs);
 
     expect(stopTimesMs).toEqual([stopMs]);
+  });
+
+  it('does not overwrite the saved countdown when a poll is won after it has closed', async () => {
+    const clock = new ManualClock();
+    const results = [clock.sleep(6_000).then(() => 2_000)];
+    const { fence, saveTimesMs } = startFence(clock, 0, true, () =>
+      Promise.resolve(results.shift()),
+    );
+    await clock.advance(5_000);
+
+    await fence.close();
+    await clock.advance(ttlMs);
+
+    expect(results).toEqual([]);
+    expect(saveTimesMs).toEqual([]);
   });
 
   it('polls again while earlier polls are open, until the deadline', async () => {

@@ -16,6 +16,8 @@ class Machines {
   unreachable: readonly string[] = [];
   /** Requests to these machines never end. */
   hanging: readonly string[] = [];
+  /** Requests to these machines take two seconds to arrive. */
+  slow: readonly string[] = [];
   /** How the records of some machines differ from that of a current fleetd. */
   records: Readonly<Record<string, Partial<Machine>>> = {};
   readonly timeoutsMs: (number | undefined)[] = [];
@@ -93,15 +95,16 @@ class Machines {
   }
 
   readonly #transport: Transport = {
-    exchange: (endpoint, { method, timeoutMs }) => {
+    exchange: async (endpoint, { method, timeoutMs }) => {
       this.timeoutsMs.push(timeoutMs);
       const id = new URL(endpoint).hostname;
       if (this.hanging.includes(id)) return new Promise(() => undefined);
+      if (this.slow.includes(id)) await this.clock.sleep(2_000);
       if (this.unreachable.includes(id))
-        return Promise.resolve({ ok: false, failure: { kind: 'not-sent', error: new Error(id) } });
+        return { ok: false, failure: { kind: 'not-sent', error: new Error(id) } };
       const voter = this.#voters.get(id)!;
       const body = JSON.stringify(method === 'POST' ? voter.cast() : voter.read());
-      return Promise.resolve({ ok: true, answer: { status: 200, headers: {}, body } });
+      return { ok: true, answer: { status: 200, headers: {}, body } };
     },
     close: () => undefined,
   };
@@ -156,6 +159,20 @@ describe('an agent without the store', () => {
     expect(await machines.keepsUnits('m1')).toBe(false);
   });
 
+  it('measures its isolation from the newest won poll, even if an older poll ends later', async () => {
+    const machines = new Machines(2);
+    await machines.advance(ttlMs / 2, []);
+    machines.slow = ['m2'];
+    const olderPoll = machines.keepsUnits('m1');
+    await machines.advance(1_500, []);
+    machines.slow = [];
+    await machines.keepsUnits('m1');
+    await machines.advance(500, []);
+
+    expect(await olderPoll).toBe(true);
+    expect(machines.requestVote('m1')).toMatchObject({ isolatedMs: 500 });
+  });
+
   it('counts a machine that missed a brief return of the store', async () => {
     const machines = new Machines(3);
     await machines.advance(ttlMs, []);
@@ -202,6 +219,18 @@ describe('in a half-upgraded cluster', () => {
     await machines.advance(2_000, []);
 
     expect(machines.requestVote('m1')).toEqual({ ...vote, majority });
+  });
+
+  it('the last majority includes votes that arrived after the poll was won', async () => {
+    const machines = new Machines(12);
+    machines.slow = ['m2', 'm3', 'm4'];
+    await machines.advance(15_000, []);
+    await machines.keepsUnits('m1');
+    await machines.advance(2_000, []);
+
+    expect(machines.requestVote('m1')).toMatchObject({
+      majority: { voteCount: 12, isolatedMaxMs: 17_000 },
+    });
   });
 
   it.each([
