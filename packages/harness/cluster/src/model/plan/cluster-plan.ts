@@ -159,6 +159,8 @@ export type NodePlan = {
   readonly environment: Readonly<Record<string, string>>;
   /** The `--set` options of the proxy, fleet, locksmith and flannel. See component-options.ts. */
   readonly options?: Readonly<Record<string, string>> | undefined;
+  /** The `agent_ttl` that Corral chose for a large cluster. It overrides a preset's TTL, but not the user's. */
+  readonly automaticAgentTtl?: string | undefined;
   /**
    * etcd settings that Corral derives where the cloud-config omits them or refers to something that
    * does not exist. Precedence: `environment`, then these, then the cloud-config. See `planStore`.

@@ -8,6 +8,7 @@ import { outsideEtcdWarnings } from '../store-settings/outside-etcd.js';
 import { validateSettings } from '../store-settings/check-settings.js';
 import { storeVariables } from '../store-settings/store-settings.js';
 import { findForeignHosts, nodeUrls } from '../store-settings/store-urls.js';
+import { agentTtlWarnings } from './agent-ttl.js';
 import { checkCentralNodes } from './check-central-nodes.js';
 import { loopbackWarnings } from './loopback-warnings.js';
 import { centralNodes, getBootstrap, planAddedNode, withStoreOverrides } from './plan.js';
@@ -43,6 +44,7 @@ export function prepareAddedNode(
     ...[...fileWarnings, ...store.warnings, ...settingWarnings].map(({ text }) => text),
     ...outsideEtcdWarnings({ ...plan, nodes }, node),
     ...loopbackWarnings(plan, node),
+    ...agentTtlWarnings(node),
   ];
   return { node, warnings };
 }

@@ -47,11 +47,12 @@ import { validateSettings } from '../store-settings/check-settings.js';
 type SharedSettings = Pick<
   ClusterPlan,
   'runtime' | 'number' | 'subnet' | 'portBlock' | 'discoveryPort' | 'token'
->;
+> &
+  Pick<NodePlan, 'automaticAgentTtl'>;
 
 /** Has no side effects. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
 export function makePlan(
-  requestedSpec: ClusterSpec,
+  spec: ClusterSpec,
   allocation: {
     readonly number: number;
     readonly subnet?: string;
@@ -62,9 +63,9 @@ export function makePlan(
     readonly etcd?: RealEtcd | undefined;
   },
 ): { readonly plan: ClusterPlan; readonly warnings: readonly PlanWarning[] } {
-  checkSpec(requestedSpec);
-  checkCloudConfigTargets(requestedSpec);
-  const { spec, warnings: ttlWarnings } = chooseAgentTtl(requestedSpec);
+  checkSpec(spec);
+  checkCloudConfigTargets(spec);
+  const { automaticAgentTtl, warnings: ttlWarnings } = chooseAgentTtl(spec);
   const warnings = [...ttlWarnings];
   if (spec.central % 2 === 0) {
     const oddCount = spec.central - 1;
@@ -77,7 +78,7 @@ export function makePlan(
     warnings.push({
       text: `the subnet ${spec.subnet} is ignored, because process nodes use loopback addresses`,
     });
-  const shared = { ...allocation, runtime };
+  const shared = { ...allocation, runtime, automaticAgentTtl };
   const members = Array.from({ length: spec.central }, (_, i) =>
     planNode(spec, 'central', i + 1, shared),
   );
@@ -145,7 +146,11 @@ export function planAddedNode(plan: ClusterPlan, role: Role, ownFile?: CloudConf
     set: requestedSettings({ ...plan, nodes: centralNodes(plan.nodes).slice(0, 1) }),
     ignoreUnknown: true,
   };
-  const node = withInheritedDefaults(plan, nameAddedNode(planNode(spec, role, index, plan), plan));
+  const shared = { ...plan, automaticAgentTtl: plan.nodes[0]?.automaticAgentTtl };
+  const node = withInheritedDefaults(
+    plan,
+    nameAddedNode(planNode(spec, role, index, shared), plan),
+  );
   return withStoreOverrides(
     node,
     getBootstrap(plan),
@@ -227,6 +232,7 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
     ...bare,
     cloudConfig,
     environment,
+    ...(shared.automaticAgentTtl !== undefined && { automaticAgentTtl: shared.automaticAgentTtl }),
     ...(publicProxy && { openDoor: publicProxy }),
   };
   const node = ownFile === undefined ? baseNode : asOwnCloudConfig(baseNode);

@@ -1,6 +1,7 @@
 // Applies a changed cloud-config at a node's next start, keeping its etcd data. If the new file
 // cannot be used, that is reported and the last valid version stays in effect.
 import { ClusterError } from '@corral/kit';
+import { agentTtlWarnings } from './agent-ttl.js';
 import { checkCentralNodes } from './check-central-nodes.js';
 import {
   asOwnCloudConfig,
@@ -97,6 +98,7 @@ export function withCloudConfig(
       ...[...warnings, ...configured.warnings].map(({ text }) => text),
       ...outsideEtcdWarnings(plan, configured.node),
       ...loopbackWarnings(plan, changed),
+      ...agentTtlWarnings(changed),
       ...Object.keys(preserved).map(
         (name) =>
           `${locateSetting(withHostname, name)} a member that already has data keeps its ${name}`,

@@ -3,6 +3,7 @@
 import { quoteUnitFileWord } from '@corral/kit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import type { ServiceProgram } from '../plan/validators.js';
+import { effectiveOptions } from './agent-ttl-setting.js';
 
 export type Setting = readonly [name: string, value: string];
 
@@ -97,9 +98,10 @@ export function mergeOptions(
 }
 
 /** A node that once had options gets every drop-in, so that a removed option is overwritten. */
-export function listOptionDropIns({
-  options,
-}: NodePlan): readonly { readonly path: string; readonly text: string }[] {
+export function listOptionDropIns(
+  node: NodePlan,
+): readonly { readonly path: string; readonly text: string }[] {
+  const options = effectiveOptions(node);
   if (options === undefined) return [];
   return [...services].flatMap(([component, { unit }]) => {
     if (unit === undefined) return [];
