@@ -23,6 +23,8 @@ export class FleetWorkload {
   readonly #user: FleetUser;
   readonly #nemesis: Nemesis;
   readonly #options: FleetOptions;
+  /** The machine on which each unit last started. */
+  readonly #lastHosts = new Map<string, string>();
   /** Whether any fleet fault other than a store outage has been injected. */
   #hasMachineFault = false;
   #lossCount = 0;
@@ -52,7 +54,7 @@ export class FleetWorkload {
 
   start(): void {
     for (const machine of this.#machines) machine.boot();
-    const { machines, ttlMs, faults: kinds, outage } = this.#options;
+    const { machines, ttlMs, faults: kinds, outage, cutOffAtMs } = this.#options;
     this.#user.start(outage === undefined ? initialUnitCount : machines);
     if (outage !== undefined)
       scheduleOutage(this.#nemesis, {
@@ -61,6 +63,7 @@ export class FleetWorkload {
         kind: outage,
         ttlMs,
       });
+    if (cutOffAtMs !== undefined) this.#nemesis.schedule(cutOffAtMs, () => this.#cutOffUnitHosts());
     startFleetFaults(this.#nemesis, {
       sim: this.#sim,
       machines: this.#machines,
@@ -92,6 +95,18 @@ export class FleetWorkload {
     return undefined;
   }
 
+  /** Cuts off at most a quarter of the machines, so that they lose the vote and their units must move. */
+  #cutOffUnitHosts(): void {
+    const unitHosts = this.#machines.filter(({ running }) =>
+      [...running].some((unit) => !this.#user.globalUnits.has(unit)),
+    );
+    for (const { host } of unitHosts.slice(0, Math.floor(this.#machines.length / 4))) {
+      this.#sim.log(`${host}: machine cut off until the faults end`);
+      this.#hasMachineFault = true;
+      for (const member of this.#sim.machines) this.#sim.network.cut(host, member.host);
+    }
+  }
+
   #expectedHostCount({ targetState, isGlobal, zone }: DesiredUnit): number {
     if (targetState !== 'launched') return 0;
     const eligible = this.#machines.filter(
@@ -118,6 +133,8 @@ export class FleetWorkload {
     verdicts.count('unit started');
     const otherHosts = this.#findHosts(unit).filter((other) => other !== host);
     const isGlobal = this.#user.globalUnits.has(unit);
+    if (!isGlobal && (this.#lastHosts.get(unit) ?? host) !== host) verdicts.count('unit moved');
+    this.#lastHosts.set(unit, host);
     verdicts.expect(
       otherHosts.length === 0 || isGlobal,
       'a unit runs on one machine',

@@ -66,6 +66,8 @@ export type FleetOptions = {
   readonly faults?: readonly FleetFaultKind[];
   /** Adds one long loss of the store's quorum, and launches a unit for each machine before it. */
   readonly outage?: FleetOutageKind;
+  /** From this time until the faults end, some machines that run units cannot reach the store. */
+  readonly cutOffAtMs?: number;
 };
 
 export type SimOptions = {

@@ -10,7 +10,6 @@ const noStoreFaults = { everyMs: {}, clients: 0, faultyMs: 40_000 };
 it.each([
   [4, 6_000],
   [12, 10_000],
-  [50, 30_000],
 ])(
   'restores all units of %i machines after faults, and never runs one twice',
   async (machines, ttlMs) => {
@@ -23,6 +22,19 @@ it.each([
     expect(counts.get('unit started')).toBeGreaterThan(6);
   },
 );
+
+it('moves units among 50 machines during faults, and never runs one twice', async () => {
+  // Random faults rarely hit one of the few machines with units for a whole TTL, so the run adds such a fault.
+  const { failure, counts } = await runSeed(8, {
+    change: profile('fleet', {
+      faultyMs: 55_000,
+      fleet: { ...fleet, machines: 50, ttlMs: 30_000, cutOffAtMs: 10_000 },
+    }),
+  });
+
+  expect(failure).toBeUndefined();
+  expect(counts.get('unit moved')).toBeGreaterThan(0);
+});
 
 it('produces the same run twice from one seed', async () => {
   const change = profile('fleet', { faultyMs: 5_000, fleet });
