@@ -3,7 +3,7 @@ export { RecordingClient } from './workload/recording-client.js';
 export type { NodeClient, RecordingClientOptions } from './workload/recording-client.js';
 export type { MemberRoles } from './cluster-waiter.js';
 export { IdSequence } from './workload/id-sequence.js';
-export type { SetWorkloadOptions } from './workload/set-service.js';
+export type { SetWorkloadOptions } from './workload/service-options.js';
 export { SetWorkload } from './workload/set-workload.js';
 export type { WaitOptions } from './cluster-waiter.js';
 export {

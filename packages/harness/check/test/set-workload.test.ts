@@ -8,7 +8,7 @@ import { evaluateHistory } from '../src/check/verdict.js';
 import { locateTestResults } from '../src/check/test-location.js';
 import { expect } from '../src/check/vitest.js';
 import { IdSequence } from '../src/workload/id-sequence.js';
-import type { SetWorkloadOptions } from '../src/workload/set-service.js';
+import type { SetWorkloadOptions } from '../src/workload/service-options.js';
 import { SetWorkload } from '../src/workload/set-workload.js';
 import { removeResultsAfterAll } from './support/test-results.js';
 

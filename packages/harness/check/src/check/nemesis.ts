@@ -8,25 +8,27 @@ import { generateRandomFaults, planInitialFaults, holdMsMin } from './fault-sche
 import type { PlannedFault } from './fault-schedule.js';
 import { isCentral } from '../cluster-view.js';
 
-export type NemesisPlan = {
+type TimedFault = Pick<PlannedFault, 'restMs' | 'holdMs'>;
+
+export type NemesisPlan<Fault extends TimedFault = PlannedFault> = {
   /** Run before the initial faults. Each heals its own faults, and describes what happened. */
   readonly steps?: readonly {
     readonly name: string;
     readonly run: (violated: AbortSignal) => Promise<string>;
   }[];
   /** The initial faults. Each is held for its full duration, however slow the host is. */
-  readonly first: readonly PlannedFault[];
+  readonly first: readonly Fault[];
   /** An endless sequence of further faults. If absent, no more faults are injected. */
-  readonly later?: Iterable<PlannedFault>;
+  readonly later?: Iterable<Fault>;
   /** Returns the name under which a fault is counted and displayed. */
-  readonly nameOf: (fault: PlannedFault) => string;
+  readonly nameOf: (fault: Fault) => string;
   /**
    * Injects the fault, heals it, waits for recovery, and describes what happened. `context.end` is
    * the check's deadline. `context.hold` sleeps, but ends early if the check is aborted.
    * `context.violated` aborts once the verdict is FAIL, so that recovery need not be awaited.
    */
   readonly strike: (
-    fault: PlannedFault,
+    fault: Fault,
     context: {
       readonly end: number;
       readonly hold: (ms: number) => Promise<void>;
@@ -38,16 +40,16 @@ export type NemesisPlan = {
 /** Faults heal by themselves this long after their planned end, in case this process dies first. */
 const autoHealMarginMs = 20_000;
 
-export class Nemesis {
+export class Nemesis<Fault extends TimedFault = PlannedFault> {
   /** How often each fault has been injected, by name. */
   readonly counts: Record<string, number> = {};
-  readonly #plan: NemesisPlan;
+  readonly #plan: NemesisPlan<Fault>;
   readonly #options: Pick<CheckOptions, 'onProgress' | 'signal'>;
   readonly #violated: AbortSignal;
 
   /** `options.signal` ends the faults after the current one. `violated` also interrupts its recovery. */
   constructor(
-    plan: NemesisPlan,
+    plan: NemesisPlan<Fault>,
     { onProgress, signal }: Pick<CheckOptions, 'onProgress' | 'signal'>,
     violated: AbortSignal = new AbortController().signal,
   ) {
@@ -84,7 +86,7 @@ export class Nemesis {
     return this.#options.signal?.aborted === true;
   }
 
-  #inject(fault: PlannedFault, deadline: number): Promise<void> {
+  #inject(fault: Fault, deadline: number): Promise<void> {
     return this.#runStep(this.#plan.nameOf(fault), () =>
       this.#plan.strike(fault, {
         end: deadline,

@@ -1,229 +1,49 @@
 // Runs Jepsen's set test against the user's own service: clients add unique IDs, and a final read
-// returns the IDs that the service kept. It sends no request to etcd.
-import type { History, Operation } from '@corral/history-checker';
-import { ClusterError, PollTimeoutError, backoff, poll, systemClock } from '@corral/kit';
-import { listEventsSince } from './cluster-events.js';
+// returns the IDs that the service kept.
+import type { History } from '@corral/history-checker';
 import type { IdSequence } from './id-sequence.js';
-import type { WorkloadEnvironment } from './options.js';
-import { Recorder } from './recorder.js';
-import type { OperationCounts } from './recorder.js';
-import { callService, parseIds, requireSuccess, resolveSetOptions } from './set-service.js';
-import type { SetWorkloadOptions } from './set-service.js';
-import { announceStart } from './started-workloads.js';
+import { parseIds, requireSuccess, retryCall } from './service-calls.js';
+import { resolveSetOptions } from './service-options.js';
+import type { ResolvedClientOptions, SetWorkloadOptions } from './service-options.js';
+import { ServiceWorkload } from './service-workload.js';
+import type { ServiceEnvironment, ServiceRequest } from './service-workload.js';
 
-/** Longer than for etcd, because services commonly take 30 s to detect a failed primary. */
-const defaultWaitMs = 60_000;
-/** Keeps an `add` that does no I/O from starving the event loop and flooding the history. */
-const pauseMs = 1;
-const retryBackoff = { firstMs: 5, maxMs: 100 };
-const failuresMax = 100;
 const acknowledgedOutcome = { kind: 'ok', node: undefined, previous: undefined } as const;
-const unknownOutcome = { kind: 'unknown' } as const;
 
-type SetEnvironment = Pick<WorkloadEnvironment, 'marks' | 'catchUp' | 'cluster'> & {
-  readonly ids: IdSequence;
-};
+export class SetWorkload extends ServiceWorkload {
+  readonly #options: SetWorkloadOptions & ResolvedClientOptions;
+  readonly #ids: IdSequence;
+  #finalState: History['set'];
 
-export class SetWorkload {
-  readonly #options: Required<SetWorkloadOptions>;
-  readonly #environment: SetEnvironment;
-  readonly #recorder = new Recorder({ tracksLatest: false });
-  readonly #halted = new AbortController();
-  /** Error messages, keyed by their text without the ID. */
-  readonly #failures = new Map<string, string>();
-  /** Aborting one ends the retries of that final read. */
-  readonly #activeReads = new Set<AbortController>();
-  readonly #inFlight = new Set<Omit<Operation, 'returnedAt' | 'outcome'>>();
-  #running: Promise<unknown> | undefined;
-  #startedAt = 0;
-  #haltedAt = Infinity;
-  #finalRead: readonly string[] | undefined;
-
-  constructor(options: SetWorkloadOptions, environment: SetEnvironment) {
-    this.#options = resolveSetOptions(options);
-    this.#environment = environment;
+  constructor(options: SetWorkloadOptions, environment: ServiceEnvironment) {
+    const resolved = resolveSetOptions(options);
+    super(resolved, environment);
+    this.#options = resolved;
+    this.#ids = environment.ids;
   }
 
-  get counts(): OperationCounts {
-    return this.#recorder.counts;
+  override get history(): History {
+    return { ...super.history, set: this.#finalState ?? {} };
   }
 
-  /** The last hundred distinct errors of `add`, newest last. A frequent error does not displace a rare one. */
-  get failures(): readonly string[] {
-    return [...this.#failures.values()];
-  }
-
-  get isHalted(): boolean {
-    return this.#halted.signal.aborted;
-  }
-
-  get history(): History {
-    return {
-      operations: this.#recorder.operations,
-      marks: listEventsSince(this.#startedAt, this.#environment),
-      set: this.#finalRead === undefined ? {} : { finalRead: this.#finalRead },
-    };
-  }
-
-  /** Unlike `history`, this includes the adds in flight, as indeterminate ones. */
-  get settledHistory(): History {
-    const returnedAt = Math.min(systemClock.now(), this.#haltedAt);
-    const inFlight = [...this.#inFlight].map((request) => ({
-      ...request,
-      returnedAt,
-      outcome: unknownOutcome,
-    }));
-    return { ...this.history, operations: [...this.#recorder.operations, ...inFlight] };
-  }
-
-  /** Starts the clients, and resolves when the first write has been acknowledged. */
-  async start(withinMs?: number): Promise<void> {
-    if (this.#running !== undefined)
-      throw new ClusterError('E_USAGE', 'this workload has already been started');
-    announceStart(this, this.#environment);
-    this.#startedAt = systemClock.now();
-    const { clients } = this.#options;
-    this.#running = Promise.all(Array.from({ length: clients }, () => this.#runClient()));
-    await this.progress(1, withinMs);
-  }
-
-  /**
-   * Resolves when `count` more writes have been acknowledged. Rejects with `ClusterError` E_TIMEOUT
-   * after `withinMs` (default: 60 s), and with the reason of `signal` if that aborts.
-   */
-  async progress(count: number, withinMs = defaultWaitMs, signal?: AbortSignal): Promise<void> {
-    this.#validateWait(withinMs);
-    if (!Number.isInteger(count))
-      throw new ClusterError('E_USAGE', `progress() needs a number of writes, not ${count}`);
-    const acknowledgedBefore = this.counts.acknowledged;
-    const endOfWait = AbortSignal.any([this.#halted.signal, ...(signal ? [signal] : [])]);
-    if (await this.#recorder.progress(count, withinMs, endOfWait)) return;
-    signal?.throwIfAborted();
-    const limit = this.isHalted ? 'before the workload was halted' : `within ${withinMs} ms`;
-    throw new ClusterError(
-      this.isHalted ? 'E_USAGE' : 'E_TIMEOUT',
-      `only ${this.counts.acknowledged - acknowledgedBefore} of ${count} writes were acknowledged ` +
-        `${limit}; last error: ${this.failures.at(-1) ?? 'none'}`,
-    );
-  }
-
-  /** Stops the clients and any final read. Resolves when the last adds have ended or timed out. */
-  async halt(): Promise<void> {
-    for (const read of this.#activeReads)
-      read.abort(new ClusterError('E_USAGE', 'the workload was halted during its final read'));
-    await this.#stopClients();
-  }
-
-  /**
-   * Stops the clients, retries `read` until it succeeds, and returns the complete history. Rejects
-   * with `ClusterError` E_TIMEOUT after `withinMs` (default: 60 s), and may then be called again.
-   */
-  async stop(withinMs = defaultWaitMs, signal?: AbortSignal): Promise<History> {
-    this.#validateWait(withinMs);
-    const read = new AbortController();
-    this.#activeReads.add(read);
-    try {
-      await this.#stopClients();
-      const endOfRead = AbortSignal.any([read.signal, ...(signal ? [signal] : [])]);
-      this.#finalRead ??= this.#omitOtherWorkloads(await this.#read(withinMs, endOfRead));
-    } finally {
-      read.abort();
-      this.#activeReads.delete(read);
-      await this.#environment.catchUp?.();
-    }
-    return this.history;
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.halt();
-  }
-
-  #validateWait(withinMs: number): void {
-    if (this.#running === undefined)
-      throw new ClusterError('E_USAGE', 'this workload has not been started: call start() first');
-    if (typeof withinMs === 'number' && withinMs >= 0) return;
-    throw new ClusterError(
-      'E_USAGE',
-      `workload: the time limit must be a number of milliseconds, not ${JSON.stringify(withinMs)}`,
-    );
-  }
-
-  async #stopClients(): Promise<void> {
-    this.#haltedAt = Math.min(this.#haltedAt, systemClock.now());
-    this.#halted.abort();
-    await this.#running;
-  }
-
-  async #runClient(): Promise<void> {
-    const retryDelays = backoff(retryBackoff);
-    let client = this.#recorder.newClient();
-    while (!this.isHalted) {
-      const isAcknowledged = await this.#add(client);
-      if (isAcknowledged) retryDelays.reset();
-      else client = this.#recorder.newClient();
-      await systemClock.sleep(isAcknowledged ? pauseMs : retryDelays.next());
-    }
-  }
-
-  /** Adds a new ID, and returns whether the write was acknowledged. */
-  async #add(client: number): Promise<boolean> {
-    const { add, timeoutMs } = this.#options;
-    const id = this.#environment.ids.next();
+  protected nextRequest(): ServiceRequest {
+    const id = this.#ids.next();
     const key = String(id);
-    const action = { kind: 'create', value: key } as const;
-    const request = { client, key, action, invokedAt: systemClock.now() };
-    this.#inFlight.add(request);
-    const result = await callService(
-      async (context) => requireSuccess(await add(id, context)),
-      timeoutMs,
-    );
-    this.#inFlight.delete(request);
-    const now = systemClock.now();
-    if (result.kind === 'ok') {
-      this.#recorder.add({ ...request, returnedAt: now, outcome: acknowledgedOutcome });
-      return true;
-    }
-    // The wait counts toward a write gap, but only while the other clients were writing too.
-    const returnedAt = Math.min(now, this.#haltedAt);
-    this.#recorder.add({ ...request, returnedAt, outcome: unknownOutcome });
-    this.#recordFailure(key, result.failure);
-    return false;
-  }
-
-  #recordFailure(id: string, failure: string): void {
-    const pattern = failure.replaceAll(id, '');
-    this.#failures.delete(pattern);
-    this.#failures.set(pattern, failure);
-    const [oldest = ''] = this.#failures.keys();
-    if (this.#failures.size > failuresMax) this.#failures.delete(oldest);
-  }
-
-  async #read(withinMs: number, signal: AbortSignal): Promise<readonly string[]> {
-    let { timeoutMs } = this.#options;
-    let lastFailure = 'no response';
-    const attempt = async (): Promise<readonly string[] | undefined> => {
-      const result = await callService(this.#options.read, timeoutMs, signal);
-      if (result.kind === 'ok') return parseIds(result.value);
-      // A read on a dead connection needs a retry, but a read of many IDs needs more time.
-      if (result.kind === 'timeout') timeoutMs *= 2;
-      lastFailure = result.failure;
-      return undefined;
+    return {
+      key,
+      action: { kind: 'create', value: key },
+      send: async (context) => {
+        requireSuccess(await this.#options.add(id, context));
+        return acknowledgedOutcome;
+      },
     };
-    try {
-      const what = 'the final read';
-      return await poll(attempt, { clock: systemClock, what, timeoutMs: withinMs, signal });
-    } catch (error) {
-      if (!(error instanceof PollTimeoutError)) throw error;
-      throw new ClusterError(
-        'E_TIMEOUT',
-        `the final read did not succeed within ${withinMs} ms; last error: ${lastFailure}`,
-        { remedies: ['heal the cluster first, or pass a longer time limit to stop()'] },
-      );
-    }
   }
 
-  #omitOtherWorkloads(ids: readonly string[]): readonly string[] {
-    const addedIds = new Set(this.#recorder.operations.map(({ key }) => key));
-    return ids.filter((id) => addedIds.has(id) || !this.#environment.ids.has(id));
+  protected async readFinalState(withinMs: number, signal: AbortSignal): Promise<void> {
+    if (this.#finalState !== undefined) return;
+    const { read, timeoutMs } = this.#options;
+    const addedIds = new Set(this.history.operations.map(({ key }) => key));
+    const ids = parseIds(await retryCall(read, { timeoutMs, withinMs, signal }));
+    this.#finalState = { finalRead: ids.filter((id) => addedIds.has(id) || !this.#ids.has(id)) };
   }
 }

@@ -11,7 +11,7 @@ import { trackWorkloads } from '../../src/check/test-workloads.js';
 import { evaluateHistory } from '../../src/check/verdict.js';
 import { expect, test } from '../../src/check/vitest.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
-import type { SetWorkloadOptions } from '../../src/workload/set-service.js';
+import type { SetWorkloadOptions } from '../../src/workload/service-options.js';
 import { SetWorkload } from '../../src/workload/set-workload.js';
 import { Workload } from '../../src/workload/workload.js';
 import { FakeStore } from '../support/fake-store.js';

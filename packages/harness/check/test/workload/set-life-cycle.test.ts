@@ -4,7 +4,7 @@ import { systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { evaluateHistory } from '../../src/check/verdict.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
-import type { SetWorkloadOptions } from '../../src/workload/set-service.js';
+import type { SetWorkloadOptions } from '../../src/workload/service-options.js';
 import { SetWorkload } from '../../src/workload/set-workload.js';
 import { listEventsSince } from '../../src/workload/cluster-events.js';
 import { onWorkloadStart } from '../../src/workload/started-workloads.js';

@@ -6,7 +6,7 @@ export const harnessMutants: readonly Mutant[] = [
     name: 'workload-final-read-races-last-adds',
     rule: 'H1',
     does: 'starts the final read while adds are in flight',
-    file: 'harness/check/src/workload/set-workload.ts',
+    file: 'harness/check/src/workload/service-workload.ts',
     from: '      await this.#stopClients();\n      const endOfRead',
     to: '      void this.#stopClients();\n      const endOfRead',
     judge: 'tests',

@@ -1,11 +1,7 @@
 // Tests how the options, results and errors of a user's service are interpreted.
 import { describe, expect, it } from 'vitest';
-import {
-  callService,
-  parseIds,
-  requireSuccess,
-  resolveSetOptions,
-} from '../../src/workload/set-service.js';
+import { callService, parseIds, requireSuccess } from '../../src/workload/service-calls.js';
+import { resolveSetOptions } from '../../src/workload/service-options.js';
 
 const service = { add: () => Promise.resolve(), read: () => Promise.resolve([]) };
 const hang = (): Promise<never> => new Promise(() => undefined);

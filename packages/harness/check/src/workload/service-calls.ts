@@ -1,59 +1,40 @@
-// The boundary between a set workload and the user's code: validates its options and results,
+// The boundary between a workload and the user's code: validates its results,
 // limits the duration of its calls, and describes its errors.
 import { inspect } from 'node:util';
-import { ClusterError, errorMessage, systemClock, systemErrorCode } from '@corral/kit';
+import {
+  ClusterError,
+  PollTimeoutError,
+  errorMessage,
+  poll,
+  systemClock,
+  systemErrorCode,
+} from '@corral/kit';
 
-const clientsMax = 1_000;
 const errorLengthMax = 1_000;
 
 /** `signal` aborts when the workload stops waiting for the call. */
-type CallContext = { readonly signal: AbortSignal };
+export type CallContext = { readonly signal: AbortSignal };
 
-export type SetWorkloadOptions = {
-  /** Stores `id`. Resolving acknowledges the write. If it throws or times out, the write is indeterminate. */
-  readonly add: (id: number, context: CallContext) => Promise<unknown>;
-  /** Returns all stored IDs, including duplicates. It is retried if it throws or times out. */
-  readonly read: (context: CallContext) => Promise<Iterable<number | string | bigint>>;
-  /** The number of concurrent calls of `add`. Default: 4. */
-  readonly clients?: number;
-  /** The timeout for each `add`. Default: 3,000. */
-  readonly timeoutMs?: number;
-};
-
-export type CallResult =
-  | { readonly kind: 'ok'; readonly value: unknown }
+export type CallResult<T> =
+  | { readonly kind: 'ok'; readonly value: T }
   | { readonly kind: 'error' | 'timeout'; readonly failure: string };
 
-/** Applies the defaults. Throws `ClusterError` E_USAGE, because test runners do not type-check. */
-export function resolveSetOptions(options: SetWorkloadOptions): Required<SetWorkloadOptions> {
-  const { add, read, clients = 4, timeoutMs = 3_000, ...others } = options;
-  if (typeof add !== 'function') reject('add must be a function that stores one ID', add);
-  if (typeof read !== 'function') reject('read must be a function that returns all IDs', read);
-  if (!Number.isInteger(clients) || clients < 1 || clients > clientsMax)
-    reject(`clients must be an integer from 1 to ${clientsMax}`, clients);
-  if (!Number.isFinite(timeoutMs) || timeoutMs <= 0)
-    reject('timeoutMs must be a positive number', timeoutMs);
-  for (const name of Object.keys(others))
-    reject('with add and read, the other options are clients and timeoutMs', name);
-  return { add, read, clients, timeoutMs };
-}
-
 /** Never rejects, and ignores a result that arrives after the timeout. */
-export async function callService(
-  call: (context: CallContext) => unknown,
+export async function callService<T>(
+  call: (context: CallContext) => T | Promise<T>,
   timeoutMs: number,
   signal?: AbortSignal,
-): Promise<CallResult> {
+): Promise<CallResult<T>> {
   const abandoned = new AbortController();
   const settled = new AbortController();
   const timeout = { kind: 'timeout', failure: `no response within ${timeoutMs} ms` } as const;
   const endOfWait = signal ? AbortSignal.any([settled.signal, signal]) : settled.signal;
-  const result = await Promise.race<CallResult>([
+  const result = await Promise.race<CallResult<T>>([
     systemClock.sleep(timeoutMs, { signal: endOfWait }).then(
       () => timeout,
       () => timeout,
     ),
-    new Promise((resolve) => resolve(call({ signal: abandoned.signal }))).then(
+    new Promise<T>((resolve) => resolve(call({ signal: abandoned.signal }))).then(
       (value) => ({ kind: 'ok', value }),
       (error: unknown) => ({ kind: 'error', failure: describeError(error) }),
     ),
@@ -61,6 +42,40 @@ export async function callService(
   settled.abort();
   if (result === timeout) abandoned.abort();
   return result;
+}
+
+type RetryOptions = {
+  /** The timeout of the first attempt. It doubles whenever an attempt times out. */
+  readonly timeoutMs: number;
+  readonly withinMs: number;
+  readonly signal?: AbortSignal | undefined;
+};
+
+/** Repeats `call` until it succeeds. Rejects with `ClusterError` E_TIMEOUT after `withinMs`. */
+export async function retryCall<T>(
+  call: (context: CallContext) => Promise<T>,
+  { timeoutMs, withinMs, signal }: RetryOptions,
+): Promise<T> {
+  let lastFailure = 'no response';
+  const attempt = async (): Promise<{ readonly value: T } | undefined> => {
+    const result = await callService(call, timeoutMs, signal);
+    if (result.kind === 'ok') return result;
+    // A read on a dead connection needs a retry, but a read of many IDs needs more time.
+    if (result.kind === 'timeout') timeoutMs *= 2;
+    lastFailure = result.failure;
+    return undefined;
+  };
+  try {
+    const what = 'the final read';
+    return (await poll(attempt, { clock: systemClock, what, timeoutMs: withinMs, signal })).value;
+  } catch (error) {
+    if (!(error instanceof PollTimeoutError)) throw error;
+    throw new ClusterError(
+      'E_TIMEOUT',
+      `the final read did not succeed within ${withinMs} ms; last error: ${lastFailure}`,
+      { remedies: ['heal the cluster first, or pass a longer time limit to stop()'] },
+    );
+  }
 }
 
 /** Converts the result of `read` to text, without blank lines. Throws `ClusterError` E_USAGE. */
@@ -88,7 +103,7 @@ function describeError(error: unknown): string {
     .slice(0, errorLengthMax);
 }
 
-function reject(rule: string, value: unknown): never {
+export function reject(rule: string, value: unknown): never {
   throw new ClusterError('E_USAGE', `workload: ${rule}, not ${formatValue(value)}`);
 }
 

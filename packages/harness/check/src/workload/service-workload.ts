@@ -1,0 +1,202 @@
+// The life cycle that all workloads for the user's own service share: clients call the user's functions
+// in a loop, and a final read ends the history. These workloads send no request to etcd.
+import type { History, Operation, Outcome } from '@corral/history-checker';
+import { ClusterError, backoff, systemClock } from '@corral/kit';
+import { listEventsSince } from './cluster-events.js';
+import type { IdSequence } from './id-sequence.js';
+import type { WorkloadEnvironment } from './options.js';
+import { Recorder } from './recorder.js';
+import type { OperationCounts } from './recorder.js';
+import { callService } from './service-calls.js';
+import type { CallContext } from './service-calls.js';
+import type { ResolvedClientOptions } from './service-options.js';
+import { announceStart } from './started-workloads.js';
+
+/** Longer than for etcd, because services commonly take 30 s to detect a failed primary. */
+const defaultWaitMs = 60_000;
+/** Keeps a call that does no I/O from starving the event loop and flooding the history. */
+const pauseMs = 1;
+const retryBackoff = { firstMs: 5, maxMs: 100 };
+const failuresMax = 100;
+const unknownOutcome = { kind: 'unknown' } as const;
+
+export type ServiceEnvironment = Pick<WorkloadEnvironment, 'marks' | 'catchUp' | 'cluster'> & {
+  readonly ids: IdSequence;
+};
+
+export type ServiceRequest = Pick<Operation, 'key' | 'action'> & {
+  /** Calls the user's function, and converts its result. */
+  readonly send: (context: CallContext) => Promise<Outcome>;
+};
+
+export abstract class ServiceWorkload {
+  readonly #options: ResolvedClientOptions;
+  readonly #environment: ServiceEnvironment;
+  readonly #recorder = new Recorder({ tracksLatest: false });
+  readonly #halted = new AbortController();
+  /** Error messages, keyed by their text without the ID. */
+  readonly #failures = new Map<string, string>();
+  /** Aborting one ends the retries of that final read. */
+  readonly #activeReads = new Set<AbortController>();
+  readonly #inFlight = new Set<Omit<Operation, 'returnedAt' | 'outcome'>>();
+  #running: Promise<unknown> | undefined;
+  #startedAt = 0;
+  #haltedAt = Infinity;
+
+  constructor(options: ResolvedClientOptions, environment: ServiceEnvironment) {
+    this.#options = options;
+    this.#environment = environment;
+  }
+
+  protected abstract nextRequest(): ServiceRequest;
+
+  /** Completes the history after the clients have stopped. It may be called more than once. */
+  protected abstract readFinalState(withinMs: number, signal: AbortSignal): Promise<void>;
+
+  get counts(): OperationCounts {
+    return this.#recorder.counts;
+  }
+
+  /** The last hundred distinct errors of the clients' calls, newest last. A frequent error does not displace a rare one. */
+  get failures(): readonly string[] {
+    return [...this.#failures.values()];
+  }
+
+  get isHalted(): boolean {
+    return this.#halted.signal.aborted;
+  }
+
+  get history(): History {
+    return {
+      operations: this.#recorder.operations,
+      marks: listEventsSince(this.#startedAt, this.#environment),
+    };
+  }
+
+  /** Unlike `history`, this includes the calls in flight, as indeterminate ones. */
+  get settledHistory(): History {
+    const returnedAt = Math.min(systemClock.now(), this.#haltedAt);
+    const inFlight = [...this.#inFlight].map((request) => ({
+      ...request,
+      returnedAt,
+      outcome: unknownOutcome,
+    }));
+    return { ...this.history, operations: [...this.#recorder.operations, ...inFlight] };
+  }
+
+  /** Starts the clients, and resolves when the first write has been acknowledged. */
+  async start(withinMs?: number): Promise<void> {
+    if (this.#running !== undefined)
+      throw new ClusterError('E_USAGE', 'this workload has already been started');
+    announceStart(this, this.#environment);
+    this.#startedAt = systemClock.now();
+    const { clients } = this.#options;
+    this.#running = Promise.all(Array.from({ length: clients }, () => this.#runClient()));
+    await this.progress(1, withinMs);
+  }
+
+  /**
+   * Resolves when `count` more writes have been acknowledged. Rejects with `ClusterError` E_TIMEOUT
+   * after `withinMs` (default: 60 s), and with the reason of `signal` if that aborts.
+   */
+  async progress(count: number, withinMs = defaultWaitMs, signal?: AbortSignal): Promise<void> {
+    this.#validateWait(withinMs);
+    if (!Number.isInteger(count))
+      throw new ClusterError('E_USAGE', `progress() needs a number of writes, not ${count}`);
+    const acknowledgedBefore = this.counts.acknowledged;
+    const endOfWait = AbortSignal.any([this.#halted.signal, ...(signal ? [signal] : [])]);
+    if (await this.#recorder.progress(count, withinMs, endOfWait)) return;
+    signal?.throwIfAborted();
+    const limit = this.isHalted ? 'before the workload was halted' : `within ${withinMs} ms`;
+    throw new ClusterError(
+      this.isHalted ? 'E_USAGE' : 'E_TIMEOUT',
+      `only ${this.counts.acknowledged - acknowledgedBefore} of ${count} writes were acknowledged ` +
+        `${limit}; last error: ${this.failures.at(-1) ?? 'none'}`,
+    );
+  }
+
+  /** Stops the clients and any final read. Resolves when the last calls have ended or timed out. */
+  async halt(): Promise<void> {
+    for (const read of this.#activeReads)
+      read.abort(new ClusterError('E_USAGE', 'the workload was halted during its final read'));
+    await this.#stopClients();
+  }
+
+  /**
+   * Stops the clients, retries `read` until it succeeds, and returns the complete history. Rejects
+   * with `ClusterError` E_TIMEOUT after `withinMs` (default: 60 s), and may then be called again.
+   */
+  async stop(withinMs = defaultWaitMs, signal?: AbortSignal): Promise<History> {
+    this.#validateWait(withinMs);
+    const read = new AbortController();
+    this.#activeReads.add(read);
+    try {
+      await this.#stopClients();
+      const endOfRead = AbortSignal.any([read.signal, ...(signal ? [signal] : [])]);
+      await this.readFinalState(withinMs, endOfRead);
+    } finally {
+      read.abort();
+      this.#activeReads.delete(read);
+      await this.#environment.catchUp?.();
+    }
+    return this.history;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.halt();
+  }
+
+  #validateWait(withinMs: number): void {
+    if (this.#running === undefined)
+      throw new ClusterError('E_USAGE', 'this workload has not been started: call start() first');
+    if (typeof withinMs === 'number' && withinMs >= 0) return;
+    throw new ClusterError(
+      'E_USAGE',
+      `workload: the time limit must be a number of milliseconds, not ${JSON.stringify(withinMs)}`,
+    );
+  }
+
+  async #stopClients(): Promise<void> {
+    this.#haltedAt = Math.min(this.#haltedAt, systemClock.now());
+    this.#halted.abort();
+    await this.#running;
+  }
+
+  async #runClient(): Promise<void> {
+    const retryDelays = backoff(retryBackoff);
+    let client = this.#recorder.newClient();
+    while (!this.isHalted) {
+      const hasSucceeded = await this.#send(client);
+      if (hasSucceeded) retryDelays.reset();
+      else client = this.#recorder.newClient();
+      await systemClock.sleep(hasSucceeded ? pauseMs : retryDelays.next());
+    }
+  }
+
+  /** Sends the next request, and returns whether it succeeded. */
+  async #send(client: number): Promise<boolean> {
+    const { key, action, send } = this.nextRequest();
+    const request = { client, key, action, invokedAt: systemClock.now() };
+    this.#inFlight.add(request);
+    const result = await callService(send, this.#options.timeoutMs);
+    this.#inFlight.delete(request);
+    const now = systemClock.now();
+    if (result.kind === 'ok') {
+      this.#recorder.add({ ...request, returnedAt: now, outcome: result.value });
+      return true;
+    }
+    // The wait counts toward a write gap, but only while the other clients were writing too.
+    const returnedAt = Math.min(now, this.#haltedAt);
+    this.#recorder.add({ ...request, returnedAt, outcome: unknownOutcome });
+    this.#recordFailure(key, result.failure);
+    return false;
+  }
+
+  #recordFailure(id: string, failure: string): void {
+    const pattern = failure.replaceAll(id, '');
+    this.#failures.delete(pattern);
+    this.#failures.set(pattern, failure);
+    const [oldest = ''] = this.#failures.keys();
+    if (this.#failures.size > failuresMax) this.#failures.delete(oldest);
+  }
+}
