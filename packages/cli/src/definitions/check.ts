@@ -39,10 +39,19 @@ especially with container nodes, which reboot after a kill.
 deletes those keys at the end. Faults are injected only by --nemesis COMMAND, which is run as
 "COMMAND start" to inject a fault and as "COMMAND stop" to heal it.
 
+--client checks your own service instead of etcd. COMMAND reads one JSON request per line, and prints
+one response for each: see docs/check-your-service.md. Unless you name a cluster, the check boots a
+temporary one from corral.yaml. After a failure, it searches for the smallest schedule of faults
+that fails in the same way. These options have other values with --client:
+  --workload  set (default) or register
+  --faults    power-loss, kill, kill-unit, pause, partition (default: all of these), corrupt; or none
+  --time      default: 2m
+  --rate      default: 200
+
 Exit codes:
   0  passed
   1  undecided
-  6  the cluster did not recover
+  6  the cluster or your service did not recover
   9  a response was incorrect, an acknowledged write was lost, or a member crashed`;
 
 export function addCheckCommands(
@@ -52,7 +61,7 @@ export function addCheckCommands(
 ): void {
   const check = program
     .command('check')
-    .description("test a cluster's etcd for linearizability and lost writes");
+    .description('test etcd or your service for linearizability and lost writes');
   const run = addWorkloadOptions(
     check
       .command('run')
@@ -61,7 +70,10 @@ export function addCheckCommands(
   );
   addOutputOption(
     addClusterOptions(
-      addExternalClusterOptions(addFreshClusterOptions(run)).addHelpText('after', runHelpText),
+      addExternalClusterOptions(addServiceOptions(addFreshClusterOptions(run))).addHelpText(
+        'after',
+        runHelpText,
+      ),
     ),
   ).action(async (name: string | undefined, flags: CheckFlags) =>
     (await load()).runCheckRun(name, flags, context, exit),
@@ -113,6 +125,31 @@ function addWorkloadOptions(run: Command): Command {
 function addFreshClusterOptions(run: Command): Command {
   run.option('--fresh', 'boot a cluster for this check, and remove it afterwards');
   return addSpecOptions('check', run);
+}
+
+function addServiceOptions(run: Command): Command {
+  return run
+    .addOption(
+      new Option(
+        '--client <command>',
+        'check your own service, with this program as its client',
+      ).implies({ time: '2m' }),
+    )
+    .option('--unit <name>', "with --client: the service's unit (default: your only running unit)")
+    .option('--config <file>', 'with --client: cluster file to boot (default: ./corral.yaml)')
+    .option(
+      '--corrupt <pattern>',
+      'with --client: also corrupt files that match, on a minority of the nodes',
+    )
+    .option('--schedule <file>', 'with --client: replay the schedule.json of an earlier check')
+    .option(
+      '--recovery-time <duration>',
+      'with --client: how long the service may take to start or recover (default: 60s)',
+    )
+    .option(
+      '--shrink-time <duration>',
+      'with --client: time limit for finding the smallest schedule (default: 5m; 0s with --schedule)',
+    );
 }
 
 function addExternalClusterOptions(run: Command): Command {

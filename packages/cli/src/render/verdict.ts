@@ -1,5 +1,6 @@
 // Renders the verdict of `corral check`: PASS, FAIL or UNDECIDED with a reason, followed by the
 // statistics.
+import { dirname, join } from 'node:path';
 import { exitCodes } from '@corral/kit';
 import { explainFailure } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
@@ -34,6 +35,17 @@ export type CheckMetadata = {
   readonly violation?: string;
   /** The faults, members and guarantees that the check left out. */
   readonly notCovered?: string;
+  /** Whether the user's service recovered from every fault: "yes", "no" or "unknown". Only `--client` sets this and the next five. */
+  readonly recovered?: string;
+  /** The kinds of failure, such as "lost,diverged". */
+  readonly anomalies?: string;
+  /** How each node's copy compares with the final read. */
+  readonly copies?: string;
+  /** The files that were corrupted. */
+  readonly damage?: string;
+  readonly clientCrashes?: number;
+  /** The result of the search for the smallest schedule. */
+  readonly smallest?: string;
   /** The error of the test that saved the history. A test can fail although its history is correct. */
   readonly testFailure?: string;
   /** The command line that reproduces the check. */
@@ -104,19 +116,23 @@ export function renderVerdict(
   const faultNote = gap?.fault === undefined ? '' : `, during ${gap.fault.text}`;
   const { tested, notTested, faults, tookMs } = metadata;
   const durationNote = tookMs === undefined ? '' : `, in ${(tookMs / 1_000).toFixed(1)} s`;
+  const isService = metadata.recovered !== undefined;
   const rows: readonly Row[] = [
+    ['smallest schedule', metadata.smallest],
     ...listCheckRows(result, headline),
     ['longest time without a write', gap && `${Math.round(gap.milliseconds)} ms${faultNote}`],
     ['indeterminate writes', `${unknown}; requests that failed with no effect: ${notTaken}`],
     ['faults', faults && `${faults}${durationNote}`],
-    ['members converged', describeConvergence(metadata, headline)],
+    ...(isService
+      ? listServiceRows(metadata, headline)
+      : [['members converged', describeConvergence(metadata, headline)] as const]),
     ['tested', tested && `only ${tested}`],
     ['not tested', notTested && `${notTested}; ${metadata.advice ?? ''}`],
     ['not covered', metadata.notCovered],
     ['its test failed with', metadata.testFailure],
     ['tested code', metadata.code],
     ['report', reportPath],
-    ['reproduce', metadata.repeat],
+    ['reproduce', isService ? join(dirname(reportPath), 'repro.sh') : metadata.repeat],
   ];
   const color = label === 'PASS' ? green : red;
   return [
@@ -169,6 +185,24 @@ function listCheckRows(result: CheckResult, headline: string): readonly Row[] {
     [
       'locks and leases correct',
       statuses.locks && locks && yesOrNo(statuses.locks, `: ${describeLocks(locks)}`),
+    ],
+  ];
+}
+
+function listServiceRows(
+  { damage, recovered, trouble, copies, clientCrashes }: CheckMetadata,
+  headline: string,
+): readonly Row[] {
+  return [
+    ['corrupted', damage],
+    [
+      'service recovered',
+      trouble === undefined || trouble === headline ? recovered : `${recovered}: ${trouble}`,
+    ],
+    ["each node's copy", copies],
+    [
+      'client crashes',
+      clientCrashes === undefined ? undefined : `${clientCrashes}; see client.log`,
     ],
   ];
 }

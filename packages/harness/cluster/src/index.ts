@@ -150,5 +150,12 @@ export type {
   Workload,
   WorkloadOptions,
 } from '@corral/check';
-export type { SetWorkload, SetWorkloadOptions } from '@corral/check/internal';
+export type {
+  RegisterWorkload,
+  RegisterWorkloadOptions,
+  SetWorkload,
+  SetWorkloadOptions,
+} from '@corral/check/internal';
+export type { FaultReport, Schedule } from '@corral/check/internal/service';
+export type { RunFaultsOptions } from './client/services/run-faults.js';
 export * from './deprecated.js';

@@ -14,26 +14,27 @@ const ownerPipeFd = 4;
 
 type GuardedOptions = {
   readonly cwd?: string;
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<Record<string, string | undefined>>;
   /** Called when one of Corral's servers reports that it is ready. The command then gets only the variables in `env`. */
   readonly onReady?: () => void;
 };
 
 /**
  * Spawns a command that is killed when this process exits. It gets its own process group, so that
- * it receives signals only from this process.
+ * it receives signals only from this process. If `output` is a pipe, so is its input.
  */
 export function spawnGuarded(
   args: readonly string[],
-  output: 'inherit' | number,
+  output: 'inherit' | 'pipe' | number,
   { cwd, env, onReady }: GuardedOptions = {},
 ): ChildProcess {
+  const input = output === 'pipe' ? 'pipe' : 'ignore';
   const child = requireSpawned(
     spawn('/bin/sh', ['-c', guardScript, 'sh', ...args], {
       cwd,
       env: onReady === undefined ? env : { ...env, [ownerPipeVariable]: String(ownerPipeFd) },
       detached: true,
-      stdio: ['ignore', output, output, 'pipe', onReady === undefined ? 'ignore' : 'pipe'],
+      stdio: [input, output, output, 'pipe', onReady === undefined ? 'ignore' : 'pipe'],
     }),
   );
   child.stdio[ownerPipeFd]?.on('data', () => onReady?.()).on('error', () => undefined);

@@ -28,7 +28,12 @@ import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
 import { readChoice } from '../../options/options.js';
 import { findCandidates, isClusterNamed, openCluster } from '../../options/select-cluster.js';
-import { describeUncomparedMembers, joinWithAnd, formatSharedOptions } from './target.js';
+import {
+  describeUncomparedMembers,
+  externalOnlyOptions,
+  joinWithAnd,
+  formatSharedOptions,
+} from './target.js';
 import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
 type FaultCheckParams = CheckParams & {
@@ -37,8 +42,6 @@ type FaultCheckParams = CheckParams & {
   /** Whether no option chooses the workloads, the API or the faults. */
   readonly isDefault: boolean;
 };
-
-const externalOnlyOptions = ['nemesis', 'prefix', 'cacert', 'cert', 'key', 'user'] as const;
 
 export async function createCorralTarget(
   commonParams: CheckParams,

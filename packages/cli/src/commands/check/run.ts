@@ -19,6 +19,8 @@ import { withClusterName } from '../../options/select-cluster.js';
 import { createExternalTarget } from './external-target.js';
 import { createCorralTarget } from './corral-target.js';
 import { reevaluateHistories, saveHistories, toCheckMetadata } from './results.js';
+import { checkService } from './service-check.js';
+import { readServiceParams, rejectServiceOptions } from './service-options.js';
 import type { CheckParams, CheckFlags } from './target.js';
 
 export async function runCheckRun(
@@ -30,8 +32,7 @@ export async function runCheckRun(
   const flags = withClusterName(argument, rawFlags);
   const format = readOutputFormat(flags);
   const seed = flags.seed === undefined ? randomInt(1_000_000) : readInteger('--seed', flags.seed);
-  const params = {
-    ...readWorkloads(flags),
+  const commonParams = {
     timeMs: readDuration('--time', flags.time),
     seed,
     clients: readInteger('--clients', flags.clients),
@@ -40,6 +41,28 @@ export async function runCheckRun(
   const dir = resolve(context.folder, flags.out ?? findUnusedName(`corral-check-${seed}`, context));
   assertEmptyDir(dir);
   const progress = createProgress(flags, context, 'corral check run');
+  const conclude = async (
+    result: CheckResult,
+    metadata: CheckMetadata,
+    report = 'timeline.html',
+  ): Promise<void> => {
+    const reportPath = join(dir, report);
+    const relativePath = relative(context.folder, reportPath);
+    const shownPath = relativePath.startsWith('..') ? reportPath : relativePath;
+    await printVerdict(result, metadata, shownPath, format, context);
+    const exitCode = verdictExitCode(result, metadata);
+    exit(context.signal.aborted && exitCode !== 9 ? 130 : exitCode);
+  };
+  const { client } = flags;
+  if (client !== undefined) {
+    const serviceParams = readServiceParams(commonParams, flags, context.folder);
+    const output = { dir, progress, printVerdict: conclude };
+    return checkService(serviceParams, { ...flags, client }, context, output).finally(() =>
+      progress.close(),
+    );
+  }
+  rejectServiceOptions(flags);
+  const params = { ...commonParams, ...readWorkloads(flags) };
   const target =
     flags.endpoints === undefined
       ? await createCorralTarget(params, flags, context, progress)
@@ -51,18 +74,8 @@ export async function runCheckRun(
     progress.close();
     const metadata = toCheckMetadata(outcome, seed);
     const { result, report } = saveHistories(dir, outcome, metadata);
-    const reportPath = join(dir, report);
-    const exitCode = verdictExitCode(result, metadata);
-    if (exitCode !== 0) await target.writeLogs?.(dir);
-    const relativePath = relative(context.folder, reportPath);
-    await printVerdict(
-      result,
-      metadata,
-      relativePath.startsWith('..') ? reportPath : relativePath,
-      format,
-      context,
-    );
-    exit(context.signal.aborted && exitCode !== 9 ? 130 : exitCode);
+    if (verdictExitCode(result, metadata) !== 0) await target.writeLogs?.(dir);
+    await conclude(result, metadata, report);
   } finally {
     progress.close();
     await target.close?.();

@@ -19,6 +19,13 @@ export type CheckFlags = CommonOptions & {
   readonly api?: string;
   readonly store?: string;
   readonly failover?: string;
+  readonly client?: string;
+  readonly unit?: string;
+  readonly config?: string;
+  readonly corrupt?: string;
+  readonly schedule?: string;
+  readonly recoveryTime?: string;
+  readonly shrinkTime?: string;
   readonly endpoints?: string;
   readonly nemesis?: string;
   readonly prefix?: string;
@@ -31,6 +38,8 @@ export type CheckFlags = CommonOptions & {
   readonly user?: string;
   readonly password?: string;
 };
+
+export const externalOnlyOptions = ['nemesis', 'prefix', 'cacert', 'cert', 'key', 'user'] as const;
 
 export type CheckParams = {
   /** If undefined, the default workloads for the API are used. */

@@ -69,7 +69,7 @@ export async function selectUpTarget(
 }
 
 /** A command that names its cluster finds no file, so that it means the same in every directory. */
-async function selectClusterFile(
+export async function selectClusterFile(
   clusterName: string | undefined,
   { config }: { readonly config?: string },
   context: Context,

@@ -161,7 +161,7 @@ function delayAbort(signal: AbortSignal, delayMs: number): AbortSignal {
   return delayed.signal;
 }
 
-function asClusterError(error: unknown): ClusterError {
+export function asClusterError(error: unknown): ClusterError {
   if (error instanceof ClusterError) return error;
   return new ClusterError('E_FAILED', errorMessage(error), { cause: error });
 }

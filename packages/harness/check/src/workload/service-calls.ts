@@ -12,18 +12,29 @@ import {
 
 const errorLengthMax = 1_000;
 
-/** `signal` aborts when the workload stops waiting for the call. */
-export type CallContext = { readonly signal: AbortSignal };
+export type CallContext = {
+  /** Aborts when the workload stops waiting for the call. */
+  readonly signal: AbortSignal;
+  /** The node that the call should use. It is available only if the workload has `nodes`. */
+  readonly node: string;
+};
+
+/** The user's code has broken the workload's rules. This ends the workload, and says nothing about the service. */
+export class ContractError extends ClusterError {}
+
+/** A call has failed, and certainly had no effect. */
+export class NoEffectError extends Error {}
 
 export type CallResult<T> =
   | { readonly kind: 'ok'; readonly value: T }
-  | { readonly kind: 'error' | 'timeout'; readonly failure: string };
+  | { readonly kind: 'error' | 'no-effect' | 'timeout'; readonly failure: string };
 
-/** Never rejects, and ignores a result that arrives after the timeout. */
+/** Rejects only with `ContractError`, and ignores a result that arrives after the timeout. */
 export async function callService<T>(
   call: (context: CallContext) => T | Promise<T>,
   timeoutMs: number,
   signal?: AbortSignal,
+  node?: string,
 ): Promise<CallResult<T>> {
   const abandoned = new AbortController();
   const settled = new AbortController();
@@ -34,17 +45,32 @@ export async function callService<T>(
       () => timeout,
       () => timeout,
     ),
-    new Promise<T>((resolve) => resolve(call({ signal: abandoned.signal }))).then(
+    new Promise<T>((resolve) => resolve(call(createContext(abandoned.signal, node)))).then(
       (value) => ({ kind: 'ok', value }),
-      (error: unknown) => ({ kind: 'error', failure: describeError(error) }),
+      (error: unknown) => {
+        if (error instanceof ContractError) throw error;
+        const kind = error instanceof NoEffectError ? 'no-effect' : 'error';
+        return { kind, failure: describeError(error) };
+      },
     ),
-  ]);
-  settled.abort();
+  ]).finally(() => settled.abort());
   if (result === timeout) abandoned.abort();
   return result;
 }
 
+function createContext(signal: AbortSignal, node: string | undefined): CallContext {
+  if (node !== undefined) return { signal, node };
+  // The getter is not enumerable, so that a call can pass a copy of its context to `fetch`.
+  return Object.defineProperty({ signal } as CallContext, 'node', {
+    get: () => reject('for a call to use its node, nodes must list the nodes of the service', node),
+  });
+}
+
 type RetryOptions = {
+  /** The subject of the error message. Default: "the final read". */
+  readonly what?: string;
+  /** The attempts go to these nodes in turn. */
+  readonly nodes?: readonly string[] | undefined;
   /** The timeout of the first attempt. It doubles whenever an attempt times out. */
   readonly timeoutMs: number;
   readonly withinMs: number;
@@ -54,11 +80,14 @@ type RetryOptions = {
 /** Repeats `call` until it succeeds. Rejects with `ClusterError` E_TIMEOUT after `withinMs`. */
 export async function retryCall<T>(
   call: (context: CallContext) => Promise<T>,
-  { timeoutMs, withinMs, signal }: RetryOptions,
+  { what = 'the final read', nodes, timeoutMs, withinMs, signal }: RetryOptions,
 ): Promise<T> {
   let lastFailure = 'no response';
+  let attempts = 0;
   const attempt = async (): Promise<{ readonly value: T } | undefined> => {
-    const result = await callService(call, timeoutMs, signal);
+    const node = nodes?.[attempts % nodes.length];
+    attempts += 1;
+    const result = await callService(call, timeoutMs, signal, node);
     if (result.kind === 'ok') return result;
     // A read on a dead connection needs a retry, but a read of many IDs needs more time.
     if (result.kind === 'timeout') timeoutMs *= 2;
@@ -66,13 +95,12 @@ export async function retryCall<T>(
     return undefined;
   };
   try {
-    const what = 'the final read';
     return (await poll(attempt, { clock: systemClock, what, timeoutMs: withinMs, signal })).value;
   } catch (error) {
     if (!(error instanceof PollTimeoutError)) throw error;
     throw new ClusterError(
       'E_TIMEOUT',
-      `the final read did not succeed within ${withinMs} ms; last error: ${lastFailure}`,
+      `${what} did not succeed within ${withinMs} ms; last error: ${lastFailure}`,
       { remedies: ['heal the cluster first, or pass a longer time limit to stop()'] },
     );
   }
@@ -104,7 +132,7 @@ function describeError(error: unknown): string {
 }
 
 export function reject(rule: string, value: unknown): never {
-  throw new ClusterError('E_USAGE', `workload: ${rule}, not ${formatValue(value)}`);
+  throw new ContractError('E_USAGE', `workload: ${rule}, not ${formatValue(value)}`);
 }
 
 function formatValue(value: unknown): string {

@@ -4,29 +4,97 @@ import type { CallContext } from './service-calls.js';
 
 const clientsMax = 1_000;
 
-export type SetWorkloadOptions = {
+export type ClientOptions = {
+  /** The nodes that run the service. Each client stays with one of them, and passes it to its calls as `node`. */
+  readonly nodes?: readonly string[] | undefined;
+  /** The number of concurrent calls. Each of `nodes` gets at least one client. Default: 4. */
+  readonly clients?: number;
+  /** The timeout for each call. Default: 3,000. */
+  readonly timeoutMs?: number;
+  /** The maximum number of calls per second, across all clients. */
+  readonly rate?: number | undefined;
+};
+
+type ReadIds = (context: CallContext) => Promise<Iterable<number | string | bigint>>;
+
+export type SetWorkloadOptions = ClientOptions & {
   /** Stores `id`. Resolving acknowledges the write. If it throws or times out, the write is indeterminate. */
   readonly add: (id: number, context: CallContext) => Promise<unknown>;
   /** Returns all stored IDs, including duplicates. It is retried if it throws or times out. */
-  readonly read: (context: CallContext) => Promise<Iterable<number | string | bigint>>;
-  /** The number of concurrent calls of `add`. Default: 4. */
-  readonly clients?: number;
-  /** The timeout for each `add`. Default: 3,000. */
-  readonly timeoutMs?: number;
+  readonly read: ReadIds;
+  /** Returns the IDs in the node's own copy of the data. It needs `nodes`. */
+  readonly readCopy?: ReadIds | undefined;
 };
 
-export type ResolvedClientOptions = { readonly clients: number; readonly timeoutMs: number };
+export type RegisterWorkloadOptions = ClientOptions & {
+  /** Returns the key's value, or null if the key does not exist. */
+  readonly read: (key: string, context: CallContext) => Promise<number | string | bigint | null>;
+  /** Resolving acknowledges the write. If it throws or times out, the write is indeterminate. */
+  readonly write: (key: string, value: number, context: CallContext) => Promise<unknown>;
+  /** Writes `value` if the key's value is `expected`, and returns whether it did. */
+  readonly compareAndSwap?:
+    | ((key: string, expected: number, value: number, context: CallContext) => Promise<boolean>)
+    | undefined;
+  /** Determines the order of reads and writes. */
+  readonly seed?: number | undefined;
+};
+
+export type ResolvedClientOptions = ClientOptions &
+  Required<Pick<ClientOptions, 'clients' | 'timeoutMs'>>;
+
+/** Whether the options of a workload have functions that call the user's service. */
+export function isForService(
+  options: object,
+): options is SetWorkloadOptions | RegisterWorkloadOptions {
+  return 'add' in options || 'read' in options || 'write' in options;
+}
 
 /** Applies the defaults. Throws `ClusterError` E_USAGE, because test runners do not type-check. */
-export function resolveSetOptions(options: SetWorkloadOptions): Required<SetWorkloadOptions> {
-  const { add, read, clients = 4, timeoutMs = 3_000, ...others } = options;
+export function resolveSetOptions(
+  options: SetWorkloadOptions,
+): SetWorkloadOptions & ResolvedClientOptions {
+  const { add, read, readCopy, ...others } = options;
   if (typeof add !== 'function') reject('add must be a function that stores one ID', add);
   if (typeof read !== 'function') reject('read must be a function that returns all IDs', read);
+  if (readCopy !== undefined && typeof readCopy !== 'function')
+    reject("readCopy must be a function that returns the IDs of one node's copy", readCopy);
+  if (readCopy !== undefined && others.nodes === undefined)
+    reject('with readCopy, nodes must list the nodes that have a copy', others.nodes);
+  const rule = 'with add and read, the other options are readCopy';
+  return { add, read, readCopy, ...resolveClientOptions(others, rule) };
+}
+
+/** Applies the defaults. Throws `ClusterError` E_USAGE. */
+export function resolveRegisterOptions(
+  options: RegisterWorkloadOptions,
+): RegisterWorkloadOptions & ResolvedClientOptions {
+  const { read, write, compareAndSwap, seed, ...others } = options;
+  if (typeof write !== 'function') reject('write must be a function that sets a key', write);
+  if (typeof read !== 'function')
+    reject("read must be a function that returns a key's value", read);
+  if (compareAndSwap !== undefined && typeof compareAndSwap !== 'function')
+    reject('compareAndSwap must be a function', compareAndSwap);
+  const rule = 'with read and write, the other options are compareAndSwap, seed';
+  return { read, write, compareAndSwap, seed, ...resolveClientOptions(others, rule) };
+}
+
+/** `optionsRule` starts the message for an unknown option. */
+function resolveClientOptions(options: ClientOptions, optionsRule: string): ResolvedClientOptions {
+  const { nodes, clients = 4, timeoutMs = 3_000, rate, ...others } = options;
+  if (nodes !== undefined && !isNameList(nodes))
+    reject("nodes must be a list of names, such as ['w1', 'w2']", nodes);
   if (!Number.isInteger(clients) || clients < 1 || clients > clientsMax)
     reject(`clients must be an integer from 1 to ${clientsMax}`, clients);
   if (!Number.isFinite(timeoutMs) || timeoutMs <= 0)
     reject('timeoutMs must be a positive number', timeoutMs);
+  if (rate !== undefined && !(rate > 0)) reject('rate must be a positive number', rate);
   for (const name of Object.keys(others))
-    reject('with add and read, the other options are clients and timeoutMs', name);
-  return { add, read, clients, timeoutMs };
+    reject(`${optionsRule}, nodes, rate, clients and timeoutMs`, name);
+  return { nodes, clients: Math.max(clients, nodes?.length ?? 0), timeoutMs, rate };
+}
+
+export function isNameList(value: unknown): value is readonly string[] {
+  return (
+    Array.isArray(value) && value.length > 0 && value.every((name) => typeof name === 'string')
+  );
 }

@@ -8,7 +8,7 @@ import type { WorkloadEnvironment } from './options.js';
 import { Recorder } from './recorder.js';
 import type { OperationCounts } from './recorder.js';
 import { callService } from './service-calls.js';
-import type { CallContext } from './service-calls.js';
+import type { CallContext, ContractError } from './service-calls.js';
 import type { ResolvedClientOptions } from './service-options.js';
 import { announceStart } from './started-workloads.js';
 
@@ -18,6 +18,7 @@ const defaultWaitMs = 60_000;
 const pauseMs = 1;
 const retryBackoff = { firstMs: 5, maxMs: 100 };
 const failuresMax = 100;
+const notTakenOutcome = { kind: 'not-taken' } as const;
 const unknownOutcome = { kind: 'unknown' } as const;
 
 export type ServiceEnvironment = Pick<WorkloadEnvironment, 'marks' | 'catchUp' | 'cluster'> & {
@@ -40,6 +41,7 @@ export abstract class ServiceWorkload {
   readonly #activeReads = new Set<AbortController>();
   readonly #inFlight = new Set<Omit<Operation, 'returnedAt' | 'outcome'>>();
   #running: Promise<unknown> | undefined;
+  #contractError: ContractError | undefined;
   #startedAt = 0;
   #haltedAt = Infinity;
 
@@ -90,8 +92,10 @@ export abstract class ServiceWorkload {
       throw new ClusterError('E_USAGE', 'this workload has already been started');
     announceStart(this, this.#environment);
     this.#startedAt = systemClock.now();
-    const { clients } = this.#options;
-    this.#running = Promise.all(Array.from({ length: clients }, () => this.#runClient()));
+    const { clients, nodes } = this.#options;
+    this.#running = Promise.all(
+      Array.from({ length: clients }, (_, i) => this.#runClient(nodes?.[i % nodes.length])),
+    );
     await this.progress(1, withinMs);
   }
 
@@ -106,6 +110,7 @@ export abstract class ServiceWorkload {
     const acknowledgedBefore = this.counts.acknowledged;
     const endOfWait = AbortSignal.any([this.#halted.signal, ...(signal ? [signal] : [])]);
     if (await this.#recorder.progress(count, withinMs, endOfWait)) return;
+    if (this.#contractError !== undefined) throw this.#contractError;
     signal?.throwIfAborted();
     const limit = this.isHalted ? 'before the workload was halted' : `within ${withinMs} ms`;
     throw new ClusterError(
@@ -133,6 +138,7 @@ export abstract class ServiceWorkload {
     try {
       await this.#stopClients();
       const endOfRead = AbortSignal.any([read.signal, ...(signal ? [signal] : [])]);
+      if (this.#contractError !== undefined) throw this.#contractError;
       await this.readFinalState(withinMs, endOfRead);
     } finally {
       read.abort();
@@ -144,6 +150,10 @@ export abstract class ServiceWorkload {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.halt();
+  }
+
+  protected recordFinalRead(read: Omit<Operation, 'client'>): void {
+    this.#recorder.add({ ...read, client: this.#recorder.newClient() });
   }
 
   #validateWait(withinMs: number): void {
@@ -162,23 +172,34 @@ export abstract class ServiceWorkload {
     await this.#running;
   }
 
-  async #runClient(): Promise<void> {
+  async #runClient(node: string | undefined): Promise<void> {
+    const { clients, rate = Infinity } = this.#options;
+    const intervalMs = (1_000 * clients) / rate;
     const retryDelays = backoff(retryBackoff);
     let client = this.#recorder.newClient();
     while (!this.isHalted) {
-      const hasSucceeded = await this.#send(client);
+      const nextAt = systemClock.now() + intervalMs;
+      const hasSucceeded = await this.#send(client, node);
       if (hasSucceeded) retryDelays.reset();
       else client = this.#recorder.newClient();
-      await systemClock.sleep(hasSucceeded ? pauseMs : retryDelays.next());
+      const pauseMinMs = hasSucceeded ? pauseMs : retryDelays.next();
+      await systemClock.sleep(Math.max(pauseMinMs, nextAt - systemClock.now()));
     }
   }
 
   /** Sends the next request, and returns whether it succeeded. */
-  async #send(client: number): Promise<boolean> {
+  async #send(client: number, node: string | undefined): Promise<boolean> {
     const { key, action, send } = this.nextRequest();
-    const request = { client, key, action, invokedAt: systemClock.now() };
+    const route = node === undefined ? {} : { node };
+    const request = { client, ...route, key, action, invokedAt: systemClock.now() };
     this.#inFlight.add(request);
-    const result = await callService(send, this.#options.timeoutMs);
+    const result = await callService(send, this.#options.timeoutMs, undefined, node).catch(
+      (error: ContractError) => {
+        this.#contractError ??= error;
+        this.#halted.abort();
+        return { kind: 'error', failure: error.message } as const;
+      },
+    );
     this.#inFlight.delete(request);
     const now = systemClock.now();
     if (result.kind === 'ok') {
@@ -187,8 +208,10 @@ export abstract class ServiceWorkload {
     }
     // The wait counts toward a write gap, but only while the other clients were writing too.
     const returnedAt = Math.min(now, this.#haltedAt);
-    this.#recorder.add({ ...request, returnedAt, outcome: unknownOutcome });
-    this.#recordFailure(key, result.failure);
+    const hadNoEffect = result.kind === 'no-effect' || action.kind === 'get';
+    const outcome = hadNoEffect ? notTakenOutcome : unknownOutcome;
+    this.#recorder.add({ ...request, returnedAt, outcome });
+    this.#recordFailure('value' in action ? action.value : key, result.failure);
     return false;
   }
 

@@ -1,8 +1,10 @@
 // Runs Jepsen's set test against the user's own service: clients add unique IDs, and a final read
 // returns the IDs that the service kept.
 import type { History } from '@corral/history-checker';
+import { readFinalSet } from './final-set.js';
 import type { IdSequence } from './id-sequence.js';
 import { parseIds, requireSuccess, retryCall } from './service-calls.js';
+import type { CallContext } from './service-calls.js';
 import { resolveSetOptions } from './service-options.js';
 import type { ResolvedClientOptions, SetWorkloadOptions } from './service-options.js';
 import { ServiceWorkload } from './service-workload.js';
@@ -41,9 +43,24 @@ export class SetWorkload extends ServiceWorkload {
 
   protected async readFinalState(withinMs: number, signal: AbortSignal): Promise<void> {
     if (this.#finalState !== undefined) return;
-    const { read, timeoutMs } = this.#options;
-    const addedIds = new Set(this.history.operations.map(({ key }) => key));
-    const ids = parseIds(await retryCall(read, { timeoutMs, withinMs, signal }));
-    this.#finalState = { finalRead: ids.filter((id) => addedIds.has(id) || !this.#ids.has(id)) };
+    const { nodes, readCopy, timeoutMs } = this.#options;
+    const { operations } = this.history;
+    const addedIds = new Set(operations.map(({ key }) => key));
+    const omitOtherWorkloads = (call: SetWorkloadOptions['read']) => async (context: CallContext) =>
+      parseIds(await call(context)).filter((id) => addedIds.has(id) || !this.#ids.has(id));
+    const read = omitOtherWorkloads(this.#options.read);
+    const limits = { timeoutMs, withinMs, signal };
+    this.#finalState =
+      nodes === undefined
+        ? { finalRead: await retryCall(read, limits) }
+        : await readFinalSet({
+            ...limits,
+            nodes,
+            read,
+            readCopy: readCopy && omitOtherWorkloads(readCopy),
+            acknowledged: operations.flatMap(({ key, outcome }) =>
+              outcome.kind === 'ok' ? key : [],
+            ),
+          });
   }
 }

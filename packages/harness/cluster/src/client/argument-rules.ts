@@ -2,6 +2,7 @@
 import { isLinkKind, isNodeKind } from '@corral/check/faults';
 import type { FaultSpec, WorkloadOptions } from '@corral/check';
 import { isClusterKind, listParameters } from '@corral/check/internal/faults';
+import { isForService } from '@corral/check/internal';
 import type { MethodRules, OptionKeys, WaitOptions } from '@corral/check/internal';
 import type { ClusterSpec } from '../model/plan/cluster-plan.js';
 import type { UpOptions } from '../model/planner/up-options.js';
@@ -9,6 +10,7 @@ import type { InspectOptions } from '../model/runtime/runtime.js';
 import type { FaultOptions } from './fault-shorthands.js';
 import type { Fleet } from './fleet/fleet.js';
 import type { UpgradeOptions } from './rollouts.js';
+import type { RunFaultsOptions } from './services/run-faults.js';
 import type { ServiceWaiter } from './services/service-waiter.js';
 import type { ClientOptions } from './store-clients.js';
 
@@ -72,6 +74,20 @@ const workload: OptionKeys<WorkloadOptions> = {
   api: true,
   timeoutMs: true,
   probeTimeoutMs: (_, { through }) => through !== undefined || 'it needs "through"',
+};
+
+const unlessReplayed = (_: unknown, { schedule }: RunFaultsOptions) =>
+  schedule === undefined || '"schedule" determines the faults';
+const scheduledFaults: OptionKeys<RunFaultsOptions> = {
+  unit: true,
+  seed: unlessReplayed,
+  forMs: unlessReplayed,
+  faults: unlessReplayed,
+  corrupt: unlessReplayed,
+  schedule: true,
+  recoveryMs: true,
+  onProgress: true,
+  signal: true,
 };
 
 const fault: OptionKeys<FaultOptions> = { forMs: true, onReach: true };
@@ -153,9 +169,8 @@ export const clusterRules = {
   client: [client],
   etcd3: [{ ...client, username: true, password: true }],
   // A workload for the user's service rejects unknown options itself.
-  workload: [
-    (options: unknown) => 'add' in Object(options) || 'read' in Object(options) || workload,
-  ],
+  workload: [(options: unknown) => isForService(Object(options) as object) || workload],
+  runFaults: [scheduledFaults],
   recordingClient: [{ apis: true }],
   fleet: [],
   exec: [true, true, { input: true, timeoutMs: true }],

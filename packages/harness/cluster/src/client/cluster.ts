@@ -14,10 +14,17 @@ import { checkRemovable } from '@corral/kit/internal';
 import {
   IdSequence,
   RecordingClient,
+  RegisterWorkload,
   SetWorkload,
   checkMethodArguments,
+  isForService,
 } from '@corral/check/internal';
-import type { SetWorkloadOptions } from '@corral/check/internal';
+import type {
+  RegisterWorkloadOptions,
+  ServiceWorkload,
+  SetWorkloadOptions,
+} from '@corral/check/internal';
+import type { FaultReport } from '@corral/check/internal/service';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
 import { seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';
 import { Fleet } from './fleet/fleet.js';
@@ -45,6 +52,7 @@ import { execOnNode } from './services/exec.js';
 import type { Command, CommandOptions, CommandResult } from './services/exec.js';
 import { requirePublishedAddress } from './services/published-address.js';
 import type { PublishedAddress } from './services/published-address.js';
+import type { RunFaultsOptions } from './services/run-faults.js';
 import { ServiceWaiter } from './services/service-waiter.js';
 import { FaultShorthands } from './fault-shorthands.js';
 import type { FaultOptions } from './fault-shorthands.js';
@@ -128,7 +136,7 @@ export class Cluster extends FaultShorthands {
    * Without it, they wait as long as a boot does, which is two minutes.
    */
   nodeTimeoutMs: number | undefined;
-  #workloads: readonly (Workload | SetWorkload)[] = [];
+  #workloads: readonly (Workload | ServiceWorkload)[] = [];
   readonly #workloadIds = new IdSequence();
   /** `heal` accepts the IDs of these faults even after they have ended, for example through `forMs`. */
   readonly #injectedIds = new Set<number>();
@@ -670,26 +678,46 @@ export class Cluster extends FaultShorthands {
 
   /** Creates a workload for your own service: clients that `add` unique IDs, and a final `read` of all IDs. */
   workload(options: SetWorkloadOptions): SetWorkload;
+  /** Creates a workload for your own service: clients that `read` and `write` shared keys. */
+  workload(options: RegisterWorkloadOptions): RegisterWorkload;
   /** Creates a workload: clients that send requests to etcd and record the responses as a history. */
   workload(options?: WorkloadOptions): Workload;
-  workload(options: WorkloadOptions | SetWorkloadOptions = {}): Workload | SetWorkload {
+  workload(
+    options: WorkloadOptions | SetWorkloadOptions | RegisterWorkloadOptions = {},
+  ): Workload | ServiceWorkload {
     const resetAt = this.#resetAt;
     const events = {
       cluster: this,
       marks: () => this.timeline.marks.filter(({ at }) => at >= resetAt),
       catchUp: () => this.#eventReader.syncTimeline(true),
     };
+    const serviceEnvironment = { ...events, ids: this.#workloadIds };
     const workload =
-      'add' in options || 'read' in options
-        ? new SetWorkload(options as SetWorkloadOptions, { ...events, ids: this.#workloadIds })
-        : new Workload(options, {
-            ...events,
-            stores: async () => listStoreAddresses(await this.status(), options.through),
-            api: getStoreAdapter(this.plan).api,
-            couldBeQuicker: canUseQuickFailover(this.plan),
-          });
+      'write' in options
+        ? new RegisterWorkload(options, serviceEnvironment)
+        : isForService(options)
+          ? new SetWorkload(options, serviceEnvironment)
+          : new Workload(options, {
+              ...events,
+              stores: async () => listStoreAddresses(await this.status(), options.through),
+              api: getStoreAdapter(this.plan).api,
+              couldBeQuicker: canUseQuickFailover(this.plan),
+            });
     this.#workloads = [...this.#workloads.filter(({ isHalted }) => !isHalted), workload];
     return workload;
+  }
+
+  /**
+   * Injects a seeded schedule of faults into the nodes that run your service, by default for two minutes.
+   * After each round of faults, the unit must run on all those nodes, and every running workload must make
+   * progress. Throws ClusterError E_TIMEOUT if the service does not recover.
+   */
+  async runFaults(options: RunFaultsOptions = {}): Promise<FaultReport> {
+    const { runFaults } = await import('./services/run-faults.js');
+    const running = this.#workloads.filter(
+      ({ isHalted, counts }) => !isHalted && counts.acknowledged > 0,
+    );
+    return runFaults(this, running, options);
   }
 
   /**

@@ -1,7 +1,8 @@
 // The part of `@corral/cluster/check` that only Corral's other packages use. It may change in any release.
 export { runDefaultCheck } from '../client/check/default-check.js';
 export type { DefaultCheckOptions } from '../client/check/default-check.js';
-export { describeCrashes } from '../client/check/run.js';
+export { describeCrashes, writeUnitLogs } from '../client/check/run.js';
+export { openService } from '../client/services/checked-service.js';
 export { getCheckStatuses, mergeResults } from '@corral/check/internal/check';
 export type { CheckStatus } from '@corral/check/internal/check';
 export type { DefaultCheckRun } from '@corral/check/internal/check';

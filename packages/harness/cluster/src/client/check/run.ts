@@ -234,14 +234,21 @@ export async function describeCrashes(
 const logLinesMax = 10_000;
 
 /** Writes the end of each node's etcd log to `logs/NODE.log` under `dir`, for debugging. */
-export async function writeLogs(
+export function writeLogs(dir: string, cluster: Cluster, environment: Environment): Promise<void> {
+  return writeUnitLogs(dir, cluster, environment, { unit: storeUnit });
+}
+
+/** Like `writeLogs`, for any unit. `nodes` defaults to all nodes. */
+export async function writeUnitLogs(
   dir: string,
   cluster: Cluster,
   environment: Environment,
+  { unit, nodes }: { readonly unit: string; readonly nodes?: readonly string[] },
 ): Promise<void> {
   mkdirSync(join(dir, 'logs'), { recursive: true });
   for (const node of (await cluster.status({ units: false })).nodes) {
-    const lines = await cluster.access(node, environment).lastLines(storeUnit, logLinesMax);
+    if (nodes?.includes(node.name) === false) continue;
+    const lines = await cluster.access(node, environment).lastLines(unit, logLinesMax);
     writeFileSync(join(dir, 'logs', `${node.name}.log`), lines.map((line) => `${line}\n`).join(''));
   }
 }

@@ -1,0 +1,100 @@
+// Reads the options of `corral check run --client`, and formats them again for the command that replays it.
+import { resolve } from 'node:path';
+import { validateCheckOptions } from '@corral/check/check';
+import {
+  readSchedule,
+  serviceFaultKinds,
+  serviceWorkloadNames,
+} from '@corral/check/internal/service';
+import type { ServiceCheckOptions } from '@corral/check/internal/service';
+import { shellQuote } from '@corral/kit';
+import { readChoice, readDuration } from '../../options/options.js';
+import { UsageError } from '../../render/error.js';
+import { externalOnlyOptions } from './target.js';
+import type { CheckFlags, CheckParams } from './target.js';
+
+export type ServiceParams = Omit<ServiceCheckOptions, 'client'> & {
+  /** The time for finding the smallest schedule. */
+  readonly budgetMs: number;
+};
+
+const serviceOnlyOptions = [
+  'unit',
+  'config',
+  'corrupt',
+  'schedule',
+  'recoveryTime',
+  'shrinkTime',
+] as const;
+
+/** In requests per second. Without a limit, the clients would starve the service on a small machine. */
+const defaultRate = 200;
+
+/** Throws UsageError if a check of etcd has an option that needs `--client`. */
+export function rejectServiceOptions(flags: CheckFlags): void {
+  rejectOptions(
+    flags,
+    serviceOnlyOptions,
+    'applies only to a check of your own service: add --client COMMAND',
+  );
+}
+
+export function readServiceParams(
+  { seed, timeMs, clients, rate = defaultRate }: Omit<CheckParams, 'workload' | 'api'>,
+  flags: CheckFlags,
+  workingDir: string,
+): ServiceParams {
+  rejectOptions(
+    flags,
+    ['endpoints', 'api', 'loseQuorum', ...externalOnlyOptions],
+    'applies only to a check of etcd, and cannot be used with --client',
+  );
+  const { workload = 'set', faults, corrupt, schedule, recoveryTime, shrinkTime } = flags;
+  if (schedule !== undefined)
+    rejectOptions(
+      flags,
+      ['faults', 'corrupt'],
+      'cannot be used with --schedule, whose file lists the faults',
+    );
+  validateCheckOptions({ timeMs, rate, clients });
+  const recoveryMs =
+    recoveryTime === undefined ? undefined : readDuration('--recovery-time', recoveryTime);
+  if (recoveryMs === 0) throw new UsageError('--recovery-time must be longer than 0s');
+  return {
+    workload: readChoice('--workload', workload, serviceWorkloadNames),
+    seed,
+    forMs: timeMs,
+    clients,
+    rate,
+    faults:
+      faults === 'none'
+        ? []
+        : faults?.split(',').map((name) => readChoice('--faults', name, serviceFaultKinds)),
+    corrupt,
+    schedule: schedule === undefined ? undefined : readSchedule(resolve(workingDir, schedule)),
+    recoveryMs,
+    budgetMs: readDuration('--shrink-time', shrinkTime ?? (schedule === undefined ? '5m' : '0s')),
+  };
+}
+
+/** Omits the options that choose the faults or the cluster. */
+export function formatServiceOptions(
+  { client, workload, seed, clients, rate, recoveryMs }: ServiceCheckOptions,
+  unit: string,
+): readonly string[] {
+  return [
+    `--client ${shellQuote(client.command)} --unit ${shellQuote(unit)} --workload ${workload}`,
+    `--seed ${seed} --clients ${clients} --rate ${rate}`,
+    ...(recoveryMs === undefined ? [] : [`--recovery-time ${recoveryMs}ms`]),
+  ];
+}
+
+function rejectOptions(
+  flags: CheckFlags,
+  names: readonly (keyof CheckFlags)[],
+  reason: string,
+): void {
+  const name = names.find((candidate) => flags[candidate] !== undefined);
+  if (name === undefined) return;
+  throw new UsageError(`--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()} ${reason}`);
+}

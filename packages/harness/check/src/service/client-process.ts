@@ -1,0 +1,109 @@
+// One process of the user's client program. It reads a JSON request per line, and responds with one line.
+import type { ChildProcess } from 'node:child_process';
+import { LineSplitter, errorMessage, spawnGuarded, tryOrUndefined } from '@corral/kit';
+import { ContractError } from '../workload/service-calls.js';
+
+export type ClientCommand = {
+  /** A command line for `sh`. */
+  readonly command: string;
+  readonly cwd: string;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Receives what the program prints on stderr. */
+  readonly log: (chunk: Buffer) => void;
+};
+
+const responseTypes = ['ok', 'fail', 'unknown', 'unsupported'] as const;
+
+export type ClientResponse = {
+  readonly id: number;
+  readonly type: (typeof responseTypes)[number];
+  readonly value?: unknown;
+  readonly error?: unknown;
+};
+
+/** Fits the final read of a check with the maximum number of operations. */
+const lineBytesMax = 128 * 1024 ** 2;
+const quoteLengthMax = 200;
+const stderrLengthMax = 400;
+
+export class ClientProcess {
+  /** Resolves when the process has ended, to its exit status and the end of its stderr. */
+  readonly exited: Promise<string>;
+  readonly #child: ChildProcess;
+  readonly #onViolation: (error: ContractError) => void;
+  #pending: { resolve(response: ClientResponse): void; reject(error: Error): void } | undefined;
+  #lastId = 0;
+  #isKilled = false;
+
+  /** `onViolation` is called if the program prints anything but a response. */
+  constructor(
+    { command, cwd, environment: env, log }: ClientCommand,
+    onViolation: (error: ContractError) => void,
+  ) {
+    const child = spawnGuarded(['/bin/sh', '-c', command], 'pipe', { cwd, env });
+    this.#child = child;
+    this.#onViolation = onViolation;
+    const lines = new LineSplitter(lineBytesMax);
+    let stderr = '';
+    // A failed write means that the process has ended, which `exited` reports.
+    child.stdin?.on('error', () => undefined);
+    child.stdout?.on('data', (chunk: Buffer) => {
+      for (const { text } of lines.push(chunk)) this.#receive(text.trim());
+    });
+    child.stderr?.on('data', (chunk: Buffer) => {
+      stderr = (stderr + chunk.toString()).slice(-stderrLengthMax);
+      log(chunk);
+    });
+    this.exited = new Promise((resolve) => {
+      child.once('error', (error) => resolve(`cannot be started: ${errorMessage(error)}`));
+      child.once('close', (code, signal) => {
+        const output = stderr.trim().replaceAll(/\s*\n\s*/g, ' · ');
+        resolve(`exited with ${signal ?? `code ${code}`}${output && `: ${output}`}`);
+      });
+    });
+    void this.exited.then((status) => this.#pending?.reject(new Error(`the client ${status}`)));
+  }
+
+  get isKilled(): boolean {
+    return this.#isKilled;
+  }
+
+  /** The process must be running, and have no request in flight. Rejects if it ends without a response. */
+  send(request: object): Promise<ClientResponse> {
+    this.#lastId += 1;
+    this.#child.stdin?.write(`${JSON.stringify({ id: this.#lastId, ...request })}\n`);
+    return new Promise((resolve, reject) => (this.#pending = { resolve, reject }));
+  }
+
+  kill(): void {
+    this.#isKilled = true;
+    this.#child.kill('SIGKILL');
+    // A daemon that the program has started may keep the pipes open.
+    for (const stream of this.#child.stdio) stream?.destroy();
+  }
+
+  #receive(line: string): void {
+    if (line === '' || this.#isKilled) return;
+    const pending = this.#pending;
+    this.#pending = undefined;
+    const response = tryOrUndefined(() => JSON.parse(line) as ClientResponse | null);
+    if (pending && response?.id === this.#lastId && responseTypes.includes(response.type)) {
+      pending.resolve(response);
+      return;
+    }
+    const expectation =
+      pending === undefined
+        ? 'it had no request to respond to'
+        : `the response must be a JSON object with "id": ${this.#lastId} and one of these as its "type": ${responseTypes.join(', ')}`;
+    const error = new ContractError(
+      'E_USAGE',
+      `the client printed '${line.slice(0, quoteLengthMax)}', but ${expectation}`,
+      {
+        remedies: ['make the client print one line for each request, and anything else on stderr'],
+      },
+    );
+    this.#onViolation(error);
+    pending?.reject(error);
+    this.kill();
+  }
+}

@@ -1,0 +1,154 @@
+// Translates between a workload's calls and the requests of the user's client program.
+import { ClusterError, errorMessage, hasErrorCode } from '@corral/kit';
+import { ContractError, NoEffectError, parseIds, retryCall } from '../workload/service-calls.js';
+import type { CallContext } from '../workload/service-calls.js';
+import type { RegisterWorkloadOptions, SetWorkloadOptions } from '../workload/service-options.js';
+import type { ClientPool } from './client-pool.js';
+import type { ClientResponse } from './client-process.js';
+
+export const serviceWorkloadNames = ['set', 'register'] as const;
+
+export type ServiceWorkloadName = (typeof serviceWorkloadNames)[number];
+
+export type ClientWorkload = {
+  readonly calls: SetWorkloadOptions | RegisterWorkloadOptions;
+  /** Whether the service still has data from an earlier run. The calls leave that data out. */
+  readonly hasOldData: boolean;
+  readonly notCovered: readonly string[];
+};
+
+type PrepareOptions = {
+  readonly workload: ServiceWorkloadName;
+  readonly nodes: readonly string[];
+  readonly seed: number;
+  readonly skipsCopies?: boolean | undefined;
+  /** The limit for each of the first requests, including its retries. */
+  readonly withinMs: number;
+  readonly signal?: AbortSignal | undefined;
+};
+
+type Pool = Pick<ClientPool, 'send'>;
+type Request = { readonly op: string; readonly [field: string]: unknown };
+
+const firstTimeoutMs = 3_000;
+/** Each run writes this register first, so a later run can tell whether the service has kept its data. */
+const markerKey = 'corral';
+
+/** Waits until the service responds, and finds out which optional requests the client supports. */
+export async function prepareWorkload(
+  pool: Pool,
+  options: PrepareOptions,
+): Promise<ClientWorkload> {
+  await isSupported(pool, { op: 'setup' }, options);
+  return options.workload === 'set' ? prepareSet(pool, options) : prepareRegister(pool, options);
+}
+
+async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWorkload> {
+  const oldIds = new Set(parseIds(await callUntilOk(pool, { op: 'read' }, options)));
+  const readsCopies =
+    options.skipsCopies !== true && (await isSupported(pool, { op: 'read-copy' }, options));
+  const readWith = (op: string) => async (context: CallContext) =>
+    parseIds(await call(pool, { op }, context)).filter((id) => !oldIds.has(id));
+  const calls: SetWorkloadOptions = {
+    add: async (value, context) => {
+      if (oldIds.has(String(value))) throw new NoEffectError('an earlier run has added this ID');
+      await call(pool, { op: 'add', value }, context);
+    },
+    read: readWith('read'),
+    readCopy: readsCopies ? readWith('read-copy') : undefined,
+  };
+  const reason =
+    options.skipsCopies === true ? 'not read in this run' : 'the client has no read-copy';
+  return {
+    calls,
+    hasOldData: oldIds.size > 0,
+    notCovered: readsCopies ? [] : [`each node's copy (${reason})`],
+  };
+}
+
+/** The workload validates the values that these calls return. */
+async function prepareRegister(pool: Pool, options: PrepareOptions): Promise<ClientWorkload> {
+  const marker = await callUntilOk(pool, { op: 'read', key: markerKey }, options);
+  await callUntilOk(pool, { op: 'write', key: markerKey, value: 1 }, options);
+  const canSwap = await isSupported(
+    pool,
+    { op: 'cas', key: markerKey, expected: 1, value: 2 },
+    options,
+  );
+  const calls: RegisterWorkloadOptions = {
+    seed: options.seed,
+    read: (key, context) => call(pool, { op: 'read', key }, context) as Promise<number | null>,
+    write: async (key, value, context) =>
+      void (await call(pool, { op: 'write', key, value }, context)),
+    compareAndSwap: canSwap
+      ? (key, expected, value, context) =>
+          call(pool, { op: 'cas', key, expected, value }, context) as Promise<boolean>
+      : undefined,
+  };
+  return {
+    calls,
+    hasOldData: marker !== null,
+    notCovered: canSwap ? [] : ['compare-and-swap (the client has no cas)'],
+  };
+}
+
+async function call(pool: Pool, request: Request, context: CallContext): Promise<unknown> {
+  return unwrap(request, await pool.send(request, context));
+}
+
+function callUntilOk(pool: Pool, request: Request, options: PrepareOptions): Promise<unknown> {
+  return retryFirst(request, (context) => call(pool, request, context), options);
+}
+
+/** Sends an optional request until it succeeds, or until the client responds that it is unsupported. */
+function isSupported(pool: Pool, request: Request, options: PrepareOptions): Promise<boolean> {
+  const attempt = async (context: CallContext): Promise<boolean> => {
+    const response = await pool.send(request, context);
+    if (response.type === 'unsupported') return false;
+    unwrap(request, response);
+    return true;
+  };
+  return retryFirst(request, attempt, options);
+}
+
+function retryFirst<T>(
+  { op }: Request,
+  attempt: (context: CallContext) => Promise<T>,
+  options: PrepareOptions,
+): Promise<T> {
+  const what = `the client's first "${op}"`;
+  return retryCall(attempt, { ...options, what, timeoutMs: firstTimeoutMs }).catch(
+    (error: unknown) => {
+      throw toStartError(error);
+    },
+  );
+}
+
+/** A timeout before the first fault is a mistake in the setup, and not a verdict on the service. */
+export function toStartError(error: unknown): unknown {
+  if (!hasErrorCode(error, 'E_TIMEOUT')) return error;
+  return new ClusterError('E_FAILED', `cannot start the check: ${errorMessage(error)}`, {
+    cause: error,
+    remedies: [
+      'check that the client flushes its stdout after each response, and that it can reach the service',
+      'increase --recovery-time if the service is slow to start',
+    ],
+  });
+}
+
+function unwrap({ op }: Request, { type, value, error = `"${type}"` }: ClientResponse): unknown {
+  if (type === 'ok') return value;
+  if (type === 'unsupported') {
+    throw new ContractError(
+      'E_USAGE',
+      `the client does not support "${op}", which the workload needs`,
+      {
+        remedies: [
+          'choose the workload that the client implements: --workload set or --workload register',
+        ],
+      },
+    );
+  }
+  const message = typeof error === 'string' ? error : JSON.stringify(error);
+  throw type === 'fail' ? new NoEffectError(message) : new Error(message);
+}

@@ -1,0 +1,65 @@
+// Lists the faults that a generated schedule did not inject, so that a pass promises no more than was tested.
+import { listGroupSizes, longHoldMs } from './generate-schedule.js';
+import { identifyShape, listShapes } from './partitions.js';
+import { explainUnavailable, serviceFaultKinds } from './schedule.js';
+import type { Round, ServiceFaultKind, ServiceLayout } from './schedule.js';
+
+/**
+ * `rounds` has the faults that were injected, and `kinds` those that were requested. `endReason` says why
+ * the run had no more rounds. Returns one entry for each reason.
+ */
+export function listCoverageGaps(
+  rounds: readonly Round[],
+  layout: ServiceLayout,
+  kinds: readonly ServiceFaultKind[],
+  endReason: string,
+): readonly string[] {
+  const gapsByReason = new Map<string, string[]>();
+  const add = (reason: string, gaps: readonly string[]): void => {
+    if (gaps.length > 0) gapsByReason.set(reason, [...(gapsByReason.get(reason) ?? []), ...gaps]);
+  };
+  const exclude = (kind: ServiceFaultKind): string | undefined =>
+    kinds.includes(kind) ? explainUnavailable(kind, layout) : 'not requested';
+  for (const kind of serviceFaultKinds) {
+    const reason = exclude(kind);
+    if (reason === undefined) add(endReason, listMissingVariants(kind, rounds, layout));
+    else add(reason, [kind]);
+  }
+  const { targets, diskTargets } = layout;
+  const describeOn = (fault: string, covered: readonly string[]): readonly string[] => {
+    const missing = targets.filter((node) => !covered.includes(node));
+    return missing.length === 0 ? [] : [`${fault} on ${missing.join(' or ')}`];
+  };
+  if (exclude('power-loss') === undefined) add('no disk', describeOn('power-loss', diskTargets));
+  const longFaults = rounds.flatMap(({ holdMs, faults }) => (holdMs >= longHoldMs ? faults : []));
+  const hasLongRounds = (['partition', 'kill', 'pause'] as const).some((kind) => !exclude(kind));
+  add(
+    hasLongRounds ? endReason : 'it needs partition, kill or pause',
+    describeOn(
+      `a fault of ${longHoldMs / 1_000} s`,
+      longFaults.flatMap(({ nodes }) => nodes),
+    ),
+  );
+  return [...gapsByReason].map(([reason, gaps]) => `${gaps.join(', ')} (${reason})`);
+}
+
+function listMissingVariants(
+  kind: ServiceFaultKind,
+  rounds: readonly Round[],
+  layout: ServiceLayout,
+): readonly string[] {
+  const faults = rounds.flatMap((round) => round.faults).filter((fault) => fault.kind === kind);
+  if (faults.length === 0) return [kind];
+  if (kind === 'corrupt') return [];
+  if (kind === 'partition') {
+    const shapes = faults.map((fault) => fault.kind === kind && identifyShape(fault, layout));
+    const missing = listShapes(layout).filter((shape) => !shapes.includes(shape));
+    return missing.length === 0 ? [] : [`${missing.join(' or ')} partition`];
+  }
+  const { length: nodeCount } = layout.targets;
+  const sizeMax = kind === 'power-loss' ? layout.diskTargets.length : nodeCount;
+  const missing = [...new Set(listGroupSizes(nodeCount))].filter(
+    (size) => size <= sizeMax && faults.every(({ nodes }) => nodes.length !== size),
+  );
+  return missing.length === 0 ? [] : [`${kind} on ${missing.join(' or ')} of ${nodeCount} nodes`];
+}

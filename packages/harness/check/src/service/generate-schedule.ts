@@ -1,0 +1,134 @@
+// Generates a service's faults from a seed. A run has time for only a few rounds, so every choice is
+// drawn without replacement: no kind, size, shape or node repeats before the others have had their turn.
+import { seededPrng } from '@corral/kit';
+import type { Prng } from '@corral/kit';
+import { createPartition, listShapes } from './partitions.js';
+import type { Round, ScheduledFault, ServiceFaultKind, ServiceLayout } from './schedule.js';
+
+export type GeneratorOptions = {
+  readonly seed: number;
+  /** At least one kind. Each must be available in the layout. */
+  readonly kinds: readonly ServiceFaultKind[];
+  /** The pattern of the files that `corrupt` may damage. */
+  readonly corruptFiles?: string | undefined;
+};
+
+/** Outlasts a lease of 30 s and the failover that follows it, as with Patroni's defaults. */
+export const longHoldMs = 45_000;
+/** Services that elect their leader fail over within this range, so a fault may end just before or after that. */
+const shortHoldRangeMs = [3_000, 10_000] as const;
+const restRangeMs = [2_000, 4_000] as const;
+const overlapRangeMs = [500, 2_500] as const;
+
+/** Each cycle has one short round for each kind, and one long round. */
+export function* generateRounds(
+  layout: ServiceLayout,
+  options: GeneratorOptions,
+): Generator<Round, never> {
+  const { seed, kinds } = options;
+  const prng = seededPrng(seed).fork('service faults');
+  const createFault = createFaultSource(layout, options, prng);
+  const drawNode = createDeck(layout.targets, prng);
+  const between = ([min, max]: readonly [number, number]): number => min + prng.below(max - min);
+  const toRound = (
+    faults: readonly ScheduledFault[],
+    holdMs = between(shortHoldRangeMs),
+  ): Round => ({
+    restMs: between(restRangeMs),
+    holdMs,
+    faults: faults.map((fault, i) => ({
+      ...fault,
+      nodes: fault.nodes.toSorted(),
+      atMs: i === 0 ? 0 : between(overlapRangeMs),
+    })),
+  });
+  const drawOverlap = createDeck([true, false], prng);
+  const createShortRound = (kind: ServiceFaultKind): Round => {
+    const fault = createFault(kind);
+    if (!drawOverlap()) return toRound([fault]);
+    // The partition comes first, so that some nodes lag behind when the other fault hits.
+    if (kinds.includes('partition')) return toRound([createFault('partition'), fault]);
+    const spared = layout.targets.filter((node) => !fault.nodes.includes(node));
+    if (!kinds.includes('pause') || spared.length === 0) return toRound([fault]);
+    return toRound([{ kind: 'pause', nodes: shuffle(spared, prng).slice(0, 1), atMs: 0 }, fault]);
+  };
+  const createLongRound = (): readonly Round[] => {
+    // Corral does not know which node leads the service, so the nodes take turns.
+    const node = drawNode();
+    if (kinds.includes('partition')) {
+      const order = [node, ...layout.targets.filter((other) => other !== node)];
+      return [
+        toRound([{ ...createPartition('isolation', order, 1, layout), atMs: 0 }], longHoldMs),
+      ];
+    }
+    const kind = shuffle(kinds, prng).find((other) => other === 'kill' || other === 'pause');
+    return kind === undefined ? [] : [toRound([{ kind, nodes: [node], atMs: 0 }], longHoldMs)];
+  };
+  // The hardest tests of durability and of failover follow the opening round, during which the service
+  // gathers data. They come this early so that even a short run has both.
+  const crash = (['power-loss', 'kill', 'kill-unit'] as const).find((kind) => kinds.includes(kind));
+  const [opening = 'kill', ...remaining] = shuffle(
+    kinds.filter((kind) => kind !== crash),
+    prng,
+  );
+  if (kinds.some((kind) => kind !== crash)) yield createShortRound(opening);
+  if (crash !== undefined)
+    yield toRound([{ kind: crash, nodes: listCandidates(crash, layout), atMs: 0 }]);
+  for (let cycle = remaining; ; cycle = shuffle(kinds, prng)) {
+    yield* createLongRound();
+    for (const kind of cycle) yield createShortRound(kind);
+  }
+}
+
+/** Returns the sizes of a minority, of a majority and of all nodes. One of two nodes counts as a minority. */
+export function listGroupSizes(nodeCount: number): readonly [number, number, number] {
+  return [Math.max(1, Math.ceil(nodeCount / 2) - 1), Math.floor(nodeCount / 2) + 1, nodeCount];
+}
+
+function createFaultSource(
+  layout: ServiceLayout,
+  { corruptFiles: files }: GeneratorOptions,
+  prng: Prng,
+): (kind: ServiceFaultKind) => ScheduledFault {
+  const sizes = listGroupSizes(layout.targets.length);
+  const drawSize = createDeck([...new Set(sizes)], prng);
+  const drawShape = createDeck(listShapes(layout), prng);
+  const drawMode = createDeck(['flip', 'truncate'] as const, prng);
+  // Damage may never be repaired, so it stays within one minority for the whole run.
+  const corruptible = shuffle(layout.diskTargets, prng).slice(0, sizes[0]);
+  return (kind) => {
+    if (kind === 'corrupt')
+      return {
+        kind,
+        nodes: corruptible,
+        atMs: 0,
+        files,
+        mode: drawMode(),
+        seed: prng.below(1_000_000),
+      };
+    const order = shuffle(listCandidates(kind, layout), prng);
+    if (kind !== 'partition') return { kind, nodes: order.slice(0, drawSize()), atMs: 0 };
+    return {
+      ...createPartition(drawShape(), order, 1 + prng.below(order.length), layout),
+      atMs: 0,
+    };
+  };
+}
+
+function listCandidates(kind: ServiceFaultKind, layout: ServiceLayout): readonly string[] {
+  return kind === 'power-loss' ? layout.diskTargets : layout.targets;
+}
+
+/** The returned function deals all of `items` in random order, and then starts again. */
+function createDeck<T>(items: readonly T[], prng: Prng): () => T {
+  let remaining: T[] = [];
+  return () => {
+    if (remaining.length === 0) remaining = shuffle(items, prng);
+    return remaining.pop() as T;
+  };
+}
+
+function shuffle<T>(items: readonly T[], prng: Prng): T[] {
+  const remaining = [...items];
+  return items.flatMap(() => remaining.splice(prng.below(remaining.length), 1));
+}

@@ -1,0 +1,170 @@
+// Runs one check of the user's service: their client program sends the requests while a schedule injects faults.
+import type { History, Operation } from '@corral/history-checker';
+import type { SetVerdict } from '@corral/history-checker/internal';
+import { ClusterError, hasErrorCode, systemClock } from '@corral/kit';
+import { recoveryTimeoutMs } from '../check/fault-cycle.js';
+import { shiftToZero } from '../check/histories.js';
+import { asClusterError } from '../check/run.js';
+import { evaluateHistory } from '../check/verdict.js';
+import type { CheckResult } from '../check/verdict.js';
+import { ContractError } from '../workload/service-calls.js';
+import type { ClientOptions } from '../workload/service-options.js';
+import type { ServiceWorkload } from '../workload/service-workload.js';
+import { ClientPool } from './client-pool.js';
+import type { NodeAddresses } from './client-pool.js';
+import type { ClientCommand } from './client-process.js';
+import { prepareWorkload, toStartError } from './client-workload.js';
+import type { ClientWorkload, ServiceWorkloadName } from './client-workload.js';
+import { FaultRunner } from './run-faults.js';
+import type { FaultRun, FaultRunOptions, FaultableService } from './run-faults.js';
+
+export interface CheckedService extends FaultableService {
+  readonly addresses: NodeAddresses;
+  workload(options: ClientWorkload['calls']): ServiceWorkload;
+}
+
+export type ServiceCheckOptions = FaultRunOptions &
+  Required<Pick<ClientOptions, 'clients' | 'rate'>> & {
+    readonly client: ClientCommand;
+    readonly workload: ServiceWorkloadName;
+    /** Saves the time that the nodes' copies get to catch up. */
+    readonly skipsCopies?: boolean;
+    /** Makes the check throw if the service has data from an earlier run. */
+    readonly needsEmptyService?: boolean;
+  };
+
+export type Anomaly =
+  | NonNullable<SetVerdict['anomalies']>[number]
+  | 'not-linearizable'
+  | 'not-recovered';
+
+export type ServiceRun = FaultRun & {
+  /** Its times are relative to the first request or event. */
+  readonly history: History;
+  readonly result: CheckResult;
+  /** The kinds of failure that the run has proved, the most serious first. */
+  readonly anomalies: readonly Anomaly[];
+  /** When the first of `anomalies` occurred, in the time of `periods`, if that is known. */
+  readonly anomalyAt: number | undefined;
+  readonly tookMs: number;
+  readonly clientCrashes: number;
+};
+
+/**
+ * Throws if the workload cannot start, or if the client violates the protocol. Other errors are returned
+ * in the result.
+ */
+export async function runServiceCheck(
+  service: CheckedService,
+  options: ServiceCheckOptions,
+): Promise<ServiceRun> {
+  const { clients, rate, recoveryMs: withinMs = recoveryTimeoutMs } = options;
+  const { unit, targets: nodes } = service.layout;
+  await using pool = new ClientPool(options.client, service.addresses);
+  const signal = AbortSignal.any([pool.broken, options.signal ?? []].flat());
+  const runner = new FaultRunner(service, { ...options, signal });
+
+  const finishSetup = startStep('setup', options);
+  const prepared = await prepareWorkload(pool, { ...options, nodes, withinMs, signal });
+  if (prepared.hasOldData && options.needsEmptyService === true)
+    throw new ClusterError('E_FAILED', 'the service still has the data of an earlier run');
+  await using workload = service.workload({ ...prepared.calls, nodes, clients, rate });
+  signal.addEventListener('abort', () => void workload.halt());
+  await workload.start(withinMs).catch((error: unknown) => {
+    signal.throwIfAborted();
+    throw toStartError(error);
+  });
+  finishSetup(`${unit} on ${nodes.join(' ')} accepts writes`);
+
+  const startedAt = systemClock.now();
+  const faultRun = await runner.run([workload]);
+  const tookMs = systemClock.now() - startedAt;
+
+  // After a failed round, that round stays the last step, which the progress output shows as failed.
+  const finishRead = faultRun.trouble ? undefined : startStep('final read', options);
+  const readTrouble = await workload
+    .stop(withinMs, signal)
+    .then(findUnreadableCopies, asClusterError);
+  pool.broken.throwIfAborted();
+  if (readTrouble instanceof ContractError) throw readTrouble;
+  if (readTrouble === undefined)
+    finishRead?.(`after ${workload.counts.acknowledged} acknowledged writes`);
+  const trouble = signal.aborted
+    ? new ClusterError('E_FAILED', 'the check was interrupted')
+    : (faultRun.trouble ?? asFailedRecovery(readTrouble));
+  return {
+    ...faultRun,
+    ...evaluate(workload.history, trouble),
+    trouble,
+    notCovered: [...faultRun.notCovered, ...prepared.notCovered],
+    tookMs,
+    clientCrashes: pool.crashes,
+  };
+}
+
+/** Reports the start of a step, and returns the function that reports its end. */
+export function startStep(
+  name: string,
+  { onProgress }: Pick<FaultRunOptions, 'onProgress'>,
+): (text: string) => void {
+  const startedAt = systemClock.now();
+  onProgress?.({ kind: 'step', name, state: 'started' });
+  return (text) =>
+    onProgress?.({
+      kind: 'step',
+      name,
+      state: 'done',
+      ms: Math.round(systemClock.now() - startedAt),
+      text,
+    });
+}
+
+/** A unit can run although the service in it does not respond. */
+function findUnreadableCopies({ set }: History): ClusterError | undefined {
+  const problems = (set?.copies ?? []).flatMap((copy) =>
+    'failure' in copy ? `the copy on ${copy.node} cannot be read (${copy.failure})` : [],
+  );
+  return problems.length === 0 ? undefined : new ClusterError('E_TIMEOUT', problems.join('; '));
+}
+
+function asFailedRecovery(error: ClusterError | undefined): ClusterError | undefined {
+  if (error?.code !== 'E_TIMEOUT') return error;
+  return new ClusterError('E_TIMEOUT', `the service did not recover: ${error.message}`, {
+    cause: error,
+  });
+}
+
+function evaluate(
+  recorded: History,
+  trouble: ClusterError | undefined,
+): Pick<ServiceRun, 'history' | 'result' | 'anomalies' | 'anomalyAt'> {
+  const history = shiftToZero(recorded);
+  const result = evaluateHistory(history);
+  const { set, lost, linearizable } = result;
+  const anomalies: Anomaly[] = [
+    ...(set?.anomalies ?? (lost.length > 0 ? (['lost'] as const) : [])),
+  ];
+  if (linearizable.kind === 'violation') anomalies.push('not-linearizable');
+  if (hasErrorCode(trouble, 'E_TIMEOUT')) anomalies.push('not-recovered');
+  const evidence = findNearestOperation(history, result);
+  const anomalyAt =
+    evidence && recorded.operations[history.operations.indexOf(evidence)]?.invokedAt;
+  return { history, result, anomalies, anomalyAt };
+}
+
+/** A fault can lose writes from long before it, but none from after it, so the last lost write is the nearest. */
+function findNearestOperation(
+  { operations, set }: History,
+  { lost, linearizable }: CheckResult,
+): Operation | undefined {
+  if (lost.length > 0) return lost.at(-1);
+  if (linearizable.kind === 'violation') return linearizable.impossible;
+  const suspects = new Set(
+    set?.copies?.flatMap((copy) => ('missing' in copy ? [...copy.missing, ...copy.extra] : [])),
+  );
+  const readIds = new Set<string>();
+  for (const id of set?.finalRead ?? []) (readIds.has(id) ? suspects : readIds).add(id);
+  return operations.findLast(
+    ({ key, outcome }) => suspects.has(key) || (outcome.kind === 'not-taken' && readIds.has(key)),
+  );
+}

@@ -1,0 +1,77 @@
+// Reads the final state of a set from a replicated service: the IDs that the service returns, and how
+// each node's own copy differs from them. A node may lag, so a difference counts only if it persists.
+import type { History, NodeCopy } from '@corral/history-checker';
+import { backoff, systemClock } from '@corral/kit';
+import { callService, retryCall } from './service-calls.js';
+import type { CallContext } from './service-calls.js';
+
+type ReadIds = (context: CallContext) => Promise<readonly string[]>;
+
+type FinalReadOptions = {
+  readonly read: ReadIds;
+  readonly readCopy: ReadIds | undefined;
+  readonly nodes: readonly string[];
+  readonly acknowledged: readonly string[];
+  readonly timeoutMs: number;
+  /** The limit for a successful read, and after that for the copies to catch up. */
+  readonly withinMs: number;
+  readonly signal: AbortSignal;
+};
+
+/** How long acknowledged IDs must stay missing before they count as lost. */
+const confirmationMs = 3_000;
+const rereadBackoff = { firstMs: 250, maxMs: 8_000 };
+
+/** Rejects with `ClusterError` E_TIMEOUT if `read` does not succeed. */
+export async function readFinalSet(options: FinalReadOptions): Promise<History['set']> {
+  const { read, readCopy, nodes, acknowledged, withinMs, signal } = options;
+  const delays = backoff(rereadBackoff);
+  let finalRead = await retryCall(read, options);
+  const startedAt = systemClock.now();
+  const copyReaders = readCopy && nodes.map((node) => createCopyReader(readCopy, node, options));
+  for (;;) {
+    // The time is taken before the copies are read, so that a slow read cannot use up their time.
+    const elapsedMs = systemClock.now() - startedAt;
+    const ids = finalRead;
+    const copies = copyReaders && (await Promise.all(copyReaders.map((compare) => compare(ids))));
+    signal.throwIfAborted();
+    const limitMs = Math.max(
+      subtract(acknowledged, ids).length > 0 ? Math.min(confirmationMs, withinMs) : 0,
+      copies?.every(isEqual) === false ? withinMs : 0,
+    );
+    if (elapsedMs >= limitMs) return { finalRead, ...(copies && { copies }) };
+    await systemClock.sleep(Math.min(delays.next(), limitMs - elapsedMs), { signal });
+    // An add that timed out may still take effect, so the copies need a current read to be compared with.
+    finalRead = await retryCall(read, options);
+  }
+}
+
+/** The returned function makes one attempt to read the node's copy, and compares it with `expected`. */
+function createCopyReader(
+  readCopy: ReadIds,
+  node: string,
+  { timeoutMs, withinMs, signal }: FinalReadOptions,
+): (expected: readonly string[]) => Promise<NodeCopy> {
+  return async (expected) => {
+    const result = await callService(readCopy, timeoutMs, signal, node);
+    if (result.kind === 'timeout' && timeoutMs * 4 < withinMs) timeoutMs *= 2;
+    if (result.kind !== 'ok') return { node, failure: result.failure };
+    const { value: ids } = result;
+    return { node, missing: subtract(expected, ids), extra: subtract(ids, expected) };
+  };
+}
+
+function isEqual(copy: NodeCopy): boolean {
+  return 'missing' in copy && copy.missing.length + copy.extra.length === 0;
+}
+
+/** Each ID in `others` removes one occurrence from `ids`, so that a duplicate remains as a difference. */
+function subtract(ids: readonly string[], others: readonly string[]): readonly string[] {
+  const counts = new Map<string, number>();
+  for (const id of others) counts.set(id, (counts.get(id) ?? 0) + 1);
+  return ids.filter((id) => {
+    const count = counts.get(id) ?? 0;
+    counts.set(id, count - 1);
+    return count <= 0;
+  });
+}

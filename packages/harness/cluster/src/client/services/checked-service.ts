@@ -1,0 +1,161 @@
+// Presents a unit of the user's as the service that a schedule of faults is aimed at.
+import type { Timeline } from '@corral/check';
+import type { CheckedService, ServiceLayout } from '@corral/check/internal/service';
+import { withUnitType } from '@corral/fleet/client';
+import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
+import { selectRules } from '../../model/plan/node-rules.js';
+import { isCentral } from '../../model/status/status.js';
+import type { ClusterStatus } from '../../model/status/status.js';
+import type { ServiceCluster } from './service-cluster.js';
+import type { ServiceWaiter } from './service-waiter.js';
+import { requirePublishedAddress } from './published-address.js';
+
+export type HostCluster = ServiceCluster &
+  Pick<CheckedService, 'inject' | 'heal' | 'workload'> & {
+    readonly timeline: Timeline;
+    readonly waitFor: Pick<ServiceWaiter, 'unit'>;
+    exec(node: string, command: readonly string[]): Promise<unknown>;
+  };
+
+export type ServiceSelection = {
+  /** The service's unit, such as `db` or `db.service`. Default: your only unit that keeps running. */
+  readonly unit?: string | undefined;
+  readonly recoveryMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+};
+
+/** `reset-failed` also lifts systemd's limit on starts, which repeated kills can reach. */
+const startScript = 'systemctl reset-failed -- "$0"; systemctl start --no-block -- "$0"';
+
+/** Waits until the unit runs on all its nodes. Throws ClusterError E_CONFIG or E_FAILED. */
+export async function openService(
+  cluster: HostCluster,
+  selection: ServiceSelection,
+): Promise<CheckedService> {
+  const layout = await findLayout(cluster, selection.unit);
+  const { unit, targets } = layout;
+  const { recoveryMs: within = 60_000, signal } = selection;
+  await cluster.waitFor.unit(unit, { nodes: targets, within, signal }).catch((error: unknown) => {
+    if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
+    throw new ClusterError(
+      'E_FAILED',
+      `the service does not run even without faults: ${errorMessage(error)}`,
+      { cause: error },
+    );
+  });
+  const { plan } = cluster;
+  const addresses: Record<string, Record<number, string>> = {};
+  for (const { node, port } of plan.publishedPorts ?? [])
+    (addresses[node] ??= {})[port] = requirePublishedAddress(plan, node, port).address;
+  return {
+    layout,
+    addresses,
+    inject: (spec, options) => cluster.inject(spec, options),
+    heal: (faults) => cluster.heal(faults),
+    workload: (options) => cluster.workload(options),
+    restoreUnit: (node, withinMs, waitSignal) =>
+      restoreUnit(cluster, { unit, node, withinMs, signal: waitSignal }),
+  };
+}
+
+async function findLayout(
+  cluster: HostCluster,
+  requestedUnit: string | undefined,
+): Promise<ServiceLayout> {
+  const { plan } = cluster;
+  const nodes = (await cluster.status()).nodes.filter(({ removed }) => removed !== true);
+  const downNode = nodes.find(({ state }) => state !== 'running');
+  if (downNode !== undefined) {
+    throw new ClusterError(
+      'E_FAILED',
+      `cannot find the nodes of the service while ${downNode.name} is ${downNode.state}`,
+      {
+        remedies: ['start all nodes, and heal their faults first'],
+      },
+    );
+  }
+  const unit = selectUnit(nodes, requestedUnit);
+  const fleetUnit = await cluster
+    .fleet()
+    .unit(unit)
+    .catch(() => undefined);
+  if (fleetUnit?.places.length === 1) {
+    throw new ClusterError(
+      'E_CONFIG',
+      `a schedule needs fixed targets, but fleet may move ${unit} to another node`,
+      {
+        remedies: ['start the unit from a cloud-config'],
+      },
+    );
+  }
+  const otherNodes = nodes.filter(({ userUnits = [] }) =>
+    userUnits.every(({ name }) => name !== unit),
+  );
+  const targets = nodes.filter((node) => !otherNodes.includes(node)).map(({ name }) => name);
+  const diskNodes = plan.nodes.filter((node) => selectRules(plan.disk, node).length > 0);
+  return {
+    unit,
+    targets,
+    diskTargets: diskNodes.map(({ name }) => name).filter((name) => targets.includes(name)),
+    others: otherNodes.map(({ name }) => name),
+    central: otherNodes.filter(isCentral).map(({ name }) => name),
+    partitionLimit:
+      plan.runtime === 'process'
+        ? 'only container nodes can cut the connections of your programs'
+        : undefined,
+  };
+}
+
+function selectUnit(nodes: ClusterStatus['nodes'], requestedUnit: string | undefined): string {
+  const units = nodes.flatMap(({ userUnits = [] }) => userUnits);
+  const matches = units.filter(({ name, state }) =>
+    requestedUnit === undefined
+      ? !['completed', 'skipped', 'stopped'].includes(state)
+      : name === withUnitType(requestedUnit),
+  );
+  const [unit, secondUnit] = new Set(matches.map(({ name }) => name));
+  if (unit !== undefined && secondUnit === undefined) return unit;
+  const problem =
+    requestedUnit === undefined
+      ? 'cannot tell which unit is the service'
+      : `no node has started the unit "${requestedUnit}"`;
+  const names = [...new Set(units.map(({ name }) => name))].join(', ');
+  throw new ClusterError('E_CONFIG', `${problem}; your units: ${names || 'none'}`, {
+    remedies: [
+      names === ''
+        ? 'start the service from a cloud-config'
+        : 'name one of them with --unit, or with the option "unit" in a test',
+    ],
+  });
+}
+
+async function restoreUnit(
+  cluster: HostCluster,
+  {
+    unit,
+    node,
+    withinMs,
+    signal,
+  }: {
+    readonly unit: string;
+    readonly node: string;
+    readonly withinMs: number;
+    readonly signal: AbortSignal | undefined;
+  },
+): Promise<string | undefined> {
+  await cluster.exec(node, ['sh', '-c', startScript, unit]).catch((error: unknown) => {
+    throw new ClusterError('E_FAILED', `cannot start ${unit} on ${node}: ${errorMessage(error)}`, {
+      cause: error,
+    });
+  });
+  try {
+    await cluster.waitFor.unit(unit, { nodes: node, within: withinMs, signal });
+  } catch (error) {
+    if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
+    // The message has a line with the unit's state, between its headline and the unit's log.
+    const message = errorMessage(error);
+    return message.split(`\n${unit} on ${node}: `)[1]?.split('\n')[0] ?? message;
+  }
+  cluster.timeline.note(systemClock.now(), `${unit} runs on ${node}`, 'note', [node]);
+  return undefined;
+}

@@ -1,0 +1,44 @@
+// Implements `Cluster.runFaults`.
+import { randomInt } from 'node:crypto';
+import type { ServiceWorkload } from '@corral/check/internal';
+import { FaultRunner, readSchedule } from '@corral/check/internal/service';
+import type { FaultReport, FaultRunOptions, Schedule } from '@corral/check/internal/service';
+import { ClusterError } from '@corral/kit';
+import { openService } from './checked-service.js';
+import type { HostCluster, ServiceSelection } from './checked-service.js';
+
+export type RunFaultsOptions = ServiceSelection &
+  Partial<Omit<FaultRunOptions, 'schedule'>> & {
+    /** A schedule to replay instead of generating one, or the path of its JSON file. */
+    readonly schedule?: Schedule | string | undefined;
+  };
+
+export async function runFaults(
+  cluster: HostCluster,
+  runningWorkloads: readonly Pick<ServiceWorkload, 'progress'>[],
+  options: RunFaultsOptions,
+): Promise<FaultReport> {
+  const { seed = randomInt(1_000_000), forMs = 120_000, recoveryMs = 60_000 } = options;
+  for (const [name, value] of Object.entries({ seed, forMs, recoveryMs })) {
+    if (!Number.isFinite(value) || (name !== 'seed' && value <= 0))
+      throw new ClusterError(
+        'E_USAGE',
+        `runFaults: ${name} must be a positive number, not ${JSON.stringify(value)}`,
+      );
+  }
+  if (runningWorkloads.length === 0)
+    throw new ClusterError(
+      'E_USAGE',
+      'runFaults needs a workload to tell when the service has recovered: start one first',
+    );
+  const schedule = options.schedule === undefined ? undefined : readSchedule(options.schedule);
+  const runner = new FaultRunner(await openService(cluster, options), {
+    ...options,
+    seed,
+    forMs,
+    schedule,
+  });
+  const { trouble, periods: _periods, ...report } = await runner.run(runningWorkloads);
+  if (trouble !== undefined) throw trouble;
+  return report;
+}
