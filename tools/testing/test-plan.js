@@ -228,6 +228,7 @@ export const gateTests = [
   'packages/cli/test/cluster/up-changes',
   'packages/cli/test/commands/access',
   'packages/cli/test/commands/all-commands',
+  'packages/cli/test/commands/check-client',
   'packages/cli/test/commands/dev',
   'packages/cli/test/commands/fault-signals',
   'packages/cli/test/commands/help',

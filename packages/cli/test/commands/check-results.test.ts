@@ -66,7 +66,10 @@ it.each<[string, Partial<CheckOutcome>, object]>([
   [
     'the untested services, and how to test them',
     { userUnits: ['app.service'] },
-    { notTested: 'app.service', advice: expect.stringContaining('test-your-service.md') as string },
+    {
+      notTested: 'app.service',
+      advice: expect.stringContaining('check-your-service.md') as string,
+    },
   ],
 ])('records %s', (_name, changes, expected) => {
   expect(toCheckMetadata({ ...outcome, ...changes }, 7)).toStrictEqual({

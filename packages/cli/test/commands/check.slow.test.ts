@@ -54,7 +54,7 @@ it('a default check leaves out a read-only worker and its service, and loses quo
   expect(stdout).not.toContain('loss of quorum');
   expect(stdout).toMatch(/^PASS {2}etcd is linearizable .*; your services were not tested\n/);
   expect(stdout).toMatch(
-    /\n tested +only etcd\n not tested +app.service; .*test-your-service.md\n/,
+    /\n tested +only etcd\n not tested +app.service; .*check-your-service.md\n/,
   );
 });
 

@@ -6,7 +6,12 @@ import { Cluster } from '@corral/cluster';
 import type { Progress } from '@corral/cluster';
 import { explainSource, resolveSpec } from '@corral/cluster/internal';
 import { openService } from '@corral/cluster/internal/check';
-import { parseOptions, pickOptions, toArguments } from '@corral/cluster/internal/options';
+import {
+  parseOptions,
+  pickOptions,
+  toArguments,
+  withoutHostPort,
+} from '@corral/cluster/internal/options';
 import { pluralize, shellQuote } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
@@ -71,7 +76,7 @@ async function bootHost(
   };
   const resolved = await resolveSpec({ caller: 'check', request, file, environment });
   // The project's own cluster may hold the file's host ports, and the client gets the addresses anyway.
-  const publish = resolved.spec.publish?.map(({ hostPort: _hostPort, ...rule }) => rule);
+  const publish = resolved.spec.publish?.map(withoutHostPort);
   const spec = { ...resolved.spec, ...(publish && { publish }) };
   const { name, runtime, central, workers } = spec;
   if (flags.quiet !== true)

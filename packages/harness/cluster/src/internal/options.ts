@@ -7,3 +7,4 @@ export {
 } from '../model/plan/option-texts.js';
 export { optionList } from '../model/plan/options.js';
 export type { BootCommandName } from '../model/plan/options.js';
+export { withoutHostPort } from '../model/plan/rule-syntax.js';

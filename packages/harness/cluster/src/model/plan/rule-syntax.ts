@@ -36,6 +36,11 @@ export function parsePublishRule(text: string): PublishRule {
   };
 }
 
+/** Makes a value of `--publish` use any free port of the host. */
+export function withoutHostPort(text: string): string {
+  return text.replace(/(?<=^|=)(127\.0\.0\.1:|localhost:)?\d+:(?=\d+(\/tcp)?$)/i, '');
+}
+
 /** The source may be relative. `~` is expanded, because a cluster file has no shell to do that. */
 export function parseMountRule(text: string): MountRule {
   const { value, ...scope } = splitTarget('mount', text);

@@ -1,0 +1,134 @@
+// Tests `corral check run --client` on a small web service that forgets its data when it is killed.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Cluster } from '@corral/cluster';
+import { evaluateHistory } from '@corral/cluster/check';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { runInProcess, createTempHome } from '../run-cli.js';
+import type { RunResult } from '../run-cli.js';
+
+vi.setConfig({ testTimeout: 300_000 });
+
+const home = createTempHome(afterAll);
+const check = (...args: readonly string[]): Promise<RunResult> =>
+  runInProcess(
+    ['check', 'run', '--client', 'node client.mjs', '--clients', '1', '--rate', '50', ...args],
+    { home },
+  );
+const read = (path: string): string => readFileSync(join(home, path), 'utf8');
+
+const server = `const ids = [];
+console.log('listening');
+require('node:http').createServer(({ url }, response) => {
+  if (url !== '/') ids.push(url.slice(1));
+  response.end(JSON.stringify(url === '/' ? ids : null));
+}).listen(8000, process.env.HOST);`;
+
+const client = `import { createInterface } from 'node:readline';
+for await (const line of createInterface(process.stdin)) {
+  const { id, value = '', node, addresses } = JSON.parse(line);
+  const response = await fetch('http://' + addresses[node][8000] + '/' + value)
+    .then((response) => response.json())
+    .then((value) => ({ type: 'ok', value }), () => ({ type: 'unknown' }));
+  console.log(JSON.stringify({ id, ...response }));
+}`;
+
+// The unit has no restart policy, so the check must start it.
+const unit =
+  '[Service]\nEnvironment=HOST=$private_ipv4\nExecStart=/usr/bin/env node /opt/app.cjs\n';
+const cloudConfig = {
+  write_files: [{ path: '/opt/app.cjs', content: server }],
+  coreos: { units: [{ name: 'app.service', command: 'start', content: unit }] },
+};
+const toRound = (kind: string) => ({
+  restMs: 500,
+  holdMs: 100,
+  faults: [{ kind, nodes: ['w1'], atMs: 0 }],
+});
+const rounds = ['pause', 'kill-unit'].map(toRound);
+
+beforeAll(() => {
+  const files = {
+    'client.mjs': client,
+    'worker.yaml': `#cloud-config\n${JSON.stringify(cloudConfig)}`,
+    'corral.yaml':
+      'runtime: process\ncentral: 1\nworkers: 1\ncloud-config: { worker: worker.yaml }\npublish: [w1=8000]\n',
+    'faults.json': JSON.stringify({ version: 1, rounds }),
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(home, name), text);
+});
+
+it('reduces a loss to one fault, keeps the evidence, and removes its cluster', async () => {
+  const { code, stdout, stderr } = await check(
+    '--schedule',
+    'faults.json',
+    '--shrink-time',
+    '4m',
+    '--out',
+    'lost',
+  );
+
+  expect(code, stdout + stderr).toBe(9);
+  expect(stdout).toMatch(/^FAIL {2}\d+ of \d+ acknowledged writes were lost/);
+  expect(stdout).toMatch(/\n smallest schedule +kill-unit w1, which failed in 3 of 3 reruns\n/);
+  expect(stdout).toMatch(/\n faults +pause 1, kill-unit 1, .*\n service recovered +yes\n/);
+  expect(JSON.parse(read('lost/schedule.json'))).toEqual({ version: 1, rounds });
+  expect(JSON.parse(read('lost/smallest/schedule.json'))).toEqual({
+    version: 1,
+    rounds: rounds.slice(1),
+  });
+  expect(read('lost/repro.sh')).toMatch(
+    /--client 'node client.mjs' .* --schedule \S+lost\/smallest\/schedule.json\n$/,
+  );
+  expect(read('lost/logs/w1.log')).toContain('listening');
+  expect(await runInProcess(['check', 'report', 'lost'], { home })).toMatchObject({ code, stdout });
+  expect(Cluster.list(home)).toEqual([]);
+});
+
+it('never resets a named cluster, on which the library can replay the schedule', async () => {
+  const spec = { name: 'mine', config: join(home, 'corral.yaml') };
+  await using cluster = await Cluster.up({ home, spec, environment: process.env });
+  const url = `http://${cluster.published('w1', 8_000).address}/`;
+  const load = cluster.workload({
+    add: (id) => fetch(url + id),
+    read: async () => (await fetch(url)).json() as Promise<string[]>,
+    rate: 50,
+  });
+
+  const failed = await check(
+    'mine',
+    '--schedule',
+    'faults.json',
+    '--shrink-time',
+    '4m',
+    '--out',
+    'named',
+  );
+  const passed = await check('mine', '--faults', 'pause', '--time', '5s', '-o', 'json');
+  await expect(cluster.runFaults()).rejects.toThrow('start one first');
+  await load.start();
+  await expect(cluster.runFaults({ unit: 'db' })).rejects.toThrow('your units: app.service');
+  await cluster.runFaults({ schedule: join(home, 'named/schedule.json') });
+
+  expect(failed.stdout, failed.stderr).toMatch(/^FAIL .*\n smallest schedule +not searched/);
+  expect(existsSync(join(home, 'named/smallest'))).toBe(false);
+  expect(JSON.parse(passed.stdout)).toMatchObject({
+    verdict: 'pass',
+    tested: 'app.service',
+    faults: 'pause 1',
+    copies: 'w1 matches',
+  });
+  expect(evaluateHistory(await load.stop()).lost).not.toEqual([]);
+});
+
+it.for([
+  [['--api', 'v3'], '--api applies only to a check of etcd'],
+  [['--workload', 'queue'], 'set'],
+  [['--schedule', 'faults.json', '--faults', 'kill'], '--faults cannot be used with --schedule'],
+  [['mine', '--config', 'corral.yaml'], '--config applies only to a cluster that the check boots'],
+] as const)('rejects %j before it boots anything', async ([args, message]) => {
+  const { code, stderr } = await check(...args);
+
+  expect(stderr).toContain(message);
+  expect(code).toBe(2);
+});

@@ -1,0 +1,151 @@
+// Tests checks with client programs that misbehave. The "service" is a file to which a shell script appends.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { ClientPool, requireStartableClient } from '../../src/service/client-pool.js';
+import type { ClientCommand } from '../../src/service/client-process.js';
+import { runServiceCheck } from '../../src/service/service-check.js';
+import type { ServiceCheckOptions, ServiceRun } from '../../src/service/service-check.js';
+import { IdSequence } from '../../src/workload/id-sequence.js';
+import type { SetWorkloadOptions } from '../../src/workload/service-options.js';
+import { SetWorkload } from '../../src/workload/set-workload.js';
+import { installFakeClock } from '../support/fake-clock.js';
+import { createFakeService, toRound } from '../support/fake-service.js';
+
+/** `cases` are branches of a `case` on "OP:NODE:PHASE". The phase becomes "healed" when the fault is over. */
+function createClient(cases: string): ClientCommand {
+  const cwd = mkdtempSync(join(tmpdir(), 'corral-client-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  writeFileSync(join(cwd, 'ids'), '');
+  const command = `
+    field() { found=\${line#*\\"$1\\":}; found=\${found#\\"}; found=\${found%%[\\",]*}; }
+    respond() { field id; echo "{\\"id\\":$found,\\"type\\":\\"$1\\",\\"value\\":[$2]}"; }
+    store() { field value; echo "$found" >>ids; }
+    while read -r line; do
+      [ -e healed ] && phase=healed
+      field op; op=$found; field node
+      case $op:$found:$phase in
+        ${cases}
+        add:*) store; respond ok ;;
+        read:*) respond ok "$(paste -sd, ids)" ;;
+        *) respond unsupported ;;
+      esac
+    done`;
+  return { command, cwd, environment: process.env, log: () => undefined };
+}
+
+function check(
+  client: ClientCommand,
+  options: Partial<ServiceCheckOptions> = {},
+): Promise<ServiceRun> {
+  const service = {
+    ...createFakeService({
+      heal: () => Promise.resolve(writeFileSync(join(client.cwd, 'healed'), '')),
+    }),
+    addresses: {},
+    workload: (calls: object) =>
+      new SetWorkload(calls as SetWorkloadOptions, { ids: new IdSequence() }),
+  };
+  const schedule = {
+    version: 1,
+    rounds: [{ ...toRound('kill w1'), restMs: 0, holdMs: 0 }],
+  } as const;
+  return runServiceCheck(service, {
+    client,
+    workload: 'set',
+    seed: 1,
+    forMs: 1,
+    clients: 3,
+    rate: 200,
+    schedule,
+    ...options,
+  });
+}
+
+it('passes a correct service, and says that the copies were not read', async () => {
+  const run = await check(createClient(''));
+
+  expect(run).toMatchObject({
+    result: { verdict: 'passed' },
+    trouble: undefined,
+    anomalies: [],
+    clientCrashes: 0,
+  });
+  expect(run.notCovered).toContain("each node's copy (the client has no read-copy)");
+});
+
+it('counts the request of a client that crashes as indeterminate', async () => {
+  const { result, clientCrashes } = await check(createClient('add:w2:*) store; exit 1 ;;'));
+
+  expect(result.verdict).toBe('passed');
+  expect(result.unknown).toBeGreaterThan(0);
+  expect(clientCrashes).toBeGreaterThan(0);
+});
+
+it('finds a write that took effect although the client reported "fail"', async () => {
+  expect((await check(createClient('add:w2:*) store; respond fail ;;'))).anomalies).toEqual([
+    'unexpected',
+  ]);
+});
+
+it('never passes a client that falls silent', async () => {
+  const run = await check(createClient('*:healed) ;;'), { recoveryMs: 4_000 });
+
+  expect(run).toMatchObject({ result: { verdict: 'undecided' }, anomalies: ['not-recovered'] });
+});
+
+it('names a node whose unit runs but whose copy cannot be read', async () => {
+  const client = createClient(
+    'read-copy:w3:*) respond fail ;; read-copy:*) respond ok "$(paste -sd, ids)" ;;',
+  );
+
+  const { trouble, anomalies } = await check(client, { recoveryMs: 4_000 });
+
+  expect(anomalies).toEqual(['not-recovered']);
+  expect(trouble?.message).toContain('the copy on w3 cannot be read');
+});
+
+it.for([
+  ['add:*:healed) echo hello ;;', "the client printed 'hello', but the response must be"],
+  ['add:*) respond ok; respond ok ;;', 'the client printed \'{"id":'],
+  ['add:*) respond done ;;', 'one of these as its "type"'],
+  [`add:*) echo '{"id":0,"type":"ok"}' ;;`, 'must be a JSON object with "id"'],
+  ['add:*:healed) respond unsupported ;;', 'the client does not support "add"'],
+  ['read:*:healed) respond ok null ;;', 'each ID from read must be a number'],
+] as const)('gives an error instead of a verdict for: %s', async ([cases, message]) => {
+  await expect(check(createClient(cases))).rejects.toThrow(message);
+});
+
+it('ignores the data of an earlier run, unless it needs an empty service', async () => {
+  const client = createClient('');
+  writeFileSync(join(client.cwd, 'ids'), '5\n');
+
+  await expect(check(client, { needsEmptyService: true })).rejects.toThrow(
+    'the data of an earlier run',
+  );
+  expect((await check(client)).result.verdict).toBe('passed');
+});
+
+it('kills a process that stays silent after its timeout', async () => {
+  const clock = installFakeClock();
+  const timeout = new AbortController();
+  await using pool = new ClientPool(createClient('*) ;;'), {});
+  const outcome = pool.send({ op: 'add' }, { node: 'w1', signal: timeout.signal }).catch(String);
+
+  timeout.abort();
+  await clock.advance(10_000);
+
+  expect(await outcome).toContain('the client exited with SIGKILL');
+  expect(pool.crashes).toBe(0);
+});
+
+it.for([
+  ['./missing', /exited with code 127: .*missing/],
+  ['true', /exited with code 0/],
+  ['echo hello; cat', /printed 'hello', but it had no request/],
+] as const)('rejects the command "%s" before any request', async ([command, message]) => {
+  await expect(requireStartableClient({ ...createClient(''), command }, 60_000)).rejects.toThrow(
+    message,
+  );
+});

@@ -1,0 +1,139 @@
+// Tests how a schedule is injected and healed, and when a service counts as recovered.
+import { ClusterError, systemClock } from '@corral/kit';
+import { expect, it } from 'vitest';
+import { FaultRunner } from '../../src/service/run-faults.js';
+import type { FaultRun, FaultRunOptions, FaultableService } from '../../src/service/run-faults.js';
+import { installFakeClock } from '../support/fake-clock.js';
+import { createFakeService, layout, toRound } from '../support/fake-service.js';
+
+const schedule = {
+  version: 1,
+  rounds: [toRound('pause w1', 'kill-unit w2'), toRound('kill w3')],
+} as const;
+const timeOut = () => Promise.reject(new ClusterError('E_TIMEOUT', 'too slow'));
+
+function run(
+  service: FaultableService,
+  options: Partial<FaultRunOptions> = { schedule },
+  progress = () => systemClock.sleep(500),
+): Promise<FaultRun> {
+  return installFakeClock().settle(
+    new FaultRunner(service, { seed: 1, forMs: 1, ...options }).run([{ progress }]),
+  );
+}
+
+it('overlaps the faults of a round, and waits for the recovery before the next round', async () => {
+  const service = createFakeService();
+
+  const result = await run(service);
+
+  expect(service.events.slice(0, 8)).toEqual([
+    '1000 pause w1',
+    '2000 kill db.service on w2',
+    '6000 heal 1,2',
+    '6000 restore w1',
+    '6000 restore w2',
+    '6000 restore w3',
+    '7500 kill w3',
+    '12500 heal 7',
+  ]);
+  expect(result).toMatchObject({
+    schedule,
+    trouble: undefined,
+    periods: [
+      { from: 1_000, to: 6_500 },
+      { from: 7_500, to: 13_000 },
+    ],
+  });
+});
+
+it('shortens the last round to the time that is left, and does not count it as a long fault', async () => {
+  const { periods, notCovered } = await run(createFakeService(), { forMs: 40_000 });
+
+  expect(periods.at(-1)?.to).toBe(40_500);
+  expect(notCovered.join()).toContain('a fault of 45 s on w1 or w2 or w3 (the run was too short)');
+});
+
+it('names a node whose unit does not return, and injects nothing more', async () => {
+  const service = createFakeService({
+    restoreUnit: (node) => Promise.resolve(node === 'w2' ? 'failed' : undefined),
+  });
+
+  const result = await run(service);
+
+  expect(result.trouble).toMatchObject({
+    code: 'E_TIMEOUT',
+    message:
+      'the service did not recover within 60 s after pause w1 + kill-unit w2 for 5 s: db.service never returned on w2: failed',
+  });
+  expect(result.schedule.rounds).toHaveLength(1);
+});
+
+it('reports a service that runs but makes no progress', async () => {
+  const { trouble } = await run(createFakeService(), { schedule }, timeOut);
+
+  expect(trouble?.code).toBe('E_TIMEOUT');
+  expect(trouble?.message).toMatch(/did not recover .*: too slow$/);
+});
+
+it.for(['inject', 'heal'])(
+  'does not blame the service if Corral cannot %s in time',
+  async (method) => {
+    const { trouble } = await run(createFakeService({ [method]: timeOut }));
+
+    expect(trouble?.code).toBe('E_FAILED');
+    expect(trouble?.message).toContain(`cannot ${method} pause w1`);
+  },
+);
+
+function createServiceWithoutUnit(): ReturnType<typeof createFakeService> {
+  const service = createFakeService();
+  return {
+    ...service,
+    inject: (spec, options) =>
+      'unit' in spec
+        ? Promise.reject(new ClusterError('E_FAILED', 'no process'))
+        : service.inject(spec, options),
+  };
+}
+
+it('lists a generated fault that found nothing to hit as not covered', async () => {
+  const result = await run(createServiceWithoutUnit(), { forMs: 200_000 });
+
+  expect(result.trouble).toBeUndefined();
+  expect(result.notCovered[0]).toMatch(/^kill-unit w.* \(no process\)$/);
+  expect(JSON.stringify(result.schedule)).not.toContain('kill-unit');
+});
+
+it('fails a replay that cannot inject a fault, and heals the earlier fault', async () => {
+  const service = createServiceWithoutUnit();
+
+  expect((await run(service)).trouble?.message).toBe('cannot inject kill-unit w2: no process');
+  expect(service.events).toEqual(['1000 pause w1', '2000 heal 1']);
+});
+
+it('fails a run that had no time for any fault', async () => {
+  expect((await run(createFakeService(), { forMs: 1_000 })).trouble?.message).toBe(
+    'no fault was injected: the run was too short',
+  );
+});
+
+it('reports an interruption, so that it cannot pass for a complete run', async () => {
+  const { trouble } = await run(createFakeService(), {
+    schedule,
+    signal: AbortSignal.abort(new Error('stop')),
+  });
+
+  expect(trouble?.message).toBe('stop');
+});
+
+it.for<Partial<FaultRunOptions>>([{ faults: ['power-loss'] }, { corrupt: '/d/*' }])(
+  'rejects %o without a disk',
+  (options) => {
+    const service = createFakeService({ layout: { ...layout, diskTargets: [] } });
+
+    expect(() => new FaultRunner(service, { seed: 1, forMs: 1, ...options })).toThrow(
+      'no node of the service has a disk',
+    );
+  },
+);

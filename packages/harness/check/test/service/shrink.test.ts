@@ -1,0 +1,132 @@
+// Tests the search for the smallest schedule, with reruns that take ten simulated seconds each.
+import { systemClock } from '@corral/kit';
+import { expect, it } from 'vitest';
+import { findSmallestSchedule } from '../../src/service/reruns.js';
+import { describeRounds } from '../../src/service/schedule.js';
+import type {
+  Anomaly,
+  CheckedService,
+  ServiceCheckOptions,
+  ServiceRun,
+} from '../../src/service/service-check.js';
+import { installFakeClock } from '../support/fake-clock.js';
+import { toRound } from '../support/fake-service.js';
+
+const rounds = [
+  toRound('kill w1'),
+  toRound('pause w3', 'power-loss w1,w2,w3'),
+  toRound('kill-unit w2'),
+  toRound('pause w1'),
+];
+const failedRun = {
+  schedule: { version: 1, rounds },
+  periods: rounds.map((_, i) => ({ from: i * 10, to: i * 10 + 7 })),
+  anomalies: ['lost', 'diverged'],
+  anomalyAt: 9,
+} as const;
+
+/** `findAnomaly` gets the description of a rerun's schedule, and the number of the rerun. */
+async function shrink(
+  findAnomaly: (text: string, count: number) => Anomaly | false,
+  budgetMs = 1_000_000,
+) {
+  const tried: string[] = [];
+  const cleanups: string[] = [];
+  const clean = (name: string) => () => {
+    cleanups.push(name);
+    return Promise.resolve({} as CheckedService);
+  };
+  const options = {
+    ...({} as ServiceCheckOptions),
+    budgetMs,
+    signal: new AbortController().signal,
+  };
+  const runCheck = async (
+    _: unknown,
+    { schedule, signal, needsEmptyService }: ServiceCheckOptions,
+  ) => {
+    expect(needsEmptyService).toBe(true);
+    const text = describeRounds(schedule?.rounds ?? []).replaceAll(/ for \d s/g, '');
+    await systemClock.sleep(10_000, { signal }).catch(() => undefined);
+    const anomaly = findAnomaly(text, tried.push(text));
+    return { anomalies: anomaly === false ? [] : [anomaly], result: {} } as unknown as ServiceRun;
+  };
+  const result = await installFakeClock().settle(
+    findSmallestSchedule(
+      { reset: clean('reset'), recreate: clean('recreate') },
+      failedRun,
+      options,
+      runCheck,
+    ),
+  );
+  const { smallest } = result;
+  const summary =
+    smallest &&
+    `${describeRounds(smallest.rounds).replaceAll(/ for \d s/g, '')}: ${smallest.failures} of ${smallest.reruns}`;
+  return { ...result, summary, tried, cleanups };
+}
+
+it('starts with the nearest round, and removes the faults and nodes that are not needed', async () => {
+  const result = await shrink((text) => text.includes('power-loss w1,w2') && 'lost');
+
+  expect(result.tried[0]).toBe('pause w3 + power-loss w1,w2,w3');
+  expect(result).toMatchObject({
+    summary: 'power-loss w1,w2: 3 of 3',
+    isOutOfTime: false,
+    reruns: result.tried.length,
+  });
+  expect(result.cleanups).toEqual(result.tried.map(() => 'reset'));
+});
+
+it('keeps distant rounds that fail only together, in their order', async () => {
+  expect((await shrink((text) => /^kill w1.*pause w1$/.test(text) && 'lost')).summary).toBe(
+    'kill w1, then pause w1: 3 of 3',
+  );
+});
+
+it('finds that no fault is needed', async () => {
+  expect((await shrink(() => 'lost')).summary).toBe('no fault: 3 of 3');
+});
+
+it('does not count another kind of anomaly', async () => {
+  expect(await shrink(() => 'diverged')).toMatchObject({ smallest: undefined, reruns: 4 });
+});
+
+it('counts the reruns that passed, also those before the first failure', async () => {
+  const { summary, tried } = await shrink((_, count) => count === 2 && 'lost');
+
+  expect(summary).toBe('pause w3 + power-loss w1,w2,w3: 1 of 3');
+  expect(tried.filter((text) => text === tried[0])).toHaveLength(3);
+});
+
+it('keeps all nodes if a fault on fewer reproduces less often', async () => {
+  const result = await shrink(
+    (text, count) => (text.includes('w1,w2,w3') || count === 6) && 'lost',
+  );
+
+  expect(result.tried[5]).toBe('power-loss w1,w2');
+  expect(result.summary).toBe('power-loss w1,w2,w3: 3 of 3');
+});
+
+it('spends the last of its time on confirmation, and does not count a rerun that was cut short', async () => {
+  const result = await shrink(() => 'lost', 25_000);
+
+  expect(result).toMatchObject({
+    summary: 'pause w3 + power-loss w1,w2,w3: 2 of 2',
+    isOutOfTime: true,
+  });
+  expect(systemClock.now()).toBe(25_000);
+});
+
+it('recreates the cluster once a reset has left data, and keeps its result after an error', async () => {
+  const result = await shrink((_, count) => {
+    if (count === 2) return 'lost';
+    throw new Error('old data');
+  });
+
+  expect(result.cleanups).toEqual(['reset', 'recreate', 'recreate']);
+  expect(result).toMatchObject({
+    summary: 'pause w3 + power-loss w1,w2,w3: 1 of 1',
+    error: new Error('old data'),
+  });
+});
