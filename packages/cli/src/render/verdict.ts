@@ -35,8 +35,10 @@ export type CheckMetadata = {
   readonly violation?: string;
   /** The faults, members and guarantees that the check left out. */
   readonly notCovered?: string;
-  /** Whether the user's service recovered from every fault: "yes", "no" or "unknown". Only `--client` sets this and the next five. */
+  /** Whether the user's service recovered from every fault: "yes", "no" or "unknown". Only `--client` sets this and the next six. */
   readonly recovered?: string;
+  /** The nodes through which no request has succeeded since the last fault. */
+  readonly silentNodes?: string;
   /** The kinds of failure, such as "lost,diverged". */
   readonly anomalies?: string;
   /** How each node's copy compares with the final read. */
@@ -146,7 +148,10 @@ export function renderVerdict(
 type Row = readonly [name: string, text: string | undefined];
 
 /** Says what has passed, and then what a reader might wrongly take to have passed too. */
-function describePass(result: CheckResult, { tested, notTested, faults }: CheckMetadata): string {
+function describePass(
+  result: CheckResult,
+  { tested, notTested, faults, silentNodes }: CheckMetadata,
+): string {
   const { set, watches, locks } = getCheckStatuses(result);
   const registerClaim =
     tested === undefined
@@ -157,6 +162,9 @@ function describePass(result: CheckResult, { tested, notTested, faults }: CheckM
     ...(String(faults).startsWith('none') ? ['no fault was injected'] : []),
     ...(watches?.kind === 'skipped' ? ['watches were not checked'] : []),
     ...(locks?.kind === 'skipped' ? ['locks were not checked'] : []),
+    ...(silentNodes === undefined
+      ? []
+      : [`the service was not seen to work on ${silentNodes} at the end`]),
     ...(notTested === undefined ? [] : ['your services were not tested']),
   ].join('; ');
 }
@@ -190,7 +198,7 @@ function listCheckRows(result: CheckResult, headline: string): readonly Row[] {
 }
 
 function listServiceRows(
-  { damage, recovered, trouble, copies, clientCrashes }: CheckMetadata,
+  { damage, recovered, trouble, copies, clientCrashes, silentNodes }: CheckMetadata,
   headline: string,
 ): readonly Row[] {
   return [
@@ -198,6 +206,10 @@ function listServiceRows(
     [
       'service recovered',
       trouble === undefined || trouble === headline ? recovered : `${recovered}: ${trouble}`,
+    ],
+    [
+      'not seen to recover',
+      silentNodes && `${silentNodes}: no request has succeeded there since the last fault`,
     ],
     ["each node's copy", copies],
     [

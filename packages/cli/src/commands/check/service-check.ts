@@ -26,6 +26,7 @@ import {
   describeSearch,
   openClientLog,
   toServiceMetadata,
+  writeReproScript,
   writeSchedule,
 } from './service-results.js';
 import type { CheckFlags } from './target.js';
@@ -95,32 +96,36 @@ export async function checkService(
       );
       const search = await findSmallestSchedule(disposable, run, options);
       progress.close();
-      const repeat =
-        search.smallest && save(join(dir, 'smallest'), search.smallest.evidence).repeat;
-      metadata = save(dir, run, {
-        smallest: describeSearch(search),
-        ...(repeat !== undefined && { repeat }),
-      });
+      if (search.smallest !== undefined) save(join(dir, 'smallest'), search.smallest.evidence);
+      metadata = save(
+        dir,
+        run,
+        { smallest: describeSearch(search) },
+        search.smallest && 'smallest',
+      );
     }
   }
   await printVerdict(run.result, metadata);
 }
 
-/** The returned function writes a results directory. Its `repro.sh` replays the run, unless `overrides` has another command. */
+/** The returned function writes a results directory, whose `repro.sh` replays the schedule in `replayedDir`. */
 function createRunSaver(
   options: ServiceCheckOptions,
   unit: string,
   clusterArguments: readonly string[],
-): (dir: string, run: ServiceRun, overrides?: CheckMetadata) => CheckMetadata {
-  return (dir, run, overrides) => {
-    const repeat = [
-      `cd ${shellQuote(options.client.cwd)} && corral check run`,
-      ...formatServiceOptions(options, unit),
-      ...clusterArguments,
-      `--schedule ${shellQuote(writeSchedule(dir, run.schedule.rounds))}`,
-    ].join(' ');
-    const meta = { ...toServiceMetadata(run, { ...options, unit }), repeat, ...overrides };
-    writeResults(dir, { history: run.history, judgement: run.result, meta, repeat: meta.repeat });
+): (dir: string, run: ServiceRun, extra?: CheckMetadata, replayedDir?: string) => CheckMetadata {
+  const command = [
+    'corral check run',
+    ...formatServiceOptions(options, unit),
+    ...clusterArguments,
+  ].join(' ');
+  return (dir, run, extra, replayedDir = '') => {
+    const schedulePath = join(replayedDir, 'schedule.json');
+    const repeat = `${command} --schedule ${shellQuote(join(dir, schedulePath))}`;
+    const meta = { ...toServiceMetadata(run, { ...options, unit }), repeat, ...extra };
+    writeResults(dir, { history: run.history, judgement: run.result, meta, repeat });
+    writeSchedule(dir, run.schedule.rounds);
+    writeReproScript(dir, options.client.cwd, command, schedulePath);
     return meta;
   };
 }

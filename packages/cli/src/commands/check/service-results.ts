@@ -1,15 +1,25 @@
 // Saves the results of `corral check run --client`.
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { describeRounds } from '@corral/check/internal/service';
 import type { Round, ServiceRun, ShrinkResult } from '@corral/check/internal/service';
-import { errorMessage, pluralize, tryOrUndefined } from '@corral/kit';
+import { errorMessage, pluralize, shellQuote, tryOrUndefined } from '@corral/kit';
 import type { CheckMetadata } from '../../render/verdict.js';
 
 const clientLogBytesMax = 16 * 1024 ** 2;
 
 export function toServiceMetadata(
-  { schedule, tookMs, trouble, notCovered, damage, anomalies, clientCrashes, history }: ServiceRun,
+  {
+    schedule,
+    tookMs,
+    trouble,
+    notCovered,
+    damage,
+    anomalies,
+    clientCrashes,
+    history,
+    silentNodes,
+  }: ServiceRun,
   {
     unit,
     workload,
@@ -34,6 +44,7 @@ export function toServiceMetadata(
       trouble === undefined ? 'yes' : anomalies.includes('not-recovered') ? 'no' : 'unknown',
     ...(anomalies.length > 0 && { anomalies: anomalies.join(',') }),
     ...(trouble && { trouble: trouble.message, troubleId: trouble.code }),
+    ...(silentNodes.length > 0 && { silentNodes: silentNodes.join(' ') }),
     ...(copies && { copies: copies.join(', ') }),
     ...(damage.length > 0 && { damage: damage.join('; ') }),
     ...(clientCrashes > 0 && { clientCrashes }),
@@ -41,12 +52,29 @@ export function toServiceMetadata(
   };
 }
 
-/** Returns the path of the file. */
-export function writeSchedule(dir: string, rounds: readonly Round[]): string {
+export function writeSchedule(dir: string, rounds: readonly Round[]): void {
   const path = join(dir, 'schedule.json');
-  mkdirSync(dir, { recursive: true });
+
   writeFileSync(path, `${JSON.stringify({ version: 1, rounds }, undefined, 2)}\n`);
-  return path;
+}
+
+/** `schedulePath` is relative to `dir`. The script still works if the project or its results directory is renamed. */
+export function writeReproScript(
+  dir: string,
+  workingDir: string,
+  command: string,
+  schedulePath: string,
+): void {
+  const isInProject = !relative(workingDir, dir).startsWith('..');
+  const lines = [
+    '#!/bin/sh',
+    'set -e',
+    'cd "$(dirname "$0")"',
+    `schedule=$PWD/${schedulePath}`,
+    `cd ${shellQuote(isInProject ? relative(dir, workingDir) || '.' : workingDir)}`,
+    `exec ${command} --schedule "$schedule" "$@"`,
+  ];
+  writeFileSync(join(dir, 'repro.sh'), `${lines.join('\n')}\n`, { mode: 0o755 });
 }
 
 export function describeSearch({

@@ -43,6 +43,11 @@ export class ClientPool {
     return this.#crashes;
   }
 
+  /** Whether a process has crashed, and no later request for its node has had a response. */
+  get isCrashing(): boolean {
+    return this.#crashedAt.size > 0;
+  }
+
   async send(request: object, { node, signal }: CallContext): Promise<ClientResponse> {
     const delayMs = (this.#crashedAt.get(node) ?? -Infinity) + restartDelayMs - systemClock.now();
     if (delayMs > 0) await systemClock.sleep(delayMs, { signal });
@@ -56,6 +61,7 @@ export class ClientPool {
     signal.addEventListener('abort', abandon);
     try {
       const response = await client.send({ ...request, node, addresses: this.#addresses });
+      this.#crashedAt.delete(node);
       this.#idle.set(client, node);
       return response;
     } finally {

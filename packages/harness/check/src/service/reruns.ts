@@ -52,6 +52,7 @@ export function findSmallestSchedule(
   const rerun = async (
     rounds: readonly Round[],
     signal: AbortSignal,
+    isRetry = false,
   ): Promise<ServiceRun | undefined> => {
     rerunCount += 1;
     const finishStep = startStep(`rerun ${rerunCount}`, options);
@@ -60,6 +61,9 @@ export function findSmallestSchedule(
     const isReproduced = run.anomalies.some((kind) => kind === anomaly);
     const finding = isReproduced ? 'failed again' : describeOtherResult(run);
     finishStep(`${finding}${canReset ? '' : ' on a new cluster'}: ${describeRounds(rounds)}`);
+    // A rerun whose fault could not be injected says nothing about its schedule, so it gets a second attempt.
+    if (run.anomalies.length === 0 && run.trouble !== undefined && !isRetry)
+      return rerun(rounds, signal, true);
     return isReproduced ? run : undefined;
   };
 

@@ -1,5 +1,6 @@
 // Runs a schedule of faults against the user's service. After each round, the service's unit must run on
 // every node, and the workloads must make progress again.
+import { setMaxListeners } from 'node:events';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { recoveryTimeoutMs } from '../check/fault-cycle.js';
@@ -58,6 +59,7 @@ export type FaultRunOptions = {
 };
 
 export type FaultReport = {
+  readonly seed: number;
   /** The faults that were injected. */
   readonly schedule: Schedule;
   /** The faults that were left out or that missed the service, with the reasons. */
@@ -80,6 +82,7 @@ export type FaultRun = FaultReport & {
 const autoHealMarginMs = 120_000;
 /** A single acknowledgment may be the late response to a write from before the fault. */
 const recoveryWrites = 10;
+const unitCheckMs = 5_000;
 
 export class FaultRunner {
   readonly #service: FaultableService;
@@ -132,6 +135,7 @@ export class FaultRunner {
         ? listCoverageGaps(this.#rounds, layout, this.#kinds, endReason)
         : ['all other faults (the run replayed a schedule)'];
     return {
+      seed,
       schedule: { version: 1, rounds: this.#rounds },
       notCovered: [...this.#misses, ...gaps],
       damage: this.#damage,
@@ -167,6 +171,8 @@ export class FaultRunner {
       }
       await hold(round.holdMs - elapsedMs);
     } finally {
+      if (signal?.aborted === true)
+        round.holdMs = Math.min(round.holdMs, Math.ceil(systemClock.now() - period.from));
       await this.#service.heal(active).catch((error: unknown) => {
         throw toHarnessError(`cannot heal ${describeRounds([round])}`, error);
       });
@@ -197,7 +203,7 @@ export class FaultRunner {
     } catch (error) {
       // The unit may have exited because of an overlapping fault, and its files may not exist yet.
       const hasNoTarget =
-        (fault.kind === 'kill-unit' && hasErrorCode(error, 'E_FAILED')) ||
+        (fault.kind === 'kill-unit' && errorMessage(error).includes('found no process')) ||
         (fault.kind === 'corrupt' && hasErrorCode(error, 'E_FAULT_UNAVAILABLE'));
       // A replay that left out a fault would pass for a fixed bug.
       if (!hasNoTarget || this.#options.schedule !== undefined)
@@ -210,10 +216,6 @@ export class FaultRunner {
   async #waitForRecovery(round: Round): Promise<void> {
     const { recoveryMs = recoveryTimeoutMs, signal } = this.#options;
     const { unit, targets } = this.#service.layout;
-    const unitProblems = targets.map(async (node) => {
-      const state = await this.#service.restoreUnit(node, recoveryMs, signal);
-      return state === undefined ? [] : `${unit} never returned on ${node}: ${state}`;
-    });
     const workloadProblems = this.#workloads.map((workload) =>
       workload.progress(recoveryWrites, recoveryMs, signal).then(
         () => [],
@@ -223,11 +225,31 @@ export class FaultRunner {
         },
       ),
     );
+    const workloadsSettled = new AbortController();
+    setMaxListeners(0, workloadsSettled.signal);
+    void Promise.allSettled(workloadProblems).then(() => workloadsSettled.abort());
+    const downNodes: string[] = [];
+    const unitProblems = targets.map(async (node) => {
+      // A unit may exit only some time after the healing, for example when it notices that its lease has expired.
+      for (;;) {
+        const isLastCheck = workloadsSettled.signal.aborted;
+        const state = await this.#service.restoreUnit(node, recoveryMs, signal);
+        if (state !== undefined) {
+          downNodes.push(node);
+          return `${unit} never returned on ${node}: ${state}`;
+        }
+        if (isLastCheck) return [];
+        await systemClock
+          .sleep(unitCheckMs, { signal: workloadsSettled.signal })
+          .catch(() => undefined);
+      }
+    });
     const problems = (await Promise.all([...unitProblems, ...workloadProblems])).flat();
     if (problems.length === 0) return;
     throw new ClusterError(
       'E_TIMEOUT',
       `the service did not recover within ${recoveryMs / 1_000} s after ${describeRounds([round])}: ${problems.join('; ')}`,
+      { details: downNodes.length === 0 ? {} : { downNodes } },
     );
   }
 }

@@ -42,10 +42,12 @@ export type ServiceRun = FaultRun & {
   /** Its times are relative to the first request or event. */
   readonly history: History;
   readonly result: CheckResult;
-  /** The kinds of failure that the run has proved, the most serious first. */
+  /** The kinds of failure that the run has proved, the one in the verdict's headline first. */
   readonly anomalies: readonly Anomaly[];
   /** When the first of `anomalies` occurred, in the time of `periods`, if that is known. */
   readonly anomalyAt: number | undefined;
+  /** The nodes through which no request has succeeded since the last fault. They may be replicas, or down. */
+  readonly silentNodes: readonly string[];
   readonly tookMs: number;
   readonly clientCrashes: number;
 };
@@ -89,11 +91,10 @@ export async function runServiceCheck(
   if (readTrouble instanceof ContractError) throw readTrouble;
   if (readTrouble === undefined)
     finishRead?.(`after ${workload.counts.acknowledged} acknowledged writes`);
-  const trouble = signal.aborted
-    ? new ClusterError('E_FAILED', 'the check was interrupted')
-    : (faultRun.trouble ?? asFailedRecovery(readTrouble));
+  const trouble = chooseTrouble(faultRun.trouble ?? asFailedRecovery(readTrouble), signal, pool);
   return {
     ...faultRun,
+    silentNodes: listSilentNodes(workload.history, nodes, faultRun),
     ...evaluate(workload.history, trouble),
     trouble,
     notCovered: [...faultRun.notCovered, ...prepared.notCovered],
@@ -134,6 +135,36 @@ function asFailedRecovery(error: ClusterError | undefined): ClusterError | undef
   });
 }
 
+/** Decides whether `error` counts against the service. */
+function chooseTrouble(
+  error: ClusterError | undefined,
+  signal: AbortSignal,
+  pool: ClientPool,
+): ClusterError | undefined {
+  if (error?.code !== 'E_TIMEOUT')
+    return signal.aborted ? new ClusterError('E_FAILED', 'the check was interrupted') : error;
+  if (!pool.isCrashing || 'downNodes' in error.details) return error;
+  return new ClusterError(
+    'E_FAILED',
+    `the client keeps crashing, so either it has a bug, or ${error.message}`,
+    { cause: error },
+  );
+}
+
+function listSilentNodes(
+  { operations, set }: History,
+  nodes: readonly string[],
+  { schedule, periods }: FaultRun,
+): readonly string[] {
+  if (set?.copies !== undefined) return [];
+  const last = schedule.rounds.findLastIndex(({ faults }) => faults.length > 0);
+  const healedAt = (periods[last]?.from ?? -Infinity) + (schedule.rounds[last]?.holdMs ?? 0);
+  const successes = operations.filter(
+    ({ invokedAt, outcome }) => invokedAt > healedAt && ['ok', 'refused'].includes(outcome.kind),
+  );
+  return nodes.filter((node) => !successes.some((operation) => operation.node === node));
+}
+
 function evaluate(
   recorded: History,
   trouble: ClusterError | undefined,
@@ -144,7 +175,7 @@ function evaluate(
   const anomalies: Anomaly[] = [
     ...(set?.anomalies ?? (lost.length > 0 ? (['lost'] as const) : [])),
   ];
-  if (linearizable.kind === 'violation') anomalies.push('not-linearizable');
+  if (linearizable.kind === 'violation') anomalies.unshift('not-linearizable');
   if (hasErrorCode(trouble, 'E_TIMEOUT')) anomalies.push('not-recovered');
   const evidence = findNearestOperation(history, result);
   const anomalyAt =
@@ -157,8 +188,8 @@ function findNearestOperation(
   { operations, set }: History,
   { lost, linearizable }: CheckResult,
 ): Operation | undefined {
-  if (lost.length > 0) return lost.at(-1);
   if (linearizable.kind === 'violation') return linearizable.impossible;
+  if (lost.length > 0) return lost.at(-1);
   const suspects = new Set(
     set?.copies?.flatMap((copy) => ('missing' in copy ? [...copy.missing, ...copy.extra] : [])),
   );

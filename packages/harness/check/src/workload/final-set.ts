@@ -16,6 +16,8 @@ type FinalReadOptions = {
   /** The limit for a successful read, and after that for the copies to catch up. */
   readonly withinMs: number;
   readonly signal: AbortSignal;
+  /** Receives a read that proves a loss, which stays valid if the wait for the copies fails. */
+  readonly onLoss: (finalRead: readonly string[]) => void;
 };
 
 /** How long acknowledged IDs must stay missing before they count as lost. */
@@ -33,10 +35,12 @@ export async function readFinalSet(options: FinalReadOptions): Promise<History['
     // The time is taken before the copies are read, so that a slow read cannot use up their time.
     const elapsedMs = systemClock.now() - startedAt;
     const ids = finalRead;
+    const lacksIds = subtract(acknowledged, ids).length > 0;
+    if (lacksIds && elapsedMs >= confirmationMs) options.onLoss(ids);
     const copies = copyReaders && (await Promise.all(copyReaders.map((compare) => compare(ids))));
     signal.throwIfAborted();
     const limitMs = Math.max(
-      subtract(acknowledged, ids).length > 0 ? Math.min(confirmationMs, withinMs) : 0,
+      lacksIds ? Math.min(confirmationMs, withinMs) : 0,
       copies?.every(isEqual) === false ? withinMs : 0,
     );
     if (elapsedMs >= limitMs) return { finalRead, ...(copies && { copies }) };

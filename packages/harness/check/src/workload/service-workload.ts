@@ -1,5 +1,6 @@
 // The life cycle that all workloads for the user's own service share: clients call the user's functions
 // in a loop, and a final read ends the history. These workloads send no request to etcd.
+import { setMaxListeners } from 'node:events';
 import type { History, Operation, Outcome } from '@corral/history-checker';
 import { ClusterError, backoff, systemClock } from '@corral/kit';
 import { listEventsSince } from './cluster-events.js';
@@ -48,6 +49,7 @@ export abstract class ServiceWorkload {
   constructor(options: ResolvedClientOptions, environment: ServiceEnvironment) {
     this.#options = options;
     this.#environment = environment;
+    setMaxListeners(0, this.#halted.signal);
   }
 
   protected abstract nextRequest(): ServiceRequest;
@@ -183,7 +185,8 @@ export abstract class ServiceWorkload {
       if (hasSucceeded) retryDelays.reset();
       else client = this.#recorder.newClient();
       const pauseMinMs = hasSucceeded ? pauseMs : retryDelays.next();
-      await systemClock.sleep(Math.max(pauseMinMs, nextAt - systemClock.now()));
+      const delayMs = Math.max(pauseMinMs, nextAt - systemClock.now());
+      await systemClock.sleep(delayMs, { signal: this.#halted.signal }).catch(() => undefined);
     }
   }
 

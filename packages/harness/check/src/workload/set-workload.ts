@@ -58,6 +58,7 @@ export class SetWorkload extends ServiceWorkload {
             nodes,
             read,
             readCopy: readCopy && omitOtherWorkloads(readCopy),
+            onLoss: (finalRead) => (this.#finalState = { finalRead }),
             acknowledged: operations.flatMap(({ key, outcome }) =>
               outcome.kind === 'ok' ? key : [],
             ),

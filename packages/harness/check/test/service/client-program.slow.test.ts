@@ -76,10 +76,13 @@ it('passes a correct service, and says that the copies were not read', async () 
 });
 
 it('counts the request of a client that crashes as indeterminate', async () => {
-  const { result, clientCrashes } = await check(createClient('add:w2:*) store; exit 1 ;;'));
+  const { result, clientCrashes, silentNodes } = await check(
+    createClient('add:w2:*) store; exit 1 ;;'),
+  );
 
   expect(result.verdict).toBe('passed');
   expect(result.unknown).toBeGreaterThan(0);
+  expect(silentNodes).toContain('w2');
   expect(clientCrashes).toBeGreaterThan(0);
 });
 
@@ -93,6 +96,16 @@ it('never passes a client that falls silent', async () => {
   const run = await check(createClient('*:healed) ;;'), { recoveryMs: 4_000 });
 
   expect(run).toMatchObject({ result: { verdict: 'undecided' }, anomalies: ['not-recovered'] });
+});
+
+it('does not blame the service if the client crashes on the final read', async () => {
+  const { trouble, anomalies } = await check(
+    createClient('read:*:healed) echo KeyError >&2; exit 1 ;;'),
+    { recoveryMs: 4_000 },
+  );
+
+  expect(anomalies).toEqual([]);
+  expect(trouble?.message).toMatch(/^the client keeps crashing, .*KeyError$/);
 });
 
 it('names a node whose unit runs but whose copy cannot be read', async () => {

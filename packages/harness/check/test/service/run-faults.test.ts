@@ -27,15 +27,18 @@ it('overlaps the faults of a round, and waits for the recovery before the next r
 
   const result = await run(service);
 
-  expect(service.events.slice(0, 8)).toEqual([
+  expect(service.events.slice(0, 11)).toEqual([
     '1000 pause w1',
     '2000 kill db.service on w2',
     '6000 heal 1,2',
     '6000 restore w1',
     '6000 restore w2',
     '6000 restore w3',
+    '6500 restore w1',
+    '6500 restore w2',
+    '6500 restore w3',
     '7500 kill w3',
-    '12500 heal 7',
+    '12500 heal 10',
   ]);
   expect(result).toMatchObject({
     schedule,
@@ -92,7 +95,7 @@ function createServiceWithoutUnit(): ReturnType<typeof createFakeService> {
     ...service,
     inject: (spec, options) =>
       'unit' in spec
-        ? Promise.reject(new ClusterError('E_FAILED', 'no process'))
+        ? Promise.reject(new ClusterError('E_FAILED', 'found no process'))
         : service.inject(spec, options),
   };
 }
@@ -101,14 +104,16 @@ it('lists a generated fault that found nothing to hit as not covered', async () 
   const result = await run(createServiceWithoutUnit(), { forMs: 200_000 });
 
   expect(result.trouble).toBeUndefined();
-  expect(result.notCovered[0]).toMatch(/^kill-unit w.* \(no process\)$/);
+  expect(result.notCovered[0]).toMatch(/^kill-unit w.* \(found no process\)$/);
   expect(JSON.stringify(result.schedule)).not.toContain('kill-unit');
 });
 
 it('fails a replay that cannot inject a fault, and heals the earlier fault', async () => {
   const service = createServiceWithoutUnit();
 
-  expect((await run(service)).trouble?.message).toBe('cannot inject kill-unit w2: no process');
+  expect((await run(service)).trouble?.message).toBe(
+    'cannot inject kill-unit w2: found no process',
+  );
   expect(service.events).toEqual(['1000 pause w1', '2000 heal 1']);
 });
 

@@ -165,6 +165,23 @@ describe('a set workload with nodes', () => {
     expect(lost).toHaveLength(count);
   });
 
+  it('keeps the proof of a loss if the service dies while a copy may still catch up', async () => {
+    const load = new SetWorkload(
+      {
+        nodes,
+        add: () => Promise.resolve(),
+        read: () =>
+          systemClock.now() < 20_000 ? Promise.resolve([]) : Promise.reject(new Error('down')),
+        readCopy: () => Promise.reject(new Error('down')),
+      },
+      { ids: new IdSequence() },
+    );
+
+    await expect(run(load, 1)).rejects.toThrow('the final read did not succeed');
+
+    expect(evaluateHistory(load.history).lost).not.toEqual([]);
+  });
+
   it('tries the final read on each node, and records the adds that a replica rejects', async () => {
     const onPrimary = <T>(node: string, call: () => T) =>
       node === 'w3' ? Promise.resolve(call()) : Promise.reject(new NoEffectError('read-only'));

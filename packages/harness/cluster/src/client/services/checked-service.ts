@@ -24,6 +24,8 @@ export type ServiceSelection = {
   readonly signal?: AbortSignal | undefined;
 };
 
+/** A start is repeated, because a unit without a restart policy may fail while its peers are still down. */
+const startIntervalMs = 10_000;
 /** `reset-failed` also lifts systemd's limit on starts, which repeated kills can reach. */
 const startScript = 'systemctl reset-failed -- "$0"; systemctl start --no-block -- "$0"';
 
@@ -53,8 +55,7 @@ export async function openService(
     inject: (spec, options) => cluster.inject(spec, options),
     heal: (faults) => cluster.heal(faults),
     workload: (options) => cluster.workload(options),
-    restoreUnit: (node, withinMs, waitSignal) =>
-      restoreUnit(cluster, { unit, node, withinMs, signal: waitSignal }),
+    restoreUnit: (...args) => restoreUnit(cluster, unit, ...args),
   };
 }
 
@@ -89,7 +90,7 @@ async function findLayout(
     );
   }
   const otherNodes = nodes.filter(({ userUnits = [] }) =>
-    userUnits.every(({ name }) => name !== unit),
+    userUnits.every(({ name, state }) => name !== unit || state === 'skipped'),
   );
   const targets = nodes.filter((node) => !otherNodes.includes(node)).map(({ name }) => name);
   const diskNodes = plan.nodes.filter((node) => selectRules(plan.disk, node).length > 0);
@@ -111,7 +112,7 @@ function selectUnit(nodes: ClusterStatus['nodes'], requestedUnit: string | undef
   const matches = units.filter(({ name, state }) =>
     requestedUnit === undefined
       ? !['completed', 'skipped', 'stopped'].includes(state)
-      : name === withUnitType(requestedUnit),
+      : name === withUnitType(requestedUnit) && state !== 'skipped',
   );
   const [unit, secondUnit] = new Set(matches.map(({ name }) => name));
   if (unit !== undefined && secondUnit === undefined) return unit;
@@ -131,31 +132,28 @@ function selectUnit(nodes: ClusterStatus['nodes'], requestedUnit: string | undef
 
 async function restoreUnit(
   cluster: HostCluster,
-  {
-    unit,
-    node,
-    withinMs,
-    signal,
-  }: {
-    readonly unit: string;
-    readonly node: string;
-    readonly withinMs: number;
-    readonly signal: AbortSignal | undefined;
-  },
+  unit: string,
+  ...[node, withinMs, signal]: Parameters<CheckedService['restoreUnit']>
 ): Promise<string | undefined> {
-  await cluster.exec(node, ['sh', '-c', startScript, unit]).catch((error: unknown) => {
-    throw new ClusterError('E_FAILED', `cannot start ${unit} on ${node}: ${errorMessage(error)}`, {
-      cause: error,
+  const deadline = systemClock.now() + withinMs;
+  for (;;) {
+    await cluster.exec(node, ['sh', '-c', startScript, unit]).catch((error: unknown) => {
+      throw new ClusterError(
+        'E_FAILED',
+        `cannot start ${unit} on ${node}: ${errorMessage(error)}`,
+        { cause: error },
+      );
     });
-  });
-  try {
-    await cluster.waitFor.unit(unit, { nodes: node, within: withinMs, signal });
-  } catch (error) {
-    if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-    // The message has a line with the unit's state, between its headline and the unit's log.
-    const message = errorMessage(error);
-    return message.split(`\n${unit} on ${node}: `)[1]?.split('\n')[0] ?? message;
+    try {
+      await cluster.waitFor.unit(unit, { nodes: node, within: startIntervalMs, signal });
+      cluster.timeline.note(systemClock.now(), `${unit} runs on ${node}`, 'note', [node]);
+      return undefined;
+    } catch (error) {
+      if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
+      if (systemClock.now() < deadline) continue;
+      // The message has a line with the unit's state, between its headline and the unit's log.
+      const message = errorMessage(error);
+      return message.split(`\n${unit} on ${node}: `)[1]?.split('\n')[0] ?? message;
+    }
   }
-  cluster.timeline.note(systemClock.now(), `${unit} runs on ${node}`, 'note', [node]);
-  return undefined;
 }

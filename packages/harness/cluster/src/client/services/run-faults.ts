@@ -39,6 +39,10 @@ export async function runFaults(
     schedule,
   });
   const { trouble, periods: _periods, ...report } = await runner.run(runningWorkloads);
-  if (trouble !== undefined) throw trouble;
-  return report;
+  if (trouble === undefined) return report;
+  const notes = [...(schedule === undefined ? [`seed ${seed}`] : []), ...report.damage];
+  throw new ClusterError(trouble.code, [trouble.message, ...notes].join('; '), {
+    cause: trouble,
+    details: { ...trouble.details, ...report },
+  });
 }
