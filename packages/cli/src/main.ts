@@ -72,7 +72,8 @@ async function main(): Promise<void> {
   };
   processWaits.onNotice = (text) => printNotice(context, text);
   const exitCode = await runCommand(readArgsOrExit(), context);
-  // A call whose result is no longer needed must not keep the process alive.
+  // The command has finished. Abandon stalled waits, such as a call to an unresponsive daemon, so that they
+  // do not keep the process alive.
   processWaits.onNotice = undefined;
   processWaits.abandonStalled();
   interrupts.finish(exitCode);

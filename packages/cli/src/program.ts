@@ -62,7 +62,7 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
   addCloudConfigCommands(program, context, exit);
   addCompletionCommand(program, context);
   addOverview(program);
-  // Not part of the command tree, so that help and suggestions never mention it.
+  // `__complete` is not part of the command tree, so that help and suggestions never mention it.
   if (rawArgs[0] === '__complete') {
     const { runComplete } = await import('./commands/completion/complete.js');
     await runComplete(program, rawArgs[1] ?? '', context);
@@ -91,7 +91,7 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
   }
 }
 
-/** `path` is the full name of the subcommand, such as `check run`. */
+/** Finds the subcommand that `args` select. `path` is its full name, such as `check run`. */
 function findCommand(
   program: Command,
   args: readonly string[],

@@ -24,7 +24,10 @@ export function delimitChildArgs(program: Command, args: readonly string[]): rea
   return args;
 }
 
-/** True for `-n NAME` and `--name NAME`. False for `-nNAME`, `--name=NAME` and boolean flags. */
+/**
+ * Whether `arg` is an option whose value is the next argument. True for `-n NAME` and `--name NAME`. False
+ * for `-nNAME`, `--name=NAME` and boolean flags.
+ */
 function takesNextArg(command: Command, arg: string): boolean {
   const option = command.options.find(
     (candidate) => candidate.short === arg || candidate.long === arg,

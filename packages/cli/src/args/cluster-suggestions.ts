@@ -50,7 +50,10 @@ export function withClusterSuggestions(
   return error.withRemedies([...remedies, ...error.remedies]);
 }
 
-/** For a command line that names no cluster when there is no default cluster. */
+/**
+ * Suggests the same command line with `-n NAME` added, for up to three known clusters. This is used when the
+ * command line names no cluster and there is no default cluster.
+ */
 function suggestNameOption(
   command: string,
   args: readonly string[],

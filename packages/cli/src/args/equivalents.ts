@@ -58,7 +58,7 @@ const clusterCommandEquivalents: ReadonlyMap<string, string> = new Map([
 const etcdctlCommandPattern =
   /^(cluster-health$|(del|endpoint|get|member|mk|mkdir|put|role|set|update|user|watch) |ls \/)/;
 
-/** Keyed by "COMMAND OPTION". */
+/** Maps other tools' options to Corral's. Each key has the form "COMMAND OPTION". */
 const optionEquivalents: Readonly<Record<string, string>> = {
   'up --nodes': '--central or --workers',
   'up --servers': '--central',

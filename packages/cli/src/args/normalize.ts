@@ -48,7 +48,7 @@ function countLeadingOptionArgs(program: Command, args: readonly string[]): numb
   return i;
 }
 
-/** Returns 2 for `check run`, for example. */
+/** Counts the leading arguments that name a command or subcommand, for example 2 for `check run`. */
 function commandDepth(program: Command, args: readonly string[]): number {
   let command: Command | undefined = program;
   for (const [i, arg] of args.entries()) {

@@ -89,7 +89,10 @@ async function suggestCommand(
   return didYouMean(typed, names);
 }
 
-/** Hidden commands exist only to explain an error, and must not be suggested. */
+/**
+ * Whether the help of `group` lists `command`. Hidden commands exist only to explain an error, and must not
+ * be suggested.
+ */
 function isVisible(command: Command, group: Command): boolean {
   return group.createHelp().visibleCommands(group).includes(command);
 }
@@ -103,8 +106,8 @@ function stripDashes(input: string): string {
 }
 
 /**
- * Input of four or more characters may be abbreviated as well as mistyped, so it is also compared
- * with the candidate's prefix.
+ * Returns the edit distance between what the user typed and a candidate. Input of four or more characters may
+ * be abbreviated as well as mistyped, so it is also compared with the candidate's prefix.
  */
 function typoDistance(typed: string, candidate: string): number {
   const fullDistance = editDistance(typed, candidate);

@@ -83,7 +83,7 @@ async function openNode(
   return { cluster, access: cluster.access(node, environment) };
 }
 
-/** Unquoted, a space in an ssh option would separate two paths. */
+/** Quotes a path for the value of an ssh option. Without quotes, ssh would split the path at each space. */
 function quoteSshPath(path: string): string {
   return `"${path.replaceAll('%', '%%').replaceAll('"', '\\"')}"`;
 }

@@ -36,7 +36,7 @@ export type DevFlags = CommonOptions & {
   readonly timeout?: string;
 };
 
-/** Editors write a file in several steps. */
+/** How long `--watch` waits for further changes before it builds. Editors write a file in several steps. */
 const debounceMs = 20;
 const printedProblemsMax = 10;
 const attachInstructions =
@@ -195,7 +195,10 @@ class DevSession {
     }
   }
 
-  /** With `--watch`, prints the addresses again only if they have changed. */
+  /**
+   * Prints the addresses to which a debugger can attach. With `--watch`, prints the addresses again only if
+   * they have changed.
+   */
   async #announceInspectors(
     { component, inspectors = [] }: CodeRolloutReport,
     progress: ReturnType<typeof createProgress>,
@@ -262,7 +265,10 @@ function describeBuild({ hash, text, modules }: BuiltCode): string {
   return `${hash} · ${modules} modules, ${Math.round(text.length / 1024)} KiB`;
 }
 
-/** The type check may outlast the rollout. Prints no result if the check was canceled. */
+/**
+ * Waits for the type check, which may take longer than the rollout, and prints its result. Prints no result
+ * if the check was canceled.
+ */
 async function reportTypeCheck(
   check: Promise<TypeReport>,
   flags: DevFlags,

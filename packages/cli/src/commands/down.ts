@@ -38,7 +38,7 @@ type RemovalResult = {
   readonly bytes: number;
 };
 
-/** With `--all`, the JSON output is an array. */
+/** Removes one cluster, or every cluster with `--all`. With `--all`, the JSON output is an array. */
 export async function runDown(
   name: string | undefined,
   flags: DownFlags,
@@ -77,8 +77,8 @@ async function describeMissing(
 }
 
 /**
- * If the cluster does not exist, returns an empty list with `--if-exists`, and throws ClusterError
- * E_UNKNOWN_CLUSTER otherwise.
+ * Returns a list that holds the one cluster to remove. If the cluster does not exist, returns an empty list
+ * with `--if-exists`, and throws ClusterError E_UNKNOWN_CLUSTER otherwise.
  */
 async function openIfExists(
   name: string | undefined,
@@ -97,7 +97,8 @@ async function openIfExists(
       return [];
     }
     const remedies = error.remedies.filter((remedy) => !remedy.includes('corral up'));
-    // The name in a project's file may be that of another project's cluster.
+    // If the cluster was looked up through a project's corral.yaml, suggest the command without a name. The
+    // name in that file may belong to another project's cluster.
     const target =
       'clusterFile' in error.details
         ? ''
@@ -112,7 +113,10 @@ async function openIfExists(
   }
 }
 
-/** Among several clusters, `down` selects only the project's own. */
+/**
+ * Throws if there are several clusters and none of them belongs to the current project. When several clusters
+ * exist, `corral down` without a name may remove only the project's cluster.
+ */
 async function rejectAmbiguousCluster(context: Context): Promise<void> {
   const names = listSelectableClusters(context);
   if (names.length <= 1) return;
@@ -152,14 +156,17 @@ async function removeCluster(
   return { name: cluster.name, removed: !dryRun, nodes: nodes.length, bytes };
 }
 
-/** Starts no removal after an interruption, and warns if an interruption leaves one incomplete. */
+/**
+ * Removes the cluster, unless the command has already been interrupted. If the removal fails after an
+ * interruption, warns that the cluster may be partly removed.
+ */
 export async function removeOrWarn(cluster: Cluster, context: Context): Promise<void> {
   context.signal.throwIfAborted();
   try {
     await cluster.down();
   } catch (error) {
     const hint: Hint = `to finish: corral down ${cluster.name}`;
-    // After an interruption, the CLI reports no error itself.
+    // Print a warning here, because the CLI does not report the error of an interrupted command.
     if (context.signal.aborted)
       printNotice(context, `warning: "${cluster.name}" may be partly removed; ${hint}`);
     throw error;

@@ -22,7 +22,10 @@ export type ExportFlags = CommonOptions & {
   readonly data?: string;
 };
 
-/** Throws UsageError or ClusterError. */
+/**
+ * Exports a cluster in the format `target`, or only its data if there is no `target`. Throws UsageError or
+ * ClusterError.
+ */
 export async function runExport(
   target: string | undefined,
   name: string | undefined,
@@ -52,7 +55,8 @@ export async function runExport(
   if (flags.data !== undefined) {
     const dataDir = resolve(context.folder, flags.data);
     requirePrintablePath(dir === undefined ? dataDir : toRelativePath(dir, dataDir));
-    // The restore commands mount the data by a path that starts at the Compose file's directory.
+    // The exported commands that restore the data mount it into a container. The mounted path starts with the
+    // Compose file's directory, so both directories must be valid in a mount.
     if (target === 'compose' && exported.store.kind === 'etcd') {
       requireMountablePath(dataDir, 'choose another directory with --data DIR');
       if (dir !== undefined) requireMountablePath(dir, 'choose another directory with --out DIR');
@@ -145,7 +149,10 @@ function toRelativePath(outDir: string, dir: string): string {
   return path.startsWith('../') ? path : `./${path}`;
 }
 
-/** The commands in a file's header are comments, in which a control character would change the path. */
+/**
+ * Throws UsageError if the data path contains a control character. The path appears in commands in the header
+ * comment of an exported file, and a comment cannot hold such a character unchanged.
+ */
 function requirePrintablePath(path: string): void {
   const escapedPath = escapeControls(path);
   if (escapedPath === path) return;
@@ -154,7 +161,7 @@ function requirePrintablePath(path: string): void {
   );
 }
 
-/** Never overwrite a file, because the user may have edited it. */
+/** Throws if one of `files` already exists. An export never overwrites a file, which the user may have edited. */
 function requireFilesAbsent(dir: string, files: readonly ExportedFile[]): void {
   const existingPath = files.map(({ name }) => join(dir, name)).find((path) => existsSync(path));
   if (existingPath !== undefined) throw cannotWriteError(dir, `${existingPath} already exists`);

@@ -89,7 +89,8 @@ export async function injectNodeFault(
   await injectAndReport(cluster, flags, context, {
     inject: (options) => cluster.inject(spec, options),
     description(record) {
-      // The daemon may have chosen a seed.
+      // Prefer the parameters of the recorded fault to the requested ones, because the daemon may have chosen
+      // a seed.
       const actual =
         record !== undefined && 'node' in record.spec ? getParameterValues(record.spec) : values;
       const text = descriptor.formatInjection?.(names, actual) ?? `${descriptor.past} ${names}`;
@@ -125,7 +126,7 @@ function formatNodeWithRole({ name, role, raft }: NodeStatus): string {
   return `${name} (${raft === null ? role : `${raft.role}, term ${raft.term}`})`;
 }
 
-/** Returns 0 (never heal) if `--for` is absent. Rejects an explicit zero. */
+/** Parses `--for`. Returns 0 (never heal) if the option is absent, and rejects an explicit zero. */
 function readHealAfterMs(text: string | undefined): number {
   const forMs = readDuration('--for', text);
   if (text === undefined || forMs > 0) return forMs;
@@ -166,7 +167,7 @@ export async function partition(
   warnOfUnaffectedAddresses(cluster, links, context);
 }
 
-/** Throws UsageError or ClusterError. */
+/** Builds and validates a fault on `links`, without injecting it. Throws UsageError or ClusterError. */
 async function createLinkFault(
   cluster: Cluster,
   {
@@ -192,9 +193,9 @@ async function createLinkFault(
 }
 
 /**
- * A fault on a client link does not affect the addresses that container nodes advertise. Process
- * nodes, and containers with `proxyPorts`, need no warning: they advertise the client proxy, where
- * the fault is injected (plan/client-proxy-addresses.ts).
+ * Warns that a fault on a client link does not affect the addresses that container nodes advertise. Process
+ * nodes, and containers with `proxyPorts`, need no warning: they advertise the client proxy, where the fault
+ * is injected (plan/client-proxy-addresses.ts).
  */
 function warnOfUnaffectedAddresses(
   cluster: Cluster,
@@ -252,7 +253,7 @@ export async function injectLinkFault(
   const spec = await createLinkFault(cluster, { kind, links, values }, flags);
   const linkText = `${links[0]?.from ?? ''} -> ${links.map(({ to }) => to).join(',')}`;
   const description = `${linkText} ${linkFaults[kind].formatReport?.(texts) ?? linkFaults[kind].past}`;
-  // A slow or lossy link causes no election to wait for.
+  // Do not wait after a fault that has parameters, such as a slow or lossy link. It causes no election.
   const wait = flags.wait !== false && Object.keys(values).length === 0;
   await injectAndReport(cluster, { ...flags, wait }, context, {
     inject: (options) => cluster.inject(spec, options),
@@ -285,7 +286,10 @@ export async function heal(
   signal.throwIfAborted();
 }
 
-/** Call this before the healing. `nodes` has the comma-separated names that `target` selects, if any. */
+/**
+ * Returns the message that reports what was healed. Call this before healing, because it reads the active
+ * faults. If `target` selects nodes, `nodes` holds their comma-separated names.
+ */
 async function describeHealing(
   cluster: Cluster,
   target: string | undefined,
@@ -306,7 +310,10 @@ async function describeHealing(
   return `${prefix}no active faults to heal on ${unaffected.join()}`;
 }
 
-/** `{}` means all faults. Throws UsageError if `target` is an ID that no active fault has. */
+/**
+ * Resolves the argument of `corral fault heal` to a fault ID or to node names. An empty object means all
+ * faults. Throws UsageError if `target` is an ID that no active fault has.
+ */
 async function resolveHealTarget(
   cluster: Cluster,
   target: string | undefined,
@@ -331,11 +338,14 @@ type Injection = {
   readonly lostNode?: string | undefined;
   readonly losesLeader?: boolean;
   readonly description: string | ((record: FaultRecord | undefined) => string);
-  /** Returns a suffix for the description, from the status while the fault is active. */
+  /** Returns text to append to `description`. `status` is the cluster's status while the fault is active. */
   readonly describeEffect?: (status: ClusterStatus) => string;
 };
 
-/** A closed pipe, as in `corral fault kill leader | head -1`, is no request to undo the command. */
+/**
+ * Opens the running cluster for a fault command, and makes the command ignore closed pipes. Otherwise
+ * `corral fault kill leader | head -1` could count as an interruption, which would heal the fault.
+ */
 function openFaultTarget(flags: FaultFlags, context: Context): Promise<Cluster> {
   context.ignoreClosedPipes?.();
   return openRunningCluster(flags, context);
@@ -388,7 +398,10 @@ function warnOfMisses(reach: FaultReach | undefined, context: Context, prefix = 
     printErr(context, `warning: ${prefix}${escapeControls(formatMiss(miss))}\n`);
 }
 
-/** `isHealed` is true if the fault expired while the cluster was settling. */
+/**
+ * Waits for the cluster to settle after a fault, and returns its status. `isHealed` is true if the fault
+ * expired while the cluster was settling.
+ */
 async function settleAfterFault(
   cluster: Cluster,
   record: FaultRecord | undefined,
@@ -406,7 +419,7 @@ async function settleAfterFault(
   return { status, isHealed };
 }
 
-/** Shows a spinner, because an election takes seconds. */
+/** Shows a spinner while `work` waits for the cluster to settle, because an election takes seconds. */
 function withSettlingProgress<T>(
   flags: FaultFlags,
   context: Context,

@@ -69,7 +69,10 @@ function rejectHostProgram([name = '']: readonly string[]): never {
   throw new Error(`corral fleetctl does not run ${name} on this machine`);
 }
 
-/** Uses fleetctl's parser, because the arguments after `ssh NODE` belong to another program. */
+/**
+ * Returns the first of `connectionFlags` that the user passed. Uses fleetctl's parser, because the arguments
+ * after `ssh NODE` belong to another program.
+ */
 function findConnectionFlag(args: readonly string[]): string | undefined {
   try {
     const { flags } = readCommandLine(args, {});
@@ -114,7 +117,8 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
   const startCommand =
     `corral exec $node${nameFlag(name)} -- systemctl start fleet.service` as const;
   throw new ClusterError('E_NODE_LACKS', `no node of "${name}" runs fleet${cause}`, {
-    // The notes name what the host denies to all nodes, and no unit can be started against that.
+    // If the status has notes, they describe a restriction of the host that affects all nodes. Starting the
+    // unit would then fail, so do not suggest it.
     remedies:
       notes.length > 0
         ? [

@@ -12,15 +12,15 @@ import { createProgress } from '../options/options.js';
 import type { CommonOptions } from '../options/output-format.js';
 
 type Steps = {
-  /** Resolves with undefined for a one-shot fault. */
+  /** Injects the fault. Resolves with undefined for a one-shot fault, which leaves nothing to heal. */
   readonly inject: () => Promise<FaultRecord | undefined>;
-  /** The rest of the command. */
+  /** Runs the rest of the command after the injection, such as waiting and printing the result. */
   readonly report: (record: FaultRecord | undefined) => Promise<void>;
 };
 
 /**
- * Runs both steps, and rejects if `context.signal` aborts before they have ended. An injection is
- * never cut short, because only its result identifies the fault that has to be healed.
+ * Runs `inject` and then `report`. If `context.signal` aborts before both have finished, heals the injected
+ * fault and rejects. `inject` is never cut short, because only its result identifies the fault to heal.
  */
 export async function healOnInterrupt(
   cluster: Cluster,
@@ -48,7 +48,7 @@ export async function healOnInterrupt(
       }
     }
   } catch (error) {
-    // After an interruption, the CLI reports no error itself.
+    // Print a warning here, because the CLI does not report the error of an interrupted command.
     if (signal.aborted && error instanceof ClusterError)
       printErr(context, `warning: ${error.message}\n${hint}\n`);
     throw error;
@@ -68,8 +68,9 @@ function describeLastingEffect(record: FaultRecord | undefined): string | undefi
 }
 
 /**
- * A fault that takes a node down replaces the fault that already kept it down, so that earlier fault
- * is injected again. This comes first where possible, so that the node does not start in between.
+ * Heals the fault `record`, and restores the earlier faults that it replaced. A fault that takes a node down
+ * replaces any fault that already kept the node down. Where possible, the earlier fault is injected again
+ * before `record` is healed, so that the node does not start in between.
  */
 async function undoFault(
   cluster: Cluster,
@@ -83,13 +84,13 @@ async function undoFault(
     const forMs = until === null ? 0 : Date.parse(until) - systemClock.wallTime();
     if (!('node' in spec) || nodes.length === 0 || (until !== null && forMs <= 0)) return;
     const node = nodes.join(',');
-    // A kill takes the place of a `corrupt` fault, which must not damage a second file.
+    // Restore a `corrupt` fault as a kill, because injecting it again would damage a second file.
     await cluster.inject(spec.kind === 'corrupt' ? { kind: 'kill', node } : { ...spec, node }, {
       forMs,
       onReach: () => undefined,
     });
   };
-  // Only a running node can be paused.
+  // Restore pauses after the healing, because only a running node can be paused.
   const pauses = earlierFaults.filter(({ spec }) => spec.kind === 'pause');
   for (const fault of earlierFaults) if (!pauses.includes(fault)) await restore(fault);
   await cluster.heal({ id: record.id });

@@ -145,7 +145,10 @@ function parseImageTarget(arg: string): ImageTarget {
   );
 }
 
-/** Call this before contacting the Docker daemon, so that a bad path is reported as a file error. */
+/**
+ * Opens an image archive, or stdin for `-`. Call this before contacting the Docker daemon, so that a bad path
+ * is reported as a file error.
+ */
 function openArchive(file: string, { signal }: Context): Readable {
   const path = file === '-' ? '/dev/stdin' : file;
   try {

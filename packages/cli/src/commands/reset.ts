@@ -22,7 +22,7 @@ export async function runReset(
 ): Promise<void> {
   const format = readOutputFormat(flags);
   const user = readRootCredentials(flags, context);
-  // Ask first, because opening a cluster may restart its nodes.
+  // Ask for confirmation before calling `openCluster`, which may restart the cluster's nodes.
   const selected = await selectForDeletion('reset', name, flags, context);
   const cluster = await openCluster(selected.name, { quiet: true }, context);
   const startedAt = performance.now();
@@ -49,7 +49,7 @@ export async function runReset(
   );
 }
 
-/** Returns a note for each directory that a reset has left on the disks, with the nodes that have it. */
+/** Returns one note for each directory that the reset did not delete. A note names the affected nodes. */
 export function describeSpared({ spared = [] }: Pick<ClusterStatus, 'spared'>): string {
   const contents = { docker: "Docker's images, containers and volumes", etcd: "etcd's data" };
   const nodesByNote = new Map<string, readonly string[]>();
@@ -85,7 +85,8 @@ export async function describeExistingState(
       : [`${v2Keys.slice(0, 3).join(' ')}${v2Keys.length > 3 ? ' ...' : ''} in the v2 API`]),
   ];
   if (leftovers.length === 0) return '';
-  // Even "default" is named, because in a project the command would delete another cluster's keys.
+  // Always include `-n`, even for the cluster "default". In a project directory, `corral reset` without a
+  // name would delete the keys of the project's cluster instead.
   const hint: Hint = `to reset it: corral reset -n ${cluster.name}`;
   return `  note   existing state: ${leftovers.join(', ')}; ${hint}\n`;
 }

@@ -30,7 +30,10 @@ const watchIntervalMs = 500;
 const optionalColumns = ['AGE', 'RUNTIME', 'DISK', 'LEADER'];
 const clearScreen = '\u001b[H\u001b[2J';
 
-/** With `--watch`, repeats until Ctrl-C (exit code 130) or until the cluster is removed. */
+/**
+ * Prints the status of a cluster. With `--watch`, repeats until Ctrl-C (exit code 130) or until the cluster
+ * is removed.
+ */
 export async function runStatus(
   name: string | undefined,
   flags: StatusFlags,
@@ -62,7 +65,8 @@ async function watchStatus(
   const liveness = daemonLiveness(cluster.folder);
   const watcher = new StatusWatcher(context.signal);
   let previousSnapshot = '';
-  // This needs its own timer, because the loop below may be waiting for the daemon.
+  // Report an unresponsive daemon from a separate timer, because the refresh loop below may be blocked while
+  // it waits for that daemon.
   const timer = systemClock.every(watchIntervalMs, () => {
     if (!liveness.isUnresponsive || previousSnapshot === '') return;
     previousSnapshot = '';
@@ -218,8 +222,8 @@ async function observeCluster(
     return { status: await cluster.status() };
   } catch (error) {
     if (!(error instanceof UnresponsiveDaemonError)) throw error;
-    // The released states have no "unknown". For a cluster, `degraded` covers that case. For a node,
-    // no state does, so the nodes are omitted.
+    // The real state is unknown, but the released status format has no "unknown" state. Report the cluster as
+    // `degraded`, which covers this case. No node state fits, so omit the nodes.
     const status: ClusterStatus = {
       schema: 1,
       name: cluster.name,

@@ -57,11 +57,11 @@ export async function runWait(
       const current = await cluster.status({ units: false });
       if (!(await isMet(current))) return undefined;
       if (flags.for !== 'ready') return current;
-      // The quick status does not show every problem of a service.
+      // Confirm with the full status, because the status without units misses some problems of services.
       const full = await cluster.status();
       return (await isMet(full)) ? full : undefined;
     },
-    // Checking a unit may start a program on each node.
+    // A unit condition has its own polling intervals, because each check may start a program on each node.
     {
       clock: systemClock,
       what: flags.for,
@@ -129,7 +129,10 @@ function parseUnitCondition(
   );
 }
 
-/** fleet's registry decides for the units that it has, and the nodes for all others. */
+/**
+ * Whether the unit is in the requested state. Uses fleet's registry if the unit is registered there, and
+ * queries the nodes otherwise.
+ */
 async function isUnitInState(
   cluster: Cluster,
   { name, state, probe }: UnitCondition,
@@ -138,13 +141,14 @@ async function isUnitInState(
     const unit = await cluster.fleet().unit(name);
     if (unit !== undefined) return isInState(unit, state);
   } catch {
-    // Without the registry, only a cloud-config shows that the unit is not fleet's.
+    // fleet's registry cannot be read, so the unit may or may not belong to fleet. Query the nodes only if a
+    // cloud-config lists the unit, which shows that fleet does not manage it.
     if (probe.configuredNodes.length === 0) return false;
   }
   return probe.isInState(state);
 }
 
-/** Returns nothing if fleet is not involved. */
+/** Describes where fleet has scheduled the unit. Returns an empty list if fleet is not involved. */
 async function describeUnitPlacement(
   cluster: Cluster,
   { name, probe }: UnitCondition,
@@ -160,7 +164,10 @@ async function describeUnitPlacement(
   }
 }
 
-/** For example: "degraded, leader n1, applied n1:41 n3:41, n2 killed 12 s ago by fault #2". */
+/**
+ * Summarizes the cluster's state for the timeout error. For example: "degraded, leader n1, applied n1:41
+ * n3:41, n2 killed 12 s ago by fault #2".
+ */
 function describeState(view: StatusView): string {
   const { status } = view;
   const applied = status.nodes.flatMap(({ name, raft }) =>

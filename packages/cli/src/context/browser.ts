@@ -19,7 +19,7 @@ export async function openInBrowser(page: string, environment: Environment): Pro
   return isStarted;
 }
 
-/** Like other tools, prefers `$BROWSER`. */
+/** Returns the path of a program that can open a web page. Like other tools, prefers `$BROWSER`. */
 function findOpener(environment: Environment): string | undefined {
   const { BROWSER = '', DISPLAY = '', WAYLAND_DISPLAY = '' } = environment;
   // Without a desktop, skip xdg-open, which is often installed but shows nothing. Debian also

@@ -41,11 +41,14 @@ export type Context = {
   readonly hideWords?: (() => void) | undefined;
   /** Sets the messages for Ctrl-C. Pass undefined when nothing is left to undo. */
   readonly onLeave: (notice: InterruptNotice | undefined) => void;
-  /** Lets the command go on if its stdout or stderr is a closed pipe, which otherwise aborts `signal`. */
+  /**
+   * Lets the command continue if its stdout or stderr is a closed pipe. By default, a closed pipe aborts
+   * `signal`.
+   */
   readonly ignoreClosedPipes?: (() => void) | undefined;
   /** Ends the waits for an unresponsive daemon or a lock. Call it when the command's timeout has expired. */
   readonly abandonStalledWaits?: (() => void) | undefined;
-  /** Rewords an error before it is reported, if another command runs this one. */
+  /** Rewords an error before it is reported. `corral run` sets this for the fault commands that it runs. */
   readonly adaptError?: (error: unknown) => unknown;
 };
 
@@ -86,8 +89,8 @@ export function withNpxPrefix({ environment }: Context, text: string): string {
 }
 
 /**
- * The prefix must resolve to this installation, because npx otherwise downloads an unrelated
- * package named `corral`.
+ * Returns the npx prefix to put before `corral` in suggested commands, or an empty string. The prefix must
+ * resolve to this installation, because npx otherwise downloads an unrelated package named `corral`.
  */
 function findNpxPrefix(environment: Context['environment']): string {
   const { npm_config_local_prefix: project, npm_config_package: packages } = environment;

@@ -24,10 +24,13 @@ export class InterruptHandler {
   readonly #abortController = new AbortController();
   /** One listener for each child process that currently owns the terminal. */
   readonly #childListeners = new Set<SignalListener>();
-  /** Undefined for Ctrl-C. */
+  /** What interrupted the command. Undefined if it was Ctrl-C, or if there has been no interruption. */
   #cause: InterruptCause | undefined;
   #notice: InterruptNotice | undefined;
-  /** npm forwards a Ctrl-C that the terminal has already delivered. */
+  /**
+   * Whether a repeated signal has already been ignored. Under npm, one Ctrl-C arrives twice: the terminal
+   * delivers it, and npm forwards it too.
+   */
   #hasIgnoredDuplicate = false;
   #ignoresClosedPipes = false;
 

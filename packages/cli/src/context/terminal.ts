@@ -60,7 +60,10 @@ function readColorPreference(environment: Environment): boolean | undefined {
   return (environment['NO_COLOR'] ?? '') === '' ? undefined : false;
 }
 
-/** As in POSIX, the first of these variables that is set applies, and the default is the C locale. */
+/**
+ * Whether the locale uses UTF-8. As in POSIX, the first of these variables that is set applies, and the
+ * default is the C locale.
+ */
 function isUtf8(environment: Environment): boolean {
   const locales = ['LC_ALL', 'LC_CTYPE', 'LANG'].map((name) => environment[name] ?? '');
   return /utf-?8/i.test(locales.find((value) => value !== '') ?? '');

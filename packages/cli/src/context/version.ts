@@ -5,7 +5,10 @@ import { dirname, join } from 'node:path';
 /** The root of the installed package. In a clone, this is `packages/cli`. */
 export const packageDir = findPackageDir(import.meta.dirname);
 
-/** Searches upward, because the bundle is at a different depth than this file. */
+/**
+ * Returns the nearest directory at or above `dir` that has a package.json. A fixed relative path would not
+ * work, because the bundle is at a different depth than this file.
+ */
 function findPackageDir(dir: string): string {
   return existsSync(join(dir, 'package.json')) ? dir : findPackageDir(dirname(dir));
 }

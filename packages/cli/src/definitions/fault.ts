@@ -113,7 +113,7 @@ function addLinkFaults(fault: Command, context: Context): void {
       .description(linkFaults[kind].help)
       .argument('<link>')
       .option(...publishedOption);
-    // A fault without a rule is instantaneous, so it takes no `--for`.
+    // A fault without a `linkRule` is instantaneous and leaves nothing to heal, so it takes no `--for`.
     const addOptions =
       linkFaults[kind].linkRule === undefined ? addFaultOptions : addTimedFaultOptions;
     addOptions(addParameterOptions(command, kind)).action(async (link: string, flags: FaultFlags) =>

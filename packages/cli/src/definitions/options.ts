@@ -1,6 +1,6 @@
-// Defines the options that several commands share. `corral --help` loads every file in this
-// directory, so none may import a command's implementation, or more of the cluster package than its
-// table of options.
+// Defines the options that several commands share. `corral --help` loads every file in this directory, so
+// these files must not import the implementation of a command. From the cluster package, they may import only
+// the table of options.
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { optionList } from '@corral/cluster/internal/options';
@@ -49,7 +49,7 @@ export function collect(value: string, previous: readonly string[] = []): readon
 
 /** Adds the cluster options that the command `name` accepts. */
 export function addSpecOptions(name: BootCommandName, command: Command): Command {
-  // The options that a cluster file lacks are also the less common ones.
+  // Put the options that have no key in a cluster file last, because they are used less often.
   const options = optionList.toSorted((a, b) => Number(!a.key) - Number(!b.key));
   for (const { flag, placeholder, shape, schema, help } of options) {
     const description = help[name];
@@ -62,7 +62,10 @@ export function addSpecOptions(name: BootCommandName, command: Command): Command
   return command;
 }
 
-/** Only help and completion use `choices`. The command checks the value itself, to word the error. */
+/**
+ * Creates an option whose `choices` appear in the help and in shell completion. Commander does not enforce
+ * them. The command validates the value itself, so that it can print its own error message.
+ */
 export function choiceOption(
   usage: string,
   description: string,

@@ -19,7 +19,7 @@ const gettingStarted = `Getting started:
     corral try -- go test ./...
     corral try --kubernetes -- go test ./controllers/...`;
 
-/** In the order of the help text. */
+/** The commands under each heading of `corral --help`, in the order in which they are printed. */
 const commandsByHeading = {
   'Commands to boot a cluster:': 'up status open ls stop start reset down gc',
   'Commands to use a cluster:': 'etcdctl fleetctl env wait logs node exec shell ssh cp',
@@ -43,7 +43,10 @@ Exit codes:
 Run "corral help COMMAND" for the options of a command, "corral help errors" for
 a list of errors, and "corral help E_PORT_TAKEN" for the details of one error.`;
 
-/** Call this once all commands are defined. */
+/**
+ * Adds the introduction, the command groups and the exit codes to `corral --help`. Call this once all
+ * commands are defined.
+ */
 export function addOverview(program: Command): void {
   program.description(`${summary}\n\n${gettingStarted}`).addHelpText('after', footer);
   const order: string[] = [];

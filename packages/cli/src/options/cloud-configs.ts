@@ -19,8 +19,9 @@ import { UsageError } from '../render/error.js';
 import { rejectUncopiedExample } from './shipped-examples.js';
 
 /**
- * The last file for a target wins, and `warn` is told of the others. A node of `existingNodes` may
- * also be addressed by the name that its `hostname` gave it.
+ * Reads the file of each TARGET=FILE option. If a target has several files, the last file wins, and `warn` is
+ * called for each dropped file. A target may also be the name that one of `existingNodes` got from the
+ * `hostname` in its cloud-config.
  */
 export function readCloudConfigs(
   options: readonly string[],
@@ -45,7 +46,7 @@ export function readCloudConfigs(
   return Object.fromEntries(files);
 }
 
-/** Reads the option of `corral node add`, which has no target. */
+/** Reads the `--cloud-config` option of `corral node add`, which takes a FILE without `TARGET=`. */
 export function readNodeFile(
   options: readonly string[],
   { folder: cwd }: Context,
@@ -74,13 +75,20 @@ export function parseFileArgument(
   return hasTarget ? { target, file } : { file: argument };
 }
 
-/** Splits at the first `=`, because a file name may contain more. Without one, the target is empty. */
+/**
+ * Splits TARGET=FILE at the first `=`, because the file name may also contain `=`. If the argument has no
+ * `=`, the target is empty.
+ */
 function splitTarget(argument: string): readonly [target: string, file: string] {
   const equalsIndex = argument.indexOf('=');
   return [argument.slice(0, Math.max(0, equalsIndex)), argument.slice(equalsIndex + 1)];
 }
 
-/** A position takes precedence over a name, so that the command that created a cluster can be repeated. */
+/**
+ * Resolves the TARGET of TARGET=FILE to a role, or to a node's position such as `n1`. If `name` is both the
+ * position of one node and the name of another, the position wins. The command that created the cluster then
+ * means the same when it is repeated.
+ */
 function findTarget(name: string, nodes: readonly NodePlan[]): CloudConfigTarget | undefined {
   const isPosition = name === 'central' || nodes.some((node) => slotOf(node) === name);
   const namedNode = isPosition ? undefined : nodes.find((node) => node.name === name);

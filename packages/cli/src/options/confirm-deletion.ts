@@ -12,9 +12,10 @@ import { selectCluster } from './select-cluster.js';
 export type ConfirmFlags = CommonOptions & { readonly yes?: boolean; readonly input?: boolean };
 
 /**
- * Like `selectCluster`, but in a project, a cluster that is neither named nor created from the
- * project's file needs confirmation. If Corral cannot prompt, the cluster must have been booted in
- * the project. Otherwise, this throws ClusterError E_UNKNOWN_CLUSTER with `details.keptCluster`.
+ * Selects the cluster whose data `down` or `reset` will delete, as `selectCluster` does. In a project, the
+ * user must confirm a cluster that they did not name and that was not created from the project's file. If
+ * Corral cannot prompt, it accepts such a cluster if it was booted in the project, and otherwise throws
+ * ClusterError E_UNKNOWN_CLUSTER with `details.keptCluster`.
  */
 export async function selectForDeletion(
   command: 'down' | 'reset',
@@ -33,7 +34,8 @@ export async function selectForDeletion(
   if (isNameSetByUser(name, context)) return cluster;
   const project = await findProject(context.home, context.folder);
   if (project === undefined || project.clusters.includes(name)) return cluster;
-  // `--yes` does not extend to another project's cluster, which only `corral env` can have selected.
+  // `--yes` confirms only a cluster that was created without a cluster file. Any other cluster at this point
+  // belongs to another project, and was selected only because of an earlier `corral env`.
   if (flags.yes === true && wasCreatedWithoutFile(name, context)) return cluster;
   const remedy: Remedy = `${formatCommand(name)}  # if you mean that cluster`;
   if (context.ask !== undefined && flags.input !== false && flags.yes !== true) {
@@ -55,7 +57,10 @@ export async function selectForDeletion(
   );
 }
 
-/** Asks only in an interactive session. Throws ClusterError E_FAILED if the user declines. */
+/**
+ * Asks the user to confirm, unless the session is not interactive, or `--yes` or `--no-input` is given.
+ * Throws ClusterError E_FAILED if the user declines.
+ */
 export async function confirm(
   {
     name,

@@ -12,7 +12,10 @@ export const unsetEnvRemedy: Remedy = 'eval "$(corral env --unset)"  # then repe
 
 type Conflict = { readonly envName: string; readonly projectClusters: readonly string[] };
 
-/** `corral env` copies the name to CORRAL_ENV_NAME, so the two differ once the user sets another name. */
+/**
+ * Returns CORRAL_NAME if `corral env` exported it, and undefined otherwise. `corral env` also copies the name
+ * to CORRAL_ENV_NAME, so the two variables differ once the user sets another name.
+ */
 export function readEnvName({ environment }: Context): string | undefined {
   const name = environment['CORRAL_NAME'];
   return name !== '' && name === environment['CORRAL_ENV_NAME'] ? name : undefined;
@@ -58,7 +61,10 @@ async function findConflict(context: Context): Promise<Conflict | undefined> {
   return { envName, projectClusters };
 }
 
-/** Returns the clusters from the project's file, or else those that were booted in the project without a file. */
+/**
+ * Returns the clusters that were created from the current project's file. If there are none, returns the
+ * clusters that were booted in the project without a file.
+ */
 async function listOwnClusters(context: Context): Promise<readonly string[]> {
   const project = await findProject(context.home, context.folder);
   if (project === undefined) return [];

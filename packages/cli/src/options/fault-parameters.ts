@@ -9,7 +9,10 @@ import type { FaultParameter, ParameterValues } from '@corral/check/internal/fau
 import type { LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
 import { UsageError } from '../render/error.js';
 
-/** Both results are keyed by the parameters' JSON fields. Throws UsageError. */
+/**
+ * Returns the fault's parameters, both parsed (`values`) and as written on the command line (`texts`). Both
+ * objects are keyed by the parameter's field name in JSON. Throws UsageError.
+ */
 export function readFaultParameters(
   kind: NodeFaultKind | LinkFaultKind,
   flags: Readonly<Record<string, unknown>>,

@@ -9,7 +9,7 @@ import type { CommonOptions } from './output-format.js';
 
 export { readChoice, readInteger } from '@corral/kit/internal';
 
-/** Accepts both `n1 n2` and `n1,n2`. */
+/** Splits arguments into node names. Accepts both `n1 n2` and `n1,n2`. */
 export function splitNodeList(args: readonly string[]): readonly string[] {
   return args.flatMap((arg) => arg.split(',')).filter((arg) => arg !== '');
 }
@@ -29,7 +29,7 @@ export function createProgress(
   });
 }
 
-/** Returns milliseconds, or 0 if the option is absent. Throws UsageError. */
+/** Parses a duration option into milliseconds. Returns 0 if the option is absent. Throws UsageError. */
 export function readDuration(option: string, text: string | undefined): number {
   if (text === undefined) return 0;
   const value = parseDuration(text);

@@ -14,7 +14,7 @@ export const resultFormats = ['table', 'json', 'yaml'] as const;
 export type ListFormat = (typeof listFormats)[number];
 export type ResultFormat = (typeof resultFormats)[number];
 
-/** Throws a UsageError that lists the supported formats. */
+/** Parses `-o`. For an unknown format, throws a UsageError that lists the supported formats. */
 export function readOutputFormat(flags: CommonOptions): ResultFormat;
 export function readOutputFormat<Format extends string>(
   flags: CommonOptions,

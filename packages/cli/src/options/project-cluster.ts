@@ -1,4 +1,5 @@
-// The rules of cluster selection that apply only in a project: beside or below a corral.yaml.
+// The rules for selecting a cluster inside a project. A project is a directory that has a corral.yaml,
+// together with its subdirectories.
 import { basename, dirname, relative } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import type { ClusterPlan } from '@corral/cluster';
@@ -15,7 +16,10 @@ import type { Remedy } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 
-/** Returns undefined if the project has no cluster. Throws UsageError if the choice is ambiguous. */
+/**
+ * Chooses among the clusters that were created from the project's file. Returns undefined if the project has
+ * no cluster. Throws UsageError if the choice is ambiguous.
+ */
 export async function chooseProjectCluster(project: Project): Promise<string | undefined> {
   const { path, clusters } = project;
   if (clusters.length <= 1) return clusters[0];
@@ -26,13 +30,19 @@ export async function chooseProjectCluster(project: Project): Promise<string | u
   );
 }
 
-/** False if the plan cannot be read, because the cluster may then belong to any project. */
+/**
+ * Whether the cluster was created without a cluster file. Returns false if its plan cannot be read, because
+ * the cluster may then belong to any project.
+ */
 export function wasCreatedWithoutFile(name: string, context: Context): boolean {
   const plan = findPlan(name, context);
   return plan !== undefined && plan.clusterFile === undefined;
 }
 
-/** False if the cluster is from an older release, which did not record where it was booted. */
+/**
+ * Whether the cluster was booted from a directory of this project. Returns false for a cluster from an older
+ * release, which did not record that directory.
+ */
 export async function wasBootedIn(
   { path }: Project,
   name: string,
@@ -69,7 +79,11 @@ export async function noProjectClusterError(
   });
 }
 
-/** A plain `corral up` fails if `namesake`, the cluster with the file's name, is not the project's. */
+/**
+ * Returns the command that boots a cluster from the cluster file at `path`. `namesake` is an existing cluster
+ * that already has the name in the file. It does not belong to the project, so a plain `corral up` would
+ * fail.
+ */
 function formatBootRemedy(
   path: string,
   namesake: ClusterPlan | undefined,
@@ -81,7 +95,10 @@ function formatBootRemedy(
     : `corral up OTHER-NAME --config ${shellQuote(toRelativePath(path, context))}  # "${namesake.name}" is taken`;
 }
 
-/** Avoids `--config` where it can, because that lifts the limits of a file that was found. */
+/**
+ * Returns the `corral up` command that uses the cluster file at `path`. Avoids `--config` where possible,
+ * because that option lifts the restrictions on a corral.yaml that Corral finds by itself.
+ */
 export function formatProjectUp(path: string, context: Context): Remedy {
   const file = toRelativePath(path, context);
   if (basename(file) !== 'corral.yaml') return `corral up --config ${shellQuote(file)}`;

@@ -51,8 +51,9 @@ export function isClusterNamed(
 }
 
 /**
- * Lists the clusters that a command without a name may select in this directory. In a project, they
- * are its own clusters, or else those that were created without a file.
+ * Lists the clusters that a command may select in this directory if the user names no cluster. In a project,
+ * these are the project's clusters. If the project has none, they are the clusters that were created without
+ * a cluster file.
  */
 export async function findCandidates(
   context: Context,
@@ -108,7 +109,10 @@ export async function selectCluster(
   return cluster;
 }
 
-/** Suggested commands do not name the cluster "default", so in a project they would act on the project's. */
+/**
+ * Tells the user to add `-n default` to suggested commands if the current project has another cluster.
+ * Suggestions omit `-n` for the cluster "default", so here they would act on the project's cluster.
+ */
 export async function warnOfUnnamedHints(
   { quiet }: CommonOptions,
   context: Context,
@@ -159,7 +163,10 @@ export async function openRunningCluster(
   });
 }
 
-/** Throws UsageError if the argument and `--name` name different clusters. */
+/**
+ * Copies a positional cluster name into `options.name`. Throws UsageError if the argument and `--name` name
+ * different clusters.
+ */
 export function withClusterName<T extends CommonOptions>(
   argument: string | undefined,
   options: T,
@@ -188,7 +195,7 @@ export function extractClusterName<T extends CommonOptions>(
   };
 }
 
-/** Matches by prefix, because node names may be abbreviated. */
+/** Whether `arg` names a node of the cluster. Matches by prefix, because node names may be abbreviated. */
 function hasNode(home: string, cluster: string, arg: string): boolean {
   try {
     return Cluster.attach(home, cluster).plan.nodes.some(({ name }) => name.startsWith(arg));
@@ -208,7 +215,10 @@ function explicitName(argument: string | undefined, options: CommonOptions): str
   return argument ?? name;
 }
 
-/** A cluster whose state directory was lost may still exist in Docker. */
+/**
+ * Tries to recover clusters from Docker if no cluster is called `name`. A cluster whose state directory was
+ * lost may still exist there.
+ */
 async function recoverIfUnknown(name: string, { home, environment }: Context): Promise<void> {
   if (!Cluster.list(home).includes(name)) await recoverClusters(home, environment);
 }

@@ -58,7 +58,8 @@ async function runWithDeadline<T>(
   try {
     return await work(AbortSignal.any([context.signal, deadline.signal]));
   } catch (error) {
-    // `timeoutError` describes a cleanup, which an unresponsive daemon has not done.
+    // Do not replace this error with `timeoutError`. That error says that the work was cleaned up, which is
+    // not true if the daemon does not respond.
     if (error instanceof UnresponsiveDaemonError) throw error;
     throw timeoutError ?? error;
   } finally {
@@ -87,7 +88,7 @@ type Diagnosis = {
   readonly node: string;
   readonly reason: string;
   readonly log: readonly string[];
-  /** Set if more time would not help. */
+  /** The fix to suggest instead of a longer timeout. Set only if more time would not help. */
   readonly remedy?: Remedy;
 };
 
@@ -126,7 +127,10 @@ function describeDelay(node: NodeStatus, leader: string | null): string {
     : `${node.name} serves requests, but the test write has not been confirmed yet`;
 }
 
-/** Prefers the reason that the etcd unit reports, which is the most specific. */
+/**
+ * Explains why etcd on a node is not ready. Prefers the reason that the etcd unit reports, which is the most
+ * specific.
+ */
 export function describeNotReady({
   name,
   state,

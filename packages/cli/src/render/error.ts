@@ -59,7 +59,10 @@ type Finding = {
   readonly hint?: string;
 };
 
-/** Each finding repeats its whole source line, so a long line with many findings would produce quadratic output. */
+/**
+ * The maximum number of findings that are printed below an error. Each finding repeats its whole source line,
+ * so a long line with many findings would produce quadratic output.
+ */
 const printedFindingsMax = 20;
 
 const colorCodePattern = /\u001b\[[\d;]*m/g;

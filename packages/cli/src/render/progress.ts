@@ -13,7 +13,10 @@ const heartbeatMs = 5_000;
 const spinnerFrames = { unicode: ['⠋', '⠙', '⠸', '⠴', '⠦', '⠇'], ascii: ['|', '/', '-', '\\'] };
 const eraseLine = controlCode('\r\u001b[K');
 
-/** On a terminal, the line replaces that of a running step, which is then redrawn below it. */
+/**
+ * Prints a line on stderr. On a terminal, it overwrites the progress line of a running step, and the progress
+ * line is then redrawn below it.
+ */
 export function printNotice(context: Context, text: string): void {
   printErr(context, `${context.terminal.live ? eraseLine : ''}${text}\n`);
 }
@@ -160,7 +163,7 @@ export class ProgressReporter {
     );
   }
 
-  /** If a step is in progress, redraws its line below `text`. */
+  /** Prints `text` on stderr. On a terminal, the line of a running step is then redrawn below it. */
   #printLine(text: string): void {
     const { context, quiet } = this.#options;
     if (!this.#isLive) this.#openGroup();

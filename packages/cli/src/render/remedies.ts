@@ -1,5 +1,6 @@
-// Words an error's suggestions for the `corral run` or `corral try` command line that caused it. The
-// cluster package suggests `corral up`, and the search does not know the flags.
+// Rewrites the commands that an error suggests, so that they match the user's `corral run` or `corral try`
+// command line. The packages that throw these errors cannot do that: the cluster package suggests
+// `corral up`, and the fault search does not know the user's flags.
 import { omitEqualOptions, optionList } from '@corral/cluster/internal/options';
 import { ClusterError, shellQuote, uncheckedRemedy } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
@@ -15,7 +16,7 @@ export type CommandLine = {
 
 const tlsSettingPattern = /^((cert|key|(trusted-)?ca)-file=|\S+-client-urls=https:)/;
 
-/** Returns other errors than ClusterError unchanged. */
+/** Rewrites the suggestions of a ClusterError for `commandLine`. Returns any other error unchanged. */
 export function adaptRemedies(error: unknown, commandLine: CommandLine): unknown {
   if (!(error instanceof ClusterError)) return error;
   return error.mapSuggestions((suggestion) => adapt(suggestion, error.option, commandLine));

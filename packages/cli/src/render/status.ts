@@ -42,7 +42,10 @@ import { formatServiceProblems, formatUnitProblems } from './unit-problems.js';
 
 /** Columns to drop on a narrow terminal, least important first. `-o wide` shows all. */
 const optionalColumns = ['LAG', 'COMMIT', 'STORE', 'TERM', 'APPLIED'];
-/** Fits "cut:n1>n2 cut:n2>n1". The faults are listed again below the table. */
+/**
+ * The minimum width of the FAULTS column, which is enough for "cut:n1>n2 cut:n2>n1". Longer text may be
+ * truncated, because the faults are listed again below the table.
+ */
 const faultsColumnMin = 19;
 
 export type StatusView = QuorumView & {
@@ -84,7 +87,10 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
   return `${parts.join('\n')}\n`;
 }
 
-/** In a large cluster, only the workers that need attention get a row. */
+/**
+ * Lists the healthy workers that are summarized in one line below the table. In a large cluster, only the
+ * workers that need attention get a row.
+ */
 function listFoldedWorkers({ nodes }: ClusterStatus): readonly string[] {
   const upWorkers = nodes.filter(
     (node) =>
@@ -100,7 +106,7 @@ function foldedWorkerLines(names: readonly string[]): readonly string[] {
   ];
 }
 
-/** Empty if the members run Corral's own etcd. */
+/** Returns the version of real etcd for the health line, or an empty string for Corral's own etcd. */
 function storeSuffix({ etcd }: ClusterStatus): string {
   return etcd === undefined ? '' : ` · etcd ${etcd.version}`;
 }
@@ -116,7 +122,7 @@ export function renderNodes(status: ClusterStatus, context: Context, wide = fals
   return `${nodeTable(nodeRows(status, wide), context, wide)}\n`;
 }
 
-/** For example "n2", "n2 (full)" or "n1:n2 n2:n1". */
+/** Formats what a fault applies to, for example "n2", "n2 (full)" or "n1:n2 n2:n1". */
 export function formatFaultTarget({ spec }: FaultRecord): string {
   if ('node' in spec) {
     if (spec.unit !== undefined) return `${spec.unit} on ${spec.node}`;
@@ -181,7 +187,7 @@ function removedLines(status: ClusterStatus): readonly string[] {
       const remedy: Remedy = `corral node rm ${name}${nameFlag(status.name)}`;
       return `  ${name}  is no longer in the member list  fix: ${remedy}`;
     });
-  // A stopped cluster rejects these commands.
+  // Omit this section for a stopped cluster, which would reject the commands that the section suggests.
   if (lines.length === 0 || status.state === 'stopped') return [];
   const add = addNodesCommand('central', lines.length, status.name);
   return ['removed', ...lines, `  then, to replace ${lines.length === 1 ? 'it' : 'them'}: ${add}`];
@@ -350,7 +356,10 @@ function applicationLines({ nodes }: ClusterStatus, wide: boolean): readonly str
   return unitSection('application', rows, wide);
 }
 
-/** Below an application's sections, these lines need a heading of their own. */
+/**
+ * Lists the problems of units. If the status also shows the user's units, the list gets the heading
+ * "details", which separates it from the sections above.
+ */
 function unitProblemLines(status: ClusterStatus, wide: boolean): readonly string[] {
   const lines = formatUnitProblems(status, { warnings: wide });
   const hasApplication = status.nodes.some(({ userUnits }) => userUnits !== undefined);
@@ -376,7 +385,7 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
   if (fleet === null)
     return ['fleet', '  the store is unavailable, so units cannot be listed or scheduled'];
   const { units } = fleet;
-  // Units that run twice come first, so that the limit does not hide them.
+  // List wrongly duplicated units first, so that they are not hidden if the list is cut at `listedUnitsMax`.
   const activeUnits = [
     ...units.filter(({ duplicatedOn }) => duplicatedOn !== undefined),
     ...units.filter(
@@ -391,7 +400,10 @@ function fleetLines(fleet: FleetStatus | null, wide: boolean): readonly string[]
   return unitSection('fleet', rows, wide);
 }
 
-/** Merges the running instances of each template. All other units come before the running ones. */
+/**
+ * Merges the running instances of each template unit, such as web@1 and web@2, into one entry. Units that are
+ * not running normally stay separate, and come first in the result.
+ */
 function foldFleetUnits(units: readonly FleetUnit[]): readonly FleetUnit[] {
   const isRunning = ({ places, duplicatedOn }: FleetUnit): boolean =>
     duplicatedOn === undefined && places.length > 0 && places.every(({ sub }) => sub === 'running');
@@ -409,7 +421,7 @@ function foldFleetUnits(units: readonly FleetUnit[]): readonly FleetUnit[] {
   return [...units.filter((unit) => !isRunning(unit)), ...merged.values()];
 }
 
-/** For example "running on n1 w1, failed on w2". */
+/** Describes the state of a fleet unit on its nodes, for example "running on n1 w1, failed on w2". */
 function formatPlacement({ places: placements, why: reason, duplicatedOn }: FleetUnit): string {
   if (duplicatedOn !== undefined)
     return `DUPLICATED: running on ${duplicatedOn.join(' ')}, but should run on only one node`;

@@ -1,7 +1,7 @@
 // Text layout helpers: tables, wrapping, truncation and byte sizes.
 export { pluralize } from '@corral/kit';
 
-/** Lines longer than `width` are truncated and end in "…". */
+/** Aligns the rows in columns. Lines longer than `width` are truncated and end in "…". */
 export function formatTable(rows: readonly (readonly string[])[], width = Infinity): string {
   const widths: number[] = [];
   for (const row of rows) {

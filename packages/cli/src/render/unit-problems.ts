@@ -14,7 +14,8 @@ type Unit = ClusterStatus['nodes'][number]['units'][number];
 const transitionReasons: readonly (string | undefined)[] = ['starting', 'stopping', 'stopped'];
 
 export function formatServiceProblems({ nodes }: Pick<ClusterStatus, 'nodes'>): readonly string[] {
-  // `formatUnitProblems` names the limit that keeps a unit from running.
+  // Omit a known limitation (`isLimit`) if the affected unit is not active. `formatUnitProblems` already
+  // prints that limitation as the reason why the unit does not run.
   const reports = reportProblems(
     nodes.map((node) => ({
       ...node,
@@ -42,7 +43,10 @@ export function formatServiceProblems({ nodes }: Pick<ClusterStatus, 'nodes'>): 
   ];
 }
 
-/** `include.warnings` adds each unit's warnings, such as ignored settings in its unit file. */
+/**
+ * Returns the lines about units that are not active, the nodes' warnings and the cluster's notes.
+ * `include.warnings` adds each unit's warnings, such as ignored settings in its unit file.
+ */
 export function formatUnitProblems(
   { nodes, notes = [] }: Pick<ClusterStatus, 'nodes' | 'notes'>,
   include = { warnings: true },

@@ -22,7 +22,10 @@ export type CheckMetadata = {
   /** The APIs of a default check, such as "v2,v3". Each has its own history. */
   readonly apis?: string;
   readonly seed?: number;
-  /** The number of injected faults of each kind, such as "kill 3, pause 2". It starts with "none" if there was none. */
+  /**
+   * The number of injected faults of each kind, such as "kill 3, pause 2". The text starts with "none" if no
+   * fault was injected.
+   */
   readonly faults?: string;
   readonly tookMs?: number;
   /** The time from the end of the last fault until all members had the same data. */
@@ -31,22 +34,25 @@ export type CheckMetadata = {
   readonly trouble?: string;
   /** The error code that goes with `trouble`. */
   readonly troubleId?: string;
-  /** The violations that no history shows, such as a crash. */
+  /** Violations that were detected outside the recorded histories, such as the crash of a member. */
   readonly violation?: string;
   /** The faults, members and guarantees that the check left out. */
   readonly notCovered?: string;
-  /** Whether the user's service recovered from every fault: "yes", "no" or "unknown". Only `--client` sets this and the next six. */
+  /**
+   * Whether the user's service recovered from every fault: "yes", "no" or "unknown". The fields from
+   * `recovered` to `smallest` are set only by a check with `--client`.
+   */
   readonly recovered?: string;
   /** The nodes through which no request has succeeded since the last fault. */
   readonly silentNodes?: string;
   /** The kinds of failure, such as "lost,diverged". */
   readonly anomalies?: string;
-  /** How each node's copy compares with the final read. */
+  /** How each node's copy of the service's data compares with the result of the check's final read. */
   readonly copies?: string;
   /** The files that were corrupted. */
   readonly damage?: string;
   readonly clientCrashes?: number;
-  /** The result of the search for the smallest schedule. */
+  /** The result of the search for the smallest schedule of faults that reproduces the failure. */
   readonly smallest?: string;
   /** The error of the test that saved the history. A test can fail although its history is correct. */
   readonly testFailure?: string;
@@ -56,7 +62,10 @@ export type CheckMetadata = {
   readonly code?: string;
 };
 
-/** A cluster that did not recover never passes, even if all its responses were correct. */
+/**
+ * Returns the exit code of `corral check`. A cluster that did not recover never passes, even if all its
+ * responses were correct.
+ */
 export function verdictExitCode(
   { verdict }: CheckResult,
   { trouble, troubleId, violation }: CheckMetadata,
@@ -144,10 +153,13 @@ export function renderVerdict(
   ].join('\n');
 }
 
-/** A row without a text is not printed. */
+/** One line of the statistics below the verdict. A row whose `text` is undefined is not printed. */
 type Row = readonly [name: string, text: string | undefined];
 
-/** Says what has passed, and then what a reader might wrongly take to have passed too. */
+/**
+ * Returns the headline of a check that passed. It states what was verified, and then what was not tested, so
+ * that the reader does not assume too much.
+ */
 function describePass(
   result: CheckResult,
   { tested, notTested, faults, silentNodes }: CheckMetadata,
@@ -235,13 +247,16 @@ function describeConvergence(
   headline: string,
 ): string | undefined {
   if (equalAfterMs !== undefined) return `after ${equalAfterMs} ms`;
-  // A run that ends at a violation does not wait for the members.
+  // A check that stops at a violation does not wait for the members to converge.
   if (trouble === undefined) return tested && 'not checked';
   const finding = troubleExitCode(troubleId) === undecidedExitCode ? 'unknown' : 'no';
   return trouble === headline ? finding : `${finding}: ${trouble}`;
 }
 
-/** A failed recovery takes precedence unless there is a violation, because it explains an inconclusive result. */
+/**
+ * Returns the reason why a check did not pass. A violation is reported first. Otherwise a failed recovery
+ * (`trouble`) takes precedence over the checker's reason, because it explains an inconclusive result.
+ */
 function verdictReason(
   result: CheckResult,
   { trouble, violation }: CheckMetadata,

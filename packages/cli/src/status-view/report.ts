@@ -12,10 +12,16 @@ import type { StatusView } from '../render/status.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 
-/** Election timeouts are 1 to 2 s, and an isolated leader takes as long to step down. */
+/**
+ * How long a command waits for the cluster to settle after an action. Election timeouts are 1 to 2 s, and an
+ * isolated leader takes as long to step down.
+ */
 export const settleTimeoutMs = 5_000;
 
-/** The leader can be `lostNode` itself if that node has recovered. */
+/**
+ * Describes the leader after a fault took down or cut off `lostNode`. The leader can be `lostNode` itself if
+ * that node has recovered.
+ */
 export function describeNewLeader(
   status: ClusterStatus,
   startedAt: number,
@@ -41,7 +47,10 @@ export type FaultReport = DataReport & {
   readonly reach?: FaultReach | undefined;
 };
 
-/** Replaces a quick status that looks healthy with the full status, because only that one checks the services. */
+/**
+ * Fetches the full status if `status` looks healthy, and otherwise returns `status`. A status that was read
+ * without units can wrongly look healthy, because only the full status checks the services.
+ */
 export async function confirmHealth(
   cluster: Cluster,
   status: ClusterStatus,

@@ -7,7 +7,10 @@ import type { Context } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import type { CheckFlags } from './target.js';
 
-/** Prompts for the password if a user is given without one. Throws UsageError and ClusterError. */
+/**
+ * Returns the endpoints, key prefix, TLS settings and credentials for an external cluster. Prompts for the
+ * password if a user is given without one. Throws UsageError and ClusterError.
+ */
 export async function readConnectionOptions(
   flags: CheckFlags,
   context: Context,

@@ -39,7 +39,7 @@ import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './targe
 type FaultCheckParams = CheckParams & {
   readonly faults: readonly CheckFaultKind[];
   readonly loseQuorum: boolean;
-  /** Whether no option chooses the workloads, the API or the faults. */
+  /** True for the default check, which runs if none of `--workload`, `--api` and `--faults` is given. */
   readonly isDefault: boolean;
 };
 
@@ -84,7 +84,8 @@ export async function createCorralTarget(
         : await runChosen(cluster, { ...options, hasCrashed }, announce);
       let { trouble } = run;
       const crashes = await listCrashes().catch((error: unknown) => {
-        // Keep the history, which may prove a violation.
+        // Record the error instead of throwing it, so that the history is still saved. The history may prove
+        // a violation.
         const message = `cannot read the members' logs to look for crashes: ${errorMessage(error)}`;
         trouble ??= new ClusterError('E_FAILED', message, { cause: error });
         return [];
@@ -108,7 +109,10 @@ export async function createCorralTarget(
   };
 }
 
-/** Lists what a check leaves out on the cluster with this status, in addition to `run.notCovered`. */
+/**
+ * Lists what the check did not test on this cluster. The result has the entries of `run.notCovered`, any
+ * further gaps in the coverage, and the names of the user's units.
+ */
 export function describeScope(
   {
     nodes,
@@ -131,7 +135,10 @@ export function describeScope(
   };
 }
 
-/** `command` starts the command line that reproduces the run. */
+/**
+ * The outcome of a check. `command` is the first part of the command line that reproduces the check, and the
+ * caller appends the remaining options.
+ */
 type Run = Omit<CheckOutcome, 'reproduceCommand'> & { readonly command: string };
 
 async function runDefault(
@@ -154,7 +161,7 @@ async function runDefault(
   };
 }
 
-/** Runs the workloads and faults that the options name. */
+/** Runs a check with the workloads, API and faults that the user chose, instead of the default check. */
 async function runChosen(
   cluster: Cluster,
   options: FaultCheckParams & Pick<CheckOptions, 'onProgress' | 'signal' | 'hasCrashed'>,
@@ -176,13 +183,19 @@ async function runChosen(
   };
 }
 
-/** Names the size and the runtime even if they are defaults, which may differ where the check is repeated. */
+/**
+ * Formats the options that boot the same cluster again with `--fresh`. The size and the runtime are always
+ * included, because their defaults may differ on the machine where the check is repeated.
+ */
 function formatFreshOptions(flags: CheckFlags, { plan }: Cluster): string {
   const others = pickOptions({ ...flags, name: undefined, central: undefined, runtime: undefined });
   return [`--central ${plan.size} --runtime ${plan.runtime}`, ...toArguments(others)].join(' ');
 }
 
-/** Boots a new cluster with `--fresh`, or if none is named and none can be selected. */
+/**
+ * Opens the cluster to check. Boots a temporary cluster instead if `--fresh` is given, or if the user named
+ * no cluster and there is no existing cluster to select.
+ */
 async function openOrBootCluster(
   options: FaultCheckParams,
   flags: CheckFlags,
@@ -212,7 +225,8 @@ async function openOrBootCluster(
     environment,
   });
   const { name, runtime, central, workers, store } = spec;
-  // The default check leaves out the partitions if there is only one member.
+  // For the default check, validate only `kill`. That check skips its partitions on a cluster with a single
+  // member, so they must not cause an error here.
   checkBeforeBoot(options.isDefault ? { ...options, faults: ['kill'] } : options, central);
   if (store !== 'etcd') requireFreshBuild();
   if (flags.quiet !== true) {

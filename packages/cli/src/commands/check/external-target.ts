@@ -122,7 +122,10 @@ function cleanupCommand({ api, folder: keyPrefix }: ExternalCheckInfo): CleanupC
     : `ETCDCTL_API=2 etcdctl rm --recursive ${keyPrefix}`;
 }
 
-/** Omits the user and password, which must not appear in a report. */
+/**
+ * Formats the command line that repeats this check. Omits the user and password, which must not appear in a
+ * report.
+ */
 function formatReproduceCommand(
   workload: ExternalCheckInfo['workload'],
   params: CheckParams,

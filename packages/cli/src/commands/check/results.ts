@@ -1,5 +1,5 @@
-// Saves and evaluates the histories of a check. The first one is at the top of the results directory.
-// If the check used a second API, that history is in a subdirectory, which is named after the API.
+// Saves and evaluates the histories of a check. The first history is saved directly in the results directory.
+// If the check used a second API, its history is saved in a subdirectory that is named after the API.
 import { join } from 'node:path';
 import { apiNames } from '@corral/cluster';
 import { evaluateHistory, readResults, writeReport, writeResults } from '@corral/cluster/check';
@@ -44,7 +44,10 @@ export function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetad
   };
 }
 
-/** `histories` are in the order of `metadata.apis`. */
+/**
+ * Evaluates each history, saves it under `dir`, and returns the combined result. `histories` must be in the
+ * order of `metadata.apis`.
+ */
 export function saveHistories(
   dir: string,
   { histories, reproduceCommand: repeat }: CheckOutcome,
@@ -77,7 +80,10 @@ export async function reevaluateHistories(
   return { ...merge(parts), metadata: first.meta };
 }
 
-/** Accepts only the names of APIs, because the metadata may come from a file. */
+/**
+ * Returns the subdirectory of each history, starting with an empty string for the first history. Only known
+ * API names are accepted as subdirectories, because the metadata may come from a file.
+ */
 function listSubdirs({ apis }: CheckMetadata): readonly string[] {
   const others = typeof apis === 'string' ? apis.split(',').slice(1) : [];
   return ['', ...apiNames.filter((api) => others.includes(api))];

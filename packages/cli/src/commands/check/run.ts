@@ -108,7 +108,7 @@ async function printVerdict(
   else await printObject(context, format, toVerdictJson(result, metadata, reportPath));
 }
 
-/** A workload that needs the v3 API implies `--api v3`. */
+/** Parses `--workload` and `--api`. A workload that needs the v3 API implies `--api v3`. */
 function readWorkloads({
   workload: list,
   api: name,

@@ -52,15 +52,15 @@ export type CheckParams = {
 };
 
 export type CheckOutcome = Omit<CheckRun, 'history' | 'directory'> & {
-  /** One history, or one for each of `apis`. */
+  /** The recorded histories: one for each entry of `apis`, or a single history if `apis` is absent. */
   readonly histories: readonly CheckRun['history'][];
-  /** Only the default check reports this. */
+  /** The etcd APIs that the clients used. Only the default check sets this field. */
   readonly apis?: readonly ApiName[];
-  /** What the check could not test, each with its reason if that is not obvious. */
+  /** The things that the check could not test. An entry includes the reason unless the reason is obvious. */
   readonly notCovered?: readonly string[];
   /** The names of the user's units on the cluster. A check sends no request to them. */
   readonly userUnits?: readonly string[];
-  /** The violations that no history shows, such as a crash. */
+  /** Violations that were detected outside the recorded histories, such as the crash of a member. */
   readonly violations?: readonly string[];
   readonly workload: readonly WorkloadName[];
   readonly reproduceCommand: string;

@@ -58,7 +58,7 @@ export async function runCheck(
   return report.valid ? 0 : exitCodes.E_CLOUD_CONFIG;
 }
 
-/** Throws a UsageError that lists the known coreos-cloudinit releases. */
+/** Parses `--rules`. For an unknown value, throws a UsageError that lists the coreos-cloudinit releases. */
 function parseRelease(text = '1.9.3'): Release {
   if (isRelease(text)) return text;
   throw new UsageError(`--rules ${text}: must be ${releases.join(' or ')}`);

@@ -95,7 +95,7 @@ function formatChangeTitle({ kind, subject, change, facts: properties }: PlanCha
   return `${changeMarkers[change]} ${name}${details === '' ? '' : `: ${details}`}`;
 }
 
-/** Properties not worth showing, such as a file's default mode and owner. */
+/** Whether a property is too ordinary to be worth showing, such as a file's default mode or owner. */
 function isDefaultProperty({ name, before, after }: PropertyChange): boolean {
   return name === 'folder' || ['0644', 'root'].includes(after ?? before ?? '');
 }

@@ -142,7 +142,10 @@ function printErrors({ file, text }: UserFile, context: Context): void {
   }
 }
 
-/** Treats `CORRAL_RUNTIME=auto` as `process` on Linux, because probing for a Docker daemon is too slow here. */
+/**
+ * Returns the runtime to plan for if `--runtime` is not given. Treats `CORRAL_RUNTIME=auto` as `process` on
+ * Linux, because probing for a Docker daemon is too slow here.
+ */
 function defaultRuntime({ environment }: Context): string {
   const configured = environment['CORRAL_RUNTIME'] ?? '';
   if (!['', 'auto'].includes(configured)) return configured;
@@ -157,11 +160,14 @@ function readChoice<T extends string>(option: string, value: string, choices: re
 
 type PlannedStep = FilePlan['steps'][number];
 
-/** Longer lines are hard to read, even on a wide terminal. */
+/** The maximum width of the output, in columns. Longer lines are hard to read, even on a wide terminal. */
 const widthMax = 110;
 const margin = ' '.repeat(6);
 
-/** Anything that does not work on a process node is noted below its step. */
+/**
+ * Renders the plan as text, with one entry for each step. Anything that does not work on a process node is
+ * noted below its step.
+ */
 function renderPlan(plan: FilePlan, nodeAddress: NodeAddress, context: Context): string {
   const c = createColors(context, 'stdout');
   const width = Math.min(widthMax, context.terminal.width);
@@ -217,7 +223,10 @@ function formatStepDetails({ settings = [], content, base64 }: PlannedStep): rea
   return settings.map(({ name, value }) => `${name.padEnd(nameWidth)}  ${value}`);
 }
 
-/** A unit's notes belong to the last step that concerns the unit. */
+/**
+ * Maps the index of a step to the notes that are printed below it. The notes about a unit go below the last
+ * step that concerns the unit.
+ */
 function notesByStepIndex({ steps, units }: FilePlan): ReadonlyMap<number, readonly string[]> {
   const lastStepIndexes = lastStepIndexByUnit(steps);
   return new Map(

@@ -41,7 +41,7 @@ export type NodeAddress = {
   readonly addresses: Addresses;
 };
 
-/** Reserved for documentation by RFC 5737. */
+/** The node address to use without `--address`. RFC 5737 reserves it for documentation. */
 const exampleAddress = '192.0.2.1';
 
 export function displayName(name: string): string {
@@ -89,7 +89,10 @@ export function readNodeAddress({ address }: AddressFlags): NodeAddress {
   };
 }
 
-/** Throws ClusterError E_CLOUD_CONFIG if the file is not a cloud-config. */
+/**
+ * Substitutes the node's addresses into the file, and parses it. Throws ClusterError E_CLOUD_CONFIG if the
+ * file is not a cloud-config.
+ */
 export function parseCloudConfig({ file, text }: UserFile, addresses: Addresses): CloudConfig {
   const data = parseUserData(substituteAddresses(text, addresses));
   if (data.kind === 'cloud-config') return data.config;

@@ -8,7 +8,10 @@ import type { PartialLine } from './partial-line.js';
 
 type Candidate = readonly [value: string, description?: string];
 
-/** Loads the cluster package, which commands and options do not need. */
+/**
+ * Imports names.ts on demand, because it loads the cluster package. The completion of commands and options
+ * does not need that package.
+ */
 const loadNames = () => import('./names.js');
 
 export async function runComplete(program: Command, text: string, context: Context): Promise<void> {
@@ -61,7 +64,10 @@ function toOneLine(description: string): string {
   return description.replace(/\s+/g, ' ');
 }
 
-/** An argument's name and description tell whether it takes clusters, nodes or both. */
+/**
+ * Lists the values that can complete a positional argument. Whether the argument takes cluster names, node
+ * names or both is inferred from its name and description.
+ */
 async function listArgumentValues(
   argument: Argument,
   line: PartialLine,
@@ -73,7 +79,7 @@ async function listArgumentValues(
   if (takesCluster && line.clusterName === undefined)
     values.push(...(await loadNames()).listClusterNames(context));
   if (/^nodes?$/.test(name) || (line.command.parent?.name() === 'fault' && !takesCluster)) {
-    // A list, a partition or a link has several nodes in one word.
+    // One word can name several nodes, as in `n1,n2`, `n1/n2` or `n1:n2`. Complete only the last node.
     const [earlierNodes = ''] = /^.*[,/:]/.exec(line.word) ?? [];
     const nodes = await (await loadNames()).listNodeNames(line, context);
     values.push(...nodes.map((node) => `${earlierNodes}${node}`));

@@ -11,7 +11,7 @@ export function listClusterNames({ home }: Context): readonly string[] {
   return tryOrUndefined(() => Cluster.list(home)) ?? [];
 }
 
-/** Includes the roles. */
+/** Lists the node names of the clusters that the command line may apply to, and roles such as `leader`. */
 export async function listNodeNames(
   line: PartialLine,
   context: Context,
@@ -30,7 +30,7 @@ export async function listNodeNames(
   return [...new Set([...nodes.map(({ name }) => name), ...roleTargets])];
 }
 
-/** Lists the clusters that a line without a name may select. */
+/** Lists the clusters that a command line may apply to if it does not name a cluster. */
 async function listCandidates(context: Context): Promise<readonly string[]> {
   const clusters = listClusterNames(context);
   const project = await findProject(context.home, context.folder);

@@ -1,4 +1,5 @@
-// Finds out what the last word of an unfinished command line is for, from commander's definitions.
+// Parses an unfinished command line for shell completion. It uses commander's definitions to find the
+// command, option or argument that the last word belongs to.
 import type { Argument, Command, Option } from 'commander';
 import { findSubcommand, normalizeArgs } from '../../args/normalize.js';
 
@@ -6,23 +7,26 @@ export type PartialLine = {
   readonly command: Command;
   /** The word at the cursor, which may be empty. */
   readonly word: string;
-  /** The option whose value the word is, as in `--name WORD`, or contains, as in `--name=a`. */
+  /** The option whose value is being completed, as in `--name WORD` or `--name=WORD`. */
   readonly option: Option | undefined;
-  /** The argument that a positional word would be. */
+  /** The positional argument that the command expects at the cursor. */
   readonly argument: Argument | undefined;
   readonly positionals: readonly string[];
   /** The value of `--name`. */
   readonly clusterName: string | undefined;
 };
 
-/** The last word may have an open quote. */
+/** Matches one shell word. Closing quotes are optional, because the last word may be unfinished. */
 const wordPattern = /(?:\\.|'[^']*'?|"(?:\\.|[^"\\])*"?|[^\s'"\\])+/gs;
-/** The arguments that take the rest of the line for another program. */
+/** The names of the positional arguments that pass the rest of the command line to another program. */
 const childArguments = ['command', 'args'];
 
-/** Returns undefined if the word belongs to another program, or follows an unknown command. */
+/**
+ * Parses the command line up to the cursor. Returns undefined if the word at the cursor belongs to another
+ * program, or follows an unknown command.
+ */
 export function parsePartialLine(program: Command, line: string): PartialLine | undefined {
-  // The extra character makes an empty word at the cursor count as a word.
+  // Append `_`, so that the pattern matches the word at the cursor even if that word is still empty.
   const words = (`${line}_`.match(wordPattern) ?? []).map((text) => text.replace(/['"\\]/g, ''));
   const word = (words.pop() ?? '').slice(0, -1);
   const positionals: string[] = [];
@@ -53,7 +57,10 @@ function splitOption(arg: string): readonly string[] {
   return /^(--[^=]+)=(.*)$/s.exec(arg)?.slice(1) ?? [arg];
 }
 
-/** Searches the subcommands too, because an option may come before its command. */
+/**
+ * Finds the option named `flag` among the options that take a value. Searches the subcommands too, because an
+ * option may come before its command.
+ */
 function findValueOption(command: Command, flag: string): Option | undefined {
   return [command, ...command.commands]
     .flatMap(({ options }) => options)

@@ -1,10 +1,10 @@
-// The completion scripts. Each passes the line up to the cursor to `corral __complete`, without
-// evaluating it, and completes file names if there are no candidates. Users save these scripts, so
-// that protocol must stay compatible.
+// The shell completion scripts. Each script passes the command line up to the cursor to `corral __complete`,
+// without evaluating the line, and completes file names if there are no candidates. Users save these scripts,
+// so the arguments and the output of `corral __complete` must stay compatible.
 
 export type Shell = keyof typeof scripts;
 
-/** Uses neither the bash-completion package nor features that macOS's bash 3.2 lacks. */
+/** The script for bash. It needs no bash-completion package, and uses only features of macOS's bash 3.2. */
 const bash = `_corral() {
   local value description
   COMPREPLY=()

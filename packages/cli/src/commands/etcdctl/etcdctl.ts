@@ -107,7 +107,10 @@ function stoppedError(cluster: string): ClusterError {
   });
 }
 
-/** Prints nothing if the cluster has a quorum, because the client program reports other failures itself. */
+/**
+ * Explains on stderr why the cluster has no quorum. Prints nothing if the cluster has a quorum, because the
+ * client program reports other failures itself.
+ */
 export async function explainQuorumLoss(cluster: Cluster, context: Context): Promise<void> {
   const view = await loadStatusView(cluster).catch(() => undefined);
   if (view?.status.state !== 'no-quorum') return;
@@ -238,7 +241,10 @@ async function printEnv(
   context.streams.stdout(lines.join(''));
 }
 
-/** Saves the user from naming the node of a single-node cluster that runs Docker. */
+/**
+ * If the cluster consists of one running node that publishes Docker's port, returns that node. `corral env`
+ * can then set `DOCKER_HOST` although the user did not name a node.
+ */
 async function findSoleDockerNode(cluster: Cluster): Promise<NodeStatus | undefined> {
   if (!isSingleDockerNode(cluster)) return undefined;
   const { nodes } = await cluster.status({ units: false });
@@ -274,7 +280,10 @@ async function findDockerHost(
   }
 }
 
-/** Also restores `DOCKER_HOST` if it points to a node's Docker daemon. */
+/**
+ * Returns shell commands that unset `variables`. If `DOCKER_HOST` points to a node's Docker daemon, the
+ * commands also restore its previous value.
+ */
 function formatUnset(variables: readonly string[], environment: Context['environment']): string {
   const pointsIntoNode = pointsToNodeEngine(environment);
   const names = pointsIntoNode ? [...variables, ...dockerVariables] : variables;

@@ -12,7 +12,10 @@ const requestTimeoutMs = 2_000;
 
 type ReadCommand = { readonly verb: string; readonly key: string; readonly isPrefix: boolean };
 
-/** `code` is etcdctl's exit code. */
+/**
+ * Prints a hint if the key that etcdctl did not find exists in the other API. `api` is the API that etcdctl
+ * used, and `code` is its exit code.
+ */
 export async function suggestOtherApi(
   cluster: Cluster,
   args: readonly string[],
@@ -40,14 +43,20 @@ export async function suggestOtherApi(
   }
 }
 
-/** Returns undefined unless the command reads exactly one key or prefix. */
+/**
+ * Parses the arguments of an etcdctl `get` or `ls` command. Returns undefined unless the command reads
+ * exactly one key or prefix.
+ */
 function parseReadCommand(args: readonly string[]): ReadCommand | undefined {
   const [verb = '', key = '', ...extraArgs] = args.filter((arg) => !arg.startsWith('-'));
   if (!['get', 'ls'].includes(verb) || key === '' || extraArgs.length > 0) return undefined;
   return { verb, key, isPrefix: verb === 'ls' || args.includes('--prefix') };
 }
 
-/** Looks up the key both with and without its leading slash. */
+/**
+ * Returns the command that reads the key with the v3 API, or undefined if v3 does not have the key. Looks up
+ * the key both with and without its leading slash.
+ */
 async function findV3Command(
   cluster: Cluster,
   { verb, key, isPrefix }: ReadCommand,
@@ -68,7 +77,10 @@ async function findV3Command(
   return undefined;
 }
 
-/** Returns undefined if the key exists in v3. Throws if it exists in neither API. */
+/**
+ * Returns the command that reads the key with the v2 API. Returns undefined if the key exists in v3. Throws
+ * if it exists in neither API.
+ */
 async function findV2Command(
   cluster: Cluster,
   { key, isPrefix }: ReadCommand,

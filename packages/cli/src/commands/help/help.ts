@@ -17,7 +17,10 @@ import type { CommonOptions } from '../../options/output-format.js';
 const errorIds = Object.keys(explanations) as ErrorId[];
 const helpWidthMax = 100;
 
-/** For an unknown topic, throws a UsageError that suggests similar ones. */
+/**
+ * Prints the help for a command or an error ID. For an unknown topic, throws a UsageError that suggests
+ * similar ones.
+ */
 export function runHelp(topic: readonly string[], program: Command, context: Context): void {
   const [first = '', ...rest] = topic;
   const id = errorIds.find((errorId) => errorId === first.toUpperCase());

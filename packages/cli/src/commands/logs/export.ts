@@ -36,7 +36,8 @@ export async function runLogExport(
       `--export saves all nodes of one cluster: omit "${rest.join(' ')}", or name a cluster that corral ls lists`,
     );
   }
-  // `openCluster` would replace an outdated daemon, and so heal the faults that are being reported.
+  // Do not use `openCluster` here. It replaces an outdated daemon, which would heal the faults that the
+  // export is meant to record.
   const cluster = await selectCluster(undefined, flags, context);
   const dir = resolve(context.folder, path);
   if (withDirectory(dir, () => readdirSync(dir)).length > 0)
@@ -57,7 +58,10 @@ export async function runLogExport(
   printOut(context, `Saved the logs, events and status of "${cluster.name}" in ${dir}\n`);
 }
 
-/** Creates `dir` for its owner alone, like the cluster's own logs, and explains the errors of `action`. */
+/**
+ * Creates `dir`, runs `action`, and turns any error into a ClusterError with a remedy. Only the owner can
+ * access the new directory, as with the cluster's own logs.
+ */
 function withDirectory<T>(dir: string, action: () => T): T {
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 });

@@ -29,7 +29,7 @@ export class LogEvents {
     this.#cluster = cluster;
   }
 
-  /** A stopped cluster has no events. Throws ClusterError. */
+  /** Returns the events that have happened so far. A stopped cluster has no events. Throws ClusterError. */
   async readPast(): Promise<readonly EventLine[]> {
     const { events } = await this.#cluster.events(this.#lastId);
     this.#lastId = highestEventId(events, this.#lastId);
@@ -85,7 +85,7 @@ function toEventLine(event: ClusterEvent): EventLine {
   };
 }
 
-/** Faults include their ID, which `corral fault heal` accepts. */
+/** Describes an event in one line. The line for a fault includes its ID, which `corral fault heal` accepts. */
 function describeEvent(event: ClusterEvent): string {
   if (event.kind === 'healed')
     return `fault #${event.fault} healed: ${describeHealing(event.spec)}`;

@@ -32,7 +32,10 @@ const followIntervalMs = 100;
 const followTailLines = 20;
 const nodeColors = ['cyan', 'yellow', 'green', 'magenta', 'blue', 'red'] as const;
 
-/** With `--follow`, continues until Ctrl-C (exit code 130) or until the cluster is removed. */
+/**
+ * Prints the logs of the selected nodes. With `--follow`, continues until Ctrl-C (exit code 130) or until the
+ * cluster is removed.
+ */
 export async function runLogs(
   args: readonly string[],
   rawFlags: LogFlags,
@@ -101,7 +104,10 @@ export async function runLogs(
   }
 }
 
-/** Logs must be readable without a working daemon, so errors are ignored unless the user passed `--events`. */
+/**
+ * Reads the cluster's past events from the daemon. Logs must be readable without a working daemon, so errors
+ * are ignored unless the user passed `--events`.
+ */
 async function readPastEvents(
   events: LogEvents | undefined,
   flags: LogFlags,
@@ -121,8 +127,8 @@ function readTail({ tail, follow, since }: LogFlags, { terminal }: Context): num
 }
 
 /**
- * Without `--tail`, fetches one extra line to detect that earlier lines were omitted. With
- * `--tail 0`, still fetches one line to detect an empty log.
+ * Returns the options for fetching the last `tail` lines of a log. Without `--tail`, fetches one extra line
+ * to detect that earlier lines were omitted. With `--tail 0`, still fetches one line to detect an empty log.
  */
 function toTailOptions(
   tail: number,
@@ -141,14 +147,14 @@ function rejectNumericName(name: string | undefined, { home }: Context): void {
   );
 }
 
-/** Throws UsageError. */
+/** Returns a predicate that applies `--grep` and `--since`. Throws UsageError if either is invalid. */
 function createLineFilter(flags: LogFlags): (line: LineContent) => boolean {
   const pattern = readPattern(flags.grep);
   const isRecent = createSinceFilter(flags);
   return (line) => pattern?.test(line.text) !== false && isRecent(line);
 }
 
-/** Lines without a timestamp pass the filter. Throws UsageError. */
+/** Returns a predicate that applies `--since`. Lines without a timestamp pass the filter. Throws UsageError. */
 function createSinceFilter(flags: LogFlags): (line: LineContent) => boolean {
   const since = readSince(flags) ?? '';
   return ({ time }) => time === '' || time >= since;
@@ -178,7 +184,10 @@ function describeEmptyLog({ grep, since }: LogFlags): string {
   return filters.length === 0 ? 'is empty' : `has no lines that match ${filters.join(' ')}`;
 }
 
-/** Log lines are reformatted only on a terminal, because piped output may be parsed. */
+/**
+ * Returns a function that prints one log line or event. Log lines are reformatted only on a terminal, because
+ * piped output may be parsed.
+ */
 function createPrinter(context: Context, withName: boolean): (line: LogLine | EventLine) => void {
   const c = createColors(context, 'stdout');
   const seenNodes: string[] = [];
@@ -248,7 +257,10 @@ async function resolveNodeNames(
   return [...new Set(await Promise.all(names.map(resolve)))];
 }
 
-/** Returns undefined unless the unknown node name is really the name of a unit. */
+/**
+ * If `error` reports an unknown node, and `arg` is really the name of a unit, returns the error with a
+ * suggestion to use `--unit`. Returns undefined otherwise.
+ */
 async function suggestUnitOption(
   cluster: Cluster,
   arg: string,

@@ -13,7 +13,7 @@ export type LogSource = {
 };
 
 export type BacklogOptions = LogSource & {
-  /** Sorted by time. */
+  /** The cluster events to print between the log lines, sorted by time. */
   readonly events: readonly EventLine[];
   /** The number of most recent lines to print. May be `Infinity`. */
   readonly tail: number;

@@ -5,7 +5,7 @@ import type { ClusterUsage, RunHarness } from '@corral/test-environment/internal
 import { printErr } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
 
-/** Tests that hang would never reach the final warning. */
+/** The delay before the early warning. If the tests hang, the warning after the last run is never printed. */
 const earlyWarningMs = 5_000;
 
 const otherAddressAdvice = `  Unless the tests failed to start or a fault blocked their first connection, they do not use ETCD_ENDPOINTS.
@@ -19,8 +19,8 @@ const separateEtcdAdvice = `  The tests started their own etcd, but --fault only
 `;
 
 /**
- * A bypass means that the command sent no request to the cluster. It is only a warning here,
- * because a failed command may not have got as far as its tests.
+ * Warns if the test command bypassed the cluster, which means that it sent no request to the cluster. This is
+ * only a warning, because the command may have failed before it started its tests.
  */
 export function warnOfBypass(harness: RunHarness, context: Context): void {
   const error = harness.bypassError?.();
@@ -59,7 +59,10 @@ export class NoRequestsWarning {
     return result;
   }
 
-  /** Call this after each run, because a reset may erase the evidence that requests reached the cluster. */
+  /**
+   * Finds out whether the tests have used the cluster. Call this after each run, because a reset may erase
+   * the evidence that requests reached the cluster.
+   */
   async check(): Promise<ClusterUsage> {
     // Do not warn if the cluster cannot be queried.
     const usage = this.#hasSeenRequests
@@ -72,7 +75,7 @@ export class NoRequestsWarning {
     return usage;
   }
 
-  /** Call this after the last run. */
+  /** Prints the final warning if no request has reached the cluster. Call this after the last run. */
   async finish(): Promise<void> {
     if (this.#hasRun) await this.#warn('no request reached the cluster');
   }

@@ -21,7 +21,7 @@ const plannableFaults = [
   'heal',
 ];
 
-/** Throws UsageError. */
+/** Parses the value of one `--fault` option. Throws UsageError if it is invalid. */
 export function readPlannedFault(text: string): PlannedFault {
   const [, faultText = '', , time] = /^\s*(.*?)\s*(@\s*(\S+))?\s*$/s.exec(text) ?? [];
   const args = faultText.split(/\s+/);

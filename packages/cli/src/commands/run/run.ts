@@ -60,9 +60,12 @@ type RunSession = {
   readonly warning: NoRequestsWarning | undefined;
 };
 
-/** A command that was interrupted with Ctrl-C needs no failure report. */
+/** The exit code of a command that was interrupted with Ctrl-C. Such a run needs no failure report. */
 const interruptedExitCode = 130;
-/** Generous, because the timeline may need output from long before the command exited. */
+/**
+ * How many lines of the command's output are kept for the timeline of a failed run. The limit is generous,
+ * because the timeline may need output from long before the command exited.
+ */
 const outputLinesMax = 2_000;
 /**
  * With random fault times, this many additional runs may finish before their fault is injected.
@@ -71,7 +74,10 @@ const outputLinesMax = 2_000;
 const extraRandomRuns = 3;
 const namedProcessesMax = 5;
 
-/** Returns the exit code of the first run that failed, or 0 if all passed. */
+/**
+ * Runs `command` against a temporary cluster. Returns the exit code of the first run that failed, or 0 if all
+ * passed.
+ */
 export async function runWithCluster(
   command: readonly string[],
   flags: RunFlags,
@@ -80,7 +86,7 @@ export async function runWithCluster(
 ): Promise<number> {
   if (flags.config === undefined) return bootAndRun(command, flags, context, runCli);
   const file = await readClusterFile(flags.config, context.folder);
-  // The harness opens the ports before the cluster boots.
+  // Read the ports from the cluster file now, because the harness opens them before the cluster boots.
   const port = flags.port ?? listValues(file, 'port');
   return bootAndRun(command, { ...flags, file, ...(port && { port }) }, context, runCli);
 }
@@ -263,7 +269,10 @@ type CompletedRun = RunRecord & {
   readonly faultExitCode: number;
 };
 
-/** A run that connects to a foreign server is not cut short, but no further run starts. */
+/**
+ * Runs the command once, while the guard watches for connections to a server that is not Corral's. Such a
+ * connection does not cut this run short, but it prevents any further run.
+ */
 function runOnce(
   session: RunSession,
   faults: readonly Required<PlannedFault>[],
@@ -372,7 +381,10 @@ async function runFaultCommand(
   return code;
 }
 
-/** Every run injects the same faults, so their warnings would repeat. */
+/**
+ * The warnings of `corral fault` that have already been printed. Every run injects the same faults, so each
+ * warning would otherwise be repeated.
+ */
 const printedWarnings = new WeakMap<Context, Set<string>>();
 
 function printNewWarnings(output: string, context: Context): void {

@@ -5,7 +5,7 @@ import { eventEndTime, formatEventTitle } from '@corral/cluster/words';
 import type { OutputLine } from '@corral/fault-search';
 
 export type RunRecord = {
-  /** Milliseconds since the epoch. */
+  /** The time at which the command started, in milliseconds since the epoch. */
   readonly startWallTime: number;
   readonly events: readonly ClusterEvent[];
   readonly output: readonly OutputLine[];
@@ -13,7 +13,10 @@ export type RunRecord = {
 
 /** Output lines to show before and after each event. The full output is already printed above the timeline. */
 const contextLines = 2;
-/** Lines further than this from an event are left out. Many test runners print all their output at the end. */
+/**
+ * The timeline omits output that was printed more than this long before or after an event. Many test runners
+ * print all their output at the end.
+ */
 const contextMs = 1_000;
 
 /** Returns an empty string if there are no events. */

@@ -14,15 +14,18 @@ export type Machine = {
 
 const mebibyte = 2 ** 20;
 /**
- * The memory of one job, with an allowance for its tests. Three members and their daemon take about 100 MiB. A
- * kube-apiserver takes about 270 MiB, and a job with envtest runs several.
+ * The estimated memory use of one job, including its tests. Three etcd members and their cluster daemon take
+ * about 100 MiB. A kube-apiserver takes about 270 MiB, and a job with envtest runs several of them.
  */
 const jobBytes: Readonly<Record<ProtocolName, number>> = {
   etcd: 512 * mebibyte,
   kubernetes: 1536 * mebibyte,
 };
 
-/** The memory controller's files in cgroup v2 and v1. `entry` matches its line in /proc/self/cgroup. */
+/**
+ * Where cgroup v2 and v1 keep the memory limits and the memory usage. `entry` matches the line of
+ * /proc/self/cgroup that holds the path of this process's cgroup.
+ */
 const cgroupVersions = [
   {
     entry: /^0::(.*)$/m,
@@ -42,8 +45,8 @@ const cgroupVersions = [
 
 export function chooseDefaultJobs(protocol: ProtocolName, machine = inspectMachine()): number {
   const availableBytes = Math.min(machine.availableBytes, ...listCgroupHeadrooms(machine));
-  // Use half the CPUs, because each job runs both a cluster and the test command. An operator's tests mostly wait for
-  // their next poll, so a small machine can afford one job for each CPU.
+  // Use half the CPUs, because each job runs both a cluster and the test command. The tests of a Kubernetes
+  // operator mostly wait between polls, so they may use one job for each CPU, up to four jobs.
   const { cpuCount } = machine;
   const jobsMin = protocol === 'kubernetes' ? Math.min(cpuCount, 4) : 0;
   const jobs = Math.min(Math.max(cpuCount / 2, jobsMin), availableBytes / jobBytes[protocol]);

@@ -53,7 +53,7 @@ export type TryOptions = {
   readonly htmlPath: string | undefined;
 };
 
-/** Throws UsageError. */
+/** Converts the flags into the options of the search. Throws UsageError if a flag is invalid. */
 export function readTryOptions(flags: TryFlags, context: Context): TryOptions {
   checkBootFlags(flags);
   const defaultJobs = chooseDefaultJobs(selectProtocolName(flags));
@@ -86,8 +86,8 @@ export function readTryOptions(flags: TryFlags, context: Context): TryOptions {
 }
 
 /**
- * With `--only`, both timeouts default to unlimited, because users often step through a single
- * fault in a debugger.
+ * Reads the timeout of the whole search and the timeout of each test run. With `--only`, both timeouts
+ * default to unlimited, because users often step through a single fault in a debugger.
  */
 function readTimeouts(flags: TryFlags): {
   readonly timeMs: number;

@@ -19,8 +19,8 @@ import { acceptedFileName } from './options.js';
 import type { TryFlags, TryOptions } from './options.js';
 
 /**
- * Variables to include in reproduce commands, because they control how tests are built or find
- * their server. Others may contain secrets.
+ * The environment variables to include in the command that reproduces a finding. They control how tests are
+ * built or how they find their server. Other variables are omitted, because they may contain secrets.
  */
 const reproduceVariables = [
   'GO111MODULE',
@@ -31,7 +31,10 @@ const reproduceVariables = [
   'USE_EXISTING_CLUSTER',
 ];
 
-/** With `--accept`, the findings are accepted before the verdict is computed. */
+/**
+ * Prints the findings, writes the requested report files, and returns the verdict. With `--accept`, the
+ * findings are accepted before the verdict is computed.
+ */
 export async function reportFindings(
   rawFindings: Findings,
   { format, accepted, junitPath, htmlPath }: TryOptions,

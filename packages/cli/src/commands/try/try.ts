@@ -87,7 +87,8 @@ export async function runTry(
       say: log,
       warn: (text) => printErr(context, text),
     }).finally(() => guard.close());
-    // The search ignores an error in a run that ends after its deadline.
+    // Add the guard's error explicitly. It may be missing from `result.problems`, because the search ignores
+    // the error of a run that ends after the deadline.
     const problems = [...new Set([guard.error ?? [], result.problems].flat())];
     const findings = { ...result, problems };
     const verdict = await reportFindings(findings, tryOptions, { command, flags, context });

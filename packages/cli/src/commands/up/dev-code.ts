@@ -9,7 +9,10 @@ import type { Context } from '../../context/context.js';
 import { createProgress } from '../../options/options.js';
 import type { CommonOptions } from '../../options/output-format.js';
 
-/** Disposing of the result removes its temporary directory. Throws ClusterError E_DEV_TREE or E_DEV_BUILD. */
+/**
+ * Builds the working tree's programs into a temporary directory. Disposing of the result removes the
+ * directory. Throws ClusterError E_DEV_TREE or E_DEV_BUILD.
+ */
 export async function buildDevCode(
   flags: CommonOptions,
   context: Context,

@@ -37,7 +37,10 @@ export function formatNodeRules({
   ].join('');
 }
 
-/** A dry run shows the rules of `--publish`, because only the daemon assigns free host ports. */
+/**
+ * Formats the resources that `corral up --dry-run` would set up. It shows the `--publish` rules instead of
+ * the resulting ports, because only the cluster daemon assigns free host ports.
+ */
 export function formatPlannedResources(resources: NonNullable<UpChanges['resources']>): string {
   const { loadImage = [], publish = [] } = resources;
   return [

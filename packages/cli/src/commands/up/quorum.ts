@@ -9,14 +9,21 @@ import type { Clock } from '@corral/kit';
 const quorumTimeoutMs = 60_000;
 const pollIntervalMs = 500;
 
-/** Nodes report their units as they boot. Those reports cost nothing, but are old if starts were queued. */
+/**
+ * Returns the status of a cluster that has just booted. A small cluster reuses the unit states that its nodes
+ * reported during the boot, which saves querying them. In a larger cluster, nodes may have had to wait for
+ * their turn to start, so those reports may be stale.
+ */
 export function readStatusAfterBoot(
   cluster: Pick<Cluster, 'plan' | 'status'>,
 ): Promise<ClusterStatus> {
   return cluster.status({ asTold: cluster.plan.nodes.length <= concurrentStartsMin });
 }
 
-/** False if members cannot be queried, because no amount of waiting would show their quorum. */
+/**
+ * Whether the cluster is known to have no quorum. Returns false if Corral cannot reach one of the members,
+ * because no amount of waiting would then show a quorum.
+ */
 export function lacksQuorum(status: ClusterStatus): boolean {
   return (
     !hasConnectedLeader(status) &&
@@ -33,7 +40,7 @@ export async function waitForQuorum(
   const deadline = clock.now() + quorumTimeoutMs;
   for (;;) {
     await clock.sleep(pollIntervalMs, { signal });
-    // The full status would add to the load.
+    // Poll without the status of units, because querying them would add load to an overloaded cluster.
     let status = await cluster.status({ units: false });
     if (!lacksQuorum(status)) status = await cluster.status();
     if (!lacksQuorum(status)) return status;

@@ -32,7 +32,7 @@ export type UpResult = {
   readonly status: ClusterStatus;
   readonly changes: UpChanges;
   readonly seconds: number;
-  /** Why the host denies namespaces, if a warning has already said so. */
+  /** The reason why the host does not allow Linux namespaces. Set only if a warning has already printed it. */
   readonly denialReason: string | undefined;
 };
 
@@ -60,7 +60,7 @@ export async function printResult(
 ): Promise<void> {
   const { action, texts } = summarizeChanges(changes);
   const headline = {
-    // The quorum of members that cannot be queried is unknown.
+    // Say "Ready" only if a quorum is confirmed. The quorum is unknown if members cannot be queried.
     boot: hasConnectedLeader(status) ? 'Ready in' : 'Booted in',
     start: 'Started in',
     reconfigure: 'Reconfigured in',
@@ -74,7 +74,8 @@ export async function printResult(
   if (action === 'start' || action === 'leave')
     printOut(context, await describeExistingState(cluster, status));
   if (flags.quiet !== true) {
-    // The notes of the status and each skipped unit would repeat the warning.
+    // If a warning has already printed `denialReason`, do not repeat it. Omit the notes of the status, and
+    // remove the reason from the line of each skipped unit.
     const problems =
       denialReason === undefined
         ? formatUnitProblems(status)

@@ -1,5 +1,5 @@
-// Selects the cluster file and the cluster of `corral up`, and protects other clusters from a file
-// that was found.
+// Selects the cluster file and the cluster that `corral up` applies to. A corral.yaml that is picked up from
+// the current directory, without `--config`, must not change a cluster that was not created from it.
 import { join } from 'node:path';
 import { Cluster, recoverClusters, waitForPendingShutdown } from '@corral/cluster';
 import type { ClusterPlan } from '@corral/cluster';
@@ -38,7 +38,10 @@ export type UpTarget = {
 
 type TargetFlags = CommonOptions & { readonly config?: string; readonly recreate?: boolean };
 
-/** Changes no cluster. `existing` may still have to be moved to `file`: see `planMove`. */
+/**
+ * Selects the cluster name, the cluster file and the existing cluster, without changing any cluster. If the
+ * project directory has moved, the plan of `existing` may still hold the old paths: see `planMove`.
+ */
 export async function selectUpTarget(
   argument: string | undefined,
   flags: TargetFlags,
@@ -68,7 +71,10 @@ export async function selectUpTarget(
   return { name, file, existing };
 }
 
-/** A command that names its cluster finds no file, so that it means the same in every directory. */
+/**
+ * Reads the file from `--config`, or else the corral.yaml in the current directory. A command that names its
+ * cluster does not look for a corral.yaml, so that it means the same in every directory.
+ */
 export async function selectClusterFile(
   clusterName: string | undefined,
   { config }: { readonly config?: string },
@@ -79,12 +85,16 @@ export async function selectClusterFile(
   const file = await findClusterFile(context.folder, (text) =>
     printErr(context, `warning: ${text}\n`),
   );
-  // Also with --quiet, because nothing on the command line shows that a file applies.
+  // Print this even with --quiet, because nothing on the command line shows that a file is being used.
   if (file !== undefined) printErr(context, `using ${file.file} from the current directory\n`);
   return file;
 }
 
-/** While another project holds the file's name, a second checkout uses the cluster that it has under another name. */
+/**
+ * Returns the name of the cluster that `file` applies to, which is normally the name in the file. That name
+ * may be taken by another project, such as another checkout of the same repository. If so, and exactly one
+ * cluster was created from this file under a different name, returns the name of that cluster.
+ */
 function findFileCluster(
   file: ClusterFile,
   { config }: TargetFlags,
@@ -105,9 +115,10 @@ function findFileCluster(
 }
 
 /**
- * In a project whose file `up` does not read, says how to use the file, and returns the project's
- * cluster. Throws ClusterError E_CONFIG instead of recreating a cluster without the file, or of
- * falling back on another file's cluster.
+ * Selects the cluster when `up` has read no cluster file. The current directory may still belong to a
+ * project, for example if a parent directory has a corral.yaml. In that case, prints how to use the project's
+ * file, and returns the name of the project's cluster. Throws ClusterError E_CONFIG if `up` would otherwise
+ * recreate a cluster without the file, or fall back on a cluster from another file.
  */
 async function selectWithoutFile(
   { recreate = false }: TargetFlags,
@@ -136,7 +147,10 @@ async function selectWithoutFile(
   return name;
 }
 
-/** An edited `name` boots a second cluster, and does not rename the first. */
+/**
+ * Warns about other clusters that were created from the same file. Changing `name` in the file boots a second
+ * cluster, and does not rename the first.
+ */
 function warnOfEarlierClusters({ file, path }: ClusterFile, name: string, context: Context): void {
   for (const other of listProjectClusters(context.home, path)) {
     printErr(
@@ -147,9 +161,9 @@ function warnOfEarlierClusters({ file, path }: ClusterFile, name: string, contex
 }
 
 /**
- * A file without a name applies to the cluster that `corral env` selected, which may be another
- * project's. Throws ClusterError E_CLUSTER_EXISTS instead of recreating that cluster, or of
- * suggesting its removal.
+ * Protects the cluster that `corral env` selected in this shell. A cluster file without a `name` applies to
+ * that cluster, although it may belong to another project. Throws ClusterError E_CLUSTER_EXISTS, so that `up`
+ * neither recreates another project's cluster nor suggests removing it.
  */
 function protectEnvCluster(
   { file, path }: ClusterFile,
@@ -165,7 +179,7 @@ function protectEnvCluster(
   throw new ClusterError('E_CLUSTER_EXISTS', message, { remedies: [unsetEnvRemedy] });
 }
 
-/** Throws ClusterError E_CLUSTER_EXISTS. */
+/** Throws ClusterError E_CLUSTER_EXISTS unless the cluster was created from this cluster file. */
 function requireCreatedFrom(
   { file, path }: ClusterFile,
   plan: ClusterPlan,
@@ -187,7 +201,10 @@ function requireCreatedFrom(
   });
 }
 
-/** `--config` may change any cluster, but the user may not know that the file's name is taken. */
+/**
+ * Warns if `--config` applies a file to a cluster that was created from a different file. This is allowed,
+ * but the user may not know that the cluster name is already taken.
+ */
 function warnOfOtherFile({ file, path }: ClusterFile, cluster: Cluster, context: Context): void {
   const plan = tryOrUndefined(() => cluster.plan);
   if (plan?.clusterFile === undefined || relateToFile(plan, path) !== 'unrelated') return;

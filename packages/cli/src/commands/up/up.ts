@@ -47,7 +47,10 @@ import {
 } from './report.js';
 import type { UpTarget } from './select-file.js';
 
-/** Also holds the cluster options, which only `pickOptions` reads. */
+/**
+ * The flags of `corral up`. The object also holds the cluster options, such as `--central`. They are not
+ * declared here, because only `pickOptions` reads them.
+ */
 export type UpFlags = CommonOptions & {
   readonly config?: string;
   readonly keepOnFailure?: boolean;
@@ -81,7 +84,10 @@ export async function runUp(
   if ((argument ?? flags.name) === undefined) await warnOfEnvConflict(context);
 }
 
-/** Also prints the banner. */
+/**
+ * Combines the flags, the cluster file and the existing cluster's plan into a cluster spec. Also prints the
+ * banner with Corral's version, the runtime and the cluster name.
+ */
 async function resolveFlags(
   { name, file, existing }: UpTarget,
   flags: UpFlags,
@@ -146,7 +152,8 @@ async function bringUp(
     { ...timeout, cleanupMessage: 'Nothing was changed' },
     (signal) => planUp(cluster, { ...options, signal }, { recreate, dryRun }),
   ).catch(async (error: unknown) => {
-    // The rejected option may exist only in code that is not deployed yet.
+    // If an option was rejected, warn about nodes that run outdated code. The option may exist only in newer
+    // code that has not been deployed yet.
     if (
       !quiet &&
       !recreate &&
@@ -249,7 +256,7 @@ function printWarnings(texts: readonly string[], context: Context): void {
   for (const text of texts) printErr(context, `  warning  ${text}\n`);
 }
 
-/** Says what is left after Ctrl-C or a timeout. */
+/** Describes the state in which `corral up` leaves the cluster after Ctrl-C or a timeout. */
 function describeCleanup({ spec, keepOnFailure }: UpOptions, { was }: UpChanges): string {
   if (was === 'running') return 'The cluster keeps running, and may have only some of the changes';
   if (keepOnFailure === true) return 'The cluster is stopped and kept';
@@ -257,7 +264,10 @@ function describeCleanup({ spec, keepOnFailure }: UpOptions, { was }: UpChanges)
   return `"${spec.name}" is removed, with its ${pluralize(spec.central + spec.workers, 'node')}`;
 }
 
-/** Edited sources no longer match the node image, which must not move a recreated cluster to process nodes. */
+/**
+ * Chooses the runtime for `corral up --dev`. A recreated cluster keeps its runtime. Edited sources no longer
+ * match the node image, so the usual detection could switch the cluster to process nodes.
+ */
 async function detectDevRuntime(
   replaced: Cluster | undefined,
   { environment }: Context,
