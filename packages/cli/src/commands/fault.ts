@@ -71,7 +71,7 @@ export async function injectNodeFault(
 ): Promise<void> {
   if (flags.unit !== undefined) return injectUnitFault(kind, target, flags, context);
   const { values } = readFaultParameters(kind, flags);
-  const cluster = await openFaultTarget(flags, context);
+  const cluster = await openClusterForFault(flags, context);
   if (nodeFaults[kind].acceptsDiscovery === true && target === 'discovery') {
     return injectAndReport(cluster, { ...flags, wait: false }, context, {
       inject: (options) => cluster.inject({ kind: 'discovery' }, options),
@@ -91,9 +91,9 @@ export async function injectNodeFault(
     description(record) {
       // Prefer the parameters of the recorded fault to the requested ones, because the daemon may have chosen
       // a seed.
-      const actual =
+      const injectedValues =
         record !== undefined && 'node' in record.spec ? getParameterValues(record.spec) : values;
-      const text = descriptor.formatInjection?.(names, actual) ?? `${descriptor.past} ${names}`;
+      const text = descriptor.formatInjection?.(names, injectedValues) ?? `${descriptor.past} ${names}`;
       const dataText = describeDataReport(record ?? {});
       return dataText === undefined ? text : `${text} · ${dataText}`;
     },
@@ -112,7 +112,7 @@ async function injectUnitFault(
     throw new UsageError(
       'a kill with --unit takes no --for, because the restart policy decides when the unit is back; omit --for, or pause the unit',
     );
-  const cluster = await openFaultTarget(flags, context);
+  const cluster = await openClusterForFault(flags, context);
   const names = (await cluster.resolveAll(target)).map(({ name }) => name);
   const spec = parseFault({ kind, node: names.join(','), unit: flags.unit });
   const note = kind === 'kill' ? ' · its restart policy now applies' : '';
@@ -144,20 +144,20 @@ export async function partition(
   // Also accept a single `FROM:TO` link, like the other link faults.
   if (args.length === 1 && first.includes(':'))
     return injectLinkFault('cut', first, flags, context);
-  const cluster = await openFaultTarget(flags, context);
+  const cluster = await openClusterForFault(flags, context);
   const [a, b] = await readGroups(cluster, args, flags);
   const oneWay = flags.oneWay === true;
   const status = await cluster.status({ units: false });
   const { leader } = status;
   const links = linksBetween(a, b, { oneWay });
   const spec = await createLinkFault(cluster, { kind: 'cut', links }, flags);
-  const central = votersOf(withExternalVoters(status));
+  const voters = votersOf(withExternalVoters(status));
   // A leader that is cut off from the majority soon steps down, so work out whether to expect a new
   // one.
   const hasLeader = (group: readonly string[]): boolean => group.some((name) => name === leader);
   const cutOffFromLeader = hasLeader(a) ? b : hasLeader(b) ? a : [];
-  const reachableCount = central.filter((node) => !cutOffFromLeader.includes(node.name)).length;
-  const losesQuorum = reachableCount <= central.length / 2;
+  const reachableCount = voters.filter((node) => !cutOffFromLeader.includes(node.name)).length;
+  const losesQuorum = reachableCount <= voters.length / 2;
   await injectAndReport(cluster, flags, context, {
     inject: (options) => cluster.inject(spec, options),
     description: `${a.join(',')} ${oneWay ? '-x>' : '-x-'} ${b.join(',')}`,
@@ -217,7 +217,7 @@ function warnOfUnaffectedAddresses(
 
 export async function isolate(target: string, flags: FaultFlags, context: Context): Promise<void> {
   if (target === clientEndpoint) return partition([clientEndpoint], flags, context);
-  const cluster = await openFaultTarget(flags, context);
+  const cluster = await openClusterForFault(flags, context);
   const node = await findNode(cluster, target);
   const others = cluster.plan.nodes.map(({ name }) => name).filter((name) => name !== node.name);
   await createLinkFault(cluster, { kind: 'cut', links: linksBetween([node.name], others) }, flags);
@@ -230,7 +230,7 @@ export async function isolate(target: string, flags: FaultFlags, context: Contex
 }
 
 export async function loseLeader(flags: FaultFlags, context: Context): Promise<void> {
-  const cluster = await openFaultTarget(flags, context);
+  const cluster = await openClusterForFault(flags, context);
   listMemberLinks(cluster.plan);
   requireRelayedLinks(cluster.plan, { kind: 'no-leader' });
   await injectAndReport(cluster, flags, context, {
@@ -248,7 +248,7 @@ export async function injectLinkFault(
   context: Context,
 ): Promise<void> {
   const { values, texts } = readFaultParameters(kind, flags);
-  const cluster = await openFaultTarget(flags, context);
+  const cluster = await openClusterForFault(flags, context);
   const links = await readLinks(cluster, text);
   const spec = await createLinkFault(cluster, { kind, links, values }, flags);
   const linkText = `${links[0]?.from ?? ''} -> ${links.map(({ to }) => to).join(',')}`;
@@ -270,7 +270,7 @@ export async function heal(
   if (target === undefined && flags.all !== true) {
     throw new UsageError('specify what to heal: a node, a fault ID, or --all');
   }
-  const cluster = await openFaultTarget(flags, context);
+  const cluster = await openClusterForFault(flags, context);
   // With `--check`, accept any fault ID, because that fault may not have been injected yet.
   if (flags.check === true && /^#?\d+$/.test(target ?? '')) return;
   const healTarget = await resolveHealTarget(cluster, target);
@@ -346,7 +346,7 @@ type Injection = {
  * Opens the running cluster for a fault command, and makes the command ignore closed pipes. Otherwise
  * `corral fault kill leader | head -1` could count as an interruption, which would heal the fault.
  */
-function openFaultTarget(flags: FaultFlags, context: Context): Promise<Cluster> {
+function openClusterForFault(flags: FaultFlags, context: Context): Promise<Cluster> {
   context.ignoreClosedPipes?.();
   return openRunningCluster(flags, context);
 }

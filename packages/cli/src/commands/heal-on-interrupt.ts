@@ -11,7 +11,7 @@ import { printErr } from '../context/context.js';
 import { createProgress } from '../options/options.js';
 import type { CommonOptions } from '../options/output-format.js';
 
-type Steps = {
+type FaultCommandSteps = {
   /** Injects the fault. Resolves with undefined for a one-shot fault, which leaves nothing to heal. */
   readonly inject: () => Promise<FaultRecord | undefined>;
   /** Runs the rest of the command after the injection, such as waiting and printing the result. */
@@ -26,7 +26,7 @@ export async function healOnInterrupt(
   cluster: Cluster,
   flags: CommonOptions,
   context: Context,
-  { inject, report }: Steps,
+  { inject, report }: FaultCommandSteps,
 ): Promise<void> {
   const { signal } = context;
   const earlierFaults = await cluster.faults();

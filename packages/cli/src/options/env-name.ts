@@ -56,7 +56,7 @@ export async function rejectEnvConflict(
 async function findConflict(context: Context): Promise<Conflict | undefined> {
   const envName = readEnvName(context);
   if (envName === undefined) return undefined;
-  const projectClusters = await listOwnClusters(context);
+  const projectClusters = await listCurrentProjectClusters(context);
   if (projectClusters.length === 0 || projectClusters.includes(envName)) return undefined;
   return { envName, projectClusters };
 }
@@ -65,7 +65,7 @@ async function findConflict(context: Context): Promise<Conflict | undefined> {
  * Returns the clusters that were created from the current project's file. If there are none, returns the
  * clusters that were booted in the project without a file.
  */
-async function listOwnClusters(context: Context): Promise<readonly string[]> {
+async function listCurrentProjectClusters(context: Context): Promise<readonly string[]> {
   const project = await findProject(context.home, context.folder);
   if (project === undefined) return [];
   if (project.clusters.length > 0) return project.clusters;

@@ -66,11 +66,11 @@ export async function noProjectClusterError(
   const { path } = project;
   const name = await readProjectName(project);
   const plan = name === undefined ? undefined : findPlan(name, context);
-  const namesake =
+  const nameConflictNote =
     plan?.clusterFile === undefined || plan.clusterFile === path
       ? ''
       : `; "${plan.name}" was created from ${plan.clusterFile}`;
-  return new ClusterError('E_UNKNOWN_CLUSTER', `no cluster was created from ${path}${namesake}`, {
+  return new ClusterError('E_UNKNOWN_CLUSTER', `no cluster was created from ${path}${nameConflictNote}`, {
     details: { name, clusterFile: path },
     remedies: [
       formatBootRemedy(path, plan, context),
@@ -80,19 +80,19 @@ export async function noProjectClusterError(
 }
 
 /**
- * Returns the command that boots a cluster from the cluster file at `path`. `namesake` is an existing cluster
+ * Returns the command that boots a cluster from the cluster file at `path`. `sameNameCluster` is an existing cluster
  * that already has the name in the file. It does not belong to the project, so a plain `corral up` would
  * fail.
  */
 function formatBootRemedy(
   path: string,
-  namesake: ClusterPlan | undefined,
+  sameNameCluster: ClusterPlan | undefined,
   context: Context,
 ): Remedy {
-  if (namesake === undefined) return formatProjectUp(path, context);
-  return relateToFile(namesake, path) === 'orphaned'
-    ? formatMoveCommand(namesake.name, path, context)
-    : `corral up OTHER-NAME --config ${shellQuote(toRelativePath(path, context))}  # "${namesake.name}" is taken`;
+  if (sameNameCluster === undefined) return formatProjectUp(path, context);
+  return relateToFile(sameNameCluster, path) === 'orphaned'
+    ? formatMoveCommand(sameNameCluster.name, path, context)
+    : `corral up OTHER-NAME --config ${shellQuote(toRelativePath(path, context))}  # "${sameNameCluster.name}" is taken`;
 }
 
 /**

@@ -15,7 +15,7 @@ import {
   wasCreatedWithoutFile,
 } from './project-cluster.js';
 
-type Choice = { readonly name: string; readonly reason: string };
+type ClusterChoice = { readonly name: string; readonly reason: string };
 
 const nameVariable = 'CORRAL_NAME';
 
@@ -223,7 +223,7 @@ async function recoverIfUnknown(name: string, { home, environment }: Context): P
   if (!Cluster.list(home).includes(name)) await recoverClusters(home, environment);
 }
 
-async function chooseName(context: Context): Promise<Choice> {
+async function chooseName(context: Context): Promise<ClusterChoice> {
   const fromEnvironment = context.environment[nameVariable] ?? '';
   if (fromEnvironment !== '') {
     await recoverIfUnknown(fromEnvironment, context);
@@ -238,7 +238,7 @@ async function chooseName(context: Context): Promise<Choice> {
   throw await noProjectClusterError(project, context);
 }
 
-async function chooseWithoutProject(context: Context): Promise<Choice> {
+async function chooseWithoutProject(context: Context): Promise<ClusterChoice> {
   const names = listSelectableClusters(context);
   const [only, second] = names;
   if (only !== undefined && second === undefined) return { name: only, reason: 'the only one' };

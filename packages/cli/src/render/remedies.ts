@@ -19,16 +19,16 @@ const tlsSettingPattern = /^((cert|key|(trusted-)?ca)-file=|\S+-client-urls=http
 /** Rewrites the suggestions of a ClusterError for `commandLine`. Returns any other error unchanged. */
 export function adaptRemedies(error: unknown, commandLine: CommandLine): unknown {
   if (!(error instanceof ClusterError)) return error;
-  return error.mapSuggestions((suggestion) => adapt(suggestion, error.option, commandLine));
+  return error.mapSuggestions((suggestion) => adaptSuggestion(suggestion, error.option, commandLine));
 }
 
-function adapt(
+function adaptSuggestion(
   suggestion: Suggestion,
-  rejected: RejectedOption | undefined,
+  rejectedOption: RejectedOption | undefined,
   { name, flags, command }: CommandLine,
 ): Remedy | undefined {
   if (suggestion.kind === 'advice') {
-    const isTlsSetting = rejected?.flag === 'set' && tlsSettingPattern.test(rejected.value);
+    const isTlsSetting = rejectedOption?.flag === 'set' && tlsSettingPattern.test(rejectedOption.value);
     return isTlsSetting && flags.kubernetes !== true
       ? 'use --tls-cert FILE --tls-key FILE instead, to serve your own certificate'
       : suggestion.temporary;

@@ -81,7 +81,7 @@ export async function createCorralTarget(
       const hasCrashed = async (): Promise<boolean> => (await listCrashes()).length > 0;
       const { command, ...run } = isDefault
         ? await runDefault(cluster, { ...options, hasCrashed, isDisposable: isFresh }, announce)
-        : await runChosen(cluster, { ...options, hasCrashed }, announce);
+        : await runCustomCheck(cluster, { ...options, hasCrashed }, announce);
       let { trouble } = run;
       const crashes = await listCrashes().catch((error: unknown) => {
         // Record the error instead of throwing it, so that the history is still saved. The history may prove
@@ -139,13 +139,13 @@ export function describeScope(
  * The outcome of a check. `command` is the first part of the command line that reproduces the check, and the
  * caller appends the remaining options.
  */
-type Run = Omit<CheckOutcome, 'reproduceCommand'> & { readonly command: string };
+type PartialOutcome = Omit<CheckOutcome, 'reproduceCommand'> & { readonly command: string };
 
 async function runDefault(
   cluster: Cluster,
   options: DefaultCheckOptions,
   announce: (text: string) => void,
-): Promise<Run> {
+): Promise<PartialOutcome> {
   const run = await runDefaultCheck(cluster, options, ({ apis, nodes }) =>
     announce(
       `clients use ${joinWithAnd(apis)} through ${nodes.join(' ')}, for ${options.timeMs / 1_000} s`,
@@ -162,11 +162,11 @@ async function runDefault(
 }
 
 /** Runs a check with the workloads, API and faults that the user chose, instead of the default check. */
-async function runChosen(
+async function runCustomCheck(
   cluster: Cluster,
   options: FaultCheckParams & Pick<CheckOptions, 'onProgress' | 'signal' | 'hasCrashed'>,
   announce: (text: string) => void,
-): Promise<Run> {
+): Promise<PartialOutcome> {
   const { faults, api = cluster.plan.etcd === undefined ? 'v2' : 'v3' } = options;
   const workload = options.workload ?? defaultWorkloads(api);
   const { isDefault: _isDefault, ...checkOptions } = options;

@@ -54,7 +54,7 @@ export function saveHistories(
   metadata: CheckMetadata,
 ): Evaluation {
   const subdirs = listSubdirs(metadata);
-  return merge(
+  return mergeEvaluations(
     histories.map((history, i) => {
       const subdir = subdirs[i] ?? '';
       const result = evaluateHistory(history);
@@ -77,7 +77,7 @@ export async function reevaluateHistories(
     writeReport(join(dir, subdir), result, history, first.meta);
     parts.push({ result, subdir });
   }
-  return { ...merge(parts), metadata: first.meta };
+  return { ...mergeEvaluations(parts), metadata: first.meta };
 }
 
 /**
@@ -89,7 +89,7 @@ function listSubdirs({ apis }: CheckMetadata): readonly string[] {
   return ['', ...apiNames.filter((api) => others.includes(api))];
 }
 
-function merge(
+function mergeEvaluations(
   parts: readonly { readonly result: CheckResult; readonly subdir: string }[],
 ): Evaluation {
   const result = parts.map((part) => part.result).reduce(mergeResults);

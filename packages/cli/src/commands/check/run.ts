@@ -41,7 +41,7 @@ export async function runCheckRun(
   const dir = resolve(context.folder, flags.out ?? findUnusedName(`corral-check-${seed}`, context));
   assertEmptyDir(dir);
   const progress = createProgress(flags, context, 'corral check run');
-  const conclude = async (
+  const reportVerdict = async (
     result: CheckResult,
     metadata: CheckMetadata,
     report = 'timeline.html',
@@ -56,7 +56,7 @@ export async function runCheckRun(
   const { client } = flags;
   if (client !== undefined) {
     const serviceParams = readServiceParams(commonParams, flags, context.folder);
-    const output = { dir, progress, printVerdict: conclude };
+    const output = { dir, progress, printVerdict: reportVerdict };
     return checkService(serviceParams, { ...flags, client }, context, output).finally(() =>
       progress.close(),
     );
@@ -75,7 +75,7 @@ export async function runCheckRun(
     const metadata = toCheckMetadata(outcome, seed);
     const { result, report } = saveHistories(dir, outcome, metadata);
     if (verdictExitCode(result, metadata) !== 0) await target.writeLogs?.(dir);
-    await conclude(result, metadata, report);
+    await reportVerdict(result, metadata, report);
   } finally {
     progress.close();
     await target.close?.();

@@ -52,7 +52,7 @@ export async function selectUpTarget(
   const file = await selectClusterFile(explicitName, flags, context);
   const name = resolveClusterName(
     explicitName ??
-      (file ? findFileCluster(file, flags, context) : await selectWithoutFile(flags, context)),
+      (file ? chooseClusterForFile(file, flags, context) : await selectWithoutFile(flags, context)),
     flags,
     context,
   );
@@ -95,7 +95,7 @@ export async function selectClusterFile(
  * may be taken by another project, such as another checkout of the same repository. If so, and exactly one
  * cluster was created from this file under a different name, returns the name of that cluster.
  */
-function findFileCluster(
+function chooseClusterForFile(
   file: ClusterFile,
   { config }: TargetFlags,
   context: Context,
@@ -103,15 +103,15 @@ function findFileCluster(
   const name = listValues(file, 'name')?.[0];
   if (config !== undefined || (name === undefined && isClusterNamed(undefined, {}, context)))
     return name;
-  const wanted = name ?? 'default';
-  const [own = wanted, second] = listProjectClusters(context.home, file.path);
-  if (own === wanted || second !== undefined || !Cluster.list(context.home).includes(wanted))
+  const requestedName = name ?? 'default';
+  const [projectCluster = requestedName, second] = listProjectClusters(context.home, file.path);
+  if (projectCluster === requestedName || second !== undefined || !Cluster.list(context.home).includes(requestedName))
     return name;
   printErr(
     context,
-    `"${wanted}" was not created from ${file.file}, so it applies to "${own}", which was\n`,
+    `"${requestedName}" was not created from ${file.file}, so it applies to "${projectCluster}", which was\n`,
   );
-  return own;
+  return projectCluster;
 }
 
 /**
@@ -135,10 +135,10 @@ async function selectWithoutFile(
   const isNamed = isClusterNamed(undefined, {}, context);
   const name = isNamed ? undefined : await chooseProjectCluster(project);
   const exists = Cluster.list(context.home).includes(name ?? 'default');
-  const isForeign = name === undefined && !wasCreatedWithoutFile('default', context);
+  const fallsBackOnForeignCluster = name === undefined && !wasCreatedWithoutFile('default', context);
   const recreatesEnvCluster =
     recreate && project.clusters.length === 0 && readEnvName(context) !== undefined;
-  if (recreatesEnvCluster || (!isNamed && exists && (recreate || isForeign))) {
+  if (recreatesEnvCluster || (!isNamed && exists && (recreate || fallsBackOnForeignCluster))) {
     throw new ClusterError('E_CONFIG', `found ${path}, but ${reason}`, {
       remedies: [remedy, 'corral up NAME  # ignores the file'],
     });

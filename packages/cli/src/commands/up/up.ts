@@ -148,7 +148,7 @@ async function bringUp(
     commandName: 'corral up',
     cluster: () => attachIfExists(home, spec.name),
   };
-  const planned = await withTimeout(
+  const plannedChanges = await withTimeout(
     { ...timeout, cleanupMessage: 'Nothing was changed' },
     (signal) => planUp(cluster, { ...options, signal }, { recreate, dryRun }),
   ).catch(async (error: unknown) => {
@@ -165,21 +165,21 @@ async function bringUp(
   });
   const format = readOutputFormat(flags);
   if (dryRun) {
-    await printDryRun(spec, planned, recreate ? cluster : undefined, format, context);
+    await printDryRun(spec, plannedChanges, recreate ? cluster : undefined, format, context);
     return;
   }
   if (recreate) {
     await confirmAndRemove(cluster, spec, flags, context);
     startedAt = performance.now();
   }
-  const bootsCurrentCode = planned.was === 'absent' && !quiet && isBuildCurrent();
-  const cleanupMessage = describeCleanup(options, planned);
+  const bootsCurrentCode = plannedChanges.was === 'absent' && !quiet && isBuildCurrent();
+  const cleanupMessage = describeCleanup(options, plannedChanges);
   const hint: Hint = `cleanup continues in the background; to check on it: corral ls; to retry: ${formatUpCommand(spec)}`;
   context.onLeave({ undoing: cleanupMessage, hint });
   const progress = createProgress(flags, context, `corral up ${spec.name}`);
   const changes = await withTimeout(
     { ...timeout, cleanupMessage, elapsedMs: performance.now() - startedAt },
-    (signal) => applyUp(cluster, { ...options, onProgress: progress.on, signal }, planned),
+    (signal) => applyUp(cluster, { ...options, onProgress: progress.on, signal }, plannedChanges),
   ).finally(() => progress.close());
   const hasBooted = changes.was !== 'running';
   const status = await (hasBooted
