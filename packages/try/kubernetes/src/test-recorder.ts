@@ -23,7 +23,7 @@ export class TestRecorder {
   #setup: Setup | undefined;
   readonly #sharedObjects = new SharedObjects();
 
-  /** `waitUntilIdle` returns false if the operator is not fit for another test. */
+  /** `waitUntilIdle` waits for the operator to become idle, and returns false if it is not ready for another test. */
   constructor(store: Etcd3Client, changeLog: ChangeLog, waitUntilIdle: () => Promise<boolean>) {
     this.#store = store;
     this.#changeLog = changeLog;
@@ -31,9 +31,10 @@ export class TestRecorder {
   }
 
   /**
-   * Call this before each test. The first call marks the end of the suite's setup. Returns false if the state after
-   * the setup cannot be restored, or if the watch has lagged. The test then needs a new process. `keepsObjects` is for
-   * a test that shares a setup hook with the previous one.
+   * Restores the objects to their state after the suite's setup. Call this before each test. The first call
+   * marks the end of the setup, and only takes a snapshot. Returns false if the state cannot be restored, or if
+   * the watch on etcd has lagged. The test then needs a new process. `keepsObjects` skips the restore, for a
+   * test that shares a setup hook with the previous test.
    */
   async start({ keepsObjects = false } = {}): Promise<boolean> {
     if (!(await this.#waitUntilIdle())) return false;
@@ -57,7 +58,8 @@ export class TestRecorder {
       throw error;
     }
     const changes = await this.#changeLog.take();
-    // An incomplete recording stays incomplete, but a new process gets a new one.
+    // An incomplete recording stays incomplete. If the cause was transient, return false to request a new
+    // process, which gets a new recording.
     if (changes.kind === 'missing') return changes.isTransient !== true;
     if (keepsObjects) this.#sharedObjects.update(changes.value);
     return true;
@@ -68,7 +70,10 @@ export class TestRecorder {
     return toRecordedChanges(await this.#takeChanges());
   }
 
-  /** For callers of earlier releases. Unlike `finishTest`, it does not say why the changes are missing. */
+  /**
+   * Like `finishTest`, but returns undefined without a reason if changes are missing. It exists for programs
+   * that were written for earlier releases.
+   */
   async finish(): Promise<readonly ObjectChange[] | undefined> {
     return toCompleteChanges(await this.#takeChanges());
   }
@@ -84,7 +89,10 @@ export class TestRecorder {
   }
 }
 
-/** A lease from the setup is kept, because an operator that finds its leader lease rolled back may stop. */
+/**
+ * Whether a restore must leave this object alone. Besides the API server's own objects, this applies to leases
+ * from the suite's setup, because an operator may stop if its leader lease is rolled back.
+ */
 function shouldKeep(key: string, value: string, isNew: boolean): boolean {
   return (!isNew && key.startsWith('leases/')) || isManagedByServer(key, value, isNew);
 }

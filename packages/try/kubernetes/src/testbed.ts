@@ -28,11 +28,17 @@ export type BinaryLocation = {
 };
 
 export type TestbedOptions = Omit<ControlPlaneOptions, 'programs' | 'secrets'> & {
-  /** Undefined if the tests have yet to download the binaries. Until then, KUBECONFIG points to no server. */
+  /**
+   * The paths of the Kubernetes binaries. Undefined if the tests have yet to download the binaries. Until then,
+   * KUBECONFIG points to no server.
+   */
   readonly programs: KubernetesBinaries | undefined;
   /** Finds the binaries that a test command has downloaded or chosen. Throws `ClusterError` if there are none. */
   readonly findPrograms?: (location: BinaryLocation) => KubernetesBinaries;
-  /** Called if envtest needs kube-apiserver, and there is none. envtest itself would only report an exit code. */
+  /**
+   * Called if envtest needs kube-apiserver but the binary cannot be found. envtest itself would only report an
+   * exit code.
+   */
   readonly onMissingBinary?: (error: ClusterError) => void;
   readonly files: ShimFiles;
   /** The client URLs for direct access to the store, bypassing faults. API servers use `etcdServers` instead. */
@@ -56,7 +62,10 @@ const settleMs = 200;
  * is not enough, because what controllers write at startup differs between Kubernetes versions.
  */
 const quietMs = 500;
-/** No connection to this port can succeed. */
+/**
+ * The placeholder URL in the kubeconfig files until an API server has started. No connection to port 0 can
+ * succeed.
+ */
 const noServerUrl = 'https://127.0.0.1:0';
 
 export class Testbed implements AsyncDisposable {
@@ -96,7 +105,7 @@ export class Testbed implements AsyncDisposable {
     });
   }
 
-  /** Throws `ClusterError` if the control plane does not start. */
+  /** Starts a testbed. Throws `ClusterError` if the control plane does not start. */
   static async start(options: TestbedOptions): Promise<Testbed> {
     const testbed = new Testbed(options);
     try {
@@ -181,9 +190,9 @@ export class Testbed implements AsyncDisposable {
       CORRAL_RECONCILE_ADDRESS: isForSearch
         ? await this.witness.serveDirectCalls(() => this.#changeLog.flush())
         : undefined,
-      // Otherwise kubectl caches discovery data for each port in the user's home directory.
+      // Without this variable, kubectl caches discovery data for each port in the user's home directory.
       KUBECACHEDIR: join(dir, 'cache'),
-      // Otherwise tests that run in a pod would use the surrounding cluster.
+      // Unset these variables, so that tests that run in a pod do not use the pod's own cluster.
       KUBERNETES_SERVICE_HOST: undefined,
       KUBERNETES_SERVICE_PORT: undefined,
     };
@@ -217,7 +226,10 @@ export class Testbed implements AsyncDisposable {
         : await Baseline.captureWhenQuiet(this.#store, () => systemClock.sleep(quietMs));
   }
 
-  /** Looks for the binary again at each start, because a Makefile may have downloaded it, or chosen another version. */
+  /**
+   * Returns the path of the real kube-apiserver. This is decided each time envtest starts a server, because a
+   * Makefile may have downloaded the binary, or chosen another version.
+   */
   #findApiServer({ cwd, assets = '' }: ShimRequest): string {
     const isOwn = assets === '' || resolve(cwd, assets) === this.#variables['KUBEBUILDER_ASSETS'];
     if (isOwn && this.#programs !== undefined) return this.#programs.apiServer;

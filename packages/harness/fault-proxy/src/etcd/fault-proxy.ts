@@ -21,7 +21,7 @@ import type { KillLeader } from './injection/store-admin.js';
 export type FaultProxyOptions = {
   readonly members: readonly string[];
   readonly clock: Clock;
-  /** Required for the `leader-killed` fault. */
+  /** Kills the cluster's leader. The `leader-killed` fault requires this option. */
   readonly killLeader?: KillLeader;
   /** If set, applications connect to the proxy over TLS. Connections to the members are always unencrypted. */
   readonly tls?: ProxyTlsOptions | undefined;
@@ -70,7 +70,10 @@ export class FaultProxy {
     return this.#run.requests;
   }
 
-  /** Why `seen` lacks the messages of a stream, as a clause for the user. Undefined if it lacks none. */
+  /**
+   * If the messages of some stream are missing from `seen`, this is the reason, worded as part of a message to
+   * the user. Otherwise it is undefined.
+   */
   get unrecordedStream(): string | undefined {
     return this.#run.unrecordedStream;
   }
@@ -180,7 +183,7 @@ export class FaultProxy {
     await this.ready();
   }
 
-  /** Ends an outage, and forwards the requests that `overtaken` delays. Connections stay open. */
+  /** Ends any outage, and forwards the requests that an `overtaken` fault is delaying. Connections stay open. */
   endOngoingFaults(): Promise<void> {
     this.#run.endOngoingFaults();
     return this.end();

@@ -32,7 +32,7 @@ export class InlineFaultProxy {
     return this.#run.failNext(name, kind, count);
   }
 
-  /** Ends a `no-leader` or `unavailable` outage, and forwards the requests that `overtaken` delays. */
+  /** Ends a `no-leader` or `unavailable` outage, and forwards the requests that an `overtaken` fault is delaying. */
   endOngoingFaults(): void {
     this.#run.endOngoingFaults();
   }
@@ -57,7 +57,7 @@ export class InlineFaultProxy {
   }
 }
 
-/** HTTP starts with an uppercase letter, and TLS with byte 22. */
+/** Distinguishes HTTP from TLS by the first byte. HTTP starts with an uppercase letter, and TLS with byte 22. */
 function looksLikeHttp([firstByte = 0]: Buffer): boolean {
   return firstByte >= 65 && firstByte <= 90;
 }

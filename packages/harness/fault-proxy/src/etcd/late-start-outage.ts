@@ -21,7 +21,10 @@ export class LateStartOutage {
     this.#setPortsClosed = setPortsClosed;
   }
 
-  /** The first call starts the outage. Returns false if the connection must be reset. */
+  /**
+   * Called for each new connection. The first call starts the outage. Returns false if the connection must be
+   * reset.
+   */
   admitConnection(): boolean {
     if (this.startedAtMs === undefined) {
       this.startedAtMs = this.#clock.now() - this.#runStartedAt;

@@ -13,7 +13,7 @@ export class PassThroughProxy {
   #holdCount = 0;
   connections = 0;
 
-  /** Throws `WitnessError` if `member` is not an http URL. */
+  /** Starts a proxy for `member` on a free port. Throws `WitnessError` if `member` is not an http URL. */
   static async open(options: {
     readonly member: string;
     readonly clock: Clock;

@@ -18,7 +18,10 @@ export type ProcessInfo = { readonly pid: number; readonly args: readonly string
 
 const snapshot = new SharedSnapshot(systemClock, snapshotConnections);
 
-/** Call this for every connection to a proxy, so that `findProcessChain` notices when a port is reused. */
+/**
+ * Returns a connection's ports, and tracks when it closes. Call this for every connection to a proxy, so that
+ * `findProcessChain` notices when a port is reused.
+ */
 export function trackConnection(socket: Socket): ConnectionPorts {
   const ports = { client: socket.remotePort ?? 0, proxy: socket.localPort ?? 0 };
   if (socket.destroyed) snapshot.onClose(ports);

@@ -1,8 +1,9 @@
-// Shares one snapshot of the socket and process tables among a burst of connections. On macOS, each snapshot blocks the
-// proxy while lsof and ps run. Node accepts connections one by one, so a snapshot also serves those still in the backlog.
+// Shares one snapshot of the socket and process tables among a burst of connections, because on macOS each
+// snapshot blocks the proxy while lsof and ps run. Node accepts connections one by one, so a snapshot taken for
+// one connection also shows the connections that are still waiting to be accepted.
 import type { Clock, ConnectionSnapshot } from '@corral/kit';
 
-/** Far shorter than the time in which PIDs wrap around. */
+/** How long a snapshot may be reused. This is far shorter than the time it takes for PIDs to wrap around. */
 const ageMaxMs = 1000;
 
 /** The two ports of a connection within the host. */
@@ -12,7 +13,10 @@ export class SharedSnapshot {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #take: () => ConnectionSnapshot | undefined;
   readonly #open = new Set<ConnectionPorts>();
-  /** Client ports that the snapshot may attribute to an earlier connection. */
+  /**
+   * The client ports of the connections that have closed since the snapshot was taken. If a new connection
+   * reuses such a port, the snapshot may still show the previous owner.
+   */
   readonly #closedPorts = new Set<number>();
   #snapshot: ConnectionSnapshot | undefined;
   #takenAt = -Infinity;

@@ -30,7 +30,10 @@ export type Client = {
   readonly killablePids?: readonly number[];
 };
 
-/** Either option makes the proxy look up the process behind each connection. On macOS, that runs lsof and ps. */
+/**
+ * Options for identifying clients. Either option makes the proxy look up the process behind each connection. On
+ * macOS, that runs lsof and ps.
+ */
 export type ClientOptions = {
   /** Processes whose command line contains this text may be killed. */
   readonly kill?: string | undefined;

@@ -4,7 +4,10 @@ import { basename } from 'node:path';
 import { getParentPid, getSessionId } from '../host/processes.js';
 import type { ProcessInfo } from '../host/processes.js';
 
-/** The framework builds of Python on macOS run as `Python.app/Contents/MacOS/Python`. */
+/**
+ * Matches the file name of an interpreter. `Python` is included because the framework builds on macOS run as
+ * `Python.app/Contents/MacOS/Python`.
+ */
 const interpreterPattern = /^([Pp]ython[\d.]*[tT]?|node|java|ruby|bun|deno|(ba|da)?sh)$/;
 /** Interpreter options whose value is a separate argument, which must not be mistaken for the program. */
 const optionWithValuePattern = /^(-r|--require|--import|--loader|-X|-W)$/;
@@ -14,7 +17,10 @@ const javaOptionWithValuePattern =
 const javaMainClassPattern = /^([\w.]+\/)?(\w+\.)*[A-Z][\w$]*$|\.java$/;
 const runnerNamePattern =
   /^(py\.?test|unittest|vitest|jest|mocha|ava|tap|tox|ctest|gradlew?|mvnw?)\b|junit|surefire|gradle|plexus\.classworlds|^org\.(apache\.maven|mvndaemon)\.|\.test$|\.(test|spec)\.\w+$|^test_\w+\.py$|_test\.py$/i;
-/** A test binary of `cargo test` or nextest. Its hash changes with the compiler and its flags. */
+/**
+ * Matches a test binary of `cargo test` or nextest. The hash at the end of its name changes with the compiler
+ * and its flags.
+ */
 const cargoTestPattern = /((?:^|\/)deps\/[\w-]+)-[\da-f]{16}$/;
 /** A test binary of `go test`, or of Rust's documentation tests. */
 const testBinaryPattern = /\.test$|\/rustdoctest\w+\/rust_out$/;
@@ -22,13 +28,16 @@ const testBinaryPattern = /\.test$|\/rustdoctest\w+\/rust_out$/;
 const xdistWorkerScript = 'import sys;exec(eval(sys.stdin.readline()))';
 /** Recognizes JavaScript test workers by their package directory, since their file names vary. */
 const runnerModulePattern = /\/node_modules\/(vitest|tinypool|jest[\w-]*|mocha|ava|tap)\//;
-/** The process titles of test workers. Match the joined command line, because macOS splits a title at its spaces. */
+/**
+ * Matches the process title of a test worker. Apply it to the joined command line, because macOS splits a title
+ * into arguments at its spaces.
+ */
 const runnerTitlePattern = /^(node \(vitest|\[pytest-xdist )/;
 
 /**
- * `processes` lists the client and then its ancestors. Returns their PIDs up to the first process
- * whose command line contains `killText`, parents first. Returns undefined if none matches, or if a
- * test runner would be killed.
+ * Returns the PIDs that a kill fault should kill, parents first. `processes` lists the client and then its
+ * ancestors, and the result covers them up to the first process whose command line contains `killText`. Returns
+ * undefined if no process matches, or if a test runner would be killed.
  */
 export function findKillablePids(
   processes: readonly ProcessInfo[],
@@ -42,21 +51,27 @@ export function findKillablePids(
   return targets.map(({ pid }) => pid).toReversed();
 }
 
-/** Prefers a match within one argument. On macOS, an argument that contains spaces may appear as several. */
+/**
+ * Returns the index of the first process with an argument that contains `text`. If there is none, searches the
+ * joined command lines, because on macOS an argument with spaces may appear as several arguments.
+ */
 function findMatchIndex(processes: readonly ProcessInfo[], text: string): number {
   const index = processes.findIndex(({ args }) => args.some((arg) => arg.includes(text)));
   return index === -1 ? processes.findIndex(({ args }) => args.join(' ').includes(text)) : index;
 }
 
-/** Excludes the test command itself, which is a child of this process. */
+/**
+ * Returns the processes that the test command has started. The test command itself, which is a child of
+ * Corral's process, is left out.
+ */
 function filterStartedByCommand(processes: readonly ProcessInfo[]): readonly ProcessInfo[] {
   const selfIndex = processes.findIndex(({ pid }) => pid === process.pid);
   if (selfIndex !== -1) {
     const descendants = processes.slice(0, selfIndex);
     return descendants.filter(({ pid }, i) => i < selfIndex - 1 || isAdopted(pid));
   }
-  // A background process was reparented, so this process is not among its ancestors. Recognize it
-  // by its session, which the test command leads.
+  // Corral is not among the ancestors of a background process that has been reparented. Recognize such a
+  // process by its session, whose leader is the test command.
   const outsiderIndex = processes.findIndex(({ pid }) => {
     const leader = getSessionId(pid);
     return leader === undefined || getParentPid(leader) !== process.pid;
@@ -73,7 +88,10 @@ export function isAdopted(child: number): boolean {
   return leader !== undefined && leader !== child && getParentPid(leader) === process.pid;
 }
 
-/** A test runner must not be killed even if it is the client, because its tests would then report no result. */
+/**
+ * Whether the process is a test runner. A test runner must not be killed even if it is the client, because its
+ * tests would then report no result.
+ */
 export function isTestRunner({ args }: ProcessInfo, parent: ProcessInfo | undefined): boolean {
   const [file = ''] = args;
   // A compiled test often runs its own binary again as the application. That child is not a runner.

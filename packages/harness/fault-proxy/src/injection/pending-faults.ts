@@ -34,7 +34,7 @@ export class PendingFaults {
     return this.#triggers.size === 0;
   }
 
-  /** A `*` in `name` matches any text. */
+  /** Adds a fault for the `count`th upcoming request that matches `name`. A `*` in `name` matches any text. */
   add(name: string, kind: RequestFaultKind, count: number): PendingFault {
     const pattern = globToRegExp(name);
     let remaining = count;
@@ -48,7 +48,10 @@ export class PendingFaults {
     return { came: triggered, cancel };
   }
 
-  /** If several faults match the request, the oldest wins. */
+  /**
+   * Returns the fault to inject into this request, if any, and uses up one of its injections. If several faults
+   * match the request, the oldest wins.
+   */
   take(request: RecordedRequest): Omit<FaultTrigger, 'matches'> | undefined {
     // Call `matches` on every trigger, because each one counts the request. A trigger that matches
     // but is not chosen fires on its next match.

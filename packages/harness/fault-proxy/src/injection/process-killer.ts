@@ -33,7 +33,10 @@ export class ProcessKiller {
     return false;
   }
 
-  /** Returns true if this killed the sender. */
+  /**
+   * Performs the `killed-after` kill that is scheduled for this request, if any. Returns true if the sender was
+   * killed.
+   */
   onApplied(entry: RequestEntry): boolean {
     const pids = this.#pendingKills.get(entry);
     if (pids === undefined) return false;
@@ -42,7 +45,10 @@ export class ProcessKiller {
   }
 }
 
-/** Returns false if all of the processes had already exited. */
+/**
+ * Kills the processes, and records the outcome in `entry`. Returns false if all of the processes had already
+ * exited.
+ */
 function kill(kind: KillFaultKind, entry: RequestEntry, pids: readonly number[]): boolean {
   for (const pid of pids) {
     try {

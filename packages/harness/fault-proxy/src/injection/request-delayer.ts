@@ -27,8 +27,8 @@ export class RequestDelayer {
   }
 
   /**
-   * Resolves to whether another request overtook `request` within `withinMs`. Resolves to false if
-   * the client abandons it first.
+   * Delays `request` for up to `withinMs`. Resolves to true as soon as another request overtakes it, and to
+   * false if the time runs out or the client abandons the request first.
    */
   async wait(
     request: object,
@@ -49,7 +49,10 @@ export class RequestDelayer {
     return isOvertaken;
   }
 
-  /** Releases the request, so that the application's own retry is not mistaken for a competing request. */
+  /**
+   * Stops delaying a request that its client has given up on. Otherwise the application's own retry would be
+   * mistaken for a competing request.
+   */
   onAbandoned(request: object): void {
     this.#delayed.get(request)?.release(false);
     this.#delayed.delete(request);

@@ -22,7 +22,7 @@ export type InterceptedRequest = {
   readonly parts?: LabelParts;
   /** Protocol-specific fields to add to the record. */
   readonly extraFields?: object;
-  /** Default: the client that owns the connection. */
+  /** The client that sent the request. Default: the client that owns the connection. */
   readonly client?: Client;
   /**
    * Whether the test itself sent the request. If so, it is exempt from faults, and is counted

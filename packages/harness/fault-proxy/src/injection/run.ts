@@ -25,7 +25,7 @@ const defaultOvertakenWithinMs = 2_000;
  * waits for it first.
  */
 export type FaultAction = {
-  /** Undefined if the request is only delayed, which does not count as a fault. */
+  /** The kind of fault. Undefined if the request is only delayed, which does not count as a fault. */
   readonly kind?: RequestFaultKind;
   readonly ready?: Promise<unknown>;
   /** An error to send to the client instead of forwarding the request. */
@@ -88,7 +88,10 @@ export abstract class Run {
     return this.clock.now() - this.#startedAt;
   }
 
-  /** For an exception in the proxy's own code that made a client's request fail. */
+  /**
+   * Reports an exception in the proxy's own code that made a client's request fail. If the run records
+   * requests, reading `requests` then throws the error. Otherwise it is emitted as a warning.
+   */
   reportInternalError(cause: unknown): void {
     const message = `the fault-injection proxy failed and dropped a connection: ${errorMessage(cause)}; this is a bug in Corral, please report it`;
     const error = new WitnessError('E_WITNESS_INTERNAL', message, { cause });
@@ -270,7 +273,10 @@ export abstract class Run {
     this.#delayer.onRead(keys, connection);
   }
 
-  /** Returns a `killed-after` action if the write got its sender killed. */
+  /**
+   * Records the keys that a write has changed, and releases the delayed requests that it has overtaken. Returns
+   * a `killed-after` action if that fault has just killed the write's sender.
+   */
   onWritten(entry: RequestEntry | undefined, keys: readonly KeyRange[]): FaultAction | undefined {
     if (entry !== undefined) entry.wrote = keys;
     this.#delayer.onWritten(keys);
@@ -280,7 +286,7 @@ export abstract class Run {
 
   /** Called just before a client can observe an `overtaken` fault or a killed process. */
   protected beforeFault(): void {
-    // Only some protocols need to know.
+    // This does nothing by default. A protocol's subclass overrides it if it needs the notification.
   }
 
   protected clientOf(connection: Connection): Client | undefined {
@@ -291,8 +297,9 @@ export abstract class Run {
   protected abstract getOngoingFault(request: InterceptedRequest): RequestFaultKind | undefined;
 
   /**
-   * Describes what the request lacks for this kind of fault, as when a user pairs a fault with an
-   * unsuitable request. Such a request is forwarded normally.
+   * Checks that this kind of fault can be injected into the request, since a user may choose an unsuitable
+   * request. Returns undefined if it can. Otherwise returns what the fault needs, such as `a watch event`, and
+   * the request is forwarded normally.
    */
   protected abstract findMissingPrecondition(
     kind: RequestFaultKind,

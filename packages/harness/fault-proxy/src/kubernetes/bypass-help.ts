@@ -3,8 +3,8 @@
 import type { Remedy } from '@corral/kit';
 
 /**
- * `said` is the explanation, printed after the statement that no request arrived. Keep `remedies`
- * to three, because an error shows no more.
+ * The help for tests that bypass the proxy. `said` is the explanation, which is printed after the statement
+ * that no request arrived. List at most three `remedies`, because an error shows only three.
  */
 export const bypassHelp: { readonly said: string; readonly remedies: readonly Remedy[] } = {
   said: 'The tests use another API server or a fake client, or did not run. Corral only intercepts the server in KUBECONFIG and the servers that envtest starts from KUBEBUILDER_ASSETS.',

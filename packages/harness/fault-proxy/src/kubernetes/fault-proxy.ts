@@ -42,8 +42,8 @@ export class KubernetesFaultProxy {
   }
 
   /**
-   * Lets tests report their direct calls of `Reconcile`, and returns the address for that. `beforeReturn` is awaited
-   * at the end of each call.
+   * Starts the server to which tests report their direct calls of `Reconcile`, and returns its address.
+   * `beforeReturn` is awaited before each foreground call returns to the test.
    */
   serveDirectCalls(beforeReturn: () => Promise<unknown>): Promise<string> {
     const startCall = (kind: CallKind) => this.#run.directCalls.start(kind);

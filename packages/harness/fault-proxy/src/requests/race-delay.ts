@@ -1,13 +1,16 @@
 // Decides how long the `overtaken` fault holds a request.
 
 /**
- * This extra wait for the competing request and the maximum delay are both short, so that the
- * application's own timeouts do not fire.
+ * How much longer to wait for the competing request than it took to arrive in the baseline run. This margin and
+ * `delayMsMax` are both short, so that the application's own timeouts do not fire.
  */
 const marginMs = 300;
 const delayMsMax = 3_000;
 
-/** `distanceMs` is how much later the competing request arrived in a baseline run. */
+/**
+ * Whether a request can be delayed long enough for a competing request to overtake it. `distanceMs` is how much
+ * later the competing request arrived in a baseline run.
+ */
 export function canDelayFor(distanceMs: number): boolean {
   return distanceMs < delayMsMax;
 }

@@ -1,7 +1,7 @@
 // A readable description of a request. Keys are stored separately from the text between them, so
 // that they can be shown in full, or with the parts that vary between runs masked.
 
-/** Alternating text and keys. Keys are at the odd indexes. */
+/** The parts of a label, which alternate between text and keys. Keys are at the odd indexes. */
 export type LabelParts = readonly string[];
 
 export class RequestLabel {
@@ -12,7 +12,10 @@ export class RequestLabel {
     return this;
   }
 
-  /** `bytes` is a binary string with one character per byte, as in decoded v3 messages. */
+  /**
+   * Appends a key in printable form. `bytes` is a binary string with one character per byte, as in decoded v3
+   * messages.
+   */
   appendKey(bytes: string): this {
     this.parts.push(formatKey(bytes), '');
     return this;

@@ -61,12 +61,18 @@ export type RequestFault = {
  */
 export const injectedMark = 'injected by corral';
 
-/** The server's message stays intact at the start, for clients that match on it. */
+/**
+ * Appends `injectedMark` to an error message. The server's message stays intact at the start, for clients that
+ * match on it.
+ */
 export function markAsInjected(message: string): string {
   return `${message} (${injectedMark})`;
 }
 
-/** `watch` is the request that starts a watch, and `event` is an event that the watch delivers. */
+/**
+ * The category of a recorded request. `watch` is the request that starts a watch, and `event` is an event that
+ * the watch delivers.
+ */
 export type RequestType = 'read' | 'write' | 'watch' | 'event' | 'renewal';
 
 /** A request, watch event or lease renewal that passed through the proxy. */
@@ -112,7 +118,10 @@ export type RecordedRequest = {
   readonly wrote?: readonly KeyRange[];
 };
 
-/** Requests whose names differ only in digits have the same class. */
+/**
+ * Returns a string that groups similar requests. Requests of one type whose names differ only in digits have
+ * the same class.
+ */
 export function getRequestClass({ sort, name }: Pick<RecordedRequest, 'sort' | 'name'>): string {
   return `${sort} ${name.replace(/\d+/g, '*')}`;
 }

@@ -100,7 +100,7 @@ function collectCommonPaths(
   }
 }
 
-/** Keeps the words that occur in every run. */
+/** Masks one segment of a key. The words that occur in every run are kept, and the others are replaced with `*`. */
 function maskSegment(segment: string, words: ReadonlySet<string>): string {
   return segment
     .replace(wordPattern, (word) => (word === '{lease}' || words.has(word) ? word : '*'))

@@ -12,11 +12,14 @@ import type { ObservedChanges } from './recording.js';
  * has delivered all earlier ones.
  */
 const markerKey = '/corral-marker';
-/** The watch reconnects indefinitely, so the wait for the marker needs a timeout. */
+/**
+ * How long to wait for the watch to deliver a write of `markerKey`. A timeout is needed because the watch
+ * reconnects indefinitely.
+ */
 const catchUpTimeoutMs = 30_000;
 /**
- * A change is timestamped when the watch delivers it. If the watch lags by more than this, a change from before the
- * test's final checks could seem to come after them.
+ * The longest acceptable lag of the watch. A change is timestamped when the watch delivers it. So with a longer
+ * lag, a change from before the test's final checks could seem to come after them.
  */
 const lagMaxMs = 1_000;
 
@@ -73,7 +76,7 @@ export class ChangeLog {
     return this.#run?.recording.prefixes ?? [];
   }
 
-  /** Like `finish`, but the recording continues. The next call only returns later changes. */
+  /** Returns the changes so far, and keeps recording. The next call returns only later changes. */
   async take(): Promise<ObservedChanges> {
     return (await this.#catchUp())?.take() ?? notObserved('the recording had been stopped');
   }

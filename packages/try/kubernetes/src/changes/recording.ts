@@ -24,7 +24,10 @@ export type RecordedChanges = {
 };
 
 const changesMax = 20_000;
-/** Beyond this size, only the identities of the objects are kept. They are enough to find a duplicate. */
+/**
+ * The maximum total size of the recorded objects. Beyond it, only the fields that identify each object are
+ * kept, which is enough to detect duplicate objects.
+ */
 const bytesMax = 64 * 1024 * 1024;
 const omissionReason =
   'a run wrote more than 64 MiB, so only the names of its objects were recorded';
@@ -102,7 +105,8 @@ export class Recording {
     const wasFull = this.#byteCount > bytesMax;
     this.#byteCount += JSON.stringify(change.object).length;
     changes.push(wasFull ? omitFields(change) : change);
-    // Free the earlier objects too, because a search keeps the recordings of all its runs.
+    // When the size limit is first exceeded, strip the objects that were recorded earlier too. This frees
+    // memory, which matters because a search keeps the recordings of all its runs.
     if (!wasFull && this.#byteCount > bytesMax) this.#changes = observed(changes.map(omitFields));
     if (changes.length > changesMax)
       this.invalidate('a run changed objects more than 20,000 times');
@@ -114,7 +118,10 @@ export function toRecordedChanges(objectChanges: ObservedChanges): RecordedChang
   return { objectChanges, ...deprecatedFields };
 }
 
-/** Converts the changes for the deprecated interfaces, which return undefined unless nothing is missing. */
+/**
+ * Returns the changes as a plain array for the deprecated interfaces, or undefined if any change or field is
+ * missing.
+ */
 export function toCompleteChanges(changes: ObservedChanges): readonly ObjectChange[] | undefined {
   if (changes.kind === 'missing') return undefined;
   return changes.value.some((change) => 'omissionReason' in change) ? undefined : changes.value;

@@ -1,5 +1,6 @@
-// Tracks the objects that the first of several tests has set up for the others, as in Ginkgo's BeforeAll. Without
-// them, a later test's recording would only have such an object if it happened to change during that test.
+// Tracks the objects that the first of several tests has set up for the others, as in Ginkgo's BeforeAll. These
+// objects are added to the recording of each later test, which would otherwise contain them only if they
+// happened to change during that test.
 import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 
 export class SharedObjects {
@@ -11,8 +12,9 @@ export class SharedObjects {
   }
 
   /**
-   * The first call takes the changes of the first test. Objects that later tests leave behind are ignored, because
-   * they depend on which tests have run.
+   * Applies a test's changes to the tracked objects. The first call must pass the changes of the first test,
+   * and decides which objects are tracked. Objects that later tests leave behind are ignored, because they
+   * depend on which tests have run.
    */
   update(changes: readonly ObjectChange[]): void {
     const isFirstTest = this.#objects === undefined;

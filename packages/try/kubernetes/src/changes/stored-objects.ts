@@ -31,7 +31,10 @@ export function isHeartbeatLease(prefix: string, key: string): boolean {
   );
 }
 
-/** Returns `unreadable` if `value` is not JSON, and undefined if it is JSON but not an API object. */
+/**
+ * Parses a value from etcd. Returns `unreadable` if `value` is not JSON, and undefined if it is JSON but not an
+ * API object.
+ */
 export function parseStoredObject(value: string): StoredObject | 'unreadable' | undefined {
   let parsed: Partial<StoredObject> | null;
   try {

@@ -67,7 +67,7 @@ export class KubernetesApi {
     });
   }
 
-  /** Parses the response as JSON. Throws `KubernetesApiError` for a status of 400 or above. */
+  /** Sends a request, and parses the response as JSON. Throws `KubernetesApiError` for a status of 400 or above. */
   async ask<T = KubernetesObject>(method: Method, path: string, body?: unknown): Promise<T> {
     return JSON.parse(await this.askForText(method, path, body)) as T;
   }
@@ -172,7 +172,7 @@ export class KubernetesApi {
   }
 }
 
-/** `text` is a Kubernetes Status object. If it is not JSON, it is returned unchanged. */
+/** Returns the message of the Kubernetes Status object in `text`, or `text` itself if it is not JSON. */
 function extractMessage(text: string): string {
   try {
     return String((JSON.parse(text) as { message?: unknown }).message);

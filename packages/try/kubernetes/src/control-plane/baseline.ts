@@ -12,11 +12,14 @@ import { isHeartbeatLease, mainServerPrefix } from '../changes/stored-objects.js
  */
 const [operationsMax, bytesMax] = [128, 512 * 1024];
 
-/** One round is not enough, because a controller recreates a deleted object until its owner is deleted too. */
+/**
+ * The maximum number of passes over the store. A restore needs several, because a controller recreates a
+ * deleted object until the object's owner is deleted too.
+ */
 const roundsMax = 25;
 const reportedKeysMax = 5;
 
-/** An object that a reset has deleted or written. `key` is relative to the prefix. */
+/** An object that a reset has deleted or written. `key` is relative to the API server's key prefix in etcd. */
 export type RestoredObject = {
   readonly key: string;
   readonly value: string;
@@ -44,8 +47,8 @@ export class Baseline {
   }
 
   /**
-   * Captures the baseline once the store has stayed unchanged for one `pause`. Use this when the
-   * controllers have just started, and may still be writing.
+   * Captures the baseline once two reads of the store, with a call of `pause` between them, are equal. Use this
+   * when the controllers have just started, and may still be writing.
    */
   static async captureWhenQuiet(store: Etcd3Client, pause: () => Promise<void>): Promise<Baseline> {
     let values = await readValues(store, mainServerPrefix);

@@ -8,7 +8,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export type KubernetesBinaries = {
   readonly apiServer: string;
   readonly kubectl: string | undefined;
-  /** Undefined if the controllers were not requested. */
+  /** The paths of kube-controller-manager and kube-scheduler. Undefined if the controllers were not requested. */
   readonly controllers: { readonly manager: string; readonly scheduler: string } | undefined;
 };
 
@@ -34,7 +34,8 @@ export function findBinaries(
   environment: Environment,
   { hasControllers, cwd }: BinarySearch,
 ): KubernetesBinaries {
-  // bin/k8s has no controllers, and they must not be newer than the API server.
+  // Skip the project's bin/k8s if controllers are needed. It does not contain them, and controllers from
+  // elsewhere must not be newer than the API server.
   const usesProject = cwd !== undefined && !hasControllers;
   const projectDirs = usesProject ? listProjectAssets(cwd) : [];
   const findRequired = (name: string): string => {
@@ -62,7 +63,7 @@ export function findBinaries(
   };
 }
 
-/** Returns an absolute path, because tests run in other working directories. */
+/** Finds one binary. The returned path is absolute, because tests run in other working directories. */
 function findBinary(
   name: string,
   environment: Environment,

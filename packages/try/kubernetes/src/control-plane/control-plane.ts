@@ -20,14 +20,18 @@ import { runFakeNodes } from './fake-nodes.js';
 import type { KubernetesBinaries } from './binaries.js';
 import { Secrets } from './secrets.js';
 
-/** Generous, because the first start creates all of a cluster's default objects. */
+/**
+ * How long to wait for the control plane to be ready. This is generous, because the first start creates all of
+ * a cluster's default objects.
+ */
 const readyTimeoutMs = 90_000;
 const nodeNames = ['node-1', 'node-2', 'node-3'];
 const logLinesMax = 8;
 
 /**
- * Without these flags, the server looks for a non-loopback address, which the host may not have. It accepts a loopback
- * address only if it publishes no endpoints for the `kubernetes` service.
+ * The flags that make an API server advertise 127.0.0.1. Without these flags, the server looks for a
+ * non-loopback address, which the host may not have. It accepts a loopback address only if it publishes no
+ * endpoints for the `kubernetes` service.
  */
 export const loopbackAdvertiseFlags = {
   'advertise-address': '127.0.0.1',
@@ -40,7 +44,7 @@ export type ControlPlaneOptions = {
   /** The directory for certificates and logs. It is created if necessary. */
   readonly folder: string;
   readonly flags?: Flags;
-  /** Default: new secrets in `folder`. */
+  /** The certificates and tokens to use. By default, new ones are created in `folder`. */
   readonly secrets?: Secrets;
   readonly signal?: AbortSignal;
 };
@@ -66,8 +70,8 @@ export class ControlPlane implements AsyncDisposable {
   }
 
   /**
-   * Resolves when the API server is ready and, if controllers were requested, pods can run. Throws
-   * `ClusterError`.
+   * Starts a control plane. Resolves when the API server is ready and, if controllers were requested, pods can
+   * run. Throws `ClusterError`.
    */
   static async start(options: ControlPlaneOptions): Promise<ControlPlane> {
     const controlPlane = new ControlPlane(options, await findFreePort());

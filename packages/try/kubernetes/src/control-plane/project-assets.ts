@@ -7,7 +7,10 @@ const taskFiles = ['Makefile', 'justfile', 'Taskfile.yml', 'Taskfile.yaml'];
 const taskFileBytesMax = 1024 * 1024;
 const platformPattern = /-(linux|darwin|windows)-(\w+)$/;
 
-/** Lists the directories with binaries for this host: the nearest project first, and its newest version first. */
+/**
+ * Lists the directories under bin/k8s whose binaries can run on this host. The project nearest to `cwd` comes
+ * first, and within a project, the newest version comes first.
+ */
 export function listProjectAssets(cwd: string): readonly string[] {
   const hostArch = process.arch === 'x64' ? 'amd64' : process.arch;
   const fitsHost = (name: string): boolean => {
@@ -37,8 +40,8 @@ export function mayDownloadAssets(cwd: string): boolean {
 }
 
 /**
- * Lists `cwd`, and its ancestors up to the root of its repository, or else of its Go module. A directory further up
- * may belong to another user, whose programs must not be run.
+ * Lists `cwd` and its ancestors, up to the root of the repository or of the Go module, whichever is higher. A
+ * directory further up may belong to another user, whose programs must not be run.
  */
 function listProjectDirs(cwd: string): readonly string[] {
   const ancestors = [cwd];

@@ -13,7 +13,7 @@ type User = (typeof users)[number];
 export class Secrets {
   readonly #dir: string;
   readonly #tokens = new Map(users.map((user) => [user, randomUUID()]));
-  /** In PEM format. */
+  /** The CA's certificate, in PEM format. */
   readonly ca: string;
   readonly caFile: string;
   readonly server: Certificate;
@@ -60,7 +60,10 @@ export class Secrets {
     );
   }
 
-  /** Returns the file's path. The file is JSON, which is valid YAML and can be parsed without a YAML library. */
+  /**
+   * Writes a kubeconfig file for `user`, and returns its path. The file is JSON, which is valid YAML and can be
+   * parsed without a YAML library.
+   */
   writeKubeconfig(user: User, url: string): string {
     const authority = Buffer.from(this.ca).toString('base64');
     const config = {

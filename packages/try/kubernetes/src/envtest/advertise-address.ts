@@ -1,5 +1,5 @@
-// Lets envtest's API server start on a host without a network. Unless it is given an address to advertise, the server
-// takes that of the default route's interface, and exits if there is none.
+// Lets envtest's API server start on a host without a network. By default, the server advertises the address of
+// the interface that has the default route, and exits if there is no such interface.
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { formatFlags, loopbackAdvertiseFlags } from '../control-plane/control-plane.js';
@@ -19,7 +19,10 @@ function hasRoutableAddress(): boolean {
   );
 }
 
-/** Returns undefined if there is no Linux routing table. The API server then accepts any interface. */
+/**
+ * Lists the network interfaces that have a default route. Returns undefined if there is no Linux routing table.
+ * The API server then accepts any interface.
+ */
 function listDefaultRouteInterfaces(): readonly string[] | undefined {
   const ipv4 = readRoutes('/proc/net/route');
   const ipv6 = readRoutes('/proc/net/ipv6_route') ?? [];

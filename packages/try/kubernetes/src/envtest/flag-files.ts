@@ -3,7 +3,7 @@ import { errorMessage, readLimitedSync } from '@corral/kit';
 
 const bytesMax = 16 * 1024 * 1024;
 
-/** Throws an error that names the flag if the file cannot be read. */
+/** Reads the file that a flag points to. Throws an error that names the flag if the file cannot be read. */
 export function readFlagFile(flag: string, path: string): Buffer {
   try {
     return readLimitedSync(path, bytesMax);

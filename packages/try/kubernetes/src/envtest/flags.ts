@@ -1,6 +1,6 @@
 // Parses an API server's command line, whose flags have the form `--name=value` or `--name value`.
 
-/** Returns the value of the flag's last occurrence. Only for flags that take a value. */
+/** Returns the value of the flag's last occurrence. Use this only for flags that take a value. */
 export function getFlagValue(args: readonly string[], name: string): string | undefined {
   const index = args.findLastIndex((arg) => arg === `--${name}` || arg.startsWith(`--${name}=`));
   const arg = args[index];
@@ -14,7 +14,7 @@ export function removeFlags(args: readonly string[], names: readonly string[]): 
 
 export type Flag = { readonly name: string; readonly value: string | undefined };
 
-/** Returns undefined if an argument is not a long flag, `-v` or a flag's value. */
+/** Parses the arguments into flags. Returns undefined if an argument is not a long flag, `-v` or a flag's value. */
 export function parseFlags(args: readonly string[]): readonly Flag[] | undefined {
   const flags: { name: string; value: string | undefined }[] = [];
   for (const arg of args.filter((arg) => arg !== '')) {

@@ -45,7 +45,10 @@ type EtcdInstance = {
   readonly prefix: string;
   /** Signals that abort when a shim exits: one for this etcd, and one for each of its API servers. */
   readonly shimExits: AbortSignal[];
-  /** The pooled server, if any. This is decided when the first API server starts. */
+  /**
+   * The pooled API server that is assigned to this etcd, if any. It is chosen when envtest starts the first API
+   * server for this etcd.
+   */
   pooled?: Promise<PooledServer | undefined>;
 };
 
@@ -111,7 +114,10 @@ export class EnvtestLauncher {
     };
   }
 
-  /** Returns the etcd's pooled server to the pool once all of its shims have exited. */
+  /**
+   * Waits until the shims of this etcd and of its API servers have exited. Then releases the pooled server, if
+   * any.
+   */
   async #releaseAfterExit(etcd: EtcdInstance): Promise<void> {
     for (const exited of etcd.shimExits) if (!exited.aborted) await once(exited, 'abort');
     this.#etcds.delete(etcd);

@@ -12,7 +12,10 @@ export type ShimRequest = {
   readonly variables: Readonly<Record<string, string | undefined>>;
 };
 
-/** The shim listens on `host` and `port`. The real etcd will listen on `realPort` of 127.0.0.1. */
+/**
+ * The addresses of an etcd that starts only when a client needs it. The shim listens on `host` and `port`. The
+ * real etcd will listen on `realPort` of 127.0.0.1.
+ */
 export type OnDemandPorts = {
   readonly host: string;
   readonly port: number;

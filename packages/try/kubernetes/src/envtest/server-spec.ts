@@ -23,7 +23,10 @@ const replacedFlagPattern =
 const inputFileFlagPattern =
   /-file$|-manifest$|^kubelet-(certificate-authority|client-(certificate|key))$/;
 
-/** Returns undefined if the request cannot use a pooled server. */
+/**
+ * Describes the pooled server that could replace the requested API server. Returns undefined if the request
+ * cannot use a pooled server.
+ */
 export function toServerSpec(
   { words: args, cwd, variables }: ShimRequest,
   binary: string,
@@ -58,7 +61,7 @@ export function toServerSpec(
       variables,
     };
   } catch {
-    // Start a new server, which will report the file that it cannot read.
+    // Do not use the pool if a flag's file is unreadable. A new server is started instead, and reports the error.
     return undefined;
   }
 }

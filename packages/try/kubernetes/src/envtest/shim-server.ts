@@ -54,7 +54,10 @@ export class ShimServer {
     };
   }
 
-  /** envtest reads the `--help` output of both programs before every start. `apiServer` is the real binary. */
+  /**
+   * Saves the `--help` output of kube-apiserver and etcd for the shims to print, because envtest reads it
+   * before every start. `apiServer` is the path of the real binary.
+   */
   async cacheHelp(apiServer: string): Promise<void> {
     const { dir } = this.#options;
     const cache = async (name: string, file: string): Promise<void> => {
@@ -68,7 +71,7 @@ export class ShimServer {
     ]);
   }
 
-  /** envtest expects kubectl next to the other binaries. */
+  /** Links kubectl into the directory of the shims, because envtest expects kubectl next to the other binaries. */
   linkKubectl(path: string): void {
     symlinkSync(path, join(this.#options.dir, 'kubectl'));
   }

@@ -1,4 +1,4 @@
-// Reads a pooled API server's audit log, to find out which requests its last user sent.
+// Reads a pooled API server's audit log, to find out which requests the last test run sent to the server.
 import { truncateSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { testbedUser } from '../control-plane/api.js';
 
 export type AuditedRequest = {
   readonly verb: string;
-  /** Undefined for discovery and health checks. */
+  /** The requested resource. Undefined for discovery and health checks. */
   readonly resource?: string | undefined;
   readonly name?: string | undefined;
   /** The path and the query. */
@@ -46,7 +46,7 @@ export class AuditLog {
     return {
       'audit-policy-file': this.#policyFile,
       'audit-log-path': this.#logFile,
-      // In megabytes. The limit is so high that the log is never rotated.
+      // This limit, in megabytes, is so high that the log is never rotated.
       'audit-log-maxsize': '100000',
     };
   }

@@ -22,7 +22,7 @@ const admissionPolicyPattern = /^(validating|mutating)admissionpolic/;
 const policyRefreshMs = 1_200;
 const removalTimeoutMs = 10_000;
 
-/** Covers both the watch caches and API discovery. */
+/** Waits until both the server's watch caches and its API discovery reflect the restored objects. */
 export async function waitForCaches(
   api: KubernetesApi,
   restored: readonly RestoredObject[],
@@ -53,8 +53,8 @@ export async function waitForCaches(
 }
 
 /**
- * Waits until admission controllers have dropped the policies that `requests` wrote. Rejects if
- * they wrote a quota or limit range, which stays cached too long. Call this after `waitForCaches`.
+ * Waits until admission controllers have dropped the policies that `requests` wrote. Rejects if a request wrote
+ * a quota or a limit range, because these stay cached for too long. Call this after `waitForCaches`.
  */
 export async function waitForAdmission(
   requests: readonly AuditedRequest[],

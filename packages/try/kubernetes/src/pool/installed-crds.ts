@@ -1,6 +1,6 @@
-// Finds the CRDs that envtest installed at startup. A pooled server can keep them for its next
-// user, because envtest updates existing CRDs. They are recognized by their request pattern, since
-// nothing else distinguishes them from CRDs that a test creates first.
+// Finds the CRDs that envtest installed at startup. A pooled server can keep these CRDs for the next test run,
+// because envtest updates existing CRDs. They are recognized by the sequence of envtest's requests, since
+// nothing else distinguishes them from CRDs that a test creates as its first step.
 import type { AuditedRequest } from './audit-log.js';
 
 const crdResource = 'customresourcedefinitions';

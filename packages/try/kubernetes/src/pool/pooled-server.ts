@@ -22,7 +22,7 @@ export type ServerSpec = {
   readonly key: string;
   /** The path of kube-apiserver. */
   readonly binary: string;
-  /** If a flag names an input file, `content` holds that file's data. */
+  /** The server's command-line flags. If a flag names an input file, `content` holds that file's data. */
   readonly flags: readonly {
     readonly name: string;
     readonly value: string | undefined;
@@ -71,7 +71,8 @@ export class PooledServer {
     this.prefix = `/kept-${index}/`;
     this.#dir = join(options.folder, `kept-${index}`);
     this.#audit = new AuditLog(this.#dir);
-    // A reset waits for the removal of all CRDs at once, and each wait listens to this signal.
+    // Turn off the warning about too many listeners. A reset waits for the removal of all CRDs at once, and
+    // each wait listens to this signal.
     setMaxListeners(0, this.#stopped.signal);
   }
 
@@ -105,8 +106,8 @@ export class PooledServer {
   }
 
   /**
-   * Resets the server for tests that run in `cwd`. This also undoes any late write by the previous
-   * user that arrived after `cleanUp`.
+   * Resets the server for tests that run in `cwd`. This also undoes any write from the previous tests that
+   * arrived after `cleanUp`.
    */
   async prepareFor(cwd: string): Promise<void> {
     if (cwd !== this.cwd) this.#keptCrds = new Set();

@@ -5,7 +5,7 @@ import type { ChangeLog } from '../changes/change-log.js';
 import { PooledServer } from './pooled-server.js';
 import type { PooledServerOptions, ServerSpec } from './pooled-server.js';
 
-/** Each idle server uses about 300 MB of memory. */
+/** The maximum number of idle servers to keep. Each uses about 300 MB of memory. */
 const idleMax = 2;
 /**
  * How many consecutive boot failures make the pool give up on a spec. A single failure may just

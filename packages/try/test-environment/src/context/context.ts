@@ -1,5 +1,5 @@
-// What the command that uses this package provides: its environment, its output, and the parts that
-// belong to the user interfaces.
+// Defines what this package needs from the CLI command that calls it: the environment, functions for output,
+// and services of the user interfaces.
 import type { Progress, RequestFaultClient, RequestFaultSpec } from '@corral/cluster';
 import type { Environment } from '@corral/cluster/internal';
 import type { ClusterError, Hint } from '@corral/kit';
@@ -12,13 +12,19 @@ export type Context = {
   readonly home: string;
   /** Aborted by the first Ctrl-C. */
   readonly signal: AbortSignal;
-  /** Sets the messages for Ctrl-C: the cleanup that it starts, and what to do if that is cut short. */
+  /**
+   * Sets the messages to print on Ctrl-C. `undoing` describes the cleanup that starts, and `hint` says what to
+   * do if the cleanup is interrupted too.
+   */
   readonly onLeave: (notice: { readonly undoing: string; readonly hint: Hint }) => void;
   readonly printErr: (text: string) => void;
   /** Prints an error that does not end the command. */
   readonly reportError: (error: ClusterError) => void;
   readonly createProgress: (title: string) => { on(event: Progress): void; close(): void };
-  /** Serves the API of the dashboard at `page` on a second port, where `fail-next` controls `requests`. */
+  /**
+   * Serves the dashboard's API on a second port. `page` is the dashboard's URL. On the new port, the
+   * `fail-next` route injects its faults through `requests`.
+   */
   readonly startFailNextServer: (options: {
     readonly page: string;
     readonly requests: Pick<RequestFaultClient, 'fail' | 'look' | 'forget'>;

@@ -1,5 +1,6 @@
-// Logs every connect() call of a command and its descendants with strace. Without privileges, nothing else reveals
-// who opened a connection that lasts a millisecond. A seccomp filter keeps all other system calls at full speed.
+// Uses strace to log every connect() call of a command and its descendants. Without privileges, there is no
+// other way to learn which process opened a connection that lasts only a millisecond. A seccomp filter keeps
+// all other system calls at full speed.
 import { spawnSync } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,11 +34,17 @@ const straceOptions = [
   '-e',
   'signal=none',
 ];
-/** Unlike strace, `nice` also starts a script that lacks a `#!` line. */
+/** strace starts the command through `nice`, because strace itself cannot start a script that lacks a `#!` line. */
 const launcher = ['nice', '-n', '0', '--'];
-/** A snap starts through a setuid program, which fails when it is traced. Test commands often run these tools. */
+/**
+ * Tools that test commands often run. Tracing is turned off if one of them is installed as a snap, because a
+ * snap starts through a setuid program, which fails when it is traced.
+ */
 const commonTools = ['go', 'node', 'kubectl'];
-/** Skips UDP sockets, which resolvers connect to an address only to learn its route. */
+/**
+ * Matches a connect() call in strace's log, and captures the PID, port and host. It skips UDP sockets, because
+ * resolvers connect them to an address only to learn the route.
+ */
 const connectPattern =
   /(\d+) +connect\(\d+(?!\d|<UDP)[^{\n]*\{sa_family=AF_INET6?, sin6?_port=htons\((\d+)\)[^"\n]*"([^"\n]+)"/g;
 
@@ -48,7 +55,7 @@ export class ConnectTracer {
   #offset = 0;
 
   private constructor(strace: string) {
-    // The log has no name, so that nothing is left behind if Corral is killed.
+    // Delete the log file right after opening it, so that nothing is left behind if Corral is killed.
     const dir = makeTempDir();
     this.#fd = openSync(join(dir, 'connections'), 'w+', 0o600);
     rmSync(dir, { recursive: true });
@@ -56,7 +63,7 @@ export class ConnectTracer {
     this.#prefix = [strace, ...straceOptions, '-o', this.#logPath, ...launcher];
   }
 
-  /** Returns the reason instead if the command cannot be traced. */
+  /** Creates a tracer for a command. If the command cannot be traced, returns the reason as a string. */
   static open([program = '']: readonly string[], env: Environment): ConnectTracer | string {
     if (process.platform !== 'linux') return 'only Linux can trace connections';
     if (env['CORRAL_STRACE'] === 'off') return 'CORRAL_STRACE is off';
@@ -76,17 +83,22 @@ export class ConnectTracer {
     return `strace does not work here (${status === null ? 'it did not run' : stderr.trim().split('\n')[0]})`;
   }
 
-  /** A program that cannot start stays unwrapped, so that the caller gets the system's error. */
+  /**
+   * Returns the command line that runs `args` under strace. If the program is not executable, returns `args`
+   * unchanged, so that the caller gets the operating system's error.
+   */
   wrap(args: readonly string[], cwd: string, env: Environment): readonly string[] {
     return isExecutable(args[0] ?? '', cwd, env) ? [...this.#prefix, ...args] : args;
   }
 
-  /** Whether the process is running, and its calls do not reach this tracer's log. */
+  /** Whether the process is running without being traced by this tracer. */
   misses(entry: ProcessIdentity): boolean {
-    // A wrapped command is not traced until strace has started it. Its arguments are empty during an exec.
+    // Ignore a command that is still starting under strace, and so is not traced yet. Its arguments then
+    // contain the log's path, or are empty during an exec.
     const args = readProcessArgs(entry.pid) ?? [];
     if (args.length === 0 || args.includes(this.#logPath)) return false;
-    // A shared daemon may still be traced on behalf of an earlier search.
+    // Check that the process's tracer writes to this log. A shared daemon may still be traced by the strace of
+    // an earlier search.
     const [, tracerPid] =
       /^TracerPid:\s*(\d+)/m.exec(readProcFile(entry.pid, 'status') ?? '') ?? [];
     return readProcessArgs(Number(tracerPid))?.includes(this.#logPath) !== true && isRunning(entry);

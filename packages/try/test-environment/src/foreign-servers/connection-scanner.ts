@@ -1,5 +1,6 @@
-// Finds new connections to foreign servers in the kernel's socket table. An open connection shows who holds it. A
-// closed one stays in the table for a minute without its holder, unless it was reset.
+// Scans the kernel's socket table for new connections to foreign servers, which are the user's own servers. For
+// an open connection, the owning process can be found. A closed connection stays in the table for a minute,
+// unless it was reset, but no longer has an owner.
 import { systemClock } from '@corral/kit';
 import type { SocketAddress, TcpSocket } from '@corral/kit';
 import type { ForeignServer, ForeignServers } from './foreign-servers.js';
@@ -7,7 +8,10 @@ import { formatAddress, isLocal, mapOwnSockets } from './sockets.js';
 
 export type Connection = {
   readonly server: ForeignServer;
-  /** The process of a run that connected. Undefined if the connection was closed before its holder was known. */
+  /**
+   * The PID of the test run's process that connected. Undefined if the connection closed before its owner was
+   * found.
+   */
   readonly pid: number | undefined;
 };
 
@@ -19,7 +23,10 @@ type TableEntry = {
   readonly id: string | undefined;
 };
 
-/** A read of the table can skip an entry while others change, so one absence does not prove that it is gone. */
+/**
+ * How long to remember a connection after it was last in the socket table. A read of the table can skip an
+ * entry while other entries change, so a connection that is absent once may still exist.
+ */
 const retentionMs = 5_000;
 
 export class ConnectionScanner {
@@ -32,8 +39,8 @@ export class ConnectionScanner {
   }
 
   /**
-   * Returns the connections that are new since the last scan, except for those that other programs hold.
-   * `listHelperPids` names the other processes that work for the runs.
+   * Returns the connections that are new since the last scan, except for those of unrelated programs.
+   * `listHelperPids` returns additional processes that count as part of the test runs, such as build daemons.
    */
   scan(listHelperPids: () => readonly number[]): readonly Connection[] {
     if (this.#servers.list().length === 0) return [];
@@ -41,12 +48,14 @@ export class ConnectionScanner {
     const added = this.#selectNew(this.#findConnections(sockets));
     this.#servers.forgetClosed(sockets);
     if (added.length === 0) return [];
-    // A read that overlaps with a connect can show only the server's end, which looks like a closed connection.
+    // If a connection looks closed, read the table again. A read during a connect() can show only the server's
+    // end, which looks the same as a closed connection.
     const reread = added.some(({ id }) => id === undefined)
       ? this.#findConnections(this.#servers.listSockets())
       : undefined;
     const ownSockets = mapOwnSockets(listHelperPids());
-    // A socket belongs to another program only if it was open during the whole lookup.
+    // A socket that is not in `ownSockets` may just have closed during that lookup. Attribute it to another
+    // program only if it is still open now.
     const openIds = new Set(this.#servers.listSockets().flatMap(({ id }) => id ?? []));
     return added.flatMap(({ key, server, id = reread?.get(key)?.id }) => {
       const pid = ownSockets.get(id);

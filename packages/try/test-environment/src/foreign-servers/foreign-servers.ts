@@ -4,19 +4,26 @@ import type { Remedy, SocketAddress, TcpSocket } from '@corral/kit';
 import { formatAddress, isLocal, mapOwnSockets } from './sockets.js';
 
 /**
- * A place where tests may find a server that is not Corral's. A local host stands for every address of this
- * machine, and counts only while another program listens on the port.
+ * An address at which tests may find a server that is not Corral's. If `host` is local, it stands for every
+ * address of this machine, and the server is considered to exist only while another program listens on the
+ * port.
  */
 export type ForeignServer = SocketAddress & {
   /** A noun phrase for messages, such as `your own etcd`. */
   readonly name: string;
   /** How to keep the tests away from the server. */
   readonly remedies: readonly Remedy[];
-  /** Whether a search uses one job by default while the server exists, so that only one run can reach it. */
+  /**
+   * If true, a search defaults to a single job while this server exists, so that at most one run can reach the
+   * server.
+   */
   readonly needsSerialRuns?: boolean;
 };
 
-/** The nodes of Corral's clusters use 127.2.0.0 and above. No test has such an address built in. */
+/**
+ * Matches the loopback addresses of Corral's own nodes, which are 127.2.0.0 and above. No test has such an
+ * address hard-coded.
+ */
 const nodeHostPattern = /^127\.(?![01]\.)/;
 
 export class ForeignServers {
@@ -68,11 +75,12 @@ export class ForeignServers {
     const foreign = added.filter(({ id }) => !ownSockets.has(id));
     if (foreign.length === 0) return;
     this.#listeners = [...this.#listeners, ...foreign];
-    // A test's listener that was closed during the lookup has no holder either.
+    // If a test closed its listener during the lookup of the owners, that listener was just mistaken for a
+    // foreign one. Remove it again.
     this.forgetClosed(this.listSockets());
   }
 
-  /** Lists the sockets that have the port of a possible server at either end. */
+  /** Lists the TCP sockets whose local or remote port is the port of a possible foreign server. */
   listSockets(): readonly TcpSocket[] {
     return [...listTcpSockets({ ports: this.#ports, onIncomplete: this.#onIncomplete })];
   }

@@ -26,9 +26,12 @@ type Run = { readonly testId: string | undefined; readonly controller: AbortCont
 type BlindSpot = { readonly reason: string; readonly remedy: Remedy };
 
 const traceIntervalMs = 20;
-/** A scan takes about 10 ms on Linux. */
+/** How often to scan the socket table. A scan takes about 10 ms on Linux. */
 const scanIntervalMs = 500;
-/** In a blind spot, only the scans can find a short connection. */
+/**
+ * How often to scan the socket table while strace may miss connections (see `BlindSpot`). Only the scans can
+ * then find a short connection.
+ */
 const blindScanIntervalMs = 100;
 
 const untracedTests: BlindSpot = {
@@ -48,9 +51,12 @@ export class ForeignServerGuard {
   readonly #runs = new Set<Run>();
   #tracer: ConnectTracer | undefined;
   #untraced: UntracedProcesses | undefined;
-  /** Set if there is no tracer, although one is needed. */
+  /** Why the tests cannot be traced. It is set only if a tracer was needed and could not be started. */
   #missingTracer: BlindSpot | undefined;
-  /** Whether the last run was a test's, and started while there was no server to watch. */
+  /**
+   * Whether the last run executed a test without being monitored, because no foreign server existed when it
+   * started.
+   */
   #wasTestUnwatched = false;
   #scannedAt = 0;
   #hasWarnedOfTable = false;
@@ -63,7 +69,10 @@ export class ForeignServerGuard {
     this.#stopOnFailure(() => this.#servers.refresh());
   }
 
-  /** Set once a run has connected to a foreign server, or may have. */
+  /**
+   * The error that prevents further runs. It is set once a run has connected to a foreign server, or may have
+   * done so.
+   */
   get error(): ClusterError | undefined {
     return this.#error;
   }
@@ -73,8 +82,9 @@ export class ForeignServerGuard {
   }
 
   /**
-   * Watches one run, whose command must come from `wrap`. The signal is aborted if any run connects to a foreign
-   * server. Throws ClusterError E_FAILED instead of starting the run if that has already happened.
+   * Calls `start` to perform one run, and monitors the run's connections. `start` must build its command line
+   * with `wrap`. The signal that it gets is aborted if any run connects to a foreign server. If that has
+   * already happened, this method throws ClusterError E_FAILED instead of starting the run.
    */
   async watch<T>(
     testId: string | undefined,
@@ -84,7 +94,8 @@ export class ForeignServerGuard {
     if (this.#error !== undefined) throw this.#error;
     const run = { testId, controller: new AbortController() };
     const hasServers = this.#servers.list().length > 0;
-    // Other runs do not count, because a setup step may start a container on the port, and check that it is ready.
+    // Only the run of a test counts here. A setup step may legitimately start a container on the server's port,
+    // and connect to it to check that it is ready.
     this.#wasTestUnwatched = !hasServers && testId !== undefined;
     if (!hasServers) return start(run.controller.signal);
     this.#openTracer();
@@ -101,12 +112,15 @@ export class ForeignServerGuard {
     }
   }
 
-  /** Returns the arguments with which to start a command. */
+  /** Returns the command line that runs `args` under strace, or `args` unchanged if there is no tracer. */
   wrap(args: readonly string[], cwd: string, env: Environment): readonly string[] {
     return this.#tracer?.wrap(args, cwd, env) ?? args;
   }
 
-  /** Call this after the last run. It also finds the connections of a wrapper's last steps. */
+  /**
+   * Checks for connections once more, and closes the tracer. Call this after the last run. The check also finds
+   * connections from the last steps of a wrapper, such as a Makefile.
+   */
   close(): void {
     this.#checkBetweenRuns();
     this.#tracer?.close();
@@ -136,7 +150,10 @@ export class ForeignServerGuard {
     context.printErr(`corral: will stop if the tests connect to ${names}. ${method}\n`);
   }
 
-  /** A connection that was closed while no run was in progress is not a test's, unless the last test was not watched. */
+  /**
+   * Looks for new servers and connections. While no run is in progress, a closed connection is not attributed
+   * to a test, unless the last test ran without being monitored.
+   */
   #checkBetweenRuns(): void {
     this.#stopOnFailure(() => this.#servers.refresh());
     this.#scan(this.#wasTestUnwatched ? lateServer : undefined);
@@ -165,7 +182,10 @@ export class ForeignServerGuard {
     );
   }
 
-  /** Without the socket and process tables, a connection to a foreign server would go unnoticed. */
+  /**
+   * Calls `check`, and stops all runs if it throws. If the socket and process tables cannot be read, a
+   * connection to a foreign server would go unnoticed.
+   */
   #stopOnFailure(check: () => void): void {
     try {
       check();
@@ -187,14 +207,16 @@ export class ForeignServerGuard {
     this.#readTrace();
     if (this.#error !== undefined) return;
     const connections = this.#scanner.scan(() => {
-      // A run may have handed its tests to a daemon while the table was being read.
+      // Read the trace again, because a run may have handed its tests to a build daemon while the socket table
+      // was being read.
       this.#readTrace();
       return this.#untraced?.listDaemonPids() ?? [];
     });
     if (this.#runs.size > 0) this.#untraced?.inspectRuns();
     this.#scannedAt = systemClock.now();
     const attributed = connections.find(({ pid }) => pid !== undefined);
-    // In a blind spot, a connection of unknown origin may be a test's, and repeating that test could destroy data.
+    // If strace may have missed connections, a connection of unknown origin may come from a test. Stop in that
+    // case too, because repeating the test could destroy data.
     const blindSpot = knownBlindSpot ?? this.#findBlindSpot();
     if (attributed !== undefined) this.#stop(attributed.server);
     else if (blindSpot !== undefined && connections[0] !== undefined)
@@ -206,7 +228,10 @@ export class ForeignServerGuard {
     return this.#untraced?.wasSeen === true ? untracedTests : this.#missingTracer;
   }
 
-  /** `blindSpot` is set if it is not certain that a test has connected. */
+  /**
+   * Aborts all runs and prevents new ones, because of a connection to `server`. `blindSpot` is set if it is not
+   * certain that the connection came from a test.
+   */
   #stop(server: ForeignServer, blindSpot?: BlindSpot): void {
     if (this.#error !== undefined) return;
     const testIds = [...new Set([...this.#runs].flatMap(({ testId }) => testId ?? []))];
@@ -231,7 +256,7 @@ export class ForeignServerGuard {
         remedies: [...(blindSpot === undefined ? [] : [blindSpot.remedy]), ...server.remedies],
       },
     );
-    // Print this at once, because no later run may follow to throw the error.
+    // Print a warning now, because there may be no later run that would throw the error.
     this.#options.context.printErr(`corral: warning: ${event}. Check the data on that server\n`);
     for (const { controller } of this.#runs) controller.abort();
   }

@@ -1,4 +1,4 @@
-// Tells which sockets and addresses belong to this machine, and which to Corral and its runs.
+// Determines which addresses belong to this machine, and which sockets belong to Corral and its test runs.
 import { networkInterfaces } from 'node:os';
 import {
   RunProcesses,
@@ -15,7 +15,10 @@ export function listRunProcesses(): readonly ProcessIdentity[] {
   return RunProcesses.ownedBy(identifyProcess(process.pid)).listOrThrow();
 }
 
-/** Maps the ID of each socket that this process, one of its runs or one of `extraPids` holds to the holder's PID. */
+/**
+ * Returns a map from socket ID to owner PID. It covers the sockets of this process, of its runs and of
+ * `extraPids`.
+ */
 export function mapOwnSockets(
   extraPids: readonly number[] = [],
 ): ReadonlyMap<string | undefined, number> {

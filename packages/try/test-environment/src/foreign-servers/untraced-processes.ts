@@ -1,5 +1,6 @@
-// Finds the processes that run tests outside strace, which follows only a command's descendants. Such are the workers
-// of a build daemon that was already running, and any other process that has inherited a run's variables.
+// Finds the processes that run tests outside strace, which follows only a command's descendants. These
+// processes are the workers of a build daemon that was already running, and any other untraced process that has
+// inherited a run's environment variables.
 import {
   identifyProcess,
   isBuildDaemon,
@@ -30,13 +31,13 @@ export class UntracedProcesses {
     return this.#wasSeen;
   }
 
-  /** Call this while no run is in progress. */
+  /** Forgets the untraced processes that earlier runs have used. Call this while no run is in progress. */
   reset(): void {
     this.#usedDaemons.clear();
     this.#wasSeen = false;
   }
 
-  /** Call this before a run. */
+  /** Finds the untraced build daemons, and the ports on which they listen. Call this before a run. */
   findDaemons(): void {
     const daemons = listPids()
       .filter((pid) => isBuildDaemon({ args: readProcessArgs(pid) ?? [] }))
@@ -51,7 +52,10 @@ export class UntracedProcesses {
     );
   }
 
-  /** Records that a traced process has connected to this address. An idle daemon has nothing to do with the tests. */
+  /**
+   * Records that a traced process has connected to this address. If an untraced build daemon listens there, the
+   * daemon counts as running tests from now on. Daemons that no run connects to are ignored.
+   */
   recordConnection({ host, port }: SocketAddress): void {
     const daemon = this.#daemonsByPort.get(port);
     if (daemon === undefined || !isLocal(host)) return;
@@ -59,12 +63,18 @@ export class UntracedProcesses {
     this.#wasSeen = true;
   }
 
-  /** Looks for processes of a run that an unknown daemon has started, or that are older than the tracer. */
+  /**
+   * Sets `wasSeen` if any process of a run is untraced. That happens if an unrecognized daemon has started the
+   * process, or if the process is older than the tracer.
+   */
   inspectRuns(): void {
     this.#wasSeen ||= listRunProcesses().some((entry) => this.#tracer.misses(entry));
   }
 
-  /** Lists the daemons that the runs use, and their descendants, which may lack the variables of a run. */
+  /**
+   * Lists the build daemons that the runs use, and their descendants. These processes may lack the environment
+   * variables that mark a run's processes.
+   */
   listDaemonPids(): readonly number[] {
     return [...this.#usedDaemons.values()].flatMap(({ pid, startTime }) => {
       const entries = listProcessesSince(startTime);

@@ -11,7 +11,7 @@ type Placeholder = (typeof placeholders)[number];
 /** Matches `{name}`. Other braces, such as those in JSON, are literal text. */
 const placeholderPattern = /\{([A-Za-z_][\w-]*)\}/g;
 
-/** Throws UsageError for an invalid name or an unknown placeholder. */
+/** Parses the values of `--env`. Throws UsageError for an invalid name or an unknown placeholder. */
 export function readEnvTemplates(list: readonly string[] = []): readonly EnvTemplate[] {
   return list.map((text) => {
     const usageError = (reason: string): Error =>
@@ -38,8 +38,8 @@ export function hasAddress({ template }: EnvTemplate): boolean {
 }
 
 /**
- * `{url}`, `{host}` and `{port}` describe one address, so they need a local port that forwards to a
- * live member.
+ * Whether a template uses `{url}`, `{host}` or `{port}`. These placeholders describe a single address, so they
+ * need a local port that forwards to a live member.
  */
 export function needsSingleAddress(templates: readonly EnvTemplate[]): boolean {
   return templates.some(({ template }) =>
@@ -48,21 +48,24 @@ export function needsSingleAddress(templates: readonly EnvTemplate[]): boolean {
 }
 
 /**
- * With `{host}` but no `{port}`, the tests would connect to their own default port, where another
- * program may be listening.
+ * Whether the templates use `{host}` but not `{port}`. The tests would then connect to their own default port,
+ * where another program may be listening.
  */
 export function lacksPort(templates: readonly EnvTemplate[]): boolean {
   const used = templates.flatMap(({ template }) => findPlaceholders(template));
   return used.includes('host') && !used.includes('port');
 }
 
-/** `urls` is the comma-separated list of member URLs. `port` is the localhost port for `{url}` and `{port}`. */
+/**
+ * Returns the variables with their placeholders filled in. `urls` is the comma-separated list of member URLs.
+ * `port` is the localhost port for `{url}` and `{port}`.
+ */
 export function fillTemplates(
   templates: readonly EnvTemplate[],
   urls: string,
   port: number | undefined,
 ): Readonly<Record<string, string>> {
-  // The endpoints use a host name if the TLS certificate is not valid for the address.
+  // The member URLs use `localhost` if the TLS certificate is not valid for 127.0.0.1. Use the same host here.
   const host = urls.startsWith('https://localhost:') ? 'localhost' : '127.0.0.1';
   const url = `${urls.startsWith('https:') ? 'https' : 'http'}://${host}:${port}`;
   const values = { urls, url, host, port: String(port) };

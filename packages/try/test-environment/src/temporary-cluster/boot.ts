@@ -10,10 +10,13 @@ import { parseOptions, pickOptions, toArguments } from '@corral/cluster/internal
 import type { Context } from '../context/context.js';
 import { readEnvTemplates } from '../options/env-templates.js';
 
-/** Also holds the command's other cluster options, which only `pickOptions` reads. */
+/**
+ * The command-line flags that configure the temporary cluster. At run time, the object also holds the command's
+ * other cluster options, which only `pickOptions` reads.
+ */
 export type BootFlags = {
   readonly quiet?: boolean;
-  /** The path of a cluster file, and its contents. */
+  /** `config` is the path of a cluster file, and `file` holds its contents. */
   readonly config?: string;
   readonly file?: ClusterFile;
   readonly central?: string;
@@ -30,14 +33,17 @@ export type BootFlags = {
 };
 
 export const etcdClientPort = 2379;
-/** The members' ports if they leave etcd's default ports free, so that a test can listen on 0.0.0.0:2379. */
+/**
+ * Alternative ports for the members. They leave etcd's default ports free, so that a test can listen on
+ * 0.0.0.0:2379.
+ */
 const sparePorts = { client: 6479, peer: 6480 };
 
-/** `options` replaces the cluster options in `flags`. */
+/** Formats the flags as command-line arguments. If given, `options` replaces the cluster options in `flags`. */
 export function formatBootFlags(flags: BootFlags, options = pickOptions(flags)): readonly string[] {
   return [
     ...(flags.config === undefined ? [] : [`--config ${shellQuote(flags.config)}`]),
-    // The cluster's own ports may differ from those that the user passed.
+    // Take `--port` from `flags`, because the cluster's own ports may differ from those that the user passed.
     ...toArguments({ ...options, port: undefined }),
     ...toArguments({ port: flags.port }),
     ...(flags.env ?? []).map((value) => `--env ${shellQuote(value)}`),
@@ -74,7 +80,10 @@ export function checkBootFlags(flags: BootFlags): void {
   }
 }
 
-/** These URLs bypass the client proxy, so faults on the `client` link do not affect them. */
+/**
+ * Returns each member's own client URL. These URLs bypass the client proxy, so faults on the `client` link do
+ * not affect them.
+ */
 export async function directMemberUrls(cluster: Cluster): Promise<readonly string[]> {
   const { nodes } = await cluster.status({ units: false });
   return nodes.filter(isCentral).flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
@@ -92,7 +101,10 @@ export function requireProgram(
   throw new ClusterError('E_PROGRAM_MISSING', `command not found: ${file}`);
 }
 
-/** The cluster daemon listens on `ports`. */
+/**
+ * Boots a temporary cluster with a random name. `ports` are the localhost ports for the cluster daemon to
+ * listen on.
+ */
 export async function bootTemporaryCluster(
   commandName: 'run' | 'try',
   flags: BootFlags,
@@ -111,7 +123,7 @@ export async function bootTemporaryCluster(
     isBare: isPlainProcess && process.platform !== 'linux',
     memberPorts: isPlainProcess && canMoveMembers(commandName, flags) ? sparePorts : undefined,
   };
-  // The cluster's directory holds entries of PATH and KUBECONFIG.
+  // Paths under `home` are added to PATH and KUBECONFIG, so `home` must be valid in such a list.
   checkSearchPathEntry(home);
   if (!homeAllowsPrograms(home)) {
     context.printErr(
@@ -145,14 +157,15 @@ export async function bootTemporaryCluster(
   return cluster;
 }
 
-/** A temporary cluster has no cloud-config. */
+/** Removes the advice to change the cloud-config from a warning, because a temporary cluster usually has none. */
 function withoutCloudConfigAdvice(warning: string): string {
   return warning.replace(/\. Set [^.]* cloud-config$/, '');
 }
 
 /**
- * The tests of a search never get the members' addresses. Under `corral run` they do, and may combine such a host
- * with port 2379, unless `--port` says that they use another port.
+ * Whether the members may listen on `sparePorts` instead of etcd's default ports. Under `corral try` they may,
+ * because the tests never get the members' addresses. Under `corral run`, the tests do get them, and may
+ * combine a member's host with port 2379, unless `--port` says that they use another port.
  */
 function canMoveMembers(commandName: 'run' | 'try', { port }: BootFlags): boolean {
   return commandName === 'try' || readPorts(port)?.includes(etcdClientPort) === false;

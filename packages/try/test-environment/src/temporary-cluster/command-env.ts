@@ -7,14 +7,14 @@ import { withMarkerVariables } from '@corral/kit';
 import { installEtcdctlWrapper } from './etcdctl-wrapper.js';
 import { uncachedGoFlags } from './go-flags.js';
 
-/** A protocol's changes to the standard environment. */
+/** The changes that a protocol (etcd or Kubernetes) makes to the test command's standard environment variables. */
 export type EnvironmentOverrides = {
   /** URLs to use instead of the members' endpoints. */
   readonly urls?: readonly string[];
-  /** Passing the cluster's endpoints saves a status query. */
+  /** The cluster's endpoints, if the caller already knows them. Passing them saves a status query. */
   readonly endpoints?: readonly string[];
   readonly variables: Environment;
-  /** Applied last, for values that depend on other variables. */
+  /** Transforms the environment as the last step. Use it for values that depend on other variables. */
   readonly finalize?: (environment: Environment) => Environment;
 };
 
@@ -36,7 +36,7 @@ export async function buildCommandEnv(
     ETCDCTL_API: '3',
     CORRAL_URL: clientUrls[0],
     CORRAL_NAME: cluster.name,
-    // An inherited marker would attribute the name to `corral env`.
+    // Unset this variable, because an inherited value could make it seem that `corral env` has set CORRAL_NAME.
     CORRAL_ENV_NAME: undefined,
     GOFLAGS: uncachedGoFlags(base),
     ...(dashboardUrl === undefined ? {} : { CORRAL_API_URL: `${dashboardUrl}api/v1` }),

@@ -7,8 +7,8 @@ import { readLimitedSync } from '@corral/kit';
 const fileBytesMax = 1024 * 1024;
 
 /**
- * Keeps an existing `-count` flag. Includes the flags stored by `go env -w`, which setting GOFLAGS
- * would otherwise hide.
+ * Returns GOFLAGS with `-count=1` added, unless it already has a `-count` flag. The result includes the flags
+ * stored by `go env -w`, which setting GOFLAGS would otherwise hide.
  */
 export function uncachedGoFlags(environment: Environment): string {
   const flags = environment['GOFLAGS'] || readStoredFlags(environment);

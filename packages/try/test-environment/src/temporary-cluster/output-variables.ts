@@ -1,5 +1,6 @@
-// Neutralizes the variables through which tests write coverage data and snapshots into the user's project. The runs
-// of a search have faults, or execute only one test, so their output must not replace the user's.
+// Overrides the environment variables that make tests write coverage data and snapshots into the user's
+// project. The runs of a fault search have faults or execute only one test, so their output must not replace
+// the user's files.
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Environment } from '@corral/cluster/internal';
@@ -7,13 +8,13 @@ import type { Environment } from '@corral/cluster/internal';
 const coverageDirVariables = ['GOCOVERDIR', 'NODE_V8_COVERAGE'];
 const snapshotVariables = ['UPDATE_SNAPSHOT', 'UPDATE_SNAPSHOTS', 'UPDATE_SNAPS', 'UPDATE_EXPECT'];
 
-/** Discards what earlier runs have written to `dir`, which is usually nothing. Creates it if it is missing. */
+/** Empties `dir`, or creates it if it is missing. Usually, earlier runs have written nothing to it. */
 export function emptyDirectory(dir: string): void {
   if (!existsSync(dir)) mkdirSync(dir, { recursive: true });
   for (const name of readdirSync(dir)) rmSync(join(dir, name), { recursive: true, force: true });
 }
 
-/** Redirects coverage data to `dir`. */
+/** Returns an environment that redirects coverage data to `dir`, and turns off snapshot updates. */
 export function withoutOutputs(environment: Environment, dir: string): Environment {
   const activeDirVariables = coverageDirVariables.filter((name) => environment[name]);
   return {

@@ -22,13 +22,16 @@ export type RunSetup = {
 
 export type SearchSetup = {
   readonly protocol: Protocol;
-  /** Each call boots a new cluster. */
+  /** Opens a test environment. Each call boots a new cluster. */
   readonly openTestEnvironment: () => Promise<TestEnvironment>;
   /** The maximum number of parallel test environments that the flags allow. */
   readonly jobsMax?: number;
 };
 
-/** The methods run before any cluster boots, and throw UsageError or ClusterError if the flags cannot work. */
+/**
+ * Prepares `corral run` and `corral try` for one protocol. The methods run before any cluster boots, and throw
+ * UsageError or ClusterError if the flags cannot work.
+ */
 export interface CommandProtocol {
   /** Lists where the tests may find one of the user's own servers instead of Corral's. */
   listForeignServers(flags: BootFlags, context: Context): Promise<readonly ForeignServer[]>;

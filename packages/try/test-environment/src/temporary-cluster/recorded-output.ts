@@ -7,14 +7,14 @@ import { systemClock } from '@corral/kit';
 import { OutputTail, keptOutputLines } from '@corral/fault-search/internal';
 import type { OutputLine } from '@corral/fault-search';
 
-/** Lines are truncated, so that output without newlines cannot exhaust memory. */
+/** The length at which recorded lines are truncated, so that output without newlines cannot exhaust memory. */
 const lineLengthMax = 2_000;
 
 type LineFilter = (line: string) => boolean;
 
 const keepAll: LineFilter = () => true;
 
-/** Creates the recorder for a command under test, whose output the rules of a fault search read. */
+/** Creates the recorder for a test command's output. A fault search applies its rules to the recorded lines. */
 export function recordTestOutput(stdoutFilter?: LineFilter): RecordedOutput {
   return new RecordedOutput(undefined, keptOutputLines, stdoutFilter, { keepsPanics: true });
 }
@@ -24,8 +24,9 @@ export class RecordedOutput {
   readonly #tail: OutputTail;
 
   /**
-   * Passes the output through to `stdio`, if given. `stdoutFilter` sees each line of stdout as it
-   * arrives, and decides whether to record it. `keepsPanics` also keeps the logged panics from before the last lines.
+   * Passes the output through to `stdio`, if given. `stdoutFilter` sees each line of stdout as it arrives, and
+   * decides whether to record it. With `keepsPanics`, logged panics are kept even if they precede the last
+   * `linesMax` lines.
    */
   constructor(stdio?: Stdio, linesMax = 40, stdoutFilter = keepAll, { keepsPanics = false } = {}) {
     this.#tail = new OutputTail(linesMax, { keepsPanics });

@@ -22,7 +22,10 @@ type CommandOptions = {
   /** If set, stdout goes to this file instead of `output`. */
   readonly stdoutFile?: string | undefined;
   readonly inspector?: Inspector | undefined;
-  /** If set, processes that have detached from the command stay alive, and the callback must end them later. */
+  /**
+   * If set, processes that have detached from the command survive its exit. The callback receives the run's
+   * processes, and is responsible for killing them later.
+   */
   readonly keepDetached?: ((processes: RunProcesses) => void) | undefined;
   /** Receives the output, so that the caller can read it while the command runs. */
   readonly output?: RecordedOutput | undefined;
@@ -101,7 +104,8 @@ export async function runCommandUnderTest(
     child.once('error', (error) =>
       reject(toSpawnError(file, 'on this machine', error, { cwd, env })),
     );
-    // A process that stays alive may keep the output pipes open.
+    // Clean up on 'exit' and not on 'close', because a process that outlives the command may keep the output
+    // pipes open.
     child.once('exit', () => {
       inspector?.detach();
       killing = keepDetached === undefined ? processes.kill() : processes.killSession();

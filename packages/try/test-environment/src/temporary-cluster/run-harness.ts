@@ -7,7 +7,10 @@ import type { EnvironmentOverrides } from './command-env.js';
 export type ClusterUsage = 'reached' | 'unreached' | 'own-etcd';
 
 export interface RunHarness extends EnvironmentOverrides {
-  /** Undefined if the command does not connect to etcd itself. */
+  /**
+   * Checks whether the test command has used the cluster. Undefined if the command does not connect to etcd
+   * itself.
+   */
   readonly checkUsage?: () => Promise<ClusterUsage>;
   /**
    * Returns an error if the command has sent no request. This replaces `checkUsage` for protocols

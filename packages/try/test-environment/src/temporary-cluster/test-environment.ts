@@ -21,7 +21,10 @@ import { buildCommandEnv } from './command-env.js';
 import type { EnvironmentOverrides } from './command-env.js';
 
 const defaultTimeoutMs = 600_000;
-/** Corral's values of these variables are only defaults, which a wrapper may change. */
+/**
+ * The variables whose values Corral sets only as defaults. A wrapper around the tests, such as a Makefile, may
+ * override them.
+ */
 const defaultVariables = new Set(['ETCDCTL_API', 'PYTHONUNBUFFERED']);
 
 export type TestEnvironmentOptions = {
@@ -31,7 +34,10 @@ export type TestEnvironmentOptions = {
   readonly command: readonly string[];
   readonly context: Context;
   readonly guard: ForeignServerGuard;
-  /** Receives the processes of each setup step, which may serve the tests until the search ends. */
+  /**
+   * Receives the processes of each command that prepares the tests. Such a command may start daemons that the
+   * tests use until the search ends.
+   */
   readonly onSetupStep?: (processes: RunProcesses) => void;
 };
 
@@ -71,7 +77,8 @@ export async function runUnderTest(
     CORRAL_TRY: '1',
   };
   const overrides = Object.entries(userVariables).filter(([name]) => defaultVariables.has(name));
-  // `setup.finalize` applies `--env` last, so that it wins over the wrapper.
+  // `setup.finalize` applies `--env` after these variables, so `--env` overrides the values from a wrapper such
+  // as a Makefile.
   const variables = { ...setup.variables, ...Object.fromEntries(overrides) };
   const standardEnv = await buildCommandEnv(setup.cluster, base, { ...setup, variables });
   const result = await guard.watch(testId, async (guardSignal) => {
@@ -89,12 +96,14 @@ export async function runUnderTest(
         signal: AbortSignal.any([signal, guardSignal]),
       });
     };
-    // Rounded up, so that a request never seems to precede the failure or cleanup that caused it.
+    // Round the proxy's start time up, so that a request never seems to precede the failure or cleanup that
+    // caused it.
     const proxyStartedAt = systemClock.wallTime() + 1;
     await setup.onStart();
     const exit = await (intercept?.({ invocation, env: standardEnv, start }) ?? start(invocation));
-    // With a much later origin than the proxy's, a change could seem to precede the request that caused it.
-    // A wrapper that continues from an earlier run keeps its origin.
+    // Move the run's start time (`from`) back to the proxy's start time. If it were much later, a change could
+    // seem to precede the request that caused it. A wrapper command that continues from an earlier run keeps
+    // its earlier start time.
     const delayMs = Math.max(0, exit.from - proxyStartedAt);
     return { ...exit, from: exit.from - delayMs, lengthMs: exit.lengthMs + delayMs };
   });

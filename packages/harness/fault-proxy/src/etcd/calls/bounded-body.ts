@@ -1,7 +1,10 @@
 // Buffers messages for inspection, up to a size limit. Larger messages are forwarded uninspected,
 // since the server enforces its own limits.
 
-/** etcd accepts requests of 1.5 MiB by default, and recommends at most 10 MiB. */
+/**
+ * The size of the largest message that the proxy inspects. For comparison, etcd accepts requests of 1.5 MiB by
+ * default, and recommends at most 10 MiB.
+ */
 export const inspectedBytesMax = 64 * 1024 * 1024;
 
 export class BoundedBody {
@@ -14,7 +17,10 @@ export class BoundedBody {
     else this.#chunks = [];
   }
 
-  /** Returns undefined if the message exceeded the limit. The next chunk starts a new message. */
+  /**
+   * Returns the buffered message and empties the buffer, so that the next chunk starts a new message. Returns
+   * undefined if the message exceeded the size limit.
+   */
   take(): string | undefined {
     const text =
       this.#byteCount > inspectedBytesMax ? undefined : Buffer.concat(this.#chunks).toString();

@@ -20,7 +20,7 @@ import { WatchObserver } from './watch-observer.js';
 export interface CallObserver {
   onRequest(message: object): FaultAction | undefined;
   onResponse(message: object): FaultAction | undefined;
-  /** `code` is the gRPC status code, or undefined if there was no response. */
+  /** Called when the call ends. `code` is the gRPC status code, or undefined if there was no response. */
   onEnd(code: number | undefined, message: string): void;
   /** Called when a fault or the member cuts the call short. If `onEnd` is called too, it comes later. */
   onInterrupt?(): void;

@@ -10,7 +10,10 @@ import { BoundedBody } from './bounded-body.js';
  */
 export interface Exchange {
   onRequest(body: Buffer, isLast: boolean): FaultAction | undefined;
-  /** `headers` is set only for the first chunk, and is keyed by lowercase name. */
+  /**
+   * Observes one chunk of the response body. `headers` is set only for the first chunk, and is keyed by
+   * lowercase name.
+   */
   onResponse(
     status: number,
     body: Buffer,
@@ -19,11 +22,11 @@ export interface Exchange {
   ): FaultAction | undefined;
   /** Transforms the response body. If set, the response is buffered until it is complete. */
   readonly rewrite: ((body: string) => string) | undefined;
-  /** Only APIs that use gRPC errors implement this. */
+  /** Formats a gRPC error as a response body. Only exchanges whose API uses gRPC errors have this method. */
   formatError?(error: Failure): string;
 }
 
-/** `token` is the value of the Authorization header. */
+/** The method, URL and sender of an HTTP request. Its `token` field holds the Authorization header. */
 export type RequestHead = EtcdRequestSource & { readonly method: string; readonly url: URL };
 
 /** Splits a stream of chunks into complete, non-empty lines. */

@@ -88,7 +88,7 @@ export class GatewayExchange implements Exchange {
     return this.#isStream ? writeJsonStreamFailure(error) : writeJsonFailure(error);
   }
 
-  /** A streaming response has one result or error per line. */
+  /** Passes the messages of a streaming response to the call's observer. Each line holds one result or error. */
   #readStreamResults(body: Buffer, isLast: boolean): FaultAction | undefined {
     let action: FaultAction | undefined;
     for (const line of this.#lines.read(body, isLast)) {

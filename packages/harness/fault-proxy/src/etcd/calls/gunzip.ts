@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { tryOrUndefined } from '@corral/kit';
 import { inspectedBytesMax } from './bounded-body.js';
 
-/** Returns undefined if the message is not valid gzip, or expands beyond the size limit. */
+/** Decompresses a message. Returns undefined if the message is not valid gzip, or expands beyond the size limit. */
 export function tryGunzip(message: Buffer): Buffer | undefined {
   return tryOrUndefined(() => gunzipSync(message, { maxOutputLength: inspectedBytesMax }));
 }

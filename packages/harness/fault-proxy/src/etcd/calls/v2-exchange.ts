@@ -19,7 +19,7 @@ type V2Node = {
   readonly key?: string;
   readonly value?: string;
   readonly dir?: boolean;
-  /** In seconds. */
+  /** The node's time to live, in seconds. */
   readonly ttl?: number;
   readonly modifiedIndex?: number;
 };
@@ -142,7 +142,10 @@ export class V2Exchange implements Exchange {
     return undefined;
   }
 
-  /** The `/v2/keys` prefix keeps the range from matching a v3 key, since the two APIs have separate keyspaces. */
+  /**
+   * The request's key as a range. The `/v2/keys` prefix keeps the range from matching a v3 key, since the two
+   * APIs have separate keyspaces.
+   */
   get #keyRange(): KeyRange {
     return singleKeyRange(`${keysPath}/${this.#key}`);
   }
@@ -152,7 +155,10 @@ export class V2Exchange implements Exchange {
   }
 }
 
-/** Deleting a directory also deletes the keys below it, which form a second range. */
+/**
+ * Lists the changes that a successful v2 write made. Deleting a directory also deletes the keys below it, so
+ * those keys are listed as a second change.
+ */
 function describeWrites(method: string, node: V2Node): readonly KeyWrite[] {
   const key = getNodeKey(node);
   const write = {

@@ -68,7 +68,8 @@ export class WatchObserver {
     }
     const watch = this.#watches.get(watchId);
     if (canceled && watch !== undefined) {
-      // If neither case applies, the application canceled the watch itself, which is not an error.
+      // A cancellation with neither a compacted revision nor a reason was requested by the application, and is
+      // not an error.
       if (compactRevision > 0) watch.entry.answer = 'refused: its first revision is compacted';
       else if (cancelReason !== '') watch.entry.answer = summarizeError(cancelReason);
       details?.endWatch(watch.entry, compactRevision > 0 || cancelReason !== '');
@@ -91,7 +92,7 @@ export class WatchObserver {
       } else action ??= eventAction;
       return entry;
     });
-    // A fault in one event drops the whole response.
+    // A fault in any one event drops the whole response, so the events are delivered only if none had a fault.
     if (action === undefined) for (const entry of entries) entry.answer = 'delivered';
     return action;
   }

@@ -3,7 +3,7 @@ import { WitnessError } from '../../injection/witness-error.js';
 
 export type Address = { readonly url: string; readonly host: string; readonly port: number };
 
-/** Throws `WitnessError` if `member` is not an http URL. */
+/** Parses a member's client URL. Throws `WitnessError` if `member` is not an http URL. */
 export function parseMemberAddress(member: string): Address {
   const url = URL.canParse(member) ? new URL(member) : undefined;
   if (url?.protocol === 'http:') {

@@ -35,7 +35,10 @@ export class HeaderBlocks {
   readonly #decoder = new HpackDecoder({ tableBytesMax, listBytesMax });
   #partial: PartialBlock | undefined;
   #mustReencode = false;
-  /** If true, the next block must announce the new HPACK table size, or the receiver closes the connection. */
+  /**
+   * Whether the receiver has asked for a smaller HPACK table. If so, the next header block must announce the
+   * new table size, or the receiver closes the connection.
+   */
   isTableSizeReduced = false;
 
   /** Takes a HEADERS or CONTINUATION frame. Returns the header block once it is complete. */
@@ -59,8 +62,8 @@ export class HeaderBlocks {
   }
 
   /**
-   * Takes `block` out of the normal order. Returns re-encoded frames that the caller can safely
-   * send later, or drop.
+   * Call this instead of `forward` for a block that is not sent right away. Returns re-encoded frames that the
+   * caller can safely send later, or drop.
    */
   withhold(block: HeaderBlock): readonly Buffer[] {
     this.#mustReencode = true;

@@ -35,7 +35,7 @@ export class Http1Reader {
   readonly #hasBody: (head: MessageHead) => boolean;
   readonly #defaultBodyLength: number;
 
-  /** `defaultBodyLength` applies if the head specifies no length. */
+  /** `defaultBodyLength` is the length to assume for a body that has no Content-Length and is not chunked. */
   constructor(hasBody: (head: MessageHead) => boolean, defaultBodyLength: number) {
     this.#hasBody = hasBody;
     this.#defaultBodyLength = defaultBodyLength;
@@ -105,7 +105,7 @@ class ChunkedBodyReader {
   #remainingBytes = 0;
   #line = '';
 
-  /** `end` is the offset at which reading stopped. */
+  /** Decodes the body bytes from offset `start` on. In the result, `end` is the offset at which reading stopped. */
   read(bytes: Buffer, start: number): { body: Buffer; end: number; isLast: boolean } {
     const parts: Buffer[] = [];
     let offset = start;
@@ -132,7 +132,7 @@ class ChunkedBodyReader {
     return { body: parts.length > 1 ? Buffer.concat(parts) : first, end: offset, isLast };
   }
 
-  /** Returns true if this framing line ends the body. */
+  /** Handles a line of the chunked encoding, such as a chunk size or a trailer. Returns true if it ends the body. */
   #handleLine(line: string): boolean {
     if (this.#expecting === 'trailer') return line === '';
     if (this.#expecting === 'end') {

@@ -15,7 +15,7 @@ import type { ProxiedConnection } from './proxied-connection.js';
 /** A request whose response is not complete yet. */
 type PendingRequest = {
   readonly method: string;
-  /** Undefined if the request is forwarded without inspection. */
+  /** The observer of the request and its response. Undefined if the request is forwarded without inspection. */
   readonly exchange: Exchange | undefined;
   /** Whether any part of the request has been forwarded to the member. */
   isSent: boolean;
@@ -29,7 +29,7 @@ export class Http1Relay {
   readonly #connection: ProxiedConnection;
   readonly #run: EtcdRun;
   readonly #urlRewriter: MemberUrlRewriter;
-  /** In arrival order, which is also the order of the responses. */
+  /** The requests that await their response, in arrival order. The responses come in the same order. */
   readonly #pending: PendingRequest[] = [];
   /** Client data that is queued behind a request that a fault is delaying. Undefined if no request is delayed. */
   #queuedParts: MessagePart[] | undefined;

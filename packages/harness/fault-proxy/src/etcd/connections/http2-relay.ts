@@ -34,7 +34,10 @@ const rpcsByPath: ReadonlyMap<string, RpcName> = new Map(
   (Object.keys(rpcs) as RpcName[]).map((name) => [rpcs[name].path, name]),
 );
 
-/** These bounds on forwarded SETTINGS keep frames and HPACK tables within the sizes that the proxy can decode. */
+/**
+ * The maximum values in the SETTINGS frames that the proxy forwards. They keep frames and HPACK tables within
+ * the sizes that the proxy can decode.
+ */
 const settingLimits: ReadonlyMap<number, number> = new Map([
   [settingId.headerTableSize, tableBytesMax],
   [settingId.maxFrameSize, 16_384],
@@ -48,7 +51,7 @@ const serverStopped: Failure = failures.serverStopped;
 
 const protocolErrorNames: ReadonlySet<string> = new Set(['ConnectionError', 'HpackError']);
 
-/** The payload is the range of `bytes` from `start` to `end`. */
+/** An HTTP/2 frame. `id` is its stream ID, and its payload is the range of `bytes` from `start` to `end`. */
 type Frame = {
   readonly type: number;
   readonly flags: number;
@@ -117,7 +120,7 @@ export class Http2Relay {
     if (!this.#connection.client.writableEnded) this.#runGuarded(() => reader.read(chunk));
   }
 
-  /** Flushes the frames that `handle` queued, or destroys the connection if it throws. */
+  /** Calls `handle`, and then sends the frames that it has queued. Destroys the connection if `handle` throws. */
   #runGuarded(handle: () => void): void {
     try {
       handle();
@@ -174,7 +177,10 @@ export class Http2Relay {
     this.#removeStream(stream);
   }
 
-  /** Marks the stream as closed too, because a fault may still be delaying its request. */
+  /**
+   * Stops tracking a stream, and marks it as closed. If a fault is still delaying the stream's request, the
+   * mark keeps the request from being forwarded later.
+   */
   #removeStream(stream: GrpcStream): void {
     stream.isClosed = true;
     this.#streams.delete(stream.id);
@@ -325,7 +331,8 @@ export class Http2Relay {
 
   /** Sends the client `failure` instead of the rest of the response, and cancels the call on the member. */
   #failStream(stream: GrpcStream, failure: Failure, ready?: Promise<unknown>): void {
-    // `unavailable` closes the stream before the watch request that triggered it is registered.
+    // Report the interruption even if the stream is already closed. When a watch request triggers the
+    // `unavailable` fault, the stream is closed before the observer has registered that watch.
     stream.onInterrupt();
     if (stream.isClosed) return;
     stream.isClosed = true;
@@ -344,7 +351,7 @@ export class Http2Relay {
     else void ready.then(() => this.#runGuarded(sendError));
   }
 
-  /** Returns the flow-control credit for a dropped DATA frame to its sender. */
+  /** Gives the client back the flow-control credit that it spent on a DATA frame that the proxy has dropped. */
   #creditClient(frame: Frame): void {
     if (frame.end > frame.start) this.#toClient.push(buildWindowUpdate(0, frame));
   }
@@ -372,8 +379,8 @@ export class Http2Relay {
 }
 
 /**
- * Uses the highest possible last stream ID. With a lower ID, clients would treat later calls as
- * unprocessed and retry them automatically.
+ * Builds the GOAWAY frame of a simulated shutdown. Its last stream ID is the highest possible one. With a lower
+ * ID, clients would treat later calls as unprocessed and retry them automatically.
  */
 function buildGoAwayFrame(): Buffer {
   const head = Buffer.alloc(8);

@@ -8,7 +8,7 @@ import { returnsMemberList } from '../calls/member-url-rewriter.js';
 import type { MemberUrlRewriter } from '../calls/member-url-rewriter.js';
 import { tryGunzip } from '../calls/gunzip.js';
 
-/** Returns undefined if the frame should be forwarded unchanged. */
+/** Returns a DATA frame with the rewritten member list, or undefined if the original frame should be forwarded. */
 export function rewriteMemberListFrame(
   name: RpcName,
   flags: number,

@@ -19,25 +19,29 @@ export type MemberProxyOptions = {
   readonly clock: Clock;
   readonly member: Address;
   readonly onConnection: (connection: ProxiedConnection) => void;
-  /** If this returns false, the new connection is reset. */
+  /** Called for each new connection. If it returns false, the connection is reset. */
   readonly admitConnection?: () => boolean;
-  /** If undefined, clients connect without TLS. */
+  /** The certificates with which the proxy serves TLS. If undefined, clients connect without TLS. */
   readonly tls: ProxyTlsOptions | undefined;
 };
 
-/** The certificates and the key are in PEM format. */
+/** The settings with which a proxy serves TLS. The certificates and the key are in PEM format. */
 export type ProxyTlsOptions = {
   readonly cert: string;
   readonly key: string;
   /** The proxy requests a client certificate signed by this CA, but does not require one. */
   readonly ca: string;
-  /** The name for the proxy's URL, if the certificate is not valid for 127.0.0.1. It must resolve to that address. */
+  /**
+   * The host name to use in the proxy's URL if the certificate is not valid for 127.0.0.1. The name must
+   * resolve to 127.0.0.1.
+   */
   readonly hostName?: string;
 };
 
 /**
- * HTTP/1.1 comes first, because a client that offers both protocols is calling the JSON gateway.
- * The proxy connects to members without TLS, where the gateway supports only HTTP/1.1.
+ * The protocols that the proxy accepts over TLS, in order of preference. HTTP/1.1 comes first, because a client
+ * that offers both protocols is calling the JSON gateway. The proxy connects to members without TLS, where the
+ * gateway supports only HTTP/1.1.
  */
 const alpnProtocols = ['http/1.1', 'h2'];
 
@@ -50,7 +54,7 @@ export class MemberProxy {
   readonly #admitConnection: () => boolean;
   readonly #connections = new Set<ProxiedConnection>();
   #server: Server | undefined;
-  /** Pending while the server is starting to listen. */
+  /** The attempt to reopen the port that is in progress, if any. */
   #opening: Promise<void> | undefined;
   #port = 0;
   #isPortClosed = false;
@@ -146,7 +150,7 @@ export class MemberProxy {
     }
   }
 
-  /** The connection may have been accepted on another port. */
+  /** Connects a client's socket to the member. The socket may come from a listener on another port. */
   accept(rawSocket: Socket): void {
     if (!this.#admitConnection()) {
       rejectConnection(rawSocket);
@@ -173,7 +177,7 @@ export class MemberProxy {
     client.resume();
   }
 
-  /** Called after the member has closed a connection. */
+  /** Returns whether the member is still up. This is called after the member has closed a connection. */
   async #checkMemberUp(): Promise<boolean> {
     if (!this.#isMemberDown && !this.#isClosed) await this.syncWithMember();
     return !this.#isMemberDown;
@@ -197,7 +201,7 @@ export class MemberProxy {
   }
 }
 
-/** Resolves to false only if the connection is refused. */
+/** Waits for the outcome of a connection attempt. Resolves to false only if the connection is refused. */
 function isReachable(socket: Socket): Promise<boolean> {
   return new Promise((resolve) => {
     socket.once('connect', () => resolve(true));

@@ -21,7 +21,7 @@ export class ProxiedConnection implements Connection {
   readonly url: string;
   readonly ports: ConnectionPorts;
   readonly onClientClose = (callback: () => void): void => {
-    // 'end' fires first. 'close' follows only after the member has closed its side too.
+    // Listen for 'end' as well, because 'close' fires only after the member has closed its side too.
     for (const event of ['end', 'close']) this.client.once(event, callback);
   };
 
@@ -49,15 +49,16 @@ export class ProxiedConnection implements Connection {
     member.on('drain', () => client.resume());
   }
 
-  /** If the target's buffer is full, pauses the other socket until it drains. */
+  /** Writes to one of the two sockets. If its buffer is full, pauses the other socket until the buffer drains. */
   send(target: Socket, bytes: Uint8Array): void {
     if (target.destroyed || target.writableEnded || target.write(bytes)) return;
     (target === this.client ? this.member : this.client).pause();
   }
 
   /**
-   * If the client uses TLS and the member is down, resets the connection instead of closing it,
-   * because a killed member would send no close_notify alert.
+   * Closes the client's side after the member has closed its own. If the client uses TLS and the member is
+   * down, resets the connection instead of closing it, because a killed member would send no close_notify
+   * alert.
    */
   #endClient(isMemberUp: boolean): void {
     const { client } = this;

@@ -40,7 +40,10 @@ export function startRelay(
   client.on('data', onData);
 }
 
-/** The side that closes first decides whether the watches count as interrupted. */
+/**
+ * Records the end of a connection's watches when it closes. They count as interrupted if the member closes the
+ * connection before the client does.
+ */
 function endWatchesOnClose(connection: ProxiedConnection, details: DetailRecorder): void {
   let isInterrupted: boolean | undefined;
   const endWatches = (isClosedByMember: boolean): void => {

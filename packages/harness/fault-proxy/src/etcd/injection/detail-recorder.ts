@@ -19,7 +19,7 @@ export class DetailRecorder {
     this.#getElapsedMs = getElapsedMs;
   }
 
-  /** A `revision` of 0 means that the response has none. */
+  /** Records when the response arrived, and its revision. A `revision` of 0 means that the response has none. */
   onResponse(entry: RequestEntry, revision = 0): void {
     const { respondedAt = this.#getElapsedMs() }: EtcdRequestRecord = entry;
     addDetails(entry, { respondedAt, revision: revision > 0 ? revision : undefined });
@@ -37,7 +37,10 @@ export class DetailRecorder {
     addDetails(entry, { lease: formatLeaseId(id), ttlMs: ttl * 1000 });
   }
 
-  /** A `startRevision` of 0 means the current revision. */
+  /**
+   * Records the start of a watch, and gives the watch a number. A `startRevision` of 0 means the current
+   * revision.
+   */
   startWatch(entry: RequestEntry, connection: Connection, startRevision: number): void {
     this.#openWatches.set(entry, connection);
     addDetails(entry, {
@@ -51,7 +54,10 @@ export class DetailRecorder {
     addDetails(entry, { watch, eventKey: key });
   }
 
-  /** Only the first call for a watch counts, because later ones are consequences of the first. */
+  /**
+   * Records the end of a watch. Later calls for the same watch are ignored, because they only report
+   * consequences of what ended it.
+   */
   endWatch(entry: RequestEntry, isInterrupted: boolean): void {
     if (!this.#openWatches.delete(entry)) return;
     addDetails(entry, { endedAt: this.#getElapsedMs(), ...(isInterrupted && { isInterrupted }) });

@@ -27,7 +27,10 @@ import { RestartOutage } from './restart-outage.js';
 import type { StoreAdmin } from './store-admin.js';
 
 const etcdctlPattern = /(^|\/)etcdctl(\.js)?$/;
-/** Lookups of callers block the proxy, and must not slow a test down by more than this in total. */
+/**
+ * The total time that a run may spend looking up the code that sent its requests. Each lookup blocks the proxy,
+ * and so slows the test down.
+ */
 const callerLookupBudgetMs = 500;
 
 type EtcdRequest = InterceptedRequest &
@@ -39,8 +42,9 @@ type EtcdRequest = InterceptedRequest &
 export type EtcdRunOptions = RunOptions & {
   readonly hold?: HoldOptions;
   /**
-   * Called for a faulted request, before its client can observe the fault. No code waits for a watch event or a lease
-   * renewal, so it is also called for the requests that create watches and leases.
+   * Finds the code that sent a request. It is called for a request that gets a fault, before the client can
+   * observe the fault. It is also called for the requests that create watches and leases, because no code waits
+   * for the watch events and lease renewals that follow.
    */
   readonly findCaller?: ((request: RecordedRequest) => RequestCaller) | undefined;
 };
@@ -48,7 +52,7 @@ export type EtcdRunOptions = RunOptions & {
 export class EtcdRun extends Run {
   readonly leases: LeaseTracker;
   readonly restartOutage: RestartOutage;
-  /** Undefined if the run does not record requests. */
+  /** Adds responses, writes and watch details to the records. Undefined if the run does not record requests. */
   readonly details: DetailRecorder | undefined;
   /** Why the messages of a stream are missing from the recorded requests. Undefined if none are. */
   unrecordedStream: string | undefined;
@@ -98,17 +102,19 @@ export class EtcdRun extends Run {
       isV2: request.isV2 ?? false,
       ...(isToOwnServer && { isToOwnServer }),
     };
-    // The faulted request that starts the hold is not delayed by it.
+    // Check for a hold before the fault is injected. If this request's fault starts the hold, the request
+    // itself must not be held.
     const wasHolding = this.#hold?.isActive === true;
     const [entry, initialAction] = super.intercept({ ...request, parts, extraFields });
     this.#leaseLosses?.onSent(entry, this.#getOwnerId(request.source));
-    // After an expiry, etcd may reject any write for its lease.
+    // Once a fault has expired the leases, etcd may reject any write because its lease no longer exists.
     const mayFail =
       initialAction !== undefined || (this.#hasExpiredLeases && entry.sort === 'write');
     if (mayFail || entry.sort === 'watch' || entry.name === 'LeaseGrant') this.#recordCaller(entry);
     const isHolding = wasHolding || this.#hold?.startAt(entry) === true;
     const released = isHolding ? this.#hold.getDelay(entry) : undefined;
-    // A held request is exempt from a leader outage, which an earlier request has started.
+    // If the hold delays this request, the request is exempt from any `no-leader` outage that an earlier
+    // request has started.
     if (
       released !== undefined &&
       (initialAction === undefined || initialAction.kind === 'no-leader')
@@ -116,7 +122,8 @@ export class EtcdRun extends Run {
       delete entry.failure;
       return [entry, { ready: released }];
     }
-    // If a fault on a watch event fails after it has started, the watch is still ended, so record that.
+    // A fault that targets a watch event ends the watch even if the injection itself then fails. In that case,
+    // record the fault as `watch-ended`.
     if (entry.sort === 'event')
       void initialAction?.ready?.then(() => (entry.failure ??= 'watch-ended'));
     const action =
@@ -130,7 +137,10 @@ export class EtcdRun extends Run {
     this.restartOutage.end();
   }
 
-  /** Also called for etcd's own faults, just before a client can observe them. */
+  /**
+   * Starts the hold, if the run has one. This is called just before a client can observe a fault, including the
+   * faults that are specific to etcd.
+   */
   override beforeFault(): void {
     this.#hold?.start();
   }
@@ -187,7 +197,8 @@ export class EtcdRun extends Run {
     { token, connection }: RequestSource,
   ): Promise<unknown> | undefined {
     this.#recordCaller(entry);
-    // `no-leader` may affect only later requests, so `#applyLeaderOutage` calls `beforeFault`.
+    // A `no-leader` fault may affect only later requests. So `beforeFault` is not called here, but in
+    // `#applyLeaderOutage`, once a request is affected.
     if (kind === 'no-leader') this.#leaderOutage.start();
     else this.beforeFault();
     if (kind === 'unavailable') this.restartOutage.start();
@@ -206,7 +217,8 @@ export class EtcdRun extends Run {
 
   #recordCaller(entry: EtcdRequestRecord): void {
     if (this.#findCaller === undefined || entry.caller !== undefined) return;
-    // The first faulted request is the one that a report shows, so only other requests count against the limit.
+    // Reports show the first request that got a fault, so its caller is looked up even if the time budget for
+    // lookups is used up.
     const isFirstFault =
       entry.failure !== undefined && this.requests.find(({ failure }) => failure) === entry;
     const startedAt = this.clock.now();

@@ -40,7 +40,10 @@ export class LeaderOutage {
     this.#membersWithReadIndex.clear();
   }
 
-  /** Returns undefined if the member can serve the request normally. */
+  /**
+   * Decides whether the outage delays or rejects a request. Returns undefined if the member can serve the
+   * request normally.
+   */
   decideAction(
     requirement: LeaderRequirement | undefined,
     member: string,

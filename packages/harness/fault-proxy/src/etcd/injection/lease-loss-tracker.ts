@@ -21,7 +21,7 @@ export class LeaseLossTracker {
    */
   readonly #sentAfterExpiry = new WeakSet<RequestEntry>();
 
-  /** `owner` uniquely identifies the sending client. */
+  /** Records which client sent a request. `owner` is the client's unique ID. */
   onSent(entry: RequestEntry, owner: string): void {
     this.#owners.set(entry, owner);
     if (this.#revoked !== undefined) this.#sentAfterExpiry.add(entry);

@@ -2,9 +2,12 @@
 import { formatLeaseId } from '../requests/v3-requests.js';
 import type { StoreAdmin } from './store-admin.js';
 
-/** Most leases expire without the proxy noticing, so the oldest are evicted beyond this limit. */
+/**
+ * The maximum number of tracked leases, beyond which the oldest are evicted. The limit is needed because most
+ * leases expire without the proxy noticing.
+ */
 const leasesMax = 10_000;
-/** Decimal, hex and zero-padded hex. */
+/** Each lease ID is stored in three formats: decimal, hexadecimal and zero-padded hexadecimal. */
 const formatsPerLease = 3;
 
 export class LeaseTracker {

@@ -1,9 +1,9 @@
-// Tells the proxy's owner when the first fault of a run is injected, and then delays one request
-// until the owner releases it.
+// Implements a hold: a period that starts at the first fault of a run, and lasts until the proxy's owner ends
+// it. The owner is notified at the start, and one chosen request is delayed until the end.
 import type { RequestFault, RecordedRequest } from '../../requests/types.js';
 
 export type HoldOptions = {
-  /** In a run without a fault, the request that starts the hold. It may also be the one to delay. */
+  /** The request that starts the hold in a run without a fault. It may be the same as `request`. */
   readonly trigger?: Pick<RequestFault, 'name' | 'count'> | undefined;
   /** The request to delay, if it arrives during the hold. It is recorded like any other request. */
   readonly request?: Pick<RequestFault, 'name' | 'count'> | undefined;
@@ -17,7 +17,7 @@ export type HoldOptions = {
 export class RequestHold {
   readonly #options: HoldOptions;
   #hasStarted = false;
-  /** Undefined before and after the hold. */
+  /** Resolves when the hold ends. Undefined before and after the hold. */
   #released: Promise<void> | undefined;
 
   constructor(options: HoldOptions) {
@@ -34,7 +34,7 @@ export class RequestHold {
     this.#released = this.#options.start().then(() => (this.#released = undefined));
   }
 
-  /** Starts the hold if this request is its trigger, and returns whether it is. */
+  /** Starts the hold and returns true if this request is the `trigger` from the options. */
   startAt({ name, count }: RecordedRequest): boolean {
     const { trigger } = this.#options;
     const isTrigger = name === trigger?.name && count === trigger.count;
@@ -42,7 +42,10 @@ export class RequestHold {
     return isTrigger;
   }
 
-  /** Returns the promise that the request must wait for, if any. The relays cannot delay an event. */
+  /**
+   * Returns the promise that the request must wait for, if any. Watch events never wait, because the relays
+   * cannot delay them.
+   */
   getDelay({ name, count, sort }: RecordedRequest): Promise<void> | undefined {
     const { request } = this.#options;
     const isTarget = name === request?.name && count === request.count && sort !== 'event';

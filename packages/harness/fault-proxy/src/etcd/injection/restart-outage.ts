@@ -26,7 +26,7 @@ export class RestartOutage {
     this.#endsAt = -Infinity;
   }
 
-  /** Returns a function that removes the listener. */
+  /** Calls `listener` whenever an outage starts. Returns a function that removes the listener. */
   onStart(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

@@ -14,7 +14,7 @@ import type { ResponseOf } from '../requests/v3-responses.js';
 export type KillLeader = (member: string) => Promise<unknown>;
 
 export class StoreAdmin {
-  /** The members' client URLs may change over time. */
+  /** Returns the members' current client URLs, which may change over time. */
   readonly #members: () => readonly string[];
   readonly #killLeader: KillLeader;
   /** The client URLs of etcd servers that the application started itself. They are not cluster members. */
@@ -35,7 +35,7 @@ export class StoreAdmin {
     throw new Error('the tests started this etcd themselves, so Corral does not kill its leader');
   }
 
-  /** Returns false if the lease had already expired. */
+  /** Revokes a lease. Returns false if the lease had already expired. */
   async revoke(id: bigint, token: string | undefined): Promise<boolean> {
     try {
       await this.#send(this.#targetServers(), 'leaseRevoke', { id }, token);

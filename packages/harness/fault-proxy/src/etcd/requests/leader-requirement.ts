@@ -11,7 +11,10 @@ import type { RequestOf } from './v3-requests.js';
  */
 export type LeaderRequirement = 'hasleader' | 'read-index' | 'leader';
 
-/** For requests without `hasleader` metadata. Returns undefined if a member can serve the request locally. */
+/**
+ * Returns how a request without `hasleader` metadata depends on the leader, or undefined if a member can serve
+ * the request locally.
+ */
 export function getLeaderRequirement(
   name: RpcName,
   request: object,

@@ -30,19 +30,22 @@ export type EtcdRequestRecord = RecordedRequest & {
   readonly lease?: string;
   /** The TTL of the lease that the request granted. */
   readonly ttlMs?: number;
-  /** What a write changed, in the same order as `wrote`. */
+  /** The puts and deletes that this request made, in the same order as the key ranges in `wrote`. */
   readonly writes?: readonly KeyWrite[];
-  /** Numbers the watches of a run, starting at 1. Set on a watch request and on its events. */
+  /** The watch's number within the run, starting at 1. It is set on the watch request and on the watch's events. */
   readonly watch?: number;
   /** The revision from which a watch asked for events. Undefined if it started at the current one. */
   readonly startRevision?: number;
   /** When a watch ended, in milliseconds since the start of the run. */
   readonly endedAt?: number;
-  /** Whether a fault or the server ended a watch. Not set if the client did, or after a v2 event. */
+  /**
+   * Whether a fault or the server ended the watch. It is not set if the client ended the watch, or if a v2
+   * watch ended normally after delivering its event.
+   */
   readonly isInterrupted?: boolean;
   /** The key that an event is about. */
   readonly eventKey?: KeyRange;
-  /** Set if the test runner has looked for the code that sent the request. See `EtcdRunOptions.findCaller`. */
+  /** The code that sent the request, if the test runner has looked for it. See `EtcdRunOptions.findCaller`. */
   readonly caller?: RequestCaller;
 };
 
@@ -52,7 +55,7 @@ export type RequestCaller = {
   readonly frames: readonly { readonly file: string; readonly line: number }[];
   /** Whether test code sent the request without involving the application. */
   readonly isTest?: boolean;
-  /** The application's function that test code has called, and the thread of that call. */
+  /** The function through which the test code entered the application, and the thread that made the call. */
   readonly entry?: { readonly name: string; readonly thread: string } | undefined;
   /**
    * What would become of an error that the application returns. It is undefined for work in the background.

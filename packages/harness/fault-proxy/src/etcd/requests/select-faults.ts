@@ -11,7 +11,10 @@ import { canDelayFor, computeDelayMs } from '../../requests/race-delay.js';
 import type { KeyVocabulary } from '../../requests/vocabulary.js';
 import { RequestNamer } from '../../requests/vocabulary.js';
 
-/** Competing requests are close together, so a long run need not be scanned in full. */
+/**
+ * How many earlier and later requests are searched for a race with a request. Competing requests are close
+ * together, so a long run need not be scanned in full.
+ */
 const scannedRequestsMax = 1_000;
 
 type Candidate = {
@@ -63,12 +66,12 @@ function findAllClasses(
 }
 
 /**
- * Finds `overtaken` faults. A candidate is a write or watch of a key that was read earlier. It has
- * a race if, later in the run, either:
+ * Finds the requests to try an `overtaken` fault on. A candidate is a write or watch of a key that was read
+ * earlier. The candidate is part of a race if, later in the run, either:
  * - a request writes the key. Had that write come first, the application might have lost it.
- * - another client reads the key. Had that read come first, the client might have acted
- *   differently.
- * Races with a write are listed first, and then by shortest gap, which is the most likely to recur.
+ * - another client reads the key. Had that read come first, the client might have acted differently.
+ * Races with a write are listed first. After that, races are sorted by the time between their two requests,
+ * because a race with a short gap is the most likely to recur.
  */
 function findRaceClasses({ requests: namedRequests, root }: NamedRequests): readonly FaultClass[] {
   const counts = new Map<string, number>();
@@ -195,7 +198,7 @@ function findFaultClasses({ requests: namedRequests, root }: NamedRequests): rea
 
 type FaultClass = {
   readonly faults: readonly RequestFault[];
-  /** Whether the other faults of the class may reveal a bug that the first one does not. */
+  /** Whether the later entries of `faults` may reveal a bug that the first entry does not. */
   readonly hasVariants: boolean;
 };
 
@@ -238,8 +241,8 @@ const isKillableWrite = ({ sort, isKillable }: EtcdRequestRecord): boolean =>
   sort === 'write' && isKillable === true;
 
 /**
- * An outage can also start at a watch request. This checks that the application does not miss
- * changes made before its watch starts.
+ * Whether to try an outage that starts at this request. Watch requests qualify as well as reads and writes, to
+ * check that the application does not miss changes made before its watch starts.
  */
 const canStartOutage = ({ sort }: EtcdRequestRecord): boolean =>
   unaryTypes.includes(sort) || sort === 'watch';
@@ -259,7 +262,7 @@ const faultRules: readonly FaultRule[] = [
   { kind: 'watch-ended', appliesTo: ({ sort }) => sort === 'event' },
   { kind: 'renewal-lost', appliesTo: ({ sort }) => sort === 'renewal', groupsByType: true },
   { kind: 'watch-compacted', appliesTo: ({ sort, isV2 }) => sort === 'event' && isV2 !== true },
-  // Also applies to watch events, to check that the watch resumes on another member.
+  // The leader is also killed at a watch event, to check that the watch resumes on another member.
   {
     kind: 'leader-killed',
     appliesTo: ({ sort }) => unaryTypes.includes(sort) || sort === 'event',
@@ -270,8 +273,8 @@ const faultRules: readonly FaultRule[] = [
 ];
 
 /**
- * Groups similar requests: ignores digits in the request name, and keeps only the first path
- * segment below `root` of each etcd key.
+ * Returns a string that is the same for similar requests. It ignores the digits in the request's name, and
+ * reduces each etcd key to its first path segment below `root`.
  */
 function getGroupKey(sort: RequestType, parts: LabelParts, root: string): string {
   const firstSegment = (key: string): string => {

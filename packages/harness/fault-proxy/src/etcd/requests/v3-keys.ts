@@ -36,13 +36,16 @@ function getOperationKeys(operation: Operation): readonly KeyRange[] {
 }
 
 /**
- * A put or a delete. `lease` is the put's lease ID (0 for none), `kept` if the key keeps its lease,
- * or `deleted`.
+ * A put or a delete. For a put, `lease` is the lease ID (0 for none), or `kept` if the key keeps its lease. For
+ * a delete, `lease` is `deleted`.
  */
 export type KeyChange = {
   readonly keys: KeyRange;
   readonly lease: bigint | 'kept' | 'deleted';
-  /** One character per byte. Undefined for a delete, and for a put that keeps the key's value. */
+  /**
+   * The written value, with one character per byte. Undefined for a delete, and for a put that keeps the key's
+   * value.
+   */
   readonly value?: string | undefined;
 };
 

@@ -112,7 +112,7 @@ function appendOtherCall(label: RequestLabel, name: RpcName, request: object): R
   return label;
 }
 
-/** etcdctl prints lease IDs in hexadecimal, and lock keys contain them in that form. */
+/** Formats a lease ID in hexadecimal, the form that etcdctl prints and that lock keys contain. */
 export function formatLeaseId(id: bigint): string {
   return id.toString(16);
 }

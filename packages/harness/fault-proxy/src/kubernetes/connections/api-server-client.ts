@@ -29,7 +29,10 @@ export type ForwardedRequest = {
   readonly user: User | undefined;
 };
 
-/** `caFile` must contain the CA of the `ApiServerAddress`. */
+/**
+ * Returns the flags that make an API server trust the fault proxy as a front proxy. `caFile` must contain the
+ * certificate in `ApiServerAddress.ca`.
+ */
 export function frontProxyFlags(caFile: string): Readonly<Record<string, string>> {
   return {
     'requestheader-client-ca-file': caFile,
@@ -44,7 +47,10 @@ export function frontProxyFlags(caFile: string): Readonly<Record<string, string>
  * events.
  */
 const strippedHeaderPattern = /^(x-remote-|(host|expect|content-length|accept-encoding)$)/;
-/** Shorter than the server's idle timeout of 90 s, so that no request uses a connection that is being closed. */
+/**
+ * How long an idle connection to the server stays open. This is shorter than the server's idle timeout of 90 s,
+ * so that no request uses a connection that the server is closing.
+ */
 const idleTimeoutMs = 30_000;
 const conflictUser: User = { name: 'corral', groups: ['system:masters'] };
 
@@ -61,7 +67,7 @@ export class ApiServerClient {
     this.#frontProxyAgent = createHttpsAgent({ ...agentOptions, ...front });
   }
 
-  /** Resolves once the response headers have arrived. */
+  /** Sends a request to the API server. Resolves once the response headers have arrived. */
   async send(
     forwarded: ForwardedRequest,
     body: Buffer,

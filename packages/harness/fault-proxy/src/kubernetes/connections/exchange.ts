@@ -19,7 +19,7 @@ import {
 import { forwardResponse } from './transport.js';
 import type { Transport } from './transport.js';
 
-/** A generous limit: an API server itself accepts objects of up to 3 MiB. */
+/** The maximum size of a request body. It is generous, since an API server accepts objects of only up to 3 MiB. */
 const bodyBytesMax = 64 * 1024 * 1024;
 
 export type ExchangeContext = Pick<ApiCall, 'connection' | 'user' | 'isDirect'> & {
@@ -36,7 +36,10 @@ export class Exchange {
   readonly #context: ExchangeContext;
   /** Aborted when the client stops waiting for the response. */
   readonly #clientGone = new AbortController();
-  /** True for the operator's requests, and false for the test's. */
+  /**
+   * Whether a simulated restart of the server aborts this request. True for the operator's requests, and false
+   * for the test's.
+   */
   abortsOnRestart = false;
 
   constructor(forwarded: ForwardedRequest, response: ServerResponse, context: ExchangeContext) {
@@ -46,7 +49,10 @@ export class Exchange {
     response.once('close', () => this.#clientGone.abort());
   }
 
-  /** Never rejects: if the server or the client disconnects, the other side is disconnected too. */
+  /**
+   * Forwards the request, and relays its response. Never rejects: if the server or the client disconnects, the
+   * other side is disconnected too.
+   */
   async forward(request: IncomingMessage): Promise<void> {
     const { method, target } = this.#request;
     try {
@@ -67,7 +73,7 @@ export class Exchange {
     }
   }
 
-  /** With HTTP/1.1, this closes the connection. */
+  /** Aborts the response to the client. With HTTP/1.1, this closes the connection. */
   abort(): void {
     this.#response.destroy(Object.assign(new Error('aborted'), { code: 'ECONNRESET' }));
   }
@@ -126,16 +132,16 @@ export class Exchange {
 
   async #forwardUnary({ apiRequest }: ApiCall, entry: RequestEntry, body: Buffer): Promise<void> {
     const { run, server } = this.#context;
-    // No abort signal: the server finishes a write that it has started, even if the client stops
-    // waiting.
+    // Send the request without an abort signal, because the server finishes a write that it has started even if
+    // the client stops waiting.
     const pendingResponse = server.send(this.#request, body);
     if (entry.failure === 'stale-cache') run.makeStale(apiRequest.resource, pendingResponse);
     const response = await pendingResponse;
     const code = response.statusCode ?? 0;
     entry.answer = summarizeResponse(apiRequest, code);
     const isWritten = entry.sort === 'write' && code < 300;
-    // A create request has no object name in its URL. Report an empty key range, so that it does
-    // not release a request that `overtaken` is delaying.
+    // A create request has no object name in its URL, so its keys cover the whole collection. Report an empty
+    // range instead, so that the create does not release a request that an `overtaken` fault is delaying.
     const keys =
       apiRequest.verb === 'create' && apiRequest.name === undefined ? [emptyKeyRange] : entry.keys;
     const killAction = isWritten ? run.onWritten(entry, keys) : undefined;
@@ -187,8 +193,8 @@ export class Exchange {
 }
 
 /**
- * Socket and stream errors have a code. Node's invalid-argument errors have one too, so `TypeError`
- * and `RangeError` are excluded.
+ * Whether the error comes from a socket or a stream. Such errors are recognized by their `code`. Node's
+ * invalid-argument errors have a code too, so `TypeError` and `RangeError` are excluded.
  */
 function isConnectionError(error: unknown): boolean {
   const isMisuse = error instanceof TypeError || error instanceof RangeError;

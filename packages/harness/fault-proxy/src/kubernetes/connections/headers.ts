@@ -27,7 +27,7 @@ export function getEndToEndHeaders({
   return Object.fromEntries(headers);
 }
 
-/** An API server also uses the first value if a single-value header is repeated. */
+/** Returns a header's first value, which is the one that an API server uses if a single-value header is repeated. */
 export function getFirstHeader(headers: Headers, name: string): string | undefined {
   return [headers[name] ?? []].flat()[0];
 }

@@ -35,7 +35,7 @@ export type ProxyPortOptions = {
   readonly isDirect?: boolean;
 };
 
-/** The same limit on concurrent streams as an aggregated API server has by default. */
+/** The maximum number of concurrent HTTP/2 streams. It equals the default of an aggregated API server. */
 const streamsMax = 1_000;
 
 export class ProxyPort {
@@ -75,7 +75,7 @@ export class ProxyPort {
     return `https://${this.#options.host}:${this.#options.port}`;
   }
 
-  /** Also ends a simulated restart early. */
+  /** Opens the port. If a simulated restart has closed the port, this ends the restart early. */
   async listen(): Promise<void> {
     this.#restartTimer?.cancel();
     const { host, port } = this.#options;
@@ -121,7 +121,8 @@ export class ProxyPort {
 
   #onConnection(socket: TLSSocket): void {
     socket.on('error', () => socket.destroy());
-    // Each fault adds a listener, and one connection can last for all the tests of a process.
+    // Turn off the warning about too many listeners. Each fault adds a listener, and one connection can last
+    // for all the tests of a process.
     socket.setMaxListeners(0);
     const connection: Connection = {
       url: this.url,
@@ -183,8 +184,8 @@ export class ProxyPort {
 }
 
 /**
- * Returns `unknown` if the CA did not sign the client certificate or it names no user, and
- * undefined if there is no certificate.
+ * Returns the user named in the client's certificate. Returns `unknown` if the CA did not sign the certificate
+ * or it names no user, and undefined if there is no certificate.
  */
 function getCertificateUser(socket: TLSSocket): User | 'unknown' | undefined {
   const { subject } = socket.getPeerCertificate() as {
@@ -208,7 +209,10 @@ function getCredentials({ headers }: ForwardedRequest): string | undefined {
   return getFirstHeader(headers, 'authorization') ?? findProtocolToken(headers);
 }
 
-/** The name is used only to tell callers apart, so the token is not verified here. The API server does that. */
+/**
+ * Returns the name of the request's user, from its impersonation header, certificate or token. The name only
+ * serves to tell callers apart, so verifying the token is left to the API server.
+ */
 function getUserName(forwarded: ForwardedRequest): string | undefined {
   const [, claims = ''] = getCredentials(forwarded)?.split('.') ?? [];
   const account = tryOrUndefined(

@@ -1,5 +1,6 @@
-// Serves the Go code that wraps a test's direct calls of `Reconcile` (plugins/go/reconcile.go in the search package).
-// A call lasts as long as its connection, so it also ends if the reconciler panics.
+// When a test calls `Reconcile` directly, Corral's Go wrapper (plugins/go/reconcile.go in the search package)
+// reports the call to this server. A call lasts as long as its connection, so it also ends if the reconciler
+// panics.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
@@ -23,7 +24,7 @@ export class ReconcileServer {
     this.#options = options;
   }
 
-  /** Returns the address as `host:port`. */
+  /** Listens on a free loopback port, and returns the address as `host:port`. */
   async listen(): Promise<string> {
     await once(this.#server.listen({ host: '127.0.0.1', port: 0 }), 'listening');
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
@@ -46,7 +47,11 @@ export class ReconcileServer {
     }
   }
 
-  /** Returns the last response. The call ends before it is sent, so that it cannot get the test's next request. */
+  /**
+   * Tells the Go wrapper to call `Reconcile` until no retry is needed, and returns the final message for the
+   * wrapper. The `DirectCall` is closed before that message is sent, so that the test's next request is not
+   * attributed to it.
+   */
   async #runAttempts(socket: Socket): Promise<string> {
     const { clock, startCall, beforeReturn } = this.#options;
     const lines = createInterface(socket)[Symbol.asyncIterator]();

@@ -28,7 +28,7 @@ export const unauthorizedStatus: Status = {
   message: 'Unauthorized',
 };
 
-/** Clients accept a JSON Status, whichever content type they requested. */
+/** Responds with a Status object. It is always JSON, which clients accept whichever content type they requested. */
 export function sendStatus(response: ServerResponse, status: Status): void {
   const { code, details } = status;
   const retryHeader = details && { 'retry-after': String(details.retryAfterSeconds) };
@@ -40,7 +40,7 @@ export function sendInjectedStatus(response: ServerResponse, status: Status): vo
   sendStatus(response, { ...status, message: markAsInjected(status.message) });
 }
 
-/** For a watch that starts at a resource version before `oldest`. */
+/** Creates the 410 error for a watch that starts at a resource version before `oldest`. */
 export function createExpiredStatus({ query }: ApiRequest, oldest: bigint): Status {
   const message = `too old resource version: ${query.get('resourceVersion') ?? ''} (${oldest})`;
   return { message, reason: 'Expired', code: 410 };

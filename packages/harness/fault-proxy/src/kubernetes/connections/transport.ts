@@ -13,7 +13,7 @@ import type { Status } from './statuses.js';
 /** A watch that the server has responded to. Nothing is sent to the client until `start` is called. */
 export interface OpenWatch<Event extends WatchEvent = WatchEvent> {
   readonly code: number;
-  /** Iterating throws if the connection to the server breaks. */
+  /** The events from the server. Iterating throws if the connection to the server breaks. */
   readonly events: AsyncIterable<Event>;
   start(): void;
   send(event: Event): Promise<void>;

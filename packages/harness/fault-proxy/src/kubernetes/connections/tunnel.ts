@@ -14,7 +14,10 @@ export type Upgrade = {
   readonly response: ServerResponse;
 };
 
-/** Node's HTTP server no longer manages the socket of an upgrade request. */
+/**
+ * Creates a response object for an upgrade request. This is needed because Node's HTTP server stops managing
+ * the socket of such a request.
+ */
 export function createUpgrade(request: IncomingMessage, head: Buffer): Upgrade {
   const { socket } = request;
   const response = new ServerResponse(request);

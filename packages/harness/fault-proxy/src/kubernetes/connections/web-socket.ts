@@ -17,7 +17,10 @@ import type { Upgrade } from './tunnel.js';
 
 type Message = WatchEvent & { readonly isBinary: boolean };
 
-/** Browsers cannot set the Authorization header, so the server also accepts a token as a subprotocol. */
+/**
+ * The prefix of a WebSocket subprotocol that carries a bearer token. The API server accepts tokens in this form
+ * because browsers cannot set the Authorization header.
+ */
 const bearerPrefix = 'base64url.bearer.authorization.k8s.io.';
 const httpToken = /^[\w!#$%&'*+.^`|~-]+$/;
 /**
@@ -25,12 +28,18 @@ const httpToken = /^[\w!#$%&'*+.^`|~-]+$/;
  * (no close frame) are only reported locally, and never sent.
  */
 const closeCodes = { normal: 1000, noStatus: 1005, abnormal: 1006 };
-/** An API server uses no compression, and limits the size of objects itself. */
+/**
+ * Turns off compression and the message size limit. An API server uses no compression, and limits the size of
+ * objects itself.
+ */
 const socketOptions = { perMessageDeflate: false, maxPayload: 0 };
-/** A generous limit, since the client of a watch has nothing to send. */
+/** The maximum size of a message from the client. It is generous, since the client of a watch has nothing to send. */
 const clientMessageBytesMax = 64 * 1024 * 1024;
 
-/** A malformed handshake is tunneled instead, so that the API server rejects it with its own error. */
+/**
+ * Whether the request is a watch with a well-formed WebSocket handshake. A malformed handshake is tunneled
+ * instead, so that the API server rejects it with its own error.
+ */
 export function isWebSocketWatch(request: IncomingMessage, forwarded: ForwardedRequest): boolean {
   const { method, target, headers } = forwarded;
   const apiRequest = parseRequest(method, target);
@@ -183,7 +192,10 @@ function accept({ request, head }: Upgrade, protocol: string | undefined): WebSo
   return client;
 }
 
-/** The code ECONNRESET makes this count as a lost connection, and not as a bug in the proxy. */
+/**
+ * Creates the error for a failed connection to the API server. Its code, ECONNRESET, makes it count as a lost
+ * connection and not as a bug in the proxy.
+ */
 function createConnectionError(cause?: unknown): Error {
   const error = new Error('the WebSocket connection to the API server failed', { cause });
   return Object.assign(error, { code: 'ECONNRESET' });

@@ -1,12 +1,18 @@
-// Takes the place of the manager for tests that call `Reconcile` directly. It attributes the requests of such a call
-// to the operator, and decides whether a manager would call `Reconcile` again.
+// Takes the place of controller-runtime's manager for tests that call `Reconcile` directly. It attributes the
+// requests of such a call to the operator, and decides whether a manager would call `Reconcile` again.
 import { isBackgroundResource, isFromDirectCall } from '../requests/request-record.js';
 import type { KubernetesRequestRecord, RequestInfo } from '../requests/request-record.js';
 
-/** `requeue` stands for an error that is not terminal, or a result that asks for another call. */
+/**
+ * How one execution of `Reconcile` ended. `requeue` means that it returned a non-terminal error, or a result
+ * that asks for another call.
+ */
 export type AttemptOutcome = 'done' | 'requeue';
 
-/** The test waits for a `foreground` call. A `background` call runs on another goroutine, and is never repeated. */
+/**
+ * How the test calls `Reconcile`. The test waits for a `foreground` call. A `background` call runs on another
+ * goroutine, and is never repeated.
+ */
 export type CallKind = 'foreground' | 'background';
 
 export type AttemptDecision = {
@@ -22,13 +28,16 @@ export interface DirectCall extends Disposable {
 
 type RunView = {
   readonly requests: readonly KubernetesRequestRecord[];
-  /** The number of the call to repeat until the reconciler has nothing left to do. */
+  /**
+   * Returns the number of the `Reconcile` call, if any, that must be repeated until the reconciler has nothing
+   * left to do.
+   */
   getCallToSettle(): number | undefined;
 };
 
 type CallState = {
   readonly kind: CallKind;
-  /** Assigned at the call's first request. */
+  /** The call's sequence number, starting at 1. It is assigned when the call sends its first request. */
   number?: number;
   attempts: number;
   /** How many requests the finished attempts have sent. */
@@ -37,7 +46,10 @@ type CallState = {
   mayHaveMoreRequests: boolean;
 };
 
-/** Some reconcilers always requeue, or always write. */
+/**
+ * The maximum number of attempts for one call. A limit is needed because some reconcilers always requeue, or
+ * always write.
+ */
 const attemptsMax = 8;
 /** The first delay of controller-runtime's backoff, which doubles with each attempt. */
 const firstDelayMs = 5;
@@ -60,8 +72,9 @@ export class DirectCalls {
   }
 
   /**
-   * Returns the fields for a request from the test's process, or undefined if it belongs to no foreground call. While
-   * calls overlap, a fault could make Corral retry the wrong one. So their requests count as the test's, and get none.
+   * Determines the sender and the `Reconcile` call of a request from the test's process. Returns undefined if
+   * the request belongs to no foreground call. While several calls overlap, their requests are attributed to
+   * the test and so get no faults, because a fault could make Corral retry the wrong call.
    */
   attribute(
     request: Pick<RequestInfo, 'verb' | 'resource'>,
@@ -93,8 +106,8 @@ export class DirectCalls {
     const isRequeued =
       outcome === 'requeue' || requests.some(({ failure: fault }) => fault === 'conflict');
     if (wasFaulted && !isRequeued) Object.assign(faulted, { isErrorSwallowed: true });
-    // A manager may also reconcile after the operator's own writes. Doing so in every run would break tests that check
-    // one step at a time.
+    // A manager may also reconcile again after the operator's own writes. Corral does so only for the call that
+    // `getCallToSettle` names, because doing it in every run would break tests that check one step at a time.
     const hasWritten =
       call.mayHaveMoreRequests || requests.some(({ wrote = [] }) => wrote.length > 0);
     call.mayHaveMoreRequests = false;

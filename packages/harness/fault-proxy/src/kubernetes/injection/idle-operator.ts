@@ -4,16 +4,23 @@ import { findActivityEnd, findFaultEnd } from '../requests/timeline.js';
 import type { RunView } from './test-pauser.js';
 
 const quietMs = 100;
-/** Some operators are never idle. The next test then starts anyway. */
+/** How long to wait for the operator to become idle. Some operators never do, so the next test then starts anyway. */
 const busyWaitMaxMs = 1_000;
-/** Informers back off for up to 5 s before they reopen a watch. */
+/**
+ * How long to wait for the operator to recover from a fault. Informers back off for up to 5 s before they
+ * reopen a watch.
+ */
 const recoveryWaitMaxMs = 6_000;
 const pollMs = 20;
 
-/** Returns false if the operator has not recovered from the fault, so that the next test would be affected too. */
+/**
+ * Waits until the operator has recovered from the fault and is idle. Returns false if it does not recover in
+ * time, in which case the fault would affect the next test too.
+ */
 export async function waitUntilIdle(clock: Clock, run: RunView): Promise<boolean> {
   const { requests } = run;
-  // If the test started the operator, it has also stopped it, and the closed watches will never be reopened.
+  // The operator outlives the test if its informers were running before the test. Otherwise the test has
+  // started and stopped the operator itself, and the closed watches will never be reopened.
   const outlivesTest = requests.some(({ isCarriedOver }) => isCarriedOver === true);
   const hasRecovered = (): boolean => {
     const faultEnd = findFaultEnd(requests);

@@ -25,7 +25,10 @@ import type { Pause, RunView } from './test-pauser.js';
 import { SenderDetector } from './sender-detector.js';
 import type { InspectTest, RequestOrigin } from './sender-detector.js';
 
-/** One scan is not enough, because the operator opens its ports one by one during startup. */
+/**
+ * The minimum time between two scans for the ports that the operator listens on. One scan is not enough,
+ * because the operator opens its ports one by one during startup.
+ */
 const portScanIntervalMs = 250;
 /** A scan blocks the proxy, so the pause after it is at least this many times as long as the scan. */
 const portScanPauseFactor = 10;
@@ -160,7 +163,7 @@ export class KubernetesRun extends Run {
 
   override onAbandoned(entry: RequestEntry): void {
     super.onAbandoned(entry);
-    // For a delayed request, this runs again when its connection closes. Keep the first end time.
+    // For a delayed request, `onAbandoned` is called again when its connection closes. Keep the first end time.
     if (!('endedAt' in entry)) Object.assign(entry, { endedAt: this.elapsedMs });
   }
 
@@ -227,7 +230,10 @@ export class KubernetesRun extends Run {
     if (/^\d+$/.test(resourceVersion)) this.#oldestVersions.set(resource, BigInt(resourceVersion));
   }
 
-  /** Returns undefined unless the watch starts from an expired resource version. */
+  /**
+   * If the watch starts from an expired resource version, returns the oldest version that is still available.
+   * Otherwise returns undefined.
+   */
   findOldestVersionIfExpired({ resource, query }: ApiRequest): bigint | undefined {
     const startVersion = query.get('resourceVersion') ?? '';
     if (!/^[1-9]\d*$/.test(startVersion) || query.get('sendInitialEvents') === 'true')
@@ -333,7 +339,10 @@ export class KubernetesRun extends Run {
     return { name: nameParts.filter(Boolean).join(' '), program, agent, isTest };
   }
 
-  /** Letters are assigned per caller and not per connection, because an HTTP/1.1 client has many connections. */
+  /**
+   * Returns the request's client, with the letter that serves as its ID. Letters are assigned per caller and
+   * not per connection, because an HTTP/1.1 client has many connections.
+   */
   #identifyClient({ connection, isDirect }: ApiCall, { caller, sender }: RequestInfo): Client {
     const name = sender === 'test' ? 'the test' : caller.name;
     const letter = this.#letters.get(name) ?? indexToLetters(this.#letters.size);

@@ -22,7 +22,10 @@ export type RequestOrigin = Pick<
   'sender' | 'isSenderGuessed' | 'isSenderUnconfirmed' | 'phase' | 'reconcileCall'
 >;
 
-/** The verb of the request that a thread is waiting for, `any` if the verb is unknown, or undefined if there is none. */
+/**
+ * The verb of the request that a thread is waiting for. It is `any` if the verb is unknown, and undefined if
+ * the thread is not waiting for a request.
+ */
 type AwaitedVerb = Verb | 'any' | undefined;
 
 type HeldRequest = { readonly verb: Verb; readonly isPlainHttp: boolean; isSenderGuessed: boolean };
@@ -35,8 +38,8 @@ const pollCountMin = 3;
 /** One in this many polls is still inspected, in case the operator has started to read the same object. */
 const pollsPerInspection = 8;
 /**
- * One stack inspection per request may not be enough, because the test may be waiting for another
- * request that is about to finish.
+ * The maximum number of stack inspections for one request. A single inspection may not be enough, because the
+ * test may be waiting for another request that is about to finish.
  */
 const inspectionsMax = 5;
 const inspectionIntervalMs = 20;
@@ -63,7 +66,7 @@ export class SenderDetector {
    * operator has sent the same request.
    */
   readonly #pollCounts = new Map<string, number>();
-  /** The requests that have had an unconfirmed sender, keyed by verb and URL. */
+  /** The verb and URL of each request that has been attributed to the test with `isSenderUnconfirmed`. */
   readonly #unconfirmedTargets = new Set<string>();
   readonly #requestCounts = new Map<Verb, number>();
   /** The test's requests that are waiting for a pause to end. */
@@ -82,9 +85,9 @@ export class SenderDetector {
   }
 
   /**
-   * Identifies the sender. The caller must hold the request until this resolves. An ambiguous
-   * request is attributed to the test, so that it gets no fault. If a pause then holds the request,
-   * `verifyHeld` reveals the guess. `agent` is the request's user agent.
+   * Determines whether the test or the operator sent a request. The caller must hold the request until this
+   * resolves. An ambiguous request is attributed to the test, so that it gets no fault. If that request is then
+   * held to pause the test, `verifyHeld` checks the attribution. `agent` is the request's user agent.
    */
   async detectOrigin(apiRequest: ApiRequest, agent = ''): Promise<RequestOrigin> {
     const { verb, path, query } = apiRequest;
@@ -121,8 +124,9 @@ export class SenderDetector {
   }
 
   /**
-   * Checks that a test thread is waiting for each held request. Call this just before releasing them. If a thread is
-   * missing, the operator has sent one of the requests, and the stack traces do not show which.
+   * Checks that a test thread is waiting for each held request. Call this just before releasing the requests.
+   * If too few threads are waiting, the operator has sent one of the requests. The stack traces do not show
+   * which, so all of them are marked with `isSenderGuessed`.
    */
   async verifyHeld(): Promise<void> {
     // A busy machine can delay one inspection beyond its timeout, so try a second one.
@@ -135,8 +139,8 @@ export class SenderDetector {
   }
 
   async #detectFromStacks(verb: Verb, isRead: boolean, agent: string): Promise<RequestOrigin> {
-    // A thread cannot send client-go's user agent without client-go on its stack. So for such a request, ignore the
-    // threads in plain `net/http`, and the held requests that they are waiting for.
+    // A request with client-go's user agent can only come from a thread that has client-go on its stack. So for
+    // such a request, ignore the threads that use `net/http` directly, and the held requests of those threads.
     const mayBePlainHttp = !clientGoAgentPattern.test(agent);
     const held = [...this.#held].filter(({ isPlainHttp }) => mayBePlainHttp || !isPlainHttp);
     for (let attempt = 1; ; attempt += 1) {
@@ -168,7 +172,10 @@ function attributeToTest(isSenderUnconfirmed: boolean): RequestOrigin {
   return { sender: 'test', ...(isSenderUnconfirmed && { isSenderUnconfirmed }) };
 }
 
-/** Whether the thread waits for a response without client-go, so that its stack does not show from which server. */
+/**
+ * Whether the thread is waiting for an HTTP response without using client-go. The stack of such a thread does
+ * not show which server it is waiting for.
+ */
 function isInPlainHttp(stack: readonly string[]): boolean {
   return (
     stack.some((name) => httpFramePattern.test(name)) &&
@@ -176,7 +183,10 @@ function isInPlainHttp(stack: readonly string[]): boolean {
   );
 }
 
-/** Removes one thread for each held request that a thread could be waiting for. */
+/**
+ * Returns `awaitedVerbs`, which has one entry per thread, without the threads that are blocked on held
+ * requests. Each held request removes at most one thread that could be waiting for it.
+ */
 function removeBlockedThreads(
   awaitedVerbs: readonly AwaitedVerb[],
   held: readonly HeldRequest[],

@@ -20,7 +20,10 @@ export type Pause = {
   readonly afterWrites: number;
   /** The pause ends once the operator has sent nothing for this long. */
   readonly quietMs: number;
-  /** The direct call of `Reconcile` to repeat until it has nothing left to do. Waiting would not help such a test. */
+  /**
+   * If the test calls `Reconcile` directly, the number of the call to repeat until the reconciler has nothing
+   * left to do. Merely waiting would not help such a test.
+   */
   readonly reconcileCall?: number | undefined;
 };
 
@@ -42,12 +45,12 @@ export type RunView = {
 type TestPauserOptions = {
   readonly pause: Pause | undefined;
   readonly hasFault: boolean;
-  /** Undefined if the test's process cannot be inspected. */
+  /** Identifies the sender of each request. Undefined if the test's process cannot be inspected. */
   readonly senderDetector: SenderDetector | undefined;
 };
 
 export class TestPauser {
-  /** The direct call of `Reconcile` that the pause repeats. */
+  /** The number of the test's direct `Reconcile` call that must be repeated. See `Pause.reconcileCall`. */
   readonly callToSettle: number | undefined;
   readonly #clock: Clock;
   readonly #run: RunView;
@@ -75,7 +78,8 @@ export class TestPauser {
     const pause = this.#pause;
     if (pause !== undefined && (startsCleanup || (!isWrite && this.#isDue(pause)))) {
       this.#pause = undefined;
-      // If the pause may hold the operator's request instead, the cleanup must still wait for the operator.
+      // If the sender is unconfirmed, this pause may be holding a request from the operator and not from the
+      // test. It then does not count, and the test's cleanup must still wait for the operator.
       this.#hasPaused = request.isSenderUnconfirmed !== true;
       this.#activePause = this.#waitUntilQuiet(pause.quietMs);
     } else if (startsCleanup && !this.#hasPaused)

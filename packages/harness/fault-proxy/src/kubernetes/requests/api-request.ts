@@ -29,7 +29,10 @@ const resourcePathPattern =
 /** The subresources of a Namespace object. In a URL, they look like resources within that namespace. */
 const namespaceSubresources = ['status', 'finalize'];
 
-/** Returns undefined for requests that are not about objects, such as discovery, health checks and schemas. */
+/**
+ * Parses a request's method and URL. Returns undefined for requests that are not about objects, such as
+ * discovery, health checks and schemas.
+ */
 export function parseRequest(method: string, target: string): ApiRequest | undefined {
   const queryStart = target.includes('?') ? target.indexOf('?') : target.length;
   const { api, group, watch, rest } =
@@ -83,7 +86,7 @@ export function labelRequest({
   return namespace === undefined ? label : label.append(' in ').appendKey(namespace);
 }
 
-/** As is customary, the `default` namespace is omitted. */
+/** Appends an object's name and namespace to the label. As is customary, the `default` namespace is omitted. */
 export function appendObject(
   label: RequestLabel,
   name: string,
@@ -107,8 +110,8 @@ export function getObjectKeys({
 }
 
 /**
- * Uses English plural rules instead of API discovery, which lags behind for a new kind. Request
- * names must be the same in every run.
+ * Returns the singular of a resource name, using English plural rules. API discovery is not used, because it
+ * lags behind for a new kind, and request names must be the same in every run.
  */
 function singularize(plural: string): string {
   if (plural === 'endpoints') return plural;

@@ -1,10 +1,13 @@
 // The changes that a run made to an API server's objects.
 
 export type ObjectChange = {
-  /** Wall-clock time in milliseconds. */
+  /** The wall-clock time of the change, in milliseconds. */
   readonly at: number;
   readonly type: 'created' | 'changed' | 'deleted';
-  /** If set, `object` has only the fields that identify it. The text says why, as a clause for the user. */
+  /**
+   * Set if `object` has been reduced to the fields that identify it. It gives the reason, worded as part of a
+   * message to the user.
+   */
   readonly omissionReason?: string;
   /** The object as the server stores it in JSON. For `deleted`, its last state. */
   readonly object: {

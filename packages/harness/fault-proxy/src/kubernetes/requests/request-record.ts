@@ -11,7 +11,7 @@ export type Caller = {
   readonly isTest: boolean;
 };
 
-/** Used if the operating system does not reveal which process owns a connection. */
+/** The program name to use if the operating system does not reveal which process owns a connection. */
 export const unknownProgram = 'a program';
 
 export type Phase = 'set-up' | 'body' | 'clean-up';
@@ -20,16 +20,17 @@ export type RequestInfo = {
   readonly caller: Caller;
   /** Who sent the request. Set only if the test's process could be inspected. */
   readonly sender?: 'test' | 'operator';
-  /** Whether the proxy held this request as the test's, although it may come from the operator. */
+  /** Whether the proxy held this request in order to pause the test, although the operator may have sent it. */
   readonly isSenderGuessed?: boolean;
   /**
-   * Whether this request counts as the test's only because the test was waiting in plain `net/http`. If the test was
-   * waiting for another server, such as a mock, the request comes from the operator.
+   * Whether this request was attributed to the test only because a test thread was waiting in `net/http`,
+   * without client-go. If that thread was waiting for another server, such as a mock, the operator sent the
+   * request.
    */
   readonly isSenderUnconfirmed?: boolean;
   /** The test's phase at the time of the request. Set only if the test's process could be inspected. */
   readonly phase?: Phase;
-  /** If the test called `Reconcile` directly, and the request is from such a call: the call's number, from 1. */
+  /** The number of the test's direct `Reconcile` call that sent this request, if any. Numbering starts at 1. */
   readonly reconcileCall?: number;
   readonly verb: Verb;
   readonly resource: string;
@@ -48,7 +49,7 @@ export type KubernetesRequestRecord = RecordedRequest &
   RequestInfo & {
     /** When the response or the watch ended, in milliseconds since the start of the run. */
     readonly endedAt?: number;
-    /** Whether this request had a fault, and its direct call of `Reconcile` then asked for no retry. */
+    /** Whether this request got a fault, but the direct `Reconcile` call that sent it did not ask for a retry. */
     readonly isErrorSwallowed?: boolean;
     /** Whether this list or watch is from an informer that started before the test. No fault can target it. */
     readonly isCarriedOver?: boolean;
@@ -62,12 +63,15 @@ export function isFromDirectCall({ reconcileCall }: RequestInfo): boolean {
   return reconcileCall !== undefined;
 }
 
-/** envtest installs and removes CRDs and webhook configurations. */
+/** Whether the request is for a CRD or a webhook configuration, which envtest itself installs and removes. */
 export function isEnvtestResource({ resource }: Pick<RequestInfo, 'resource'>): boolean {
   return /^(customresourcedefinitions\.|\w+webhookconfigurations\.)/.test(resource);
 }
 
-/** Operators write Events and Leases in the background with separate clients, independently of reconciliation. */
+/**
+ * Whether the request is for an Event or a Lease. Operators write these objects in the background with separate
+ * clients, independently of reconciliation.
+ */
 export function isBackgroundResource({ resource }: Pick<RequestInfo, 'resource'>): boolean {
   return ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'].includes(resource);
 }

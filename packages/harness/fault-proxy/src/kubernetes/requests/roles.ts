@@ -2,13 +2,19 @@
 import { isBackgroundResource, isFromDirectCall, mayBeTest } from './request-record.js';
 import type { Caller, RequestInfo, KubernetesRequestRecord } from './request-record.js';
 
-/** The arrays hold caller names. */
+/** Says which callers belong to the operator. Each array holds `Caller.name` values. */
 export type Roles = {
   readonly operators: readonly string[];
-  /** The operator's callers that the test uses too, as when both use envtest's single client configuration. */
+  /**
+   * The callers that both the operator and the test use, as when they share envtest's single client
+   * configuration.
+   */
   readonly shared: readonly string[];
   readonly others: readonly string[];
-  /** Also works for callers that no run has recorded, such as one with a random user name. */
+  /**
+   * Whether a caller belongs to the operator. This also works for callers that no run has recorded, such as a
+   * caller with a random user name.
+   */
   readonly isOperator: (caller: Caller) => boolean;
   /**
    * Whether the operator runs in the test's process. If so, any request from that process that the
@@ -80,7 +86,10 @@ export function inferRoles(
   };
 }
 
-/** An operator reads from its cache, so a `get` through a shared client is attributed to the test. */
+/**
+ * Whether the test, and not the operator, sent the request. If the sender was not detected, a `get` through a
+ * shared client is attributed to the test, because an operator reads from its cache.
+ */
 export function isTestRequest(roles: Roles, request: RequestInfo): boolean {
   if (isFromDirectCall(request)) return false;
   const { caller, verb, sender } = request;
@@ -89,7 +98,10 @@ export function isTestRequest(roles: Roles, request: RequestInfo): boolean {
   return !isOperator(caller) || (verb === 'get' && shared.includes(caller.name));
 }
 
-/** An informer watches all objects of a kind. kubectl is excluded, because `kubectl wait` also opens watches. */
+/**
+ * Whether the request watches all objects of a kind, as an informer does. kubectl is excluded, because
+ * `kubectl wait` also opens watches.
+ */
 function isInformerWatch({
   sort,
   isOfOne: isSingleObject,

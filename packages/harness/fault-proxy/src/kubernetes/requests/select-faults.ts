@@ -18,7 +18,10 @@ import { isInformerRequest } from './timeline.js';
 export type FaultSelection = {
   /** The faults to try first. */
   readonly cases: readonly RequestFault[];
-  /** Lower-priority faults: those for the other requests of each class, and those during the test's cleanup. */
+  /**
+   * The lower-priority faults. They target requests that resemble the targets of `cases`, and requests during
+   * the test's cleanup.
+   */
   readonly similar: readonly RequestFault[];
   readonly races: readonly RequestFault[];
   /** The names of requests that may come from the test, because it shares a client with the operator. */
@@ -36,12 +39,13 @@ type FaultRule = {
 };
 
 /**
- * The faults for a direct call of `Reconcile`. The others need watches, or a second client that runs during the call.
- * `throttled` is left out because client-go retries it before the reconciler sees an error.
+ * The kinds of fault to try on the requests of a direct `Reconcile` call. `throttled` is left out because
+ * client-go retries a throttled request before the reconciler sees an error. The other kinds need watches, or a
+ * second client that runs during the call.
  */
 const directCallKinds: readonly RequestFaultKind[] = ['answer-lost', 'conflict', 'refused'];
 
-/** `runs` holds the requests of the baseline runs. */
+/** Chooses the faults to try on the operator's requests. `runs` holds the requests of the baseline runs. */
 export function selectFaults(
   runs: readonly (readonly KubernetesRequestRecord[])[],
   vocabulary: KeyVocabulary,
@@ -92,8 +96,8 @@ export function selectFaults(
 }
 
 /**
- * If no phases were recorded, assumes that the cleanup consists of the final deletes sent through a
- * shared client.
+ * Returns the time at which the test's cleanup started, or Infinity if there was none. If no phases were
+ * recorded, assumes that the cleanup consists of the final deletes sent through a shared client.
  */
 function findCleanupStart(
   run: readonly KubernetesRequestRecord[],
@@ -190,9 +194,9 @@ function createFaultRules(
 }
 
 /**
- * Creates one fault per request, grouped by request class. `boundaries` targets the first and last
- * request of a class, or only the last with `groupsByType`. The last one matters because no later
- * reconciliation can repair its effects.
+ * Creates a fault for each request that the rule applies to, grouped by request class. `boundaries` holds the
+ * faults for the first and last request of a class, or only for the last if the rule has `groupsByType`. The
+ * last request matters because no later reconciliation can repair the effects of its fault.
  */
 function groupFaults(
   { kind, appliesTo, groupsByType = false }: FaultRule,

@@ -41,7 +41,10 @@ export function findActivityEnd(requests: readonly KubernetesRequestRecord[]): n
   );
 }
 
-/** Returns Infinity if one of the operator's watches is still open, or if there never was one. */
+/**
+ * Returns the time at which the operator's last watch ended. Returns Infinity if a watch is still open, or if
+ * the operator never opened one.
+ */
 export function findWatchesEnd(requests: readonly KubernetesRequestRecord[]): number {
   const watches = requests.filter(
     ({ sort, isOfOne: isSingleObject }) => sort === 'watch' && !isSingleObject,

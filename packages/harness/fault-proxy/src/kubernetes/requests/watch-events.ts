@@ -13,7 +13,7 @@ export type WatchEvent = {
 
 type EventFields = Omit<WatchEvent, 'bytes'>;
 type Encoding = {
-  /** Returns undefined if the first event in `bytes` is incomplete. */
+  /** Returns the length of the first event in `bytes`, or undefined if that event is incomplete. */
   readonly firstEventLength: (bytes: Buffer) => number | undefined;
   readonly read: (event: Buffer) => EventFields;
 };
@@ -81,13 +81,13 @@ export async function* readWatchEvents(
   if (rest.length > 0) yield { bytes: rest, type: '' };
 }
 
-/** A WebSocket message holds one complete event, without a length prefix. */
+/** Parses a WebSocket message, which holds one complete event without a length prefix. */
 export function parseMessageEvent(bytes: Buffer, isBinary: boolean): WatchEvent {
   const read = isBinary ? readProtobuf : jsonEncoding.read;
   return { bytes, ...(tryOrUndefined(() => read(bytes)) ?? { type: '' }) };
 }
 
-/** `numbers` is the path of field numbers that leads to a nested protobuf field. */
+/** Returns the bytes of a nested protobuf field. `numbers` is the path of field numbers that leads to the field. */
 function findField(message: Buffer | undefined, ...numbers: readonly number[]): Buffer | undefined {
   const [fieldNumber, ...nestedNumbers] = numbers;
   if (message === undefined || fieldNumber === undefined) return message;

@@ -17,7 +17,10 @@ export type Addresses = {
   readonly templates: readonly EnvTemplate[];
 };
 
-/** Without `--port`, each cluster gets its own free port if a template needs one. Throws UsageError. */
+/**
+ * Parses `--port` and `--env`. Without `--port`, each cluster gets its own free port if a template needs one.
+ * Throws UsageError.
+ */
 export async function chooseAddresses({ port, env }: BootFlags): Promise<Addresses> {
   const templates = readEnvTemplates(env);
   if (port === undefined && lacksPort(templates)) {

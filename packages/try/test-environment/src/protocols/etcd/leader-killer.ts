@@ -11,7 +11,7 @@ export const failoverMembersMin = 3;
 export class LeaderKiller {
   readonly #cluster: Cluster;
   readonly #members: readonly string[];
-  /** Forwards to the last member, which is never killed. */
+  /** The fault-free proxy for the test's own requests. It forwards to the last member, which is never killed. */
   readonly #directProxy: PassThroughProxy;
   #killing: Promise<string> | undefined;
   #election: Promise<unknown> = Promise.resolve();

@@ -22,13 +22,13 @@ export class LocalPorts {
     return ports;
   }
 
-  /** Also applies to ports that are added later. */
+  /** Forwards the connections of all ports to the fault proxy, including those of ports that are added later. */
   forwardTo(faultProxy: FaultProxy, members?: readonly string[]): void {
     this.#serve = (listener) => faultProxy.serve(listener, members);
     this.#listeners.forEach(this.#serve);
   }
 
-  /** Returns false if the port cannot be bound. */
+  /** Binds one more port. Returns false if the port cannot be bound. */
   tryToAdd(port: number): Promise<boolean> {
     const added = this.#queue
       .then(() => this.#add(port))
@@ -41,8 +41,8 @@ export class LocalPorts {
   }
 
   /**
-   * A port that this object holds counts as free. Others are probed by binding them briefly, never
-   * by connecting.
+   * Whether a port is available to Corral. A port that this object holds counts as free. Other ports are probed
+   * by binding them briefly, never by connecting.
    */
   isFree(port: number): Promise<boolean> {
     const probed = this.#queue
@@ -57,7 +57,10 @@ export class LocalPorts {
     return probed;
   }
 
-  /** Keeps the port and returns false if a client has connected to it. */
+  /**
+   * Releases the port for good, unless a client has connected to it. In that case, keeps the port and returns
+   * false.
+   */
   releaseIfUnused(port: number): boolean {
     if (this.#listeners.get(port)?.isUsed === true) return false;
     this.suspend(port);

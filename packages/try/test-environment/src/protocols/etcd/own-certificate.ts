@@ -18,7 +18,10 @@ import type { BootFlags } from '../../temporary-cluster/boot.js';
 /** The extended key usages that allow a server: serverAuth and anyExtendedKeyUsage (RFC 5280). */
 const serverUsages = ['1.3.6.1.5.5.7.3.1', '2.5.29.37.0'];
 
-/** Returns undefined without the flags. Throws UsageError if clients would reject the certificate. */
+/**
+ * Reads the files of `--tls-cert` and `--tls-key`, or returns undefined if these flags are not set. Throws
+ * UsageError if clients would reject the certificate.
+ */
 export function readOwnCertificate(
   { tlsCert, tlsKey, port }: BootFlags,
   cwd: string,
@@ -56,7 +59,10 @@ function findContextProblem(options: ProxyTlsOptions): string | undefined {
   }
 }
 
-/** Ignores the common name, as Go does. */
+/**
+ * Returns `127.0.0.1` or `localhost` if the certificate is valid for that name. Like Go, this ignores the
+ * certificate's common name.
+ */
 function findLoopbackName(certificate: X509Certificate): string | undefined {
   return (
     certificate.checkIP('127.0.0.1') ??

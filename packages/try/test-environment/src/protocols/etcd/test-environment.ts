@@ -48,7 +48,10 @@ type Resources = {
   readonly memberIds: string | undefined;
 };
 
-/** The fields of a `TestRun` with the contents of etcd. Programs written for earlier releases read `store`. */
+/**
+ * The fields of a `TestRun` that hold etcd's final contents. `store` is for programs written for earlier
+ * releases.
+ */
 type Contents = Pick<TestRun, 'finalState'> & { readonly store: readonly StoredKey[] | undefined };
 
 type EtcdTestEnvironmentOptions = TestEnvironmentOptions & {
@@ -60,11 +63,14 @@ export class EtcdTestEnvironment implements TestEnvironment {
   readonly usualPort: DefaultPort;
   readonly #options: EtcdTestEnvironmentOptions;
   readonly #addresses: Addresses;
-  /** Kept apart from `#resources`, so that the ports stay bound when the cluster is replaced. */
+  /**
+   * The localhost ports that forward to the cluster. They are not part of `#resources`, so that they stay bound
+   * when the cluster is replaced.
+   */
   readonly #ports: LocalPorts;
   #resources: Resources;
   #hasRun = false;
-  /** The hidden v2 keys and directories that the previous run's requests named. */
+  /** The hidden v2 keys and directories (whose names start with `_`) that appeared in the previous run's requests. */
   #hiddenPaths: readonly string[] = [];
   #isClosed = false;
   /**
@@ -163,8 +169,8 @@ export class EtcdTestEnvironment implements TestEnvironment {
   requestsSoFar(): number {
     if (this.#isPreparing) return 0;
     const { faultProxy, directProxy, shim } = this.#resources;
-    // Counts connections, because the search only checks for zero. An etcd that the tests started
-    // behind the proxy counts even before its first connection.
+    // Counting connections instead of requests is enough, because the search only checks whether the result is
+    // zero. An etcd that the tests started behind the proxy counts even before its first connection.
     return Math.max(faultProxy.connections, shim.proxiedCount) + directProxy.connections;
   }
 
@@ -202,8 +208,9 @@ export class EtcdTestEnvironment implements TestEnvironment {
   }
 
   /**
-   * Restores the cluster to its state right after the boot. The v2 API keeps its users, the directories `coreos.com`,
-   * `_coreos.com` and `_etcd`, and the hidden keys that no recorded request has named.
+   * Restores the cluster to its state right after the boot. Some v2 data is not reset: the users, the
+   * directories `coreos.com`, `_coreos.com` and `_etcd`, and any hidden keys that appear in no recorded
+   * request.
    */
   async #reset(): Promise<void> {
     const { cluster, faultProxy, leaderKiller, members, memberIds } = this.#resources;
@@ -250,7 +257,10 @@ export class EtcdTestEnvironment implements TestEnvironment {
   }
 }
 
-/** If a step fails, closes the proxies and removes the cluster. */
+/**
+ * Boots a cluster, and starts its proxies and the `etcd` shim. If a step fails, closes the proxies and removes
+ * the cluster.
+ */
 async function createResources(
   { boot, flags, ownCertificate, context }: EtcdTestEnvironmentOptions,
   addresses: Addresses,
@@ -300,7 +310,10 @@ async function createResources(
   }
 }
 
-/** Returns undefined on an error response, as from a store that has only the v2 API. */
+/**
+ * Returns the sorted member IDs as one string. Returns undefined on an error response, as from a store that has
+ * only the v2 API.
+ */
 async function fetchMemberIds([url = '']: readonly string[]): Promise<string | undefined> {
   const response = await fetch(`${url}/v3/cluster/member/list`, { method: 'POST', body: '{}' });
   if (!response.ok) return undefined;

@@ -20,7 +20,7 @@ export class TestHold implements HoldOptions {
   readonly #commandEnded = new AbortController();
   #released: Promise<void> | undefined;
 
-  /** `file` exists for as long as the hold lasts. */
+  /** `file` is the path of a marker file, which exists for as long as the test must wait. */
   constructor(hold: Hold, file: string, faultProxy: FaultProxy, directProxy: PassThroughProxy) {
     this.request = hold.request;
     this.trigger = hold.trigger;
@@ -31,14 +31,17 @@ export class TestHold implements HoldOptions {
     this.#directProxy = directProxy;
   }
 
-  /** Never rejects, because the fault proxy cannot handle errors. `end` throws them instead. */
+  /**
+   * Starts the hold, and resolves when it is over. The promise never rejects, because the fault proxy cannot
+   * handle errors. `end` throws them instead.
+   */
   start(): Promise<void> {
     if (this.#commandEnded.signal.aborted) return Promise.resolve();
     this.#released = this.#holdUntilRecovered();
     return this.#released.catch(() => undefined);
   }
 
-  /** Call this when the command has ended. */
+  /** Ends the hold, and throws any error that occurred during it. Call this when the test command has ended. */
   async end(): Promise<void> {
     this.#commandEnded.abort();
     await this.#released;

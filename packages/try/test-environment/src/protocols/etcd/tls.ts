@@ -10,7 +10,10 @@ export type ClusterCertificates = {
   readonly variables: Readonly<Record<string, string>>;
 };
 
-/** A suite that has its own certificate also knows its CA, so it gets no variables. */
+/**
+ * Issues a CA, a server certificate and a client certificate. If the test suite has its own certificate,
+ * returns that one instead, without variables, because the suite already knows its CA.
+ */
 export function provideCertificates(
   clusterDir: string,
   ownCertificate: ProxyTlsOptions | undefined,

@@ -1,4 +1,4 @@
-// Records each test of a batch process as a run of its own.
+// When one process runs a batch of tests, records each test as a separate run.
 import { systemClock } from '@corral/kit';
 import type { Testbed } from '@corral/kubernetes';
 import type { RunSplitter } from '@corral/fault-search';

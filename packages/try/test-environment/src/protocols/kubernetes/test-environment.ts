@@ -67,7 +67,8 @@ export class KubernetesTestEnvironment implements TestEnvironment {
       variables: {
         ...variables,
         CORRAL_DIRECT_ENDPOINTS: member,
-        // A Makefile chooses the Kubernetes version with this variable. envtest still starts the shims.
+        // Keep a value of KUBEBUILDER_ASSETS that a Makefile has set to choose the Kubernetes version. envtest
+        // still starts the shims, because the TEST_ASSET_* variables take precedence.
         KUBEBUILDER_ASSETS:
           runOptions.userVariables?.['KUBEBUILDER_ASSETS'] ?? variables['KUBEBUILDER_ASSETS'],
       },

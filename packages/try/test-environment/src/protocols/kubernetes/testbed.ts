@@ -12,8 +12,9 @@ import { directMemberUrls } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 /**
- * Throws ClusterError E_PROGRAM_MISSING. Call this before booting the cluster, so that the error appears early. Returns
- * undefined if the binaries are missing, but the test command may download them.
+ * Finds the Kubernetes binaries. If they are missing, returns undefined if the test command may download them,
+ * and otherwise throws ClusterError E_PROGRAM_MISSING. Call this before booting the cluster, so that the error
+ * appears early.
  */
 export function findControlPlaneBinaries(
   { controllers }: BootFlags,
@@ -29,9 +30,11 @@ export function findControlPlaneBinaries(
 }
 
 /**
- * Finds the binaries that a test command has downloaded or chosen. Throws ClusterError E_PROGRAM_MISSING. `programs`
- * are those of the server in KUBECONFIG, which is the only one that gets controllers. If it has them, bin/k8s is
- * ignored here too, so that all servers have the same version unless the command sets KUBEBUILDER_ASSETS.
+ * Finds the binaries that a test command has downloaded or chosen. Throws ClusterError E_PROGRAM_MISSING.
+ *
+ * `programs` holds the binaries of the API server in KUBECONFIG. Only that server can have controllers, and
+ * with controllers it does not use the project's bin/k8s. This function then skips bin/k8s too, so that all
+ * servers have the same version unless the command sets KUBEBUILDER_ASSETS.
  */
 export function findCommandBinaries(
   { cwd = '.', assets }: Readonly<Partial<Record<'cwd' | 'assets', string | undefined>>>,
@@ -49,8 +52,8 @@ export function findCommandBinaries(
 }
 
 /**
- * The API server connects through the cluster's client endpoints, so faults on the `client` link
- * affect it. Throws ClusterError.
+ * Starts a Kubernetes testbed that stores its data in `cluster`. The API server connects through the cluster's
+ * client endpoints, so faults on the `client` link affect it. Throws ClusterError.
  */
 export async function startTestbed(
   cluster: Cluster,

@@ -21,10 +21,13 @@ type Kubeconfig = {
 };
 
 const kubeconfigBytesMax = 16 * 1024 * 1024;
-/** The name of a cluster behind a disconnected VPN may take long to fail. */
+/**
+ * The timeout for resolving a server's host name. For a cluster behind a disconnected VPN, the lookup may take
+ * a long time to fail.
+ */
 const lookupTimeoutMs = 2_000;
 
-/** Resolves the servers' names, but sends nothing to the servers. */
+/** Lists the API servers in ~/.kube/config and KUBECONFIG. It resolves their host names, but sends them nothing. */
 export async function listUserClusters({
   environment: { HOME, KUBECONFIG = '' },
   folder: cwd,
@@ -57,7 +60,7 @@ function readClusters(
       return URL.canParse(url) ? { file, name, url: new URL(url) } : [];
     });
   } catch {
-    // The tests cannot use a missing or invalid file either.
+    // Ignore a missing or invalid file, because the tests cannot use it either.
     return [];
   }
 }

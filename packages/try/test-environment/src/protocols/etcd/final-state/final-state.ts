@@ -15,12 +15,13 @@ export type Recording = {
   readonly unrecordedWrites: string | undefined;
 };
 
-/** The cluster keeps these v2 directories between runs, so their keys do not follow from one run's writes. */
+/** The v2 directories that the cluster keeps between runs. Their contents cannot be derived from one run's writes. */
 const keptDirectories = ['coreos.com', '_coreos.com', '_etcd'];
 
 /**
- * `clusterKeys` is the result of reading the cluster. The servers that the test started cannot be read, because they
- * are gone by now, and often their data too.
+ * Returns the keys in the cluster and in any servers that the test started. `clusterKeys` is the result of
+ * reading the cluster. The test's servers cannot be read, because they are gone by now, and often their data
+ * too. Their keys are computed from the recorded writes.
  */
 export function determineFinalState(
   clusterKeys: Observation<readonly StoredKey[]>,
@@ -28,7 +29,8 @@ export function determineFinalState(
   ownServers: Recording,
 ): NonNullable<TestRun['finalState']> {
   const clusterState = completeClusterState(clusterKeys, cluster);
-  // The rules only look at keys that recorded requests name.
+  // The test's own servers can be ignored if no request to them was recorded, because the rules that check a
+  // run only look at keys that appear in recorded requests.
   if (ownServers.requests.length === 0) return clusterState;
   if (ownServers.unrecordedWrites !== undefined) return notObserved(ownServers.unrecordedWrites);
   const ownState = replayWrites(ownServers.requests, ownServers.endAt);

@@ -6,7 +6,10 @@ import type { EtcdRequestRecord } from '@corral/fault-proxy';
 const systemPaths = new Set(['/v2/keys/_coreos.com', '/v2/keys/_etcd']);
 const deleteTimeoutMs = 10_000;
 
-/** Returns the URL path of each hidden key or directory that a request names, or that contains a key which it names. */
+/**
+ * Returns the URL paths of the hidden v2 keys and directories that the requests refer to, including any hidden
+ * parent directories of a requested key.
+ */
 export function listHiddenPaths(requests: readonly EtcdRequestRecord[]): readonly string[] {
   const paths = requests
     .flatMap(({ isV2, keys = [] }) => (isV2 === true ? keys : []))
@@ -20,7 +23,10 @@ export function listHiddenPaths(requests: readonly EtcdRequestRecord[]): readonl
   return [...new Set(paths)];
 }
 
-/** Deletes what clearing the listed keys leaves behind: the hidden paths in the root directory. Throws if that fails. */
+/**
+ * Deletes the hidden keys and directories in `paths` that are directly in the v2 root, except for
+ * `systemPaths`. Clearing the store misses them, because etcd does not list them. Throws if a deletion fails.
+ */
 export async function deleteHiddenPaths(member: string, paths: readonly string[]): Promise<void> {
   for (const path of paths) {
     if (!/^\/v2\/keys\/[^/]+$/.test(path) || systemPaths.has(path)) continue;

@@ -12,7 +12,7 @@ type Gap = FinalState['gaps'][number];
 type Entry = {
   readonly request: EtcdRequestRecord;
   readonly write: KeyWrite;
-  /** Undefined for a directory. */
+  /** The hash of the key's value. Undefined for a directory. */
   readonly digest: string | undefined;
   /** The key's lease, and the put that attached it. */
   readonly lease: { readonly id: string; readonly put: EtcdRequestRecord } | undefined;
@@ -20,9 +20,15 @@ type Entry = {
   readonly isUnknown: boolean;
 };
 
-/** etcd gives up on a write after 7 s by default. Corral assumes that it is never applied after this time. */
+/**
+ * How long a write with an unknown outcome is assumed to remain in flight. After this time, Corral assumes that
+ * etcd will not apply it. By default, etcd gives up on a write after 7 s.
+ */
 const inFlightMaxMs = 10_000;
-/** etcd looks for expired v2 keys every 500 ms, and then has to commit their deletion. */
+/**
+ * How long a v2 key may outlive its TTL. etcd looks for expired v2 keys every 500 ms, and then has to commit
+ * their deletion.
+ */
 const expiryDelayMaxMs = 1_000;
 /** The proxy does not forward a request that gets one of these faults. */
 const droppingFaults = new Set<string | undefined>(['refused', 'unavailable', 'killed-before']);
@@ -30,7 +36,10 @@ const droppingFaults = new Set<string | undefined>(['refused', 'unavailable', 'k
 const ambiguousErrorPattern =
   /^refused: .*(timed out|deadline|cancel|stopped|leader changed|internal)/i;
 
-/** `endAt` is the time, since the start of the run, for which to decide whether leases and TTLs have expired. */
+/**
+ * Replays the recorded writes, and returns the resulting keys and the gaps, which are key ranges with unknown
+ * contents. Leases and TTLs are evaluated at `endAt`, in milliseconds since the start of the run.
+ */
 export function replayWrites(requests: readonly EtcdRequestRecord[], endAt: number): FinalState {
   const entries = new Map<string, Entry>();
   const gaps = listUnknownWrites(requests);
@@ -66,7 +75,10 @@ export function rangeBelow(directory: string): KeyRange {
   return { from: `${directory}/`, to: `${directory}0` };
 }
 
-/** A write whose outcome is unknown stops mattering once a write that was certainly applied later replaces its keys. */
+/**
+ * Returns the key ranges that may have been changed by writes with an unknown outcome. A range is left out if
+ * another write has certainly replaced its keys later.
+ */
 function listUnknownWrites(requests: readonly EtcdRequestRecord[]): Gap[] {
   return requests.filter(hasUnknownOutcome).flatMap((request) => {
     const settledAt = getResponseTime(request) + inFlightMaxMs;
@@ -89,8 +101,9 @@ function containsRange(outer: KeyRange, { from, to }: KeyRange): boolean {
 }
 
 /**
- * Removes what has expired on the path to `key` before `request` writes that key, because etcd then creates the path
- * anew. Returns a gap for each directory that may have expired only after the write.
+ * Removes `key` and its parent directories from `entries` if they expired before `request` wrote the key,
+ * because etcd then creates them anew. If a directory may have expired only after the write, its contents are
+ * unknown, and are returned as a gap.
  */
 function expirePath(
   entries: Map<string, Entry>,
@@ -146,8 +159,9 @@ function deleteRange(
 }
 
 /**
- * The responses to concurrent writes can arrive in any order, so their revisions decide. The revisions of other
- * writes cannot be compared, because a test may replace its etcd with a new one.
+ * Returns the writes in the order in which etcd applied them. Concurrent writes are ordered by revision,
+ * because their responses can arrive in any order. Other writes are ordered by time. Their revisions cannot be
+ * compared, because a test may replace its etcd with a new one.
  */
 function sortAsApplied(requests: readonly EtcdRequestRecord[]): readonly EtcdRequestRecord[] {
   const byResponse = requests
@@ -168,7 +182,8 @@ function groupByLease(
 ): ReadonlyMap<string | undefined, readonly EtcdRequestRecord[]> {
   const groups = new Map<string | undefined, EtcdRequestRecord[]>();
   for (const request of requests) {
-    // A client that chooses its own lease IDs may use one again.
+    // Each grant (a request with `ttlMs`) starts a new group, because a client that chooses its own lease IDs
+    // may reuse an ID.
     if (request.ttlMs === undefined) groups.get(request.lease)?.push(request);
     else groups.set(request.lease, [request]);
   }
@@ -181,13 +196,16 @@ function hasUnknownOutcome({ sort, answer, failure }: EtcdRequestRecord): boolea
 }
 
 function listWritableRanges({ keys = [], isV2, text }: EtcdRequestRecord): readonly KeyRange[] {
-  // The records of the lock and election services name their key only in their text.
+  // For a request to the lock or election service, the key is recorded only in `text`, and not in `keys`.
   const [, serviceKey] = /^(?:Unlock|Proclaim|Resign) (.*)/s.exec(text) ?? [];
   if (serviceKey !== undefined) return [singleKeyRange(serviceKey)];
   return isV2 === true ? keys.flatMap(withKeysBelow) : keys;
 }
 
-/** A write to a v2 directory changes the keys below it. */
+/**
+ * Returns the range of a v2 key and the range below it, because a write to a directory also changes the keys in
+ * it.
+ */
 function withKeysBelow(range: KeyRange): readonly KeyRange[] {
   return [range, rangeBelow(range.from.replace(/\/$/, ''))];
 }
@@ -197,7 +215,7 @@ function listPath(key: string): readonly string[] {
   return key.split('/').map((_, i, segments) => segments.slice(0, i + 1).join('/'));
 }
 
-/** A key of the v2 API also expires with each directory above it. */
+/** Whether the TTL of a v2 key, or of any directory above it, has expired by `endAt`. */
 function hasTtlExpired(entries: ReadonlyMap<string, Entry>, key: string, endAt: number): boolean {
   return listPath(key).some((path) => {
     const entry = entries.get(path);
@@ -208,7 +226,10 @@ function hasTtlExpired(entries: ReadonlyMap<string, Entry>, key: string, endAt: 
   });
 }
 
-/** Returns the status of the lease that `put` attached. `requests` are the last grant of its ID, and the later requests for that ID. */
+/**
+ * Returns the status at `endAt` of the lease that `put` attached to its key. `requests` holds the last grant of
+ * the lease's ID, followed by the later requests for that ID.
+ */
 function getLeaseStatus(
   requests: readonly EtcdRequestRecord[],
   put: EtcdRequestRecord,
@@ -216,11 +237,12 @@ function getLeaseStatus(
 ): 'alive' | 'ended' | 'unknown' {
   const [grant] = requests;
   if (grant?.ttlMs === undefined) return 'unknown';
-  // etcd only grants an ID again once its earlier lease has ended.
+  // The ID was granted again after the put. etcd allows that only once the earlier lease has ended.
   if (grant.at >= getResponseTime(put)) return 'ended';
   const revocations = requests.filter(({ name }) => name.startsWith('LeaseRevoke'));
   const revocation = revocations.find(({ answer }) => answer === 'taken');
-  // In these cases, the put may have used another lease with the same ID.
+  // If the put was sent before the grant completed, or after the revocation, it may have used another lease
+  // with the same ID.
   if (getResponseTime(grant) > put.at || (revocation && getResponseTime(revocation) < put.at))
     return 'unknown';
   const renewal = requests.findLast(({ answer }) => answer === 'renewed') ?? grant;

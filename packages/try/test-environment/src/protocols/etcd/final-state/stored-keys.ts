@@ -11,26 +11,35 @@ import { listHiddenPaths } from './hidden-keys.js';
 const keysMax = 10_000;
 const responseMebibytesMax = 8;
 const defaultTimeoutMs = 10_000;
-/** Once one member has responded, the others get this long. A paused member would otherwise delay every run. */
+/**
+ * How long to wait for the other members once one has responded. Without this limit, a paused member would
+ * delay every run.
+ */
 const stragglerTimeoutMs = 1_000;
 const lagPollIntervalMs = 50;
-/** The v2 error code for a path that leads through a key. */
+/** The v2 error code for a path that treats a key as a directory. */
 const notDirectoryCode = 104;
 const tooManyKeys = `etcd has more than ${keysMax} keys`;
 const v2Prefix = '/v2/keys';
-/** The boot writes this key, so it would make the first run differ from later ones. */
+/**
+ * The keys that Corral writes while it boots a cluster. They are ignored, because they would make the first run
+ * differ from later runs.
+ */
 const bootTestKeys: ReadonlySet<string> = new Set(['/corral/ready', `${v2Prefix}/corral/ready`]);
 
 /** The keys of one API on one member. `revision` is the latest change that the member has applied. */
 type Contents = { readonly revision: number; readonly keys: readonly StoredKey[] };
 
-/** Returns undefined if the member does not serve the API. */
+/** Reads a member's keys through one API, v2 or v3. Returns undefined if the member does not serve the API. */
 type Reader = (member: string, signal: AbortSignal) => Promise<Contents | undefined>;
 
-/** A reason why a member's keys cannot be read. Its message is a clause for the user. */
+/** Thrown if a member's keys cannot be read. Its text is the reason, worded as part of a message to the user. */
 class UnreadableError extends Error {}
 
-/** The JSON gateway encodes bytes in base64 and 64-bit numbers as strings, and omits empty fields. */
+/**
+ * The response to a v3 range request. The JSON gateway encodes bytes in base64 and 64-bit numbers as strings,
+ * and omits empty fields.
+ */
 type V3Response = {
   readonly header: { readonly revision?: string };
   readonly kvs?: readonly {
@@ -52,8 +61,8 @@ type V2Node = {
 };
 
 /**
- * Returns the v3 keys and then the v2 keys, without directories. They are missing if they cannot be read completely,
- * or if they may lack a write in `requests`.
+ * Returns the cluster's v3 keys and then its v2 keys, without directories. The result is `missing` if the keys
+ * cannot be read completely, or if they may not reflect every write in `requests`.
  */
 export async function readStoredKeys(
   members: readonly string[],
@@ -78,7 +87,10 @@ export async function readStoredKeys(
   return keys.length > keysMax ? notObserved(tooManyKeys) : observed(keys);
 }
 
-/** A member may lag behind. If the leader was killed, even all surviving members do until they have a new one. */
+/**
+ * Reads all members, and returns the keys of the member with the highest revision. Any member may lag behind.
+ * If the leader was killed, all surviving members may lag until they have elected a new leader.
+ */
 async function readNewest(
   members: readonly string[],
   read: Reader,
@@ -111,7 +123,10 @@ async function readNewest(
   );
 }
 
-/** Reads until the member has applied the writes in `requests`, which all belong to the API of `read`. */
+/**
+ * Reads a member's keys repeatedly until the member has applied the writes in `requests`. All requests must
+ * belong to the API (v2 or v3) that `read` uses.
+ */
 async function readCurrent(
   member: string,
   read: Reader,
@@ -122,7 +137,8 @@ async function readCurrent(
   for (;;) {
     const contents = await read(member, signal);
     if (contents === undefined) {
-      // For example, an old etcd serves the v3 API over gRPC, but not at the JSON gateway's current path.
+      // The tests may have used an API that cannot be read here. For example, an old etcd serves the v3 API
+      // over gRPC, but not at the JSON gateway's current path.
       if (requests.some(({ revision }) => revision !== undefined))
         throw new UnreadableError('etcd does not list its keys over HTTP');
       return { revision: 0, keys: [] };
@@ -177,7 +193,10 @@ function listV2Keys({ key, value = '', dir, nodes = [], modifiedIndex }: V2Node)
   return [{ key: v2Prefix + Buffer.from(key).toString('latin1'), digest, revision: modifiedIndex }];
 }
 
-/** Returns undefined if the member does not serve the API, or if the requested v2 key does not exist. */
+/**
+ * Sends a request, and parses the JSON response. Returns undefined if the member does not serve the API, or if
+ * the requested v2 key does not exist.
+ */
 async function fetchJson(
   url: string,
   options: RequestInit,

@@ -13,9 +13,10 @@ export function readClientPorts(settings: Settings): readonly number[] {
 }
 
 /**
- * Returns overrides that move wildcard listen URLs to 127.0.0.1 if their port cannot be bound on
- * all addresses. That happens with etcd's default ports, which Corral's nodes use on their own
- * addresses on Linux. Elsewhere, the blocking listener is another program's, and must not be shadowed.
+ * Returns overrides that move wildcard listen URLs to 127.0.0.1 if their port cannot be bound on all addresses.
+ * On Linux, that happens with etcd's default ports, which Corral's nodes use on their own addresses. On other
+ * systems nothing is moved, because the port then belongs to another program, whose listener must not be
+ * shadowed.
  */
 export async function rewriteBlockedWildcards(settings: Settings): Promise<SettingOverrides> {
   const overrides: Record<string, string> = {};

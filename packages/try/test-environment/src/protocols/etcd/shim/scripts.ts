@@ -30,8 +30,8 @@ export function fifoPath(dir: string, pid: number | '$$'): string {
 }
 
 /**
- * The shim runs `server` directly if it cannot reach Corral. The scripts use absolute paths,
- * because a test suite may pass an empty environment.
+ * Writes the `etcd` shim and its client script to `dir`. The shim runs `server` directly if it cannot reach
+ * Corral. The scripts use absolute paths, because a test suite may pass an empty environment.
  */
 export function writeScripts(
   dir: string,

@@ -20,7 +20,7 @@ export class ServerProcess {
   readonly #fifo: Socket;
   readonly #inode: number;
 
-  /** Throws if the shim has already exited. */
+  /** Opens the FIFO that the shim with this PID has created in `dir`. Throws if the shim has already exited. */
   constructor(dir: string, pid: number) {
     const path = fifoPath(dir, pid);
     const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
@@ -37,7 +37,7 @@ export class ServerProcess {
     if (process.platform !== 'linux') pollForEof(fifo, fd);
   }
 
-  /** Returns false if the server exits first. */
+  /** Waits until the server accepts connections on `port`. Returns false if the server exits first. */
   async waitUntilListening(port: number): Promise<boolean> {
     while (!this.#fifo.destroyed) {
       const socket = connect(port, '127.0.0.1');
@@ -63,7 +63,10 @@ export class ServerProcess {
     timer.cancel();
   }
 
-  /** The PID may have been reused, or belong to another PID namespace. */
+  /**
+   * Whether the PID still refers to this server. The PID may have been reused, or belong to another PID
+   * namespace.
+   */
   #ownsPid(): boolean {
     if (this.#fifo.destroyed) return false;
     if (!hasProcFs()) return true;
@@ -71,7 +74,10 @@ export class ServerProcess {
   }
 }
 
-/** macOS sends no event when the last writer closes a FIFO. */
+/**
+ * Polls the FIFO, and closes it once it has no writer. This is needed because macOS sends no event when the
+ * last writer closes a FIFO.
+ */
 function pollForEof(fifo: Socket, fd: number): void {
   const timer = systemClock.every(pollIntervalMs, () => {
     if (!fifo.destroyed && !hasWriter(fd)) fifo.destroy();
@@ -79,7 +85,10 @@ function pollForEof(fifo: Socket, fd: number): void {
   fifo.once('close', () => timer.cancel());
 }
 
-/** A FIFO that is opened without a writer never signals EOF, so waiting for EOF would hang. */
+/**
+ * Whether any process has the FIFO open for writing. A FIFO that is opened without a writer never signals EOF,
+ * so waiting for EOF would hang.
+ */
 function hasWriter(fd: number): boolean {
   try {
     return readSync(fd, Buffer.alloc(1)) > 0;

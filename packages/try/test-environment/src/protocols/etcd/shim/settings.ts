@@ -25,7 +25,10 @@ export interface Settings {
 
 type EtcdInvocation = Pick<ShimRequest, 'args' | 'variables' | 'cwd'>;
 
-/** Throws if the config file cannot be read. */
+/**
+ * Reads etcd's settings from its config file, or else from its flags and variables. Throws if the config file
+ * cannot be read.
+ */
 export function readEtcdSettings(invocation: EtcdInvocation): Settings {
   const flags = readFlagSettings(invocation);
   const file = flags.get('config-file');

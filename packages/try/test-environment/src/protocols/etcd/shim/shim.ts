@@ -41,7 +41,7 @@ export type ShimOptions = {
   readonly cluster: Cluster;
   readonly context: Context;
   readonly templates: readonly EnvTemplate[];
-  /** If absent, servers listen on their client URLs directly. */
+  /** The fault proxy to put in front of each server. If absent, servers listen on their client URLs directly. */
   readonly proxy?: {
     readonly faultProxy: FaultProxy;
     /** Called before a server binds a port that Corral may be holding. */
@@ -100,7 +100,7 @@ export class EtcdShim {
     return { ...environment, PATH: prependToSearchPath([this.#dir], PATH), CORRAL_ETCD_SHIM };
   }
 
-  /** Resolves when the ports of the killed servers are free. */
+  /** Kills the servers that the tests have started, and resolves when their ports are free. */
   async stopServers(): Promise<void> {
     await this.#queue;
     await Promise.all([...this.#processes].map((server) => server.kill()));
