@@ -16,7 +16,7 @@ import type { LogLine } from '../nodes/access/log-lines.js';
 import { LeaderTracker } from './leader-tracker.js';
 
 export type MonitorOptions = {
-  /** The APIs of `client`. Workloads use the last one by default. */
+  /** The etcd APIs that the monitor's recording client uses. Workloads use the last API in the list by default. */
   readonly apis: readonly ApiName[];
   readonly seed: number;
   readonly environment: Environment;
@@ -24,7 +24,10 @@ export type MonitorOptions = {
 
 type History = Parameters<typeof evaluateHistory>[0];
 
-/** Enough for a restart and an election on a busy machine. The first timeout ends the checks. */
+/**
+ * The timeout for each step of the recovery after a test. It allows for a restart and an election on a busy
+ * machine. If one step times out, the remaining steps are skipped.
+ */
 const recoveryTimeoutMs = 40_000;
 const processStartTimeoutMs = 30_000;
 
@@ -41,7 +44,8 @@ export class ClusterMonitor {
 
   constructor(cluster: Cluster, options: MonitorOptions) {
     this.cluster = cluster;
-    // On a busy machine, a healthy container can take a minute to boot.
+    // Shorten the start timeout only for process nodes. On a busy machine, a healthy container can take a
+    // minute to boot.
     if (cluster.plan.runtime === 'process') cluster.nodeTimeoutMs = processStartTimeoutMs;
     this.client = cluster.recordingClient({ apis: options.apis });
     this.#options = options;
@@ -55,7 +59,10 @@ export class ClusterMonitor {
     return hasInitialNodes && this.#nodesThatMayCrash.size === 0;
   }
 
-  /** How long `finish` waited for equal members after the clients had stopped, if it got that far. */
+  /**
+   * How long `finish` waited for all members to have the same data after the clients had stopped. Undefined if
+   * `finish` did not complete that step.
+   */
   get convergenceMs(): number | undefined {
     return this.#convergenceMs;
   }
@@ -101,7 +108,8 @@ export class ClusterMonitor {
     ]);
     const lines = await this.#readLogs();
     this.leaders.recordLogs(await this.#selectOwnLines(lines));
-    // A real etcd reports the term of its last applied entry, so a new leader briefly shows the old term.
+    // Skip the check for two leaders with a real etcd. It reports the term of its last applied entry, so a new
+    // leader briefly shows the old term.
     const contestedTerms =
       this.cluster.plan.etcd === undefined ? this.leaders.termsWithMultipleLeaders : [];
     return [
@@ -114,7 +122,10 @@ export class ClusterMonitor {
     ];
   }
 
-  /** The last requests of `client`, which usually led to a failed assertion. */
+  /**
+   * Describes the last requests of `client` for a failure report, since they usually led to the failed
+   * assertion.
+   */
   describeLastRequests(): readonly string[] {
     const history = [...this.client.histories.values()].at(-1);
     if (history === undefined || history.operations.length === 0) return [];
@@ -125,7 +136,10 @@ export class ClusterMonitor {
       : [indentBelow('the last requests:', listEvidence(shifted, result))];
   }
 
-  /** Saves the timelines and the members' logs in `dir`, and returns the lines that point to them. `testFailure` heads each timeline. */
+  /**
+   * Saves the timelines and the members' logs in `dir`, and returns report lines with their paths.
+   * `testFailure` is shown at the top of each timeline.
+   */
   async saveResults(
     dir: string,
     reproduceCommand: string,
@@ -172,7 +186,7 @@ export class ClusterMonitor {
     const within = recoveryTimeoutMs;
     await cluster.heal();
     await cluster.waitFor.healthy({ within });
-    // Damage from the last fault may only show when the cluster is used.
+    // Let the workloads run a little longer, because damage from the last fault may only show under use.
     const running = this.#workloads.filter(({ isHalted }) => !isHalted);
     await Promise.all(running.map((workload) => workload.progress(20, within)));
     await Promise.all([
@@ -189,7 +203,10 @@ export class ClusterMonitor {
     return readMemberLogs(this.cluster, this.#options.environment);
   }
 
-  /** An earlier test may have founded this cluster again, which repeats terms. */
+  /**
+   * Returns the log lines that were written since this test started. An earlier test may have bootstrapped the
+   * same cluster anew, so older lines can repeat Raft terms.
+   */
   async #selectOwnLines(lines: readonly LogLine[]): Promise<readonly LogLine[]> {
     const { events } = await this.cluster.events();
     return [...new Set(lines.map(({ node }) => node))].flatMap((name) => {
@@ -210,7 +227,11 @@ export class ClusterMonitor {
   }
 }
 
-/** An incomplete history lacks its final reads, so it can prove a violation but not correctness. */
+/**
+ * Describes why a history fails its check, or returns undefined if it passes. An undecided result fails only
+ * if `isComplete`: an incomplete history lacks its final reads, so it can prove a violation but not
+ * correctness.
+ */
 function describeViolation(
   name: string,
   history: History,

@@ -16,8 +16,8 @@ export class ClusterPool<C extends PooledCluster = Cluster> {
 
   async acquire(spec: TestSpec): Promise<C> {
     const match = this.#idle.findIndex((entry) => isDeepStrictEqual(entry.spec, spec));
-    // Without a match, the oldest idle cluster makes room, so that the pool never has more clusters
-    // than tests run at a time.
+    // If no idle cluster has this spec, remove the oldest idle cluster before booting a new one. The pool then
+    // never has more clusters than there are concurrent tests.
     const [entry] = this.#idle.splice(Math.max(match, 0), 1);
     if (entry === undefined || match < 0) {
       await entry?.cluster.down();
@@ -27,7 +27,7 @@ export class ClusterPool<C extends PooledCluster = Cluster> {
       await entry.cluster.reset();
       return entry.cluster;
     } catch {
-      // For example, the previous test enabled authentication.
+      // Replace a cluster that cannot be reset, for example because the previous test enabled authentication.
       await entry.cluster.down();
       return this.#boot(spec);
     }

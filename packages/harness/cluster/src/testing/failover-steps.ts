@@ -1,4 +1,4 @@
-// Steps that failover tests use to bring about a situation.
+// Helpers with which failover tests put a cluster into the state that they want to test.
 import { ClusterError } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
 import type { ClusterMonitor } from './cluster-monitor.js';
@@ -6,8 +6,8 @@ import type { ClusterMonitor } from './cluster-monitor.js';
 const attemptsMax = 4;
 
 /**
- * Repeats a set-up that a slow host or an unplanned election can defeat, until it returns something
- * other than undefined or false. Errors are not retried. Rejects after four attempts.
+ * Calls `setUp` until it returns something other than undefined or false. Use this for a set-up that may not
+ * succeed on a slow host or after an unplanned election. Errors are not retried. Rejects after four attempts.
  */
 export async function repeatSetUp<T>(
   situation: string,
@@ -48,7 +48,8 @@ export async function restartAndWaitForLeader(
   cluster: Cluster,
   members: readonly string[],
 ): Promise<string> {
-  // `heal` waits until the members serve clients, which they may never do under the wrong leader.
+  // Do not await `heal`. It waits until the members serve clients, which may never happen if the wrong member
+  // is elected.
   const restart = cluster.heal({ node: members.join() });
   const election = cluster.waitFor.until(
     `a leader after the restart of ${members.join(' and ')}`,
@@ -82,7 +83,10 @@ export async function findUnusedPeerUrl(cluster: Cluster): Promise<string> {
   return `http://${(await cluster.resolve('n1')).address}:2390`;
 }
 
-/** Returns the learner's ID. Members reject a change until they have been connected for five seconds. */
+/**
+ * Adds a learner and returns its ID. Retries, because members reject a membership change until they have been
+ * connected for five seconds.
+ */
 export function addLearner(cluster: Cluster, peerUrl: string): Promise<bigint> {
   return cluster.waitFor.until(
     `a learner at ${peerUrl} to be added`,

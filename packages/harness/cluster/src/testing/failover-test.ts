@@ -21,7 +21,8 @@ import { createEvidenceSaver } from './test-failure.js';
 import { locateClusterFile } from './vitest-defaults.js';
 
 export function createFailoverTest(testEnvironment: Environment) {
-  // vitest sets up a file's fixtures again for each variant from `test.extend`, but the variants share clusters.
+  // Keep the pools outside the fixture, so that all variants from `test.extend` share their clusters. vitest
+  // sets up file-scoped fixtures again for each variant.
   const pools = new WeakMap<Environment, ClusterPool>();
   return (
     base
@@ -67,7 +68,7 @@ export function createFailoverTest(testEnvironment: Environment) {
           const saveEvidenceIfFailed = createEvidenceSaver(cluster, task, environment);
           const workloads = trackWorkloads(task);
           let failure: Error | undefined;
-          // vitest would report an error from the cleanup twice.
+          // Throw the failure here and not in `onCleanup`, where vitest would report it twice.
           onTestFinished(() => {
             if (failure !== undefined) throw failure;
           });
@@ -96,8 +97,8 @@ export function createFailoverTest(testEnvironment: Environment) {
 }
 
 /**
- * Returns whether the test passed. If its own assertion failed, the evidence is added to that error.
- * If only an invariant was violated, returns the error to report.
+ * Checks the invariants after a test, and returns whether the test passed. If an assertion of the test failed,
+ * the evidence is added to that error. If only an invariant was violated, returns the error to report.
  */
 async function checkInvariants(
   monitor: ClusterMonitor,
@@ -107,7 +108,7 @@ async function checkInvariants(
   const { result } = task;
   const [testError] = workloads.errors;
   if (result !== undefined && testError?.code === 'E_FAULT_UNAVAILABLE') {
-    // Such a test has proven nothing, but the host is the cause.
+    // Mark the test as skipped. It has proven nothing, but only because this host cannot inject its fault.
     Object.assign(result, {
       state: 'skip',
       pending: true,
@@ -137,7 +138,7 @@ async function checkInvariants(
   return false;
 }
 
-/** Throws ClusterError E_CONFIG if the variable has another value. */
+/** Reads an optional environment variable. Throws ClusterError E_CONFIG if its value is not among `choices`. */
 function readChoice<Choice extends string>(
   environment: Environment,
   variable: string,

@@ -5,7 +5,7 @@ import type { ClusterStatus } from '../model/status/status.js';
 import type { LogLine } from '../nodes/access/log-lines.js';
 
 export type LeaderTerm = {
-  /** A `systemClock` time. */
+  /** When this leader was first seen in this term, as a `systemClock.now()` time. */
   readonly observedAt: number;
   readonly node: string;
   readonly term: number;
@@ -16,7 +16,10 @@ type RaftStates = {
 };
 
 export class LeaderTracker {
-  /** Lower it to time leader changes. Ten polls a second cost twice as much CPU time as an idle cluster. */
+  /**
+   * The time between status polls. Lower it to measure the times of leader changes, but note that ten polls a
+   * second cost twice as much CPU time as an idle cluster.
+   */
   pollIntervalMs = 1_000;
   readonly #leaderTerms: LeaderTerm[] = [];
   readonly #loggedTerms: Omit<LeaderTerm, 'observedAt'>[] = [];
@@ -42,7 +45,7 @@ export class LeaderTracker {
     return this.#highestTerm;
   }
 
-  /** `since` is a `systemClock` time. */
+  /** Counts the leader changes that were observed from `since` on, which is a `systemClock.now()` time. */
   changesSince(since: number): number {
     return this.#leaderTerms.filter(({ observedAt }) => observedAt >= since).length;
   }
@@ -56,7 +59,10 @@ export class LeaderTracker {
       .map(([term, nodes]) => `term ${term}: ${[...nodes].join(' and ')}`);
   }
 
-  /** The logs also show the leaders that came and went between two polls. */
+  /**
+   * Records the election wins in the members' logs, which include leaders that came and went between two
+   * polls.
+   */
   recordLogs(lines: readonly Pick<LogLine, 'node' | 'text'>[]): void {
     const steps = lines.flatMap(({ node, text }) => parseElectionLog(node, [text], (id) => id));
     this.#loggedTerms.push(...steps.filter(({ did }) => did === 'won'));

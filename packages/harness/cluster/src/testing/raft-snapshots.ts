@@ -1,5 +1,6 @@
 // Makes members save and install Raft snapshots, and confirms that they did. The cluster needs a
-// `snapshot-count` of at most 100. The filler entries change no key, revision or index.
+// `snapshot-count` of at most 100. Snapshots are triggered by filling the log with entries that change no key,
+// v3 revision or v2 index.
 import { ClusterError, PollTimeoutError, poll, systemClock } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
 import { readMemberLogs } from '../client/member-logs.js';
@@ -13,7 +14,7 @@ const snapshotEntries = 400;
 const batchSize = 100;
 const timeoutMs = 60_000;
 
-/** The messages of Corral, etcd 3.4 and etcd 3.5. */
+/** Matches the messages that Corral's etcd, etcd 3.4 and etcd 3.5 log after installing the leader's snapshot. */
 const installedPattern =
   /restored snapshot of the leader|finished applying incoming snapshot|applied snapshot/;
 
@@ -38,7 +39,7 @@ export async function saveSnapshots(
     async () => {
       await appendEntries(cluster, batchSize, { user });
       const counts = await Promise.all(nodes.map(countSnapshots));
-      // The first one may have started earlier.
+      // Wait for two new snapshots, because the first may have started before this call.
       return counts.every((count, i) => count >= (before[i] ?? 0) + 2) || undefined;
     },
     { within: timeoutMs },
@@ -50,7 +51,7 @@ export async function compactLogs(
   cluster: Cluster,
   options: Pick<SnapshotOptions, 'members'> = {},
 ): Promise<void> {
-  // Corral also limits the retained entries to 32 MiB, which is quicker to reach.
+  // Corral's etcd also limits the retained entries to 32 MiB, and a few large entries reach that limit sooner.
   if (cluster.plan.etcd === undefined)
     await appendEntries(cluster, 26, { bytes: 1_400_000, concurrency: 2 });
   else await appendEntries(cluster, retainedEntries);
@@ -74,7 +75,8 @@ export async function healBySnapshot(
   await appendEntries(cluster, retainedEntries + snapshotEntries);
   // On a slow disk, the leader's last snapshot can be far behind its log.
   await saveSnapshots(cluster, { members: [(await cluster.waitFor.leader()).name] });
-  // A cut link only holds data back, and would deliver the entries that the leader has sent into it.
+  // Reset the connections before healing. A cut link only holds data back, so it would otherwise deliver the
+  // entries that the leader has already sent.
   const peers = cluster.plan.nodes.map(({ name }) => name).filter((name) => name !== node);
   await cluster.resetConnections(peers, node);
   await cluster.heal({ node });
@@ -129,7 +131,7 @@ async function appendEntries(
       (await connection.call('authenticate', { name: user.username, password: user.password }));
     const headers = { 'grpc-timeout': '10S', ...(session && { token: session.token }) };
     const append = (): Promise<unknown> => connection.call('deleteRange', { key }, headers);
-    // After a failure, look for the leader again.
+    // Send batches until a request fails. The outer loop then looks for the leader again.
     for (let succeeded = concurrency; succeeded === concurrency && appended < count;) {
       const results = await Promise.allSettled(Array.from({ length: concurrency }, append));
       succeeded = results.filter(({ status }) => status === 'fulfilled').length;

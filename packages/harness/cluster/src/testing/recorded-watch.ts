@@ -85,12 +85,15 @@ export class RecordedWatch implements Disposable {
     );
   }
 
-  /** Returns `endReason`. */
+  /** Waits until the watch ends, and returns `endReason`. */
   waitForEnd(): Promise<string> {
     return this.#waitFor('its end', () => this.endReason);
   }
 
-  /** A member ignores the request while the watch is not up to date. Throws ClusterError E_USAGE in v2. */
+  /**
+   * Requests a progress notification. A member ignores the request while the watch is not up to date. Throws
+   * ClusterError E_USAGE in v2.
+   */
   requestProgress(): void {
     if (this.#requestProgress === undefined)
       throw new ClusterError('E_USAGE', 'only a v3 watch has progress notifications');
@@ -140,7 +143,7 @@ export class RecordedWatch implements Disposable {
     this.#close = () => connection[Symbol.dispose]();
     const stream = connection.open('watch', requiresLeader ? { hasleader: 'true' } : {});
     this.#requestProgress = () => stream.send({ progressRequest: {} });
-    // "0" is the character after "/".
+    // "0" is the character after "/", so the range from `path/` to `path0` covers all keys in the directory.
     const path = Buffer.from(directory).toString('latin1');
     stream.send({ createRequest: { key: `${path}/`, rangeEnd: `${path}0`, startRevision: from } });
     await new Promise<void>((resolve) => {
@@ -203,7 +206,10 @@ type V2Event = {
   readonly node: { readonly key: string; readonly value?: string; readonly modifiedIndex: number };
 };
 
-/** gRPC messages have one character for each byte. */
+/**
+ * Decodes a bytes field as UTF-8. The gRPC client represents bytes as a string with one character for each
+ * byte.
+ */
 function decode(bytes = ''): string {
   return Buffer.from(bytes, 'latin1').toString();
 }

@@ -1,4 +1,4 @@
-// Saves what `corral logs --export` saves, for a failed test.
+// Saves the cluster's logs after a failed test, as `corral logs --export` does.
 import { appendFileSync, existsSync, mkdirSync, mkdtempSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
@@ -7,7 +7,10 @@ import { exportLogs } from '../client/log-export/export-logs.js';
 import type { Environment } from '../model/runtime/provider.js';
 import { testHome } from './test-cluster.js';
 
-/** Returns the line that says where the logs are. Never rejects, so that the test's own error stays visible. */
+/**
+ * Saves the logs in `resultsDir`, and returns a report line with their path. Never rejects, so that the test's
+ * own error stays visible.
+ */
 export async function saveTestLogs(
   cluster: Cluster,
   resultsDir: string,

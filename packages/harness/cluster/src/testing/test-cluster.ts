@@ -49,7 +49,10 @@ export async function bootTestCluster(
   });
 }
 
-/** Returns `spec` with the store of its cluster file, which decides whether a failover test applies. */
+/**
+ * Returns `spec` with the `store` that its cluster file selects. Failover tests need the store to decide
+ * whether they must be skipped.
+ */
 export async function withFileStore(spec: TestSpec): Promise<TestSpec> {
   const { store } = (await resolvePartialSpec('fixture', spec)).spec;
   return { ...spec, ...(store && { store }) };

@@ -6,8 +6,8 @@ import type { Environment } from '../model/runtime/provider.js';
 import { saveTestLogs } from './save-logs.js';
 
 /**
- * Call this before a test, and its result afterwards. If the test has failed, or the fixture is about
- * to fail it with `fixtureError`, that saves the histories of its workloads and the cluster's logs,
+ * Call this before a test, and call the returned function after it. If the test has failed, or the fixture is
+ * about to fail it with `fixtureError`, that function saves the workloads' histories and the cluster's logs,
  * and adds their paths to the error.
  */
 export function createEvidenceSaver(

@@ -6,7 +6,7 @@ import { findClientNode } from '../client/store-clients.js';
 
 type LeaseClient = Pick<Etcd3Client, 'call' | 'put' | 'get'>;
 
-/** A request to a lost leader would block for several seconds, so the next one is sent sooner. */
+/** The timeout is short, because a request to a lost leader would otherwise delay the retry by several seconds. */
 const requestTimeoutMs = 1_000;
 const intervals = { clock: systemClock, intervalMs: 200, intervalMaxMs: 200 };
 /** How much longer than the TTL a wait may take. It covers a few elections on a busy machine. */

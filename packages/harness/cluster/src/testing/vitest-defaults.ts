@@ -8,8 +8,8 @@ const vitestDefaults = { testTimeout: 5_000, hookTimeout: 10_000 };
 const clusterTimeoutMs = 600_000;
 
 /**
- * A fixture's boot counts toward the timeout of the test or hook that uses it. Replaces vitest's
- * defaults for the current file, and keeps any other value.
+ * Raises the test and hook timeouts for the current file, because booting a fixture's cluster counts toward
+ * them. A timeout that differs from vitest's default is left unchanged.
  */
 export function raiseDefaultTimeouts(): void {
   // vitest has a public way to change its configuration, but none to read it.

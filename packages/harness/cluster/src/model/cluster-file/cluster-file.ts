@@ -2,19 +2,25 @@
 import { ClusterError, escapeControls } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 
-/** `file` is the name to show in messages. */
+/** The text of a cluster file. `file` is the name to show in messages. */
 export type FileSource = { readonly file: string; readonly text: string };
 
-/** A value as the key's flag would take it, and where it starts in the file's text. */
+/**
+ * One value in a cluster file. `text` is the value as it would be written on the command line, and `offset` is
+ * where the value starts in the file's text.
+ */
 export type FileValue = { readonly text: string; readonly offset: number };
 
 export type FileValues = Readonly<Partial<Record<string, readonly FileValue[]>>>;
 
-/** `path` and the paths in `values` are absolute. */
+/** A parsed cluster file. `path` and the paths in `values` are absolute. */
 export type ClusterFile = FileSource & {
   readonly path: string;
   readonly values: FileValues;
-  /** Whether Corral found the file by itself, so that the user may not have read it. */
+  /**
+   * True if Corral found the file by itself. The user may not have read such a file, so it must not refer to
+   * anything outside its directory.
+   */
   readonly isConfined?: boolean;
 };
 
@@ -36,7 +42,10 @@ export function fileError(
   });
 }
 
-/** Returns `error` as one that points at `offset`. Its `corral up` commands would only override the file. */
+/**
+ * Converts `error` to an error that points at `offset` in the cluster file. Drops suggested `corral up`
+ * commands, because their flags would only override the file and not correct it.
+ */
 export function locateError(source: FileSource, offset: number, error: ClusterError): ClusterError {
   const { option, message } = error;
   const { remedies } = error.mapSuggestions(({ kind, text }) =>

@@ -15,9 +15,9 @@ const commandLineOnlyFlags = [
   'dev',
   ...optionList.flatMap(({ flag, key }) => (key === undefined ? flag : [])),
 ];
-/** Keys that another tool's file is unlikely to have. */
+/** Keys that identify a file as Corral's, because another tool's file is unlikely to have them. */
 const distinctiveKeys = ['central', 'cloud-config', 'load-image'];
-/** The names that Compose and k3d use. */
+/** Maps keys of Docker Compose and k3d to Corral's equivalents, for "did you mean" suggestions. */
 const synonyms = new Map([
   ['ports', 'publish'],
   ['volumes', 'mount'],
@@ -26,9 +26,10 @@ const synonyms = new Map([
   ['agents', 'workers'],
 ]);
 
-/** Throws ClusterError E_CONFIG. */
+/** Parses a cluster file, and returns the values of each key. Throws ClusterError E_CONFIG. */
 export function parseClusterFile(source: FileSource): FileValues {
-  // Text that was copied from a web page often has no-break spaces, which YAML's errors do not name.
+  // Text that was copied from a web page often has no-break spaces. Report them here, because the YAML
+  // parser's errors do not mention them.
   const match = /^[ \w.-]*:?(?=\u00A0)/m.exec(source.text);
   if (match !== null) {
     throw fileError(
@@ -64,7 +65,10 @@ export function parseClusterFile(source: FileSource): FileValues {
   return values;
 }
 
-/** A file that has mostly Corral's keys, even misspelled ones, is Corral's file with a mistake. */
+/**
+ * Guesses whether `text` is the configuration of another tool. If most of its keys are Corral's, even
+ * misspelled, the file counts as a cluster file with a mistake.
+ */
 export function belongsToAnotherTool(text: string): boolean {
   const [document] = parseDocuments(text);
   if (document === undefined) return false;
@@ -84,7 +88,10 @@ export function belongsToAnotherTool(text: string): boolean {
   return unrelated.length > evidence.length / 2;
 }
 
-/** The failsafe schema keeps each scalar as it is written, so that 3.10 does not become 3.1. */
+/**
+ * Parses the YAML documents in `text`, and omits empty ones. The failsafe schema keeps each scalar as it is
+ * written, so that 3.10 does not become 3.1.
+ */
 function parseDocuments(text: string): readonly Document.Parsed[] {
   return parseAllDocuments(text, { schema: 'failsafe', prettyErrors: false }).filter(
     ({ contents, errors }) => errors.length > 0 || !isEmpty(contents),

@@ -6,10 +6,11 @@ import { tryOrUndefined } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 
 /**
- * - `same`: the cluster was created from this path.
- * - `renamed`: it was created from this file, which had another path then.
- * - `orphaned`: its file is gone, and nothing shows whether this is that file.
- * - `unrelated`: it belongs to another file, or to none.
+ * How an existing cluster relates to a given cluster file:
+ * - `same`: the cluster was created from the file at this path.
+ * - `renamed`: the cluster was created from this file, which had another path then.
+ * - `orphaned`: the cluster's original file is gone, and it is unknown whether the given file is the same.
+ * - `unrelated`: the cluster was created from another file, or without a file.
  */
 export type FileRelation = 'same' | 'renamed' | 'orphaned' | 'unrelated';
 
@@ -23,14 +24,16 @@ export function relateToFile({ clusterFile, project }: ClusterPlan, path: string
     const names = project?.dirId === undefined ? [] : tryOrUndefined(() => readdirSync(parent));
     return names?.some((name) => isProjectDir(join(parent, name))) === true;
   };
-  // A new checkout at the same path replaces the project, unless the project was only renamed.
+  // A new checkout at the same path inherits the cluster, unless the original directory still exists next to
+  // it under another name.
   if (clusterFile === path) return isProjectDir(dir) || !isStillInParent() ? 'same' : 'unrelated';
   if (isProjectDir(dir) || tryOrUndefined(() => realpathSync(oldDir)) === dir) {
     if (basename(clusterFile) === basename(path)) return 'renamed';
     if (existsSync(`${dir}/${basename(clusterFile)}`)) return 'unrelated';
     return basename(clusterFile, '.yml') === basename(path, '.yaml') ? 'renamed' : 'orphaned';
   }
-  // A checkout keeps its cluster while it is on a branch without the file.
+  // If the original directory still exists, the cluster is not orphaned even though its file is missing: the
+  // checkout may be on a Git branch that lacks the file.
   return existsSync(clusterFile) || isStillInParent() ? 'unrelated' : 'orphaned';
 }
 
@@ -41,8 +44,9 @@ export function withProjectIdentity(plan: ClusterPlan): ClusterPlan {
 }
 
 /**
- * A rename keeps the inode number and the birth time, and a copy does not. The inode number alone
- * is reused after a delete, and the device number can change at a reboot.
+ * Returns an ID for a directory, made of its inode number and birth time. A rename keeps both, and a copy does
+ * not. The inode number alone is not enough, because it is reused after a delete. The device number is left
+ * out, because it can change at a reboot.
  */
 function identifyDir(dir: string): string | undefined {
   const stats = tryOrUndefined(() => statSync(dir, { bigint: true }));

@@ -1,5 +1,6 @@
-// Finds the project that a directory is in, and the clusters that were created from its file. A
-// broken file still marks a project, or a typo would redirect commands to another cluster.
+// Finds the project (a directory with a cluster file) that a directory is in, and the clusters that were
+// created from that file. An invalid cluster file still marks a project, because otherwise a typo would
+// redirect commands to another cluster.
 import { lstatSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { decodeText, readLimitedSync, tryOrUndefined } from '@corral/kit';
@@ -11,13 +12,16 @@ export type Project = {
   /** The absolute path of the cluster file. */
   readonly path: string;
   readonly clusters: readonly string[];
-  /** Set if the file looks like another tool's. It may also be Corral's, with guessed keys. */
+  /** Set if the file seems to belong to another tool. It could still be a cluster file with wrong keys. */
   readonly isDoubtful?: boolean;
 };
 
 const fileNames = ['corral.yaml', 'corral.yml'];
 
-/** Returns the nearest project at or above `cwd`. A doubtful one counts only if there is no other. */
+/**
+ * Returns the nearest project at or above `cwd`. A project whose file seems to belong to another tool is
+ * returned only if there is no other project.
+ */
 export async function findProject(home: string, cwd: string): Promise<Project | undefined> {
   let doubtful: Project | undefined;
   for (const dir of listAncestors(cwd)) {
@@ -27,7 +31,7 @@ export async function findProject(home: string, cwd: string): Promise<Project | 
       .map((path) => ({ path, clusters: listProjectClusters(home, path) }));
     for (const project of candidates) {
       if (project.clusters.length > 0) return project;
-      // Most commands return before this, and do not wait for the YAML library to load.
+      // Import the parser lazily. Most commands return above, and need not wait for the YAML library to load.
       const { belongsToAnotherTool } = await import('./parse.js');
       if (!belongsToAnotherTool(readTextOrEmpty(project.path))) return project;
       doubtful ??= { ...project, isDoubtful: true };
@@ -50,7 +54,8 @@ export async function readProjectName({ path }: Project): Promise<string | undef
   const { parseClusterFile } = await import('./parse.js');
   const values = tryOrUndefined(() => parseClusterFile({ file: path, text }));
   if (values !== undefined) return values.name?.[0]?.text ?? 'default';
-  // A merge conflict may leave two names.
+  // The file is invalid, so search its text for the name. Accept only a single match, because a merge conflict
+  // may leave two names.
   const matches = [...text.matchAll(/^name: +["']?([\w-]+)["']? *(?:#.*)?$/gm)];
   return matches.length === 1 ? matches[0]?.[1] : undefined;
 }

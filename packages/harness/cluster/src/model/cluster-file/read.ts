@@ -1,5 +1,6 @@
-// Reads a cluster file and resolves its paths. A file that was found, not named, may have come with
-// a repository that the user has not read, so it is confined to its directory.
+// Reads a cluster file and resolves its paths. If Corral found the file by itself and the user did not name
+// it, the file may have come with a repository that the user has not read. Such a file is "confined": it must
+// not refer to anything outside its directory.
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import {
@@ -23,7 +24,10 @@ import { fileKeys } from './keys.js';
 const clusterFileName = 'corral.yaml';
 
 export const fileBytesMax = 1024 * 1024;
-/** Matches NAME=VALUE if it may name a file or a server. On process nodes, those are the host's. */
+/**
+ * Matches a NAME=VALUE setting that may refer to a file or a server. On process nodes, such a setting would
+ * reach the host's files and servers.
+ */
 const locationSettingPattern =
   /^[^=]*(file|dir|directory|path|socket|addr|address|urls?|endpoints?)=.|\/|(priv|pub)-key=/;
 
@@ -36,7 +40,10 @@ export async function readClusterFile(file: string, cwd = '.'): Promise<ClusterF
   return loadFile(source, { dir: realpathSync(dirname(path)), isConfined: false });
 }
 
-/** Returns undefined if `cwd` has no corral.yaml, or another tool's. Throws ClusterError E_CONFIG. */
+/**
+ * Reads the corral.yaml in `cwd`. Returns undefined if there is none, or if it belongs to another tool. Throws
+ * ClusterError E_CONFIG.
+ */
 export async function findClusterFile(
   cwd: string,
   warn: (text: string) => void,
@@ -52,7 +59,7 @@ export async function findClusterFile(
     );
     return undefined;
   }
-  // The file itself may be a symlink that leaves the directory.
+  // This call throws if the cluster file itself is a symlink that leads out of the directory.
   resolvePath(clusterFileName, origin);
   return loadFile(source, origin);
 }
@@ -90,7 +97,10 @@ async function loadFile(source: FileSource, origin: Origin): Promise<ClusterFile
   };
 }
 
-/** Checks only what the planner cannot. `explainSource` locates the planner's errors. */
+/**
+ * Resolves one value of a cluster file, and makes the checks that the planner cannot make. The planner checks
+ * the rest later, and `explainSource` adds the position in the file to its errors.
+ */
 function resolveValue(key: string, text: string, origin: Origin): string {
   if (key === 'mount') return resolveMount(text, origin);
   if (key === 'cloud-config') return resolveCloudConfig(text, origin);

@@ -18,14 +18,17 @@ export type ElectionStep = {
 };
 
 export type ClusterEventData =
-  /** `fault` is the ID from the `FaultRecord`, or null for a one-shot fault. */
+  /** A fault was injected. `fault` is the ID from the `FaultRecord`, or null for a one-shot fault. */
   | {
       readonly kind: 'fault';
       readonly fault: number | null;
       readonly spec: Fault;
       readonly damage?: readonly FileDamage[];
     }
-  /** With `isPartial`, `spec` names the healed nodes, and the fault stays active on its other nodes. */
+  /**
+   * A fault was healed. With `isPartial`, `spec` names the healed nodes, and the fault stays active on its
+   * other nodes.
+   */
   | {
       readonly kind: 'healed';
       readonly fault: number;
@@ -56,7 +59,7 @@ export type ClusterEventData =
   /** A rollout of new code or a new system has started. */
   | { readonly kind: 'rollout'; readonly text: string };
 
-/** `at` is the event's start time in milliseconds since the epoch, and defaults to now. */
+/** Records an event. `at` is the event's start time in milliseconds since the epoch, and defaults to now. */
 export type RecordEvent = (data: ClusterEventData, at?: number) => void;
 
 export type ClusterEvent = ClusterEventData & {
@@ -71,7 +74,7 @@ export type ClusterEvent = ClusterEventData & {
   readonly tookMs?: number;
 };
 
-/** `isWhole` is false if some of the requested events are no longer retained. */
+/** A list of past events. `isWhole` is false if some of the requested events are no longer retained. */
 export type EventHistory = { readonly events: readonly ClusterEvent[]; readonly isWhole: boolean };
 
 /** The clients' write rate and latency over the last few seconds. */

@@ -7,8 +7,9 @@ import type { ClusterEvent } from './events.js';
 type Period = { readonly from: number; readonly offsetMs: number };
 
 /**
- * A line may be older than the fault, or the fault may be healed by now, so the returned function
- * applies the offset that puts the line closest to that offset's period. Ties go to the latest.
+ * Returns a function that converts a timestamp in the node's log to host time. Clock faults come and go, so it
+ * is unknown which offset was in effect when a line was logged. The function tries the offset of each period,
+ * and picks the result that lies closest to that period. In a tie, the latest period wins.
  */
 export function createHostTimeConverter(
   node: string,

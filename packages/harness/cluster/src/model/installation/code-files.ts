@@ -19,7 +19,10 @@ import { pathToFileURL } from 'node:url';
 import { systemErrorCode } from '@corral/kit';
 import type { RuntimeKind } from '../plan/cluster-plan.js';
 
-/** Makes Node's stack traces name the TypeScript sources. docker/node/usr/lib/corral/launch also has it. */
+/**
+ * The option that makes Node's stack traces name the TypeScript sources. The script
+ * docker/node/usr/lib/corral/launch uses the same option.
+ */
 export const sourceMapsOption = '--enable-source-maps';
 
 const sourceMapPrefix = '\n//# sourceMappingURL=data:application/json;base64,';
@@ -37,18 +40,18 @@ export function stampCode(
   const hash = createHash('sha256').update(code).digest('hex').slice(0, 12);
   const text = `#!/usr/bin/env -S node ${sourceMapsOption}\n// corral dev ${hash}\n${code}`;
   if (sourceMap === undefined) return { text, hash };
-  // Each semicolon skips one line of the header.
+  // Shift the source map down by the two header lines. In `mappings`, each semicolon skips one line.
   const json = JSON.stringify({ ...sourceMap, mappings: `;;${sourceMap.mappings}` });
   return { text: `${text}${sourceMapPrefix}${Buffer.from(json).toString('base64')}\n`, hash };
 }
 
-/** Splits stamped text before its source map. The second part is empty if there is none. */
+/** Splits text from `stampCode` into the code and its inline source map, which is empty if there is none. */
 export function splitAtSourceMap(text: string): readonly [code: string, sourceMap: string] {
   const index = text.lastIndexOf(sourceMapPrefix);
   return index < 0 ? [text, ''] : [text.slice(0, index), text.slice(index)];
 }
 
-/** Returns the contents of the files from which stamped text was built, by file URL. */
+/** Returns the source files that are embedded in the source map of text from `stampCode`, by file URL. */
 export function readSources(text: string): ReadonlyMap<string, string | undefined> {
   const encoded = splitAtSourceMap(text)[1].slice(sourceMapPrefix.length);
   const { sources = [], sourcesContent = [] } = JSON.parse(
@@ -57,7 +60,7 @@ export function readSources(text: string): ReadonlyMap<string, string | undefine
   return new Map(sources.map((url, i) => [url, sourcesContent[i]]));
 }
 
-/** Returns undefined if the text was not stamped. */
+/** Returns the hash from the header that `stampCode` adds, or undefined if `text` has no such header. */
 export function parseCodeHash(text: string): string | undefined {
   return headerPattern.exec(text)?.[1];
 }
@@ -90,7 +93,7 @@ export function discoveryDevDir(clusterDir: string, runtime: RuntimeKind): strin
   return join(clusterDir, runtime === 'docker' ? 'discovery/dev' : 'dev');
 }
 
-/** Returns undefined if the node runs the installed program. */
+/** Returns the development code of `program` in `dir`, or undefined if the node runs the installed program. */
 export function readCode(dir: string, program: string): string | undefined {
   try {
     return readFileSync(codePath(dir, program), 'utf8');

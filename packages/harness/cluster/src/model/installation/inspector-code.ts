@@ -1,14 +1,21 @@
-// Makes development code open Node's inspector. The request is part of the code's file, so it lasts
-// through restarts, ends with the next deployment, and needs no support from the node's launcher.
+// Makes development code open Node's inspector, by adding a statement to the code's file. The inspector
+// therefore opens again after each restart until the next deployment replaces the file, and the node's
+// launcher needs no support for it.
 import { builtinPrograms } from '@corral/kit';
 import { readCode, splitAtSourceMap } from './code-files.js';
 
-/** Not 9229, which belongs to the daemon's relay and to the user's other programs. */
+/**
+ * The inspector port of etcd2. Node's default port, 9229, is left to the daemon's relay and to the user's
+ * other programs.
+ */
 export const inspectorPort = 9228;
 
 const importPrefix = `\nimport 'data:text/javascript,import { open } from "node:inspector"; `;
 
-/** The programs of one node share an address, so each service has its own port. etcd2 is the first. */
+/**
+ * Returns the inspector port of `program`. The programs of one node share an address, so each service has its
+ * own port. The ports count down from `inspectorPort`, starting with etcd2.
+ */
 export function findInspectorPort(program: string): number {
   const services = builtinPrograms.filter(
     (entry) => 'dev' in entry && entry.dev.renewal.by === 'unit',
@@ -23,8 +30,9 @@ export function findInspectorPort(program: string): number {
 }
 
 /**
- * An import runs before the rest of the module, even from its end, where it shifts no line of the
- * source map. The condition keeps the inspector closed when the harness imports the code as a library.
+ * Appends an import statement that opens the inspector. An import runs before the rest of the module wherever
+ * it stands, and at the end it shifts no line of the source map. The inspector opens only if the code runs as
+ * a program, and not when the harness imports it as a library.
  */
 export function withInspector(text: string, host: string, program: string): string {
   const [code, sourceMap] = splitAtSourceMap(text);

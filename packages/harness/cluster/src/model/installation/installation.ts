@@ -57,8 +57,8 @@ export function installationFingerprint({
 }
 
 /**
- * The installation is either the npm package or a Git clone. `from` is the directory of this file,
- * which tests override.
+ * Locates this installation, which is either the npm package or a Git clone. `from` is the directory of this
+ * file, which tests override.
  */
 export function findInstallation(from: string = import.meta.dirname): Installation {
   return findPackage(from) ?? findClone(from);
@@ -82,7 +82,7 @@ export function requirePrograms(from: string = import.meta.dirname): void {
 }
 
 /**
- * The PATH starts with `firstDirs`, followed by Corral's programs. Throws ClusterError
+ * Returns `base` with a PATH that starts with `firstDirs`, followed by Corral's programs. Throws ClusterError
  * E_FOLDER_UNFIT if one of these directories cannot be on a PATH.
  */
 export function hostEnvironment(base: Environment, ...firstDirs: readonly string[]): Environment {
@@ -90,7 +90,10 @@ export function hostEnvironment(base: Environment, ...firstDirs: readonly string
   return { ...base, PATH: prependToSearchPath([...firstDirs, commands], base['PATH']) };
 }
 
-/** The npm package, which `npm run package` creates, has one file for each program. */
+/**
+ * Locates the parts of the npm package, which `npm run package` creates with one file for each program.
+ * Returns undefined if `from` is not in that package.
+ */
 function findPackage(from: string): Installation | undefined {
   const files = [...commandNames, ...nodeOnlyNames].map(
     (name) => [name, join(from, 'programs', `${name}.mjs`)] as const,
@@ -112,7 +115,10 @@ function findPackage(from: string): Installation | undefined {
   };
 }
 
-/** In a Git clone, the programs are in its packages, and npm links them in the root's node_modules. */
+/**
+ * Locates the parts of a Git clone. The programs are in the workspace packages, and npm links them in the
+ * root's node_modules.
+ */
 function findClone(from: string): Installation {
   const packages = join(from, '../../../../..');
   const bins = join('node_modules', '.bin');
@@ -125,7 +131,8 @@ function findClone(from: string): Installation {
     if (root !== undefined) programs[name] = join(root, file);
   }
   const cloneRoot = findAncestorDirWith(from, join(bins, 'etcd2'));
-  // Each node needs the list when it boots. A new package only matters once a listed one imports it.
+  // Cache the list of build info files, because each node needs it when it boots. A package that is added
+  // later is missing from the list, but that package only matters once a listed package imports it.
   let buildInfoFiles: readonly string[] | undefined;
   return {
     folder: cloneRoot,
@@ -144,12 +151,15 @@ function findClone(from: string): Installation {
   };
 }
 
-/** Covers all packages, because programs load modules from many of them. */
+/** Lists the .tsbuildinfo files of all packages, because programs load modules from many of them. */
 function listBuildInfoFiles(root: string): readonly string[] {
   return [...findPackages(root).values()].map((dir) => join(root, dir, 'dist', '.tsbuildinfo'));
 }
 
-/** In a clone, a bin file is a stub that loads build output, so that output must exist too. */
+/**
+ * Whether the program at `path` can run. In a clone, a bin file is a stub that loads build output, so that
+ * output must exist too.
+ */
 function isBuilt(path: string | undefined): boolean {
   if (path === undefined) return false;
   const [, target] = /^(?:import|require)[ (]'(.+)'\)?;$/m.exec(readFileSync(path, 'utf8')) ?? [];
@@ -163,7 +173,7 @@ function findAncestorDirWith(from: string, file: string): string | undefined {
   }
 }
 
-/** The user's FLEETCTL_ variables would point fleetctl at the user's own fleet cluster. */
+/** Removes the FLEETCTL_ variables, which would point fleetctl at the user's own fleet cluster. */
 export function withoutFleetctlVariables(environment: Environment): Environment {
   return Object.fromEntries(
     Object.entries(environment).filter(([name]) => !name.startsWith('FLEETCTL_')),

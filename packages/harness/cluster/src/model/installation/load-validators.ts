@@ -1,4 +1,5 @@
-// Imports the validators of development code. Without such code, it only lists a directory.
+// Imports the functions with which development code (`corral dev`) validates options and cloud-configs. If
+// there is no development code, the only cost is a directory listing.
 import { installedValidators } from '../plan/validators.js';
 import type { Validators } from '../plan/validators.js';
 import { listCode, loadCode, readCode } from './code-files.js';
@@ -6,10 +7,13 @@ import { listCode, loadCode, readCode } from './code-files.js';
 /** The name under which a bundle exports its validator. */
 export const validatorExport = 'corralValidator';
 
-/** By hash, because each node has its own copy of a bundle. */
+/** The imported validators. The key is the code's hash, because each node has its own copy of a bundle. */
 const cache = new Map<string, object | undefined>();
 
-/** Returns the installed validators, replaced by those of the `programs` that have code in `dir`. */
+/**
+ * Returns the validator of each program. For any of `programs` that has development code in `dir`, the
+ * validator from that code replaces the installed one.
+ */
 export async function loadValidators(
   dir: string,
   programs: readonly string[] = Object.keys(installedValidators),
@@ -25,14 +29,16 @@ export async function loadValidators(
 }
 
 async function importValidator(dir: string, program: string): Promise<object | undefined> {
-  // A bundle of an earlier release would start its program in this process.
+  // A bundle from an earlier release lacks the export, and importing it would start its program in this
+  // process.
   if (readCode(dir, program)?.includes(validatorExport) !== true) return undefined;
   try {
     const exports = await loadCode<Record<string, object>>(dir, program, {});
-    // The store of an earlier release has other names for its functions.
+    // Fall back to the installed functions, because the etcd of an earlier release exports other names.
     return { ...installedValidators[program as keyof Validators], ...exports[validatorExport] };
   } catch {
-    // The program crashes on its node too, which reports the exception.
+    // Ignore code that fails to load. The program crashes on its node too, and the exception is reported
+    // there.
     return undefined;
   }
 }

@@ -9,7 +9,10 @@ import type { Installation } from './installation.js';
 
 const storeProgram = builtinPrograms[0];
 
-/** Returns 12 hex digits, or undefined if Corral's etcd is not installed or a build is in progress. */
+/**
+ * Returns a hash (12 hex digits) of the installed code of Corral's etcd, or undefined if it is not installed
+ * or a build is in progress.
+ */
 export function hashStoreCode(installation: Installation): string | undefined {
   const hash = createHash('sha256');
   try {
@@ -22,7 +25,7 @@ export function hashStoreCode(installation: Installation): string | undefined {
   return hash.digest('hex').slice(0, 12);
 }
 
-/** Returns undefined if the installation has no sources. */
+/** Returns the root of the installation's working tree, or undefined if the installation has no sources. */
 export function findWorkingTreeDir({ folder: installDir }: Installation): string | undefined {
   const main = join('packages', storeProgram.package, 'src', `${storeProgram.main}.ts`);
   return installDir !== undefined && existsSync(join(installDir, main)) ? installDir : undefined;
@@ -50,7 +53,11 @@ export function findSourceNewerThan(packageDir: string, timeMs: number): string 
   return findNewerSourceIn(join(packageDir, 'src'), timeMs);
 }
 
-/** `status` runs this in a clone, so it avoids `recursive` and `join`, which cost more than the system calls. */
+/**
+ * Returns a TypeScript file below `dir` that was modified after `timeMs`. In a Git clone, `corral status` runs
+ * this search, so it avoids readdir's `recursive` option and `path.join`, which cost more than the system
+ * calls.
+ */
 function findNewerSourceIn(dir: string, timeMs: number): string | undefined {
   for (const entry of readdirSync(dir, { withFileTypes: true })) {
     const path = `${dir}/${entry.name}`;

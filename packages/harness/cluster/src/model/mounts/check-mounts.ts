@@ -27,7 +27,8 @@ export function checkNewMounts(plan: ClusterPlan, home: string): readonly PlanWa
     );
   }
   requireMounts(plan);
-  // A bind mount holds on to the file's inode. Mounting its directory instead would expose other files.
+  // Warn about mounts of single files, because a bind mount keeps the old inode when the file is replaced.
+  // Corral does not mount the file's directory instead, because that would expose other files.
   const files = mounts.filter((mount) => statSource(mount).isFile()).map(({ source }) => source);
   return [...new Set(files)].map((file) => ({
     text:
@@ -37,8 +38,8 @@ export function checkNewMounts(plan: ClusterPlan, home: string): readonly PlanWa
 }
 
 /**
- * Call this before each start of `nodes`, because the sources and the cloud-configs may have
- * changed. Throws ClusterError E_CONFIG.
+ * Checks that the mounts of `nodes` can still work. Call this before each start of the nodes, because the
+ * mount sources and the cloud-configs may have changed. Throws ClusterError E_CONFIG.
  */
 export function requireMounts(plan: ClusterPlan, nodes = plan.nodes): void {
   for (const mount of new Set(nodes.flatMap((node) => selectRules(plan.mount, node)))) {
@@ -48,7 +49,10 @@ export function requireMounts(plan: ClusterPlan, nodes = plan.nodes): void {
   for (const node of nodes) checkMountPaths(plan, node);
 }
 
-/** Throws ClusterError E_CONFIG. */
+/**
+ * Throws ClusterError E_CONFIG unless the source is a directory or a regular file, with no symlink in its
+ * path.
+ */
 export function requireSource(mount: MountRule): void {
   const stats = statSource(mount);
   if (!stats.isDirectory() && !stats.isFile()) {
@@ -70,7 +74,10 @@ function statSource(mount: MountRule): Stats {
   }
 }
 
-/** Docker makes a mount recursively read-only only from version 25 on, and only on recent kernels. */
+/**
+ * Rejects a read-only mount whose source contains another mount point. Docker makes nested mounts read-only
+ * only from version 25 on, and only on recent kernels.
+ */
 function rejectWritableSubmounts(mount: MountRule): void {
   if (mount.isWritable) return;
   const submount = listMountsWithin(mount.source).find((path) => path !== mount.source);

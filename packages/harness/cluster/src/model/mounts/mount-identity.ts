@@ -12,8 +12,9 @@ export function tryStat(path: string): BigIntStats | undefined {
 }
 
 /**
- * For a node on the host's kernel, which cannot reuse the number of a mounted inode. Another device
- * means that the node has mounted something of its own at the path.
+ * Whether the host has replaced a mount's source, for a node that shares the host's kernel. Comparing inode
+ * numbers is safe, because the kernel cannot reuse the number of a mounted inode. If the devices differ, the
+ * node has mounted something of its own at the path.
  */
 export function isReplaced(mounted: MountedStats, source: MountedStats): boolean {
   if (mounted.dev === source.dev && mounted.ino !== source.ino) return true;
@@ -21,8 +22,9 @@ export function isReplaced(mounted: MountedStats, source: MountedStats): boolean
 }
 
 /**
- * A virtual machine has its own inode numbers, and its file sharing may follow a replacement. The
- * mount is only stale if the node sees a file that is deleted, or older than the source.
+ * Like `isReplaced`, for a node in a virtual machine. The machine has its own inode numbers, and its file
+ * sharing may already show the new source. The mount is therefore only stale if the node sees a file that is
+ * deleted, or older than the source.
  */
 export function isReplacedInVm(
   mounted: MountedStats,

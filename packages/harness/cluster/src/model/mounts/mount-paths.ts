@@ -1,6 +1,6 @@
-// Keeps mounts away from the paths of a node that Corral, etcd, the cloud-config or the operating
-// system write. There, a writable mount would change the user's files, and a read-only one would
-// break the node. A disk would hide the system's files. Does no I/O.
+// Keeps mounts and disks away from the node paths that Corral, etcd, the cloud-config or the operating system
+// write to. At such a path, a writable mount would let the node change the user's files, a read-only mount
+// would break the node, and a disk from `--disk` would hide the system's files. Does no I/O.
 import { posix } from 'node:path';
 import { planCloudConfig } from '@corral/cloudinit';
 import { getUserData } from '../plan/cloud-config.js';
@@ -26,20 +26,24 @@ const systemPaths = Object.entries({
 /** A boot sets the modes of these directories or creates entries in them. Mounts below them are safe. */
 const systemParentDirs = ['/opt', '/srv', '/var/cache', '/var/spool'];
 
-/** A disk starts empty and can fail, so it must also avoid the files that the system only reads. */
+/**
+ * The paths that a disk from `--disk` must not overlap. A disk starts empty and can fail, so it must also
+ * avoid the files that the system only reads.
+ */
 const diskSystemPaths = ['/etc', ...systemPaths, '/var/lib/dbus', '/var/lib/dpkg'];
 
 export const otherPathRemedy =
   'use another path on the node, such as a new directory in /opt or /srv';
 
-/** Throws ClusterError E_CONFIG. */
+/** Throws ClusterError E_CONFIG if a mount of the node overlaps a reserved path or another mount. */
 export function checkMountPaths(plan: ClusterPlan, node: NodePlan): void {
   const mounts = selectRules(plan.mount, node);
   if (mounts.length === 0) return;
   const reserved = [...listStorePaths(plan, node), ...listCloudConfigPaths(node)];
   for (const [index, mount] of mounts.entries()) {
     checkSystemPaths(mount);
-    // The mount point of a nested mount would be created in the source of the outer one.
+    // Reject nested mounts, because the inner mount point would be created in the outer mount's host
+    // directory.
     const earlierMounts = mounts.slice(0, index).map(({ source, path }) => ({
       path,
       reason: `${node.name} also mounts ${source} at ${path}, and mounts cannot overlap`,
@@ -61,7 +65,7 @@ export function findSystemPathForDisk(path: string): string | undefined {
 }
 
 function listStorePaths({ runtime, etcd }: ClusterPlan, node: NodePlan): readonly ReservedPath[] {
-  // The planned directories may differ from those that etcd last used.
+  // Reserve both the directories that etcd last used and those in the plan, because they may differ.
   const dirs = [node, { ...node, observedSettings: undefined }]
     .map(currentDataDirs)
     .flatMap(({ dataDir, walDir = '' }) => [dataDir, walDir])

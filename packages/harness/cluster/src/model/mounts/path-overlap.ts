@@ -1,6 +1,6 @@
 // Compares absolute, normalized paths. Does no I/O.
 
-/** Also true if both are the same. */
+/** Whether `path` is `dir` itself or lies below it. */
 export function isWithin(path: string, dir: string): boolean {
   return path === dir || dir === '/' || path.startsWith(`${dir}/`);
 }

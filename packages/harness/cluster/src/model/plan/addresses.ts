@@ -14,7 +14,7 @@ export function nodeAddress(
     : `127.${cluster}.0.${node}`;
 }
 
-/** Derived from the IP address, as Docker did before version 28. */
+/** Derives a MAC address from an IP address, as Docker did before version 28. */
 export function macAddress(address: string): string {
   const bytes = address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
   return ['02', '42', ...bytes].join(':');
@@ -86,8 +86,9 @@ export function clusterNetwork({
 }
 
 /**
- * Avoids 172.16/12 and 192.168/16, which Docker and home networks commonly use. The formula must not
- * change, because the plans of earlier releases store only the number.
+ * Returns the default subnet for a cluster number. It avoids 172.16/12 and 192.168/16, which Docker and home
+ * networks commonly use. The formula must not change, because the plans of earlier releases store only the
+ * cluster number.
  */
 function defaultSubnet(cluster: number): string {
   return `10.${212 + (cluster >> 7)}.${(cluster & 127) * 2}.0/23`;

@@ -1,4 +1,5 @@
-// Rejects what a bare cluster cannot offer, and names the alternatives. Does no I/O.
+// Rejects the features that a bare cluster lacks, and names the alternatives. A bare cluster consists of plain
+// etcd processes on 127.0.0.1, and works without Linux. Does no I/O.
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { FaultSpec } from '@corral/check';
@@ -8,13 +9,13 @@ import type { ClusterPlan, ClusterSpec } from './cluster-plan.js';
 
 const devContainerRemedy = "use Corral's dev container, which runs Linux";
 
-/** The alternatives to a feature of process nodes that needs Linux. */
+/** The remedies to suggest when a feature of process nodes needs Linux. */
 export const linuxRemedies: readonly Remedy[] = [
   'use container nodes: --runtime docker',
   devContainerRemedy,
 ];
 
-/** Throws ClusterError E_UNSUPPORTED_SYSTEM. */
+/** Throws ClusterError E_UNSUPPORTED_SYSTEM if a bare cluster would have workers or too many members. */
 export function checkBareSize({
   central,
   workers,
@@ -27,8 +28,9 @@ export function checkBareSize({
 }
 
 /**
- * Throws ClusterError E_FAULT_UNAVAILABLE for a fault between the real etcd members of a bare
- * cluster. Only a hosts file of its own could direct a real etcd to the relays.
+ * Throws ClusterError E_FAULT_UNAVAILABLE for a link fault between the real etcd members of a bare cluster.
+ * Link faults work through relays. A real etcd needs its own hosts file to connect through them, and bare
+ * nodes have none.
  */
 export function requireRelayedLinks(
   { portBlock, etcd }: Pick<ClusterPlan, 'portBlock' | 'etcd'>,

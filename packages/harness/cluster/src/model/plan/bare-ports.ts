@@ -8,7 +8,10 @@ export const bareMembersMax = 7;
 const ownPortCount = 3;
 const portsPerMember = ownPortCount + bareMembersMax;
 
-/** The block's first port stays unused, because tests like to listen on round numbers. */
+/**
+ * Returns the discovery service's port. The first port of the cluster's block is skipped, because tests like
+ * to listen on round numbers.
+ */
 export function bareDiscoveryPort(portBlock: number): number {
   return portBlock + 1;
 }
@@ -36,7 +39,10 @@ export function bareRelayPort(source: number, target: BarePorts): number {
   return target.client + ownPortCount + source - 1;
 }
 
-/** Maps the peer port of every other member, including those that may be added later, to the relay from `source`. */
+/**
+ * Maps the peer port of every other member to the relay port through which node number `source` reaches that
+ * member. Includes members that may be added later.
+ */
 export function mapPeersToRelays(portBlock: number, source: number): ReadonlyMap<number, number> {
   const peers = Array.from({ length: bareMembersMax }, (_, i) => i + 1)
     .filter((number) => number !== source)

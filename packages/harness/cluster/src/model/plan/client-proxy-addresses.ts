@@ -11,7 +11,10 @@ import { externalClientOctet } from '@corral/kit';
 import { linkAddress } from './addresses.js';
 import type { ClusterPlan, NodePlan, PublicPort, RuntimeKind } from './cluster-plan.js';
 
-/** The third octet differs by runtime, because a process cluster and a Docker cluster may have the same number. */
+/**
+ * The third octet of a client proxy's address. It differs by runtime, because a process cluster and a Docker
+ * cluster may have the same cluster number.
+ */
 const octetByRuntime: Readonly<Record<RuntimeKind, number>> = {
   process: externalClientOctet,
   docker: externalClientOctet + 1,

@@ -15,12 +15,12 @@ import type { CloudConfigFile, ClusterSpec, NodePlan, PlanWarning } from './clus
 import { selectValidators } from './validators.js';
 import type { WithValidators } from './validators.js';
 
-/** `file` is the name to show in messages. Throws ClusterError E_CLOUD_CONFIG. */
+/** Reads a cloud-config from disk. `file` is the name to show in messages. Throws ClusterError E_CLOUD_CONFIG. */
 export function readCloudConfig(file: string, path: string = resolve(file)): CloudConfigFile {
   try {
     const text = userDataText(readLimitedSync(path, userDataBytesMax));
-    // A pipe cannot be read again, and neither can a descriptor that the shell opened only for this
-    // process.
+    // Keep the path only if the file can be read again later. A pipe cannot, and neither can a descriptor that
+    // the shell opened only for this process.
     const canReread = statSync(path).isFile() && !/^\/(dev|proc)\//.test(path);
     return canReread ? { file, text, path } : { file, text };
   } catch (error) {
@@ -29,7 +29,7 @@ export function readCloudConfig(file: string, path: string = resolve(file)): Clo
   }
 }
 
-/** Substitutes the node's addresses. */
+/** Returns the node's cloud-config, with the node's address in place of $private_ipv4 and $public_ipv4. */
 export function renderCloudConfig(node: NodePlan): string {
   const { address } = node;
   return substituteAddresses(node.cloudConfig.text, { privateIpv4: address, publicIpv4: address });
@@ -38,7 +38,10 @@ export function renderCloudConfig(node: NodePlan): string {
 /** Parsed cloud-configs, by file and node address. Plans are queried often, and parsing YAML is slow. */
 const userDataCache = new WeakMap<CloudConfigFile, Map<string, UserData>>();
 
-/** The installed parser is enough to plan a node: it skips keys and keeps values that it does not know. */
+/**
+ * Returns the node's parsed cloud-config. The installed parser is enough for planning even if the node has
+ * development code, because it skips unknown keys and keeps unknown values.
+ */
 export function getUserData(node: NodePlan): UserData {
   const byAddress = userDataCache.get(node.cloudConfig) ?? new Map<string, UserData>();
   userDataCache.set(node.cloudConfig, byAddress);
@@ -47,7 +50,7 @@ export function getUserData(node: NodePlan): UserData {
   return data;
 }
 
-/** Parses the cloud-config with the code that will apply it. */
+/** Parses the cloud-config with the node's own coreos-cloudinit, which may be development code. */
 function parseAsNode(node: NodePlan, spec: WithValidators): UserData {
   const parse = selectValidators(spec, node)['coreos-cloudinit'].parseUserData;
   return parse === parseUserData ? getUserData(node) : parse(renderCloudConfig(node));
@@ -73,7 +76,8 @@ export function validateCloudConfig(
     throw new ClusterError('E_CLOUD_CONFIG', `${file} is ${kindText}; a cloud-config is needed`);
   }
   if (data.kind === 'error' || errors.length > 0) {
-    // A config for another program has only unknown keys, which do not explain the problem.
+    // If the file is a config for another program, report that. Its unknown keys would not explain the
+    // problem.
     const otherFormat = firstFinding(node, 'other-config');
     const first = otherFormat ?? errors[0] ?? data.findings[0];
     const location = first === undefined ? file : `${file}:${first.line}:${first.column}`;
@@ -107,7 +111,10 @@ function isUnknownKey({ rule }: Finding): boolean {
   return rule === 'unknown-key';
 }
 
-/** Omits multi-line hints, which contain text to paste and are only shown in longer reports. */
+/**
+ * Formats a finding on one line. Omits multi-line hints, which contain text to paste and are only shown in
+ * longer reports.
+ */
 function formatFinding({ message, hint }: Finding): string {
   return hint === undefined || hint.includes('\n') ? message : `${message}; ${hint}`;
 }
@@ -122,7 +129,10 @@ export function hasUnknownKeys(node: NodePlan, spec: WithValidators = {}): boole
   return parseAsNode(node, spec).findings.some(isUnknownKey);
 }
 
-/** Marks the node's file as its own, so that neither its role's file replaces it nor another node copies it. */
+/**
+ * Marks the cloud-config as belonging to this node alone. The cloud-config of the node's role then does not
+ * replace it, and added nodes do not copy it.
+ */
 export function asOwnCloudConfig(node: NodePlan): NodePlan {
   return { ...node, ownCloudConfig: { hasUnknownKeys: hasUnknownKeys(node) } };
 }

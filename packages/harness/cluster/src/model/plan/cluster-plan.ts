@@ -35,13 +35,16 @@ export type ClusterSpec = {
    * a free /23. Defaults to a private range that the host does not use.
    */
   readonly subnet?: string | undefined;
-  /** Rejects a `subnet` that overlaps a network of the host. Set if it comes from a file that the user did not name. */
+  /**
+   * If true, `subnet` must not overlap a network of the host. Set if the subnet comes from a cluster file that
+   * the user did not name explicitly.
+   */
   readonly isSubnetConfined?: boolean | undefined;
   readonly central: number;
   readonly workers: number;
   /**
-   * The file for a role, or for a single node such as `w2`, which then does not use its role's. In
-   * an existing cluster, a node keeps its own file until it is given another.
+   * The cloud-configs by role, or for a single node such as `w2`. A node's own file replaces the file of its
+   * role. In an existing cluster, a node keeps its own file until it is given another.
    */
   readonly cloudConfigs: Readonly<Partial<Record<CloudConfigTarget, CloudConfigFile>>>;
   /** Provides the cloud-config for roles that have none. Defaults to `plain`, which runs only etcd. */
@@ -106,20 +109,23 @@ export type ClusterSpec = {
  */
 export type PublicPort = { readonly host: string; readonly port: number };
 
-/** Without a target, a rule applies to all nodes. See `selectRules`. */
+/**
+ * The part of a port, mount, disk or image rule that selects nodes. Without a `target`, the rule applies to
+ * all nodes. See `selectRules`.
+ */
 export type NodeRule = { readonly target?: CloudConfigTarget };
 
-/** A rule with a `hostPort` always targets a single node. */
+/** A parsed `--publish` value. A rule with a `hostPort` always targets a single node. */
 export type PublishRule = NodeRule & { readonly port: number; readonly hostPort?: number };
 
-/** Both paths are absolute, and `source` contains no symlink. */
+/** A parsed `--mount` value. Both paths are absolute, and `source` contains no symlink. */
 export type MountRule = NodeRule & {
   readonly source: string;
   readonly path: string;
   readonly isWritable: boolean;
 };
 
-/** A file system of the node's own. `path` is absolute. */
+/** A parsed `--disk` value, which gives a node a separate file system. `path` is absolute. */
 export type DiskRule = NodeRule & { readonly path: string; readonly bytes: number };
 
 export type ImageRule = NodeRule & { readonly image: string };
@@ -136,7 +142,10 @@ export type NodeUrls = { readonly client: readonly string[]; readonly peer: read
 
 export type NodePlan = {
   readonly name: string;
-  /** What the node was created as, which selects its cloud-config. See `currentRole` for what it runs now. */
+  /**
+   * The role with which the node was created, which selects its cloud-config. See `currentRole` for its role
+   * now.
+   */
   readonly role: Role;
   /** Set if the node's etcd last ran in the other role, as on a worker that was promoted to a member. */
   readonly observedRole?: Role | undefined;
@@ -212,8 +221,8 @@ export type ClusterPlan = {
   readonly outsideEtcd?: OutsideEtcd;
   readonly nodes: readonly NodePlan[];
   /**
-   * The files that were requested for the roles. An added node gets one if no other node uses its
-   * role's file. Absent in plans from older versions.
+   * The cloud-config that was requested for each role. An added node gets its file from here if no existing
+   * node uses the file of that role. Absent in plans from older versions.
    */
   readonly roleCloudConfigs?: Readonly<Partial<Record<Role, CloudConfigFile>>>;
   readonly createdAt: string;
@@ -232,7 +241,10 @@ export type ClusterPlan = {
   readonly data?: InitialData;
   /** Ports on localhost that forward to a live member. Absent if there are none. */
   readonly ports?: readonly number[];
-  /** These rules also apply to nodes that are added later. Each is absent if it is empty. */
+  /**
+   * The rules from `--publish`, `--mount`, `--disk` and `--load-image`. They also apply to nodes that are
+   * added later. Empty lists are omitted.
+   */
   readonly publish?: readonly PublishRule[];
   readonly mount?: readonly MountRule[];
   readonly disk?: readonly DiskRule[];
@@ -257,14 +269,14 @@ export type ClusterPlan = {
 export type EngineLocation = Pick<ClusterPlan, 'isEngineInVm' | 'isEngineRootless'>;
 
 /**
- * Whether the host reaches the containers only through their published ports. Members then
- * advertise their client proxies. See nodes/docker/container/member-routes.ts.
+ * Whether the host reaches the containers only through their published ports. Members then advertise the URLs
+ * of their client proxies. See nodes/docker/container/member-routes.ts.
  */
 export function hasIsolatedNetwork({ isEngineInVm, isEngineRootless }: EngineLocation): boolean {
   return isEngineInVm === true || isEngineRootless === true;
 }
 
-/** Returns undefined if the plan records no Docker daemon. */
+/** Returns the environment variables that select the plan's Docker daemon, or undefined if it records none. */
 export function engineVariables({
   engine,
   engineSettings,
@@ -282,12 +294,15 @@ export type RuntimeKind = 'process' | 'docker';
 export type StoreKind = 'corral' | 'etcd';
 
 /**
- * `etcd` behaves as a real etcd does. `quick` hides as much of a failover as possible: lost
- * requests are retried, and elections start without waiting.
+ * How a leader failure appears to clients. `etcd` behaves as a real etcd does. `quick` hides as much of a
+ * failover as possible: lost requests are retried, and elections start without waiting.
  */
 export type Failover = 'etcd' | 'quick';
 
-/** `redirect` replaces the address of an outside etcd with the cluster's own, and `keep` uses it. */
+/**
+ * What to do with the address of an etcd outside the cluster: `redirect` replaces it with the address of the
+ * cluster's own etcd, and `keep` leaves it unchanged.
+ */
 export type OutsideEtcd = 'redirect' | 'keep';
 
 export type RealEtcd = { readonly file: string; readonly version: string };

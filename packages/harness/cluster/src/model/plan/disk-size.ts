@@ -8,7 +8,10 @@ const bytesMax = 1024 * gibibyte;
 
 export const defaultDiskBytes = 2 * gibibyte;
 
-/** Rounds to whole MiB. `ruleText` is the value that contains `size`. Throws ClusterError E_CONFIG. */
+/**
+ * Converts a size such as "512M" to bytes, rounded to whole MiB. `ruleText` is the entire `--disk` value, for
+ * error messages. Throws ClusterError E_CONFIG.
+ */
 export function parseDiskSize(size: string, ruleText: string): number {
   const reject = (reason: string): never => {
     throw optionError('disk', ruleText, reason, [
@@ -24,7 +27,7 @@ export function parseDiskSize(size: string, ruleText: string): number {
   return bytes;
 }
 
-/** The result is exact, so that `parseDiskSize` returns `bytes` for it. */
+/** Formats a size without rounding, so that `parseDiskSize` turns the text back into `bytes`. */
 export function formatDiskSize(bytes: number): string {
   return bytes % gibibyte === 0 ? `${bytes / gibibyte}GiB` : `${bytes / mebibyte}MiB`;
 }

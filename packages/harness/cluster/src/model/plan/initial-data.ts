@@ -8,8 +8,8 @@ export const initialDataName = 'initial-data';
 export const initialDataContainerPath = `/usr/lib/corral/${initialDataName}`;
 
 /**
- * The initial members load the data from `copyPath` at their first start, and later members
- * replicate it from them. A real etcd needs no setting, because the data is copied into its data
+ * Adds imported data to the plan. The initial members load the data from `copyPath` at their first start, and
+ * later members replicate it from them. A real etcd needs no setting, because the data is copied into its data
  * directory.
  */
 export function withInitialData(

@@ -1,5 +1,5 @@
-// Names nodes by their position, as n1 or w2, and finds the cloud-config that belongs to a role or
-// to a single node. A node keeps its slot when the `hostname` in its file renames it. Does no I/O.
+// Names nodes by their position, or "slot", such as n1 or w2, and finds the cloud-config that belongs to a
+// role or to a single node. A node keeps its slot when the `hostname` in its file renames it. Does no I/O.
 import { shellQuote } from '@corral/kit';
 import type {
   CloudConfigFile,
@@ -19,7 +19,7 @@ const firstWorkerNumber = 101;
 type CloudConfigs = ClusterSpec['cloudConfigs'];
 type NodeCounts = Pick<ClusterSpec, 'central' | 'workers'>;
 
-/** `index` starts at 1. */
+/** Returns a position name such as n1 or w2. `index` starts at 1. */
 export function slotName(role: Role, index: number): NodeSlot {
   return role === 'central' ? `n${index}` : `w${index}`;
 }
@@ -48,7 +48,7 @@ export function cloudConfigOption(target: CloudConfigTarget, file: string): `--$
   return `--cloud-config ${shellQuote(`${target}=${file}`)}`;
 }
 
-/** Returns the files that are for a single node of the role. */
+/** Returns the cloud-configs that were given for individual nodes of `role`, and not for the role as a whole. */
 export function listNodeFiles(
   cloudConfigs: CloudConfigs,
   role: Role,
@@ -65,12 +65,12 @@ export function nodesSharingFile(nodes: readonly NodePlan[], role: Role): readon
   return nodes.filter((node) => node.role === role && node.ownCloudConfig === undefined);
 }
 
-/** Returns undefined if no node uses the role's file and none was requested. */
+/** Returns the cloud-config of a role, or undefined if no node uses the role's file and none was requested. */
 export function findRoleCloudConfig(plan: ClusterPlan, role: Role): CloudConfigFile | undefined {
   return nodesSharingFile(plan.nodes, role)[0]?.cloudConfig ?? plan.roleCloudConfigs?.[role];
 }
 
-/** Returns the lowest index, from `start` on, whose address and name no node has. */
+/** Returns the lowest index, from `start` on, for a new node whose address and name are not yet taken. */
 export function findFreeIndex(nodes: readonly NodePlan[], role: Role, start = 1): number {
   const taken = new Set(nodes.flatMap((node) => [slotOf(node), node.name]));
   let index = start;
@@ -78,7 +78,10 @@ export function findFreeIndex(nodes: readonly NodePlan[], role: Role, start = 1)
   return index;
 }
 
-/** Returns the slots of a role with `count` nodes: those of `nodes`, then those that `node add` would fill. */
+/**
+ * Returns the slots (n1, n2 and so on) that `role` would have with `count` nodes. The slots of the existing
+ * `nodes` come first, followed by the slots that `corral node add` would fill.
+ */
 export function listSlots(
   nodes: readonly NodePlan[],
   role: Role,
@@ -94,8 +97,9 @@ export function listSlots(
 }
 
 /**
- * Raises each count while the next node has a file, so that files for w1, w2 and w3 mean three
- * workers. A gap is not filled, because w7 alone may be a typing error.
+ * Raises the default node counts to include the nodes that have their own cloud-config, so that files for w1,
+ * w2 and w3 mean three workers. Counting stops at the first node without a file, because w7 alone may be a
+ * typo.
  */
 export function inferNodeCounts(
   defaults: NodeCounts,

@@ -16,7 +16,7 @@ export function pickOptions(flags: Readonly<Record<string, unknown>>): OptionTex
   return Object.fromEntries(entries);
 }
 
-/** Throws UsageError, or what `readCloudConfigs` throws. */
+/** Parses option values into the fields of a spec. Throws UsageError, or any error from `readCloudConfigs`. */
 export function parseOptions(
   texts: OptionTexts,
   readCloudConfigs?: CloudConfigReader,
@@ -40,7 +40,10 @@ export function formatOptions(spec: {
   return Object.fromEntries(entries);
 }
 
-/** A list that differs in any item stays complete, because a flag replaces the whole list. */
+/**
+ * Returns the options in `texts` whose values differ in `others`. If any item of a list differs, the entire
+ * list is returned, because a flag replaces the whole list.
+ */
 export function omitEqualOptions(texts: OptionTexts, others: OptionTexts): OptionTexts {
   const toKey = (values?: readonly string[]) => values?.toSorted().join('\0');
   return Object.fromEntries(
@@ -48,7 +51,7 @@ export function omitEqualOptions(texts: OptionTexts, others: OptionTexts): Optio
   );
 }
 
-/** Returns shell input, with one item for each use of a flag. */
+/** Formats options as shell-quoted arguments, with one item such as `--port 2379` for each use of a flag. */
 export function toArguments(texts: OptionTexts): readonly string[] {
   return optionList.flatMap(({ flag, shape }) =>
     (texts[flag] ?? []).map((value) =>

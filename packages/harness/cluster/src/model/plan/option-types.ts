@@ -2,13 +2,16 @@
 import { UsageError, readChoice, readInteger, readPorts } from '@corral/kit/internal';
 import type { ClusterSpec } from './cluster-plan.js';
 
-/** Reads the files of TARGET=FILE values. The caller supplies it, because it loads the cloud-config parser. */
+/**
+ * Reads the cloud-configs that TARGET=FILE values name. The caller supplies this function, because importing
+ * it here would load the cloud-config parser.
+ */
 export type CloudConfigReader = (texts: readonly string[]) => ClusterSpec['cloudConfigs'];
 
 export type OptionType<Value> = {
   /** The flags of a list and of a map are repeatable. A map's entries are written as NAME=VALUE. */
   readonly shape: 'toggle' | 'single' | 'list' | 'map';
-  /** What the help calls the flag's value. */
+  /** The name of the flag's value in the help text. */
   readonly placeholder?: string;
   /** The JSON Schema of one value. */
   readonly schema: {
@@ -18,7 +21,7 @@ export type OptionType<Value> = {
     readonly minimum?: number;
     readonly maximum?: number;
   };
-  /** `texts` has an item for each use of `flag`. Throws UsageError. */
+  /** Parses the option's value. `texts` has an item for each use of `flag`. Throws UsageError. */
   parse(texts: readonly string[], flag: string, readCloudConfigs?: CloudConfigReader): Value;
   format(value: Value): readonly string[];
 };
@@ -51,7 +54,10 @@ export function choice<const Choice extends string>(
   };
 }
 
-/** `checkSpec` enforces the range, for the library too. */
+/**
+ * An integer option. `parse` does not check the range: `checkSpec` does, so that library calls are checked
+ * too.
+ */
 export function count(minimum: number, maximum: number): OptionType<number> {
   return {
     shape: 'single',

@@ -20,7 +20,7 @@ export type SpecRequest = Partial<Omit<ClusterSpec, 'runtime'>> & {
   readonly runtime?: RuntimeKind | 'auto';
 };
 
-/** Every other field of a spec needs an entry in the table. */
+/** The fields of a spec that have no option. Every other field needs an entry in `clusterOptions`. */
 type FieldWithoutOption =
   | 'isBare'
   | 'isSubnetConfined'
@@ -35,11 +35,14 @@ export type OptionField = Exclude<keyof ClusterSpec, FieldWithoutOption>;
 export type BootCommandName = 'up' | 'run' | 'try' | 'check';
 
 export type ClusterOption<Value = unknown> = OptionType<Value> & {
-  /** Without the dashes. It is also the key in a cluster file. */
+  /** The flag's name without the leading dashes. It is also the option's key in a cluster file. */
   readonly flag: string;
   /** The commands that have the flag, each with its help. */
   readonly help: Readonly<Partial<Record<BootCommandName, string>>>;
-  /** Allows the option in a cluster file. Never set it for one that reaches outside data or an outside etcd. */
+  /**
+   * Allows the option as a key in a cluster file, and documents that key. Never set this for an option that
+   * gives access to data or to an etcd outside the cluster.
+   */
   readonly key?: { readonly description: string; readonly example: string };
 };
 
@@ -48,7 +51,7 @@ export const namePattern = /^[a-z0-9][a-z0-9_-]{0,38}$/;
 const runAndTry = (help: string) => ({ run: help, try: help });
 const upRunAndTry = (help: string) => ({ up: help, ...runAndTry(help) });
 
-/** Suggested commands list the options in this order. */
+/** All cluster options, by their field in the spec. Suggested commands list the options in this order. */
 export const clusterOptions: {
   readonly [Field in OptionField]: ClusterOption<NonNullable<SpecRequest[Field]>>;
 } = {

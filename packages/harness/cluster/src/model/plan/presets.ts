@@ -27,7 +27,7 @@ export const presetLayouts: Readonly<Record<Preset, PresetLayout>> = {
   production: defaultLayout,
 };
 
-/** Replaces any node count that the preset fixes. */
+/** Returns the requested node counts, but uses the preset's value for any count that the user cannot change. */
 export function constrainNodeCounts(preset: Preset, { central, workers }: NodeCounts): NodeCounts {
   const layout = presetLayouts[preset];
   return {
@@ -39,7 +39,7 @@ export function constrainNodeCounts(preset: Preset, { central, workers }: NodeCo
 const startUnits = (...units: readonly string[]): string =>
   units.map((unit) => `    - name: ${unit}.service\n      command: start\n`).join('');
 
-/** The advertised addresses are reachable from every node. */
+/** The URL settings of an etcd member. The advertised addresses are reachable from every node. */
 const memberUrls = `    advertise-client-urls: http://$private_ipv4:2379
     initial-advertise-peer-urls: http://$private_ipv4:2380
     listen-client-urls: http://0.0.0.0:2379

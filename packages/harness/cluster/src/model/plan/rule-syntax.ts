@@ -13,13 +13,13 @@ export type RuleField = (typeof ruleFields)[number];
 
 type ScopedValue = NodeRule & { readonly value: string };
 
-/** An equals sign after a slash belongs to a path. */
+/** Splits TARGET=VALUE. An equals sign after a slash is part of a path, and does not end a target. */
 const targetPattern = /^([^=/]*)=(.*)$/;
 
-/** Throws ClusterError E_CONFIG, as do the other parsers. */
+/** Parses a `--publish` value. Like the other parsers in this file, throws ClusterError E_CONFIG. */
 export function parsePublishRule(text: string): PublishRule {
   const { value, ...scope } = splitTarget('publish', text);
-  // Docker's spelling may name the address and the protocol, and leave the host port empty.
+  // Also accept Docker's syntax, which may include the address and "/tcp", and may leave the host port empty.
   const ports = value.replace(/^(127\.0\.0\.1|localhost):(:(?=\d+(\/|$))|(?=\d+:))|\/tcp$/gi, '');
   const [, hostPort, port] = /^(?:(\d+):)?(\d+)$/.exec(ports) ?? [];
   if (port === undefined) {
@@ -41,7 +41,10 @@ export function withoutHostPort(text: string): string {
   return text.replace(/(?<=^|=)(127\.0\.0\.1:|localhost:)?\d+:(?=\d+(\/tcp)?$)/i, '');
 }
 
-/** The source may be relative. `~` is expanded, because a cluster file has no shell to do that. */
+/**
+ * Parses a `--mount` value, whose source may be a relative path. `~` is expanded here, because no shell
+ * expands the values in a cluster file.
+ */
 export function parseMountRule(text: string): MountRule {
   const { value, ...scope } = splitTarget('mount', text);
   const [, source, nodePath, mode] = /^(.+):(\/[^:]*)(?::(r[ow]))?$/.exec(value) ?? [];
@@ -63,14 +66,14 @@ export function expandHome(path: string): string {
   return path.replace(/^~(?=\/|$)/, () => homedir());
 }
 
-/** Returns a rule for each role or node that `text` lists. */
+/** Parses a `--disk` value. Returns a rule for each role or node that `text` lists. */
 export function parseDiskRules(text: string): readonly DiskRule[] {
   if (/\p{Cc}/u.test(text)) throw optionError('disk', text, 'it contains a control character');
   return splitTargets('disk', text).map(({ value, ...scope }) => {
     const [, nodePath, size] = /^(\/[^:]*)(?::([^:/]*))?$/.exec(value) ?? [];
     if (nodePath === undefined) {
       throw optionError('disk', text, 'expected [NODES=]PATH[:SIZE]', [
-        // YAML splits [w1,w2=/data] at the comma.
+        // A target without a path may come from YAML, which splits [w1,w2=/data] at the comma.
         isCloudConfigTarget(text)
           ? `use a value such as ${text}=/data; in a YAML list, quote one with commas: ["w1,w2=/data"]`
           : 'use one absolute path on the node, as in worker=/data:512M; for a host directory, use --mount',
@@ -98,7 +101,7 @@ export function formatRule(rule: PublishRule | MountRule | DiskRule | ImageRule)
   return `${prefix}${rule.hostPort === undefined ? '' : `${rule.hostPort}:`}${rule.port}`;
 }
 
-/** Only `--disk` takes several targets, as in w1,w2=/data. */
+/** Splits TARGET=VALUE into one entry for each target. Only `--disk` takes several targets, as in w1,w2=/data. */
 export function splitTargets(field: RuleField, text: string): readonly ScopedValue[] {
   const [, targets, value = text] = targetPattern.exec(text) ?? [];
   if (field !== 'disk' || targets === undefined) return [splitTarget(field, text)];

@@ -7,7 +7,10 @@ export const clusterPrefixLength = 23;
 
 /** The ranges of RFC 1918. */
 const privateRanges = parseSubnets(['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16']);
-/** Hosts cannot have these addresses (RFC 6890). The nodes' DNS forwarder is in 192.0.0.0/24. */
+/**
+ * Ranges that a cluster must not use, because hosts cannot have these addresses (RFC 6890). The nodes' DNS
+ * forwarder is in 192.0.0.0/24.
+ */
 const reservedRanges = parseSubnets([
   '0.0.0.0/8',
   '127.0.0.0/8',
@@ -16,7 +19,7 @@ const reservedRanges = parseSubnets([
   '224.0.0.0/3',
 ]);
 
-/** Throws ClusterError E_CONFIG. */
+/** Parses a `--subnet` value. Throws ClusterError E_CONFIG if a cluster cannot use the range. */
 export function parseSubnetOption(text: string): Subnet {
   const invalid = (reason: string) =>
     optionError('subnet', text, reason, ['use a private range such as 172.29.0.0/23']);
@@ -33,7 +36,7 @@ export function parseSubnetOption(text: string): Subnet {
   ]);
 }
 
-/** Omits the texts that are not IPv4 ranges. */
+/** Parses IPv4 ranges in CIDR notation, and skips any text that is not such a range. */
 export function parseSubnets(texts: readonly string[]): readonly Subnet[] {
   return texts.flatMap((text) => parseSubnet(text) ?? []);
 }

@@ -1,5 +1,5 @@
-// The parts of Corral's programs with which the planner validates cloud-configs and options. A node
-// with development code has its own, because that code may accept what the installed one rejects.
+// The functions from Corral's programs with which the planner validates cloud-configs and options. A node with
+// development code has its own validators, because that code may accept input that the installed code rejects.
 import { allFindings, parseUserData, rules } from '@corral/cloudinit';
 import * as discoveryOptions from '@corral/discovery-service/internal/options';
 import * as flannelOptions from '@corral/flannel/internal/options';
@@ -18,7 +18,7 @@ export type OptionValidator = {
 const cloudinit = { allFindings, parseUserData, rules };
 const store = { checkSetting, findContradiction, needsV3 };
 
-/** By program name. */
+/** The validation functions of each program, by program name. */
 export type Validators = Readonly<Record<ServiceProgram, OptionValidator>> & {
   readonly 'coreos-cloudinit': typeof cloudinit;
   readonly etcd2: typeof store;
@@ -34,13 +34,13 @@ export const installedValidators: Validators = {
 };
 
 export type ClusterValidators = {
-  /** For the discovery service, and for nodes that do not exist yet. */
+  /** The validators for the discovery service, and for nodes that do not exist yet. */
   readonly shared: Validators;
-  /** By node name. */
+  /** The validators of existing nodes, by node name. */
   readonly nodes?: ReadonlyMap<string, Validators>;
 };
 
-/** `Cluster` adds this to a spec before it passes the spec to the planner. */
+/** A spec's optional validators. `Cluster` adds them before it passes the spec to the planner. */
 export type WithValidators = { readonly validators?: ClusterValidators | undefined };
 
 export function selectValidators(

@@ -21,7 +21,10 @@ export type NodeFileRequest = {
   readonly ignoreUnknown: boolean;
 };
 
-/** Without `request`, the node gets its role's file. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
+/**
+ * Plans and validates a new node. Without `request`, the node gets the cloud-config of its role. Throws
+ * ClusterError E_CONFIG or E_CLOUD_CONFIG.
+ */
 export function prepareAddedNode(
   plan: ClusterPlan,
   role: Role,
@@ -31,7 +34,7 @@ export function prepareAddedNode(
   if (request === undefined && nodesSharingFile(plan.nodes, role).length > 0) {
     return { node: planAddedNode(plan, role), warnings: [] };
   }
-  // No node has booted with this file, so it has not been validated.
+  // No existing node has booted with the new node's cloud-config, so the file must be validated now.
   const currentPlan = request === undefined ? withCurrentRoleFile(plan, role) : plan;
   const node = planAddedNode(currentPlan, role, request?.cloudConfig);
   const fileWarnings = validateCloudConfig(node, { ignoreUnknown: true, ...request, validators });
@@ -55,19 +58,25 @@ export function readOwnMemberName(node: NodePlan): string | undefined {
   return variables && (variables.get('ETCD_NAME') ?? node.name);
 }
 
-/** A node rereads its file at each start, but nothing keeps the file of a role without nodes current. */
+/**
+ * Rereads the role's cloud-config from disk. Nodes reread their file at each start, so the stored text may be
+ * outdated if no node uses it.
+ */
 function withCurrentRoleFile(plan: ClusterPlan, role: Role): ClusterPlan {
   const stored = plan.roleCloudConfigs?.[role];
   if (stored?.path === undefined) return plan;
   try {
     return { ...plan, roleCloudConfigs: { [role]: readCloudConfig(stored.file, stored.path) } };
   } catch {
-    // The node reports the unreadable file when it starts with the stored text.
+    // Keep the stored text. The node will report the unreadable file when it starts.
     return plan;
   }
 }
 
-/** A member that is registered but cannot start may cost the cluster its quorum. */
+/**
+ * Rejects a new member whose own cloud-config has a wrong peer address, or a member name that is taken. Such a
+ * member would be registered but could not start, which may cost the cluster its quorum.
+ */
 function checkOwnIdentity(node: NodePlan, plan: ClusterPlan): void {
   const name = readOwnMemberName(node);
   if (name === undefined) return;

@@ -11,7 +11,10 @@ import { toFlagEntries } from '../store-settings/requested-settings.js';
 
 const presetTtlWorkersMax = 20;
 
-/** Chooses one second per worker in place of a preset's TTL, unless the user has set a TTL. */
+/**
+ * For a cluster with many workers, replaces the preset's `agent_ttl` with one second per worker, unless the
+ * user has set a TTL.
+ */
 export function chooseAgentTtl(spec: ClusterSpec): {
   readonly automaticAgentTtl?: string;
   readonly warnings: readonly PlanWarning[];

@@ -13,7 +13,10 @@ const srvVariable = 'ETCD_DISCOVERY_SRV';
 const tokenVariable = 'ETCD_INITIAL_CLUSTER_TOKEN';
 const defaultToken = 'etcd-cluster';
 
-/** Throws ClusterError E_CLOUD_CONFIG, with the location in the file. */
+/**
+ * Throws ClusterError E_CLOUD_CONFIG if the central nodes would not form one etcd cluster. The error names the
+ * location in the cloud-config.
+ */
 export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
   const central = centralNodes(nodes);
   for (const node of central) {
@@ -80,7 +83,10 @@ export function checkCentralNodes({ nodes }: Pick<ClusterPlan, 'nodes'>): void {
   }
 }
 
-/** Compares the planned settings, because the planner replaces some that the files disagree on. */
+/**
+ * Throws if two central nodes would not join the same etcd cluster. Compares their planned settings and not
+ * their files, because the planner overrides some settings on which the files disagree.
+ */
 function checkSameCluster(first: NodePlan, node: NodePlan): void {
   const consequence = `so ${first.name} and ${node.name} would not form one cluster`;
   const usesSrv = (member: NodePlan): boolean => storeVariables(member)?.has(srvVariable) === true;

@@ -107,7 +107,10 @@ export function checkCloudConfigTargets(
   }
 }
 
-/** Throws ClusterError if the cluster does not allow another node of this role, or one with `ownFile`. */
+/**
+ * Throws ClusterError if the cluster cannot have another node of this role, or if `ownFile` is given and the
+ * cluster does not support cloud-configs.
+ */
 export function checkCanAddNode(plan: ClusterPlan, role: Role, ownFile?: CloudConfigFile): void {
   if (plan.portBlock !== undefined && ownFile !== undefined) {
     const message = 'cloud-configs need Linux or container nodes';

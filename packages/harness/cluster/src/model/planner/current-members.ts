@@ -8,8 +8,9 @@ import { currentUrls } from '../store-settings/observed-store.js';
 import { isProxy, nodeUrls } from '../store-settings/store-urls.js';
 
 /**
- * Returns `node` itself if it needs no change. While all founders are still members, a worker joins as its
- * cloud-config says. The gateway of a real etcd always gets the current members, see `etcdCommand`.
+ * Returns a worker's plan with the current members as its `initial-cluster`, or `node` itself if it needs no
+ * change. As long as all founding members remain, a worker joins as its cloud-config says. With a real etcd,
+ * `etcdCommand` always passes the current members to the worker's gateway.
  */
 export function withCurrentMembers(
   plan: ClusterPlan,

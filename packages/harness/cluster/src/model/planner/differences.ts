@@ -60,13 +60,16 @@ const fieldsWithComparison: readonly OptionField[] = [
   'subnet',
 ];
 
-/** For a stopped cluster, omits differences that the next start would apply, such as a new cloud-config. */
+/**
+ * Describes how `spec` differs from the existing cluster. For a stopped cluster, omits differences that the
+ * next start would apply, such as a new cloud-config.
+ */
 export function listDifferences(
   spec: ClusterSpec,
   plan: ClusterPlan,
   running = true,
 ): readonly string[] {
-  // New ports and images are no difference, but they must be valid.
+  // New ports and images do not count as differences. This call only throws if they are invalid.
   withAddedRules(plan, spec);
   return compare(spec, plan, running).map(({ text }) => text);
 }
@@ -104,7 +107,8 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
     });
   }
   diffs.push(...compareMountsAndDisks(spec, plan));
-  // The other settings are rolled out to a running cluster.
+  // Only `settingsWithOwnFlag` count as differences. All other settings can be rolled out to a running
+  // cluster.
   const changed = findChangedSettings(spec.set ?? {}, plan).filter(
     (setting) => running && settingsWithOwnFlag.includes(setting.name),
   );
@@ -130,7 +134,10 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   return diffs;
 }
 
-/** An option without a comparison of its own cannot change after the cluster is created. */
+/**
+ * Compares the options that are not in `fieldsWithComparison`. They cannot change after the cluster is
+ * created.
+ */
 function compareFixedOptions(spec: ClusterSpec, plan: ClusterPlan): readonly Difference[] {
   const stored = readStoredOptions(plan);
   const current = formatOptions(stored);
@@ -157,7 +164,10 @@ function requestsDifferentData({ from }: ClusterSpec, { data }: ClusterPlan): bo
   return from !== undefined && resolve(from) !== data?.path;
 }
 
-/** A node gets its mounts and disks when it is created. A spec that omits either option keeps them. */
+/**
+ * Compares the mounts and disks, which are fixed when a node is created. If the spec omits `mount` or `disk`,
+ * the existing rules are kept and no difference is reported.
+ */
 function compareMountsAndDisks(spec: ClusterSpec, plan: ClusterPlan): readonly Difference[] {
   const planned = { mount: planMounts(spec, plan), disk: planDisks(spec, plan) };
   return (['mount', 'disk'] as const).flatMap((field) => {
@@ -204,7 +214,10 @@ function formatAddCommands(spec: ClusterSpec, role: Role, newSlots: readonly Nod
   );
 }
 
-/** Compares the files that `spec` has for single nodes. One restart applies all new files. */
+/**
+ * Compares the cloud-configs that `spec` has for individual nodes. The suggested restart of the cluster
+ * applies all new files at once.
+ */
 function compareNodeFiles(spec: ClusterSpec, plan: ClusterPlan): readonly Difference[] {
   const changes = plan.nodes.flatMap((node) => {
     const requested = spec.cloudConfigs[slotOf(node)];
@@ -249,8 +262,8 @@ function compareCloudConfig(
   });
   const sharingNodes = nodesSharingFile(plan.nodes, role);
   if (sharingNodes.length === 0) {
-    // The file is only for nodes that are added later. `node add` rereads it, so an edit is no
-    // difference. Without a stored file, it uses the cluster's preset.
+    // No node uses the role's file, so it only matters for nodes that are added later. `node add` rereads the
+    // file, so an edit does not count as a difference. If no file is stored, `node add` uses the preset.
     const stored = findRoleCloudConfig(plan, role);
     if (requested === undefined || (stored ?? spec.cloudConfigs[role]) === undefined) return [];
     const current = stored ?? builtInCloudConfig(role, plan);
@@ -362,7 +375,8 @@ export function clusterExistsError(
     { ...spec, set: { ...requestedSettings(plan), ...spec.set } },
     plan,
   );
-  // The existing cluster may fill its range.
+  // Suggest the subnet for a second cluster only if the existing cluster is outside it. Otherwise the existing
+  // cluster may occupy the entire range.
   const secondSubnet = compareSubnet(spec, plan).length > 0 ? spec.subnet : undefined;
   const remedies = [
     ...new Set(diffs.flatMap(({ remedy }) => (remedy === undefined ? [] : [remedy]))),

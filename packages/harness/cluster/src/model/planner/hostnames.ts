@@ -103,7 +103,10 @@ function checkNotTaken(node: NodePlan, nodes: readonly NodePlan[]): void {
   );
 }
 
-/** Each node has a directory of its name, and the file system of macOS ignores case. */
+/**
+ * Normalizes a node name for comparison. Outside Linux, case is ignored, because each node has a directory
+ * with its name and the file system of macOS is case-insensitive.
+ */
 function foldCase(name: string): string {
   return process.platform === 'linux' ? name : name.toLowerCase();
 }

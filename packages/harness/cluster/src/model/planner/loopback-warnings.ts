@@ -25,7 +25,8 @@ export function loopbackWarnings(
     [content, ...dropIns.map((dropIn) => dropIn.content)]
       .flatMap((unitText) => unitText.split('\n'))
       .filter((line) => !/^\s*[#;]/.test(line) && !mappedSettingPattern.test(line))
-      // Programs that redirect outside addresses also take the loopback address for the node's.
+      // In `redirect` mode, the endpoints of Corral's programs need no warning, because those programs treat
+      // the loopback address as the node's address.
       .filter((line) => outsideEtcd !== 'redirect' || !setsEndpoint(line))
       .flatMap((line) => {
         const [address] = loopbackPattern.exec(line) ?? [];

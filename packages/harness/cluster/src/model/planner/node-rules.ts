@@ -28,7 +28,7 @@ import type { RuleField } from '../plan/rule-syntax.js';
 import { suggestRecreate, suggestUp } from './up-command.js';
 import { optionError } from '../plan/option-error.js';
 
-/** Returns the rules of a new cluster. Throws ClusterError E_CONFIG. */
+/** Returns the mount, disk, port and image rules of a new cluster. Throws ClusterError E_CONFIG. */
 export function planNodeRules(spec: ClusterSpec): Pick<ClusterPlan, RuleField> {
   const mount = planMounts(spec);
   const disk = planDisks(spec);
@@ -53,7 +53,7 @@ export function listAddedRules(plan: ClusterPlan, spec: ClusterSpec): readonly s
   return describe(withAddedRules(plan, spec)).filter((text) => !describe(plan).includes(text));
 }
 
-/** Throws ClusterError E_CONFIG. */
+/** Parses and checks the spec's mounts, and resolves their source paths. Throws ClusterError E_CONFIG. */
 export function planMounts(spec: ClusterSpec, existing?: ClusterPlan): readonly MountRule[] {
   const rules: MountRule[] = [];
   for (const { text } of listRequests('mount', spec, existing)) {
@@ -64,14 +64,14 @@ export function planMounts(spec: ClusterSpec, existing?: ClusterPlan): readonly 
         'use another path on the node, or mount them on different nodes',
       ]);
     }
-    // `planDisks` checks the disks that the spec requests.
+    // Check for overlaps with the existing disks. If the spec has its own disks, `planDisks` makes this check.
     if (spec.disk === undefined) rejectOverlap('mount', text, rule, existing?.disk ?? []);
     rules.push({ ...rule, source: resolveSource(rule.source, text) });
   }
   return rules;
 }
 
-/** Throws ClusterError E_CONFIG. */
+/** Parses and checks the spec's disks. Throws ClusterError E_CONFIG. */
 export function planDisks(spec: ClusterSpec, existing?: ClusterPlan): readonly DiskRule[] {
   const mounts = spec.mount?.map(parseMountRule) ?? existing?.mount ?? [];
   const rules: DiskRule[] = [];
@@ -118,7 +118,10 @@ export function planAddableRules(
   };
 }
 
-/** A requested rule replaces a stored one with the same host port. */
+/**
+ * Merges the spec's `--publish` rules with those of the existing cluster. A requested rule replaces a stored
+ * one with the same host port.
+ */
 function planPorts(spec: ClusterSpec, existing?: ClusterPlan): readonly PublishRule[] {
   const toKey = (rule: PublishRule): number | string => rule.hostPort ?? formatRule(rule);
   const rejectHostPort = (text: string, { hostPort }: PublishRule, owner: string): never => {
@@ -128,7 +131,7 @@ function planPorts(spec: ClusterSpec, existing?: ClusterPlan): readonly PublishR
   };
   const requested = new Map<number | string, PublishRule>();
   for (const { text, slots } of listRequests('publish', spec, existing)) {
-    // A bare node's address is localhost, so a port could forward to itself.
+    // Bare nodes cannot publish ports. Their address is localhost, so a port could forward to itself.
     if (spec.isBare === true || existing?.portBlock !== undefined)
       throw optionError('publish', text, 'process nodes on this system run no units', [
         'use --runtime docker',
@@ -147,7 +150,10 @@ function planPorts(spec: ClusterSpec, existing?: ClusterPlan): readonly PublishR
   return [...rules.values()];
 }
 
-/** A fixed host port stays with its node when more nodes of that role are added. */
+/**
+ * Makes a rule with a fixed host port target a single node, so that the port stays with that node when more
+ * nodes are added. Throws if such a rule does not select exactly one node.
+ */
 function pinToNode(rule: PublishRule, slots: readonly NodeSlot[], text: string): PublishRule {
   const { hostPort, ...withFreePort } = rule;
   if (hostPort === undefined) return rule;
@@ -185,7 +191,10 @@ function requireContainers(
   ]);
 }
 
-/** Returns each value with the nodes that it selects. A role may have no nodes yet. */
+/**
+ * Returns each value of `spec[field]` with the nodes that it selects. A value for the `worker` role may select
+ * no nodes yet.
+ */
 function listRequests(
   field: RuleField,
   spec: ClusterSpec,

@@ -50,7 +50,7 @@ type SharedSettings = Pick<
 > &
   Pick<NodePlan, 'automaticAgentTtl'>;
 
-/** Has no side effects. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
+/** Builds the plan of a new cluster. Has no side effects. Throws ClusterError E_CONFIG or E_CLOUD_CONFIG. */
 export function makePlan(
   spec: ClusterSpec,
   allocation: {
@@ -126,7 +126,10 @@ export function makePlan(
   return { plan, warnings: unique(warnings) };
 }
 
-/** The node gets the next free slot of its role, and `ownFile` or else its role's file. */
+/**
+ * Plans an additional node in the next free slot of its role. Its cloud-config is `ownFile` if that is given,
+ * and otherwise the file of its role.
+ */
 export function planAddedNode(plan: ClusterPlan, role: Role, ownFile?: CloudConfigFile): NodePlan {
   checkCanAddNode(plan, role, ownFile);
   const index = findFreeIndex(plan.nodes, role);
@@ -142,7 +145,7 @@ export function planAddedNode(plan: ClusterPlan, role: Role, ownFile?: CloudConf
     preset,
     enableV3: isV3Requested(plan),
     failover: requestedFailover(plan),
-    // If an unfinished rollout has left different values, those of the first member apply.
+    // Copy the first member's settings. The members' settings may differ after an unfinished rollout.
     set: requestedSettings({ ...plan, nodes: centralNodes(plan.nodes).slice(0, 1) }),
     ignoreUnknown: true,
   };
@@ -159,7 +162,10 @@ export function planAddedNode(plan: ClusterPlan, role: Role, ownFile?: CloudConf
   ).node;
 }
 
-/** Plans from older versions do not record the bootstrap, so it is then derived from the central nodes. */
+/**
+ * Returns how the initial members find each other. Plans from older versions do not record that, so it is then
+ * derived from the central nodes.
+ */
 export function getBootstrap(plan: ClusterPlan): Bootstrap {
   return (
     plan.meeting ??
@@ -266,7 +272,7 @@ function publicProxyEnvironment(
   };
 }
 
-/** Only Corral's etcd supports these options. */
+/** Applies the v3 and failover options to a node. Only Corral's etcd supports them. */
 export function withCorralOptions(
   node: NodePlan,
   { enableV3, failover }: Pick<ClusterSpec, 'enableV3' | 'failover'>,
@@ -275,7 +281,7 @@ export function withCorralOptions(
   return failover === undefined ? configured : withFailover(configured, failover);
 }
 
-/** Returns undefined if the spec requests no cloud-config for the role. */
+/** Returns the spec's cloud-config for the role, or else that of its preset. Undefined if the spec has neither. */
 export function requestedCloudConfig(
   { cloudConfigs, preset }: Pick<ClusterSpec, 'cloudConfigs' | 'preset'>,
   role: Role,

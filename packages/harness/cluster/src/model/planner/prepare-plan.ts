@@ -8,7 +8,10 @@ import { ClusterState } from '../state/cluster-state.js';
 import { nodeUrls } from '../store-settings/store-urls.js';
 import { findExistingDir } from '../status/disk-check.js';
 
-/** Throws ClusterError, or the abort reason if `signal` aborts. */
+/**
+ * Prepares the runtime, chooses a plan, and checks that the host can run it. Throws ClusterError, or the abort
+ * reason if `signal` aborts.
+ */
 export async function preparePlan(
   provider: ClusterProvider,
   {
@@ -54,8 +57,9 @@ export async function checkPlan(
 }
 
 /**
- * Removing the existing cluster frees its disk space. Of its ports, the new plan can only need those
- * that are not tied to the cluster's own addresses.
+ * Whether removing the existing cluster would fix this preflight error, by freeing disk space or the port in
+ * question. The new plan can only conflict with ports that are not tied to the existing cluster's own
+ * addresses.
  */
 function isFixedByRemoval(error: unknown, state: ClusterState): boolean {
   if (!(error instanceof ClusterError) || !state.exists) return false;

@@ -64,7 +64,10 @@ export function reloadNodeConfig(
   }
 }
 
-/** Throws ClusterError E_CLOUD_CONFIG. */
+/**
+ * Validates a new cloud-config for an existing node, and returns the node's updated plan. Throws ClusterError
+ * E_CLOUD_CONFIG.
+ */
 export function withCloudConfig(
   plan: ClusterPlan,
   node: NodePlan,
@@ -158,7 +161,7 @@ export function withCloudConfigs(
     const configured = withCorralOptions(getsOwnFile ? asOwnCloudConfig(node) : node, requested);
     return spec.set === undefined ? configured : withSettings(configured, spec.set);
   });
-  // Each node is checked against the files that the nodes before it have just been given.
+  // Update `nodes` in place, so that each node is checked against the new files of the nodes before it.
   const nodes = [...nodesWithSettings];
   for (const [i, node] of nodesWithSettings.entries()) {
     const reloaded = withRequestedFile({ ...plan, nodes }, node, spec);

@@ -30,7 +30,7 @@ import { formatOptions, omitEqualOptions, toArguments } from '../plan/option-tex
 import type { OptionTexts } from '../plan/option-texts.js';
 import type { OptionField } from '../plan/options.js';
 
-/** Returns undefined for a user's own file. */
+/** Returns the preset that a built-in cloud-config comes from, or undefined for a user's own file. */
 function findPresetOfFile(role: Role, file: CloudConfigFile | undefined): Preset | undefined {
   return file === undefined
     ? 'plain'
@@ -50,7 +50,10 @@ export function formatUpCommand(spec: ClusterSpec, extraArgs = ''): `corral up $
   return formatCommand(toBootCommand(spec, { extraArgs: extraArgs === '' ? [] : [extraArgs] }));
 }
 
-/** Suggests booting `spec`, in a form that `corral run` and a cluster file can adapt. */
+/**
+ * Returns a suggestion to boot `spec` with `corral up`. The suggestion keeps its options as data, so that it
+ * can be rewritten for `corral run` or for a cluster file.
+ */
 export function suggestUp(spec: ClusterSpec, additions: Partial<BootCommand> = {}): Suggestion {
   return toSuggestion(toBootCommand(spec, additions));
 }
@@ -63,7 +66,7 @@ export function suggestCorralStore(spec: ClusterSpec, reason = ''): Suggestion {
   return suggestUp({ ...spec, store: undefined }, { suffix: `  # uses Corral's etcd${reason}` });
 }
 
-/** Changes each `corral up` that `error` suggests. Returns other errors than ClusterError unchanged. */
+/** Applies `edit` to each `corral up` command that a ClusterError suggests. Returns any other error unchanged. */
 export function editUpCommands(
   error: unknown,
   edit: (command: BootCommand) => Partial<BootCommand>,
@@ -101,7 +104,10 @@ function formatCommand({ name, extraArgs, config, options }: BootCommand): `corr
   return `corral up ${[shellQuote(name), ...extraArgs, ...configArgs, ...toArguments(options)].join(' ')}`;
 }
 
-/** Omits default values, except for those that a cluster file may have changed. */
+/**
+ * Returns the `corral up` options for `spec`. Omits default values, unless they may be needed to override a
+ * cluster file.
+ */
 function listUpOptions(spec: ClusterSpec): OptionTexts {
   const preset = inferPreset(spec);
   const userFiles = roles.flatMap((role) => {
@@ -130,7 +136,7 @@ function listUpOptions(spec: ClusterSpec): OptionTexts {
   return omitEqualOptions(options, defaults);
 }
 
-/** A plan holds these options only in another form, such as the cloud-configs of a preset. */
+/** The options that a plan does not store directly. A preset, for example, is stored as its cloud-configs. */
 type ConvertedField = RuleField | 'preset' | 'enableV3' | 'ignoreUnknown';
 
 /** Returns the options that a cluster keeps when a later `corral up` omits them. */
@@ -169,8 +175,9 @@ export function planToSpec(plan: ClusterPlan): ClusterSpec {
 }
 
 /**
- * Turns a spec for an existing cluster into one for a new cluster, in which the nodes still have
- * their own files and rules. A new cluster has no gaps, so those of w3 move to w2 if w2 was removed.
+ * Turns a spec for an existing cluster into a spec for a new cluster, in which the nodes keep their own files
+ * and rules. A new cluster numbers its nodes without gaps, so if w2 was removed, the file and the rules of w3
+ * move to w2.
  */
 export function toNewClusterSpec(spec: ClusterSpec, plan: ClusterPlan): ClusterSpec {
   const { nodes } = plan;
@@ -202,7 +209,10 @@ export function toNewClusterSpec(spec: ClusterSpec, plan: ClusterPlan): ClusterS
   return { ...spec, cloudConfigs, kept, ignoreUnknown, ...retargetRules(spec, plan, newTargets) };
 }
 
-/** Returns the rules of `spec`, or else of `plan`, without those for nodes that were removed. */
+/**
+ * Returns the rules of `spec`, or else of `plan`, with their targets renamed according to `newTargets`. Drops
+ * the rules for nodes that were removed.
+ */
 function retargetRules(
   spec: ClusterSpec,
   plan: ClusterPlan,
@@ -224,8 +234,9 @@ function retargetRules(
 }
 
 /**
- * A file from the stored plan is given by its absolute path, because the working directory may have
- * changed. Piped input has no path, so it gets the placeholder FILE.
+ * Returns the path to use in a suggested `--cloud-config` option. A file from the stored plan is given by its
+ * absolute path, because the working directory may have changed. Piped input has no path, so it gets the
+ * placeholder FILE.
  */
 function cloudConfigArgument({ file, path }: CloudConfigFile, isFromStoredPlan: boolean): string {
   if (path === undefined) return 'FILE';

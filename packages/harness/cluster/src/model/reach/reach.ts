@@ -1,4 +1,4 @@
-// Decides what a fault reaches, and which of the user's programs it misses. Does no I/O.
+// Works out a fault's reach: what the fault affects, and which of the user's programs it misses. Does no I/O.
 import type { Remedy } from '@corral/kit';
 import { clientEndpoint, getAffectedNodes, linkFaults } from '@corral/check/faults';
 import type { Fault, LinkFault } from '@corral/check/faults';
@@ -12,33 +12,36 @@ import { nameFlag } from '../status/missing-nodes.js';
 import { storeUnit } from '../store-settings/store-unit.js';
 import { formatDiskRemedy } from './disk-remedy.js';
 
-/** A unit or container of the user's that has a process. */
+/** One of the user's units or containers that currently has a process. */
 export type UserProgram = {
   readonly name: string;
-  /** Whether it is a container with a network of its own that does not run as root. */
+  /** Whether the program is a container that has its own network and does not run as root. */
   readonly isNonRootContainer?: boolean;
-  /** A file that it has open for writing. Absent if it also has one open on a disk. */
+  /**
+   * A file outside the disks from `--disk` that the program has open for writing. Absent if the program also
+   * has a file open for writing on such a disk.
+   */
   readonly fileOutsideDisks?: string | undefined;
-  /** Whether it is a container that mounts none of the node's disks. */
+  /** Whether the program is a container that mounts none of the node's disks. */
   readonly mountsNoDisk?: boolean;
 };
 
 export type NodeFacts = {
   readonly name: string;
-  /** The name of the node in `--disk`. */
+  /** The node's position, such as n1 or w2, by which `--disk` refers to it. */
   readonly slot: string;
-  /** Present if the node runs a member. */
+  /** etcd's data directory. Present only if the node runs a member. */
   readonly dataDir?: string | undefined;
   /** Whether the node has no client proxy, usually because it runs no etcd. */
   readonly lacksClientProxy?: boolean;
   readonly publishedPorts: readonly number[];
   readonly programs: readonly UserProgram[];
-  /** Present for disk faults and power losses. */
+  /** Which of the node's files the fault applies to. Present only for disk faults and power losses. */
   readonly coverage?: DiskCoverage | undefined;
   readonly isOutdated?: boolean;
   /** Whether the node was down before the fault. */
   readonly wasDown?: boolean;
-  /** Present for a fault on one unit. */
+  /** The targeted unit. Present only for a fault on a single unit. */
   readonly unit?: UnitTarget | undefined;
 };
 
@@ -46,7 +49,10 @@ export type ReachFacts = Pick<ClusterPlan, 'name' | 'runtime'> & {
   readonly nodes: readonly NodeFacts[];
 };
 
-/** Ignores the nodes in `facts` that the fault does not affect, or no longer affects. */
+/**
+ * Lists what the fault affects and what it misses. Ignores the nodes in `facts` that the fault does not
+ * affect, or no longer affects.
+ */
 export function decideReach(spec: Fault, facts: ReachFacts): FaultReach {
   const affected = getAffectedNodes(spec);
   const nodes = facts.nodes.filter(({ name }) => affected.includes(name));
@@ -281,7 +287,7 @@ function findFileMisses(node: NodeFacts, { runtime }: ReachFacts): readonly Faul
 
 type Explanation = {
   readonly cause: FaultMiss['cause'];
-  /** Precedes the names of the programs. */
+  /** Text that precedes the names of the programs in the message, such as "the files of ". */
   readonly prefix?: string;
   readonly reason: string;
   readonly remedy: Remedy;

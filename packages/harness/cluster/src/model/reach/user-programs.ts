@@ -1,13 +1,16 @@
-// Tells the user's units and containers from the stack's own, and finds them among the processes of
-// a container node. Does no I/O.
+// Finds the user's units and containers among the processes of a container node, and distinguishes them from
+// built-in services such as etcd and fleet. Does no I/O.
 import { shellQuote } from '@corral/kit';
 import type { UserProgram } from './reach.js';
 
-/** A reset also passes this pattern to Perl. */
+/**
+ * Matches a node's built-in services. The pattern must be valid in Perl too, because a cluster reset passes it
+ * to Perl.
+ */
 export const stackServicePattern =
   /^(etcd2?|fleet|flanneld|locksmithd|update-engine|docker|containerd|dbus|sshd?|sshd-keygen|console-getty|ip6?tables-restore|(systemd|corral)-.*|(sshd|getty|user|user-cloudinit)@.*)\.service$/;
 
-/** Files that hold no data which a program expects to find again. */
+/** Matches files that are not a program's persistent data, such as logs, locks and devices. */
 const transientFilePattern = /^\/(proc|sys|dev|run|var\/log)\/|\.(log|pid|lock)$| \(deleted\)$/;
 
 export function isUserService(unit: string): boolean {
@@ -15,9 +18,10 @@ export function isUserService(unit: string): boolean {
 }
 
 /**
- * The script is not in the image, because it must run on the nodes of older releases. It queries
- * neither systemd nor Docker, which a slow disk can block. Files are matched to `disks` by their
- * device, because a container sees them under other paths.
+ * Returns a shell script that lists a node's processes, its containers and, if there are `disks`, the files
+ * that are open for writing. The script is not in the node image, because it must run on the nodes of older
+ * releases. It queries neither systemd nor Docker, which a slow disk can block. Files are matched to `disks`
+ * by their device, because a container sees them under other paths.
  */
 export function createProgramsScript(disks: readonly string[]): string {
   const processes = String.raw`cd /proc
@@ -25,7 +29,8 @@ grep -sHE '^(0:|[0-9]+:name=systemd):' [0-9]*/cgroup
 grep -sH '^Uid:' [0-9]*/status
 jq -r '"container \(.ID) \(.NetworkSettings.Networks.host != null) \(.Name)"' /var/lib/docker/containers/*/config.v2.json`;
   if (disks.length === 0) return processes;
-  // The mode of a link in fd/ is the mode in which the file was opened.
+  // `-perm -u+w` finds the files that are open for writing, because a link in /proc/PID/fd has the mode in
+  // which its file was opened.
   return String.raw`${processes}
 stat -c 'disk %d' ${disks.map(shellQuote).join(' ')}
 grep -sl ' - ext4 /dev/loop' [0-9]*/mountinfo

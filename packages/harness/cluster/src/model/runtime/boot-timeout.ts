@@ -3,12 +3,15 @@ import { ClusterError } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 
 /**
- * Generous, because a healthy node may take a minute on a busy host. Crashes are detected without
- * waiting for this timeout.
+ * How long a boot may take. The limit is generous, because a healthy node may take a minute on a busy host.
+ * Crashes are detected without waiting for this timeout.
  */
 export const bootTimeoutMs = 120_000;
 
-/** Rejects with ClusterError E_TIMEOUT after `bootTimeoutMs`, or with the abort reason of `signal`. */
+/**
+ * Waits for `work`. Rejects with ClusterError E_TIMEOUT after `bootTimeoutMs`, or with the abort reason of
+ * `signal`.
+ */
 export async function withBootTimeout<T>(
   clock: Clock,
   work: Promise<T>,

@@ -2,7 +2,10 @@
 import type { Hint } from '@corral/kit';
 import type { ClusterPlan, PlanWarning } from '../plan/cluster-plan.js';
 
-/** A kernel limit is undefined if it is unknown, or does not apply to the runtime. */
+/**
+ * The resources of the machine that runs the nodes. A kernel limit is undefined if it is unknown, or does not
+ * apply to the runtime.
+ */
 export type Capacity = {
   readonly cores: number;
   readonly memoryBytes: number;
@@ -11,14 +14,15 @@ export type Capacity = {
   readonly neighborEntries?: number | undefined;
 };
 
-/** Up to this many nodes, as in the default cluster, start at once on any machine. */
+/** The number of nodes that may start concurrently even on a small machine. The default cluster has this many. */
 export const concurrentStartsMin = 5;
 
-/** What one idle node uses. `fleet` comes on top of its runtime's row. */
+/** The resources that one idle node uses, by runtime. A node that runs fleet also uses the amounts in `fleet`. */
 const nodeCosts = {
   process: { memoryMiB: 15, cores: 0.003, openFiles: 25 },
   docker: { memoryMiB: 30, cores: 0.003, inotifyInstances: 4, neighborEntries: 10 },
-  // In an outage, machines also contact the coordinators of their votes.
+  // fleet needs more ARP entries, because in an etcd outage, its machines also contact the machines that
+  // coordinate their outage votes.
   fleet: { memoryMiB: 15, cores: 0.009, inotifyInstances: 0, neighborEntries: 10 },
 } as const;
 /** A cluster that idles at more than this share of the cores has too little left for a failover. */
@@ -64,7 +68,8 @@ export function listCapacityWarnings(plan: SizedPlan, capacity: Capacity): reado
   const cores = Math.floor((sum('cores') / idleLoadMax) * 10) / 10;
   if (cores > capacity.cores)
     needs.push(`${cores} CPU cores, but ${machine} allows ${capacity.cores}; ${resize}`);
-  // The daemon listens on a relay from each node to each other node's fleetd.
+  // The second term counts the daemon's listening sockets: one relay from each node to each other node's
+  // fleetd.
   const openFiles = count * nodeCosts.process.openFiles + fleetCount * (count - 1);
   if (openFiles > (capacity.openFiles ?? Infinity))
     needs.push(

@@ -26,19 +26,25 @@ export type PowerLossResult = {
   readonly lostWrites: number;
 };
 
-/** The bytes of file data that were unsynced in a power loss, by the path of each disk from `--disk`. */
+/** For each disk from `--disk`, by path, how many bytes of file data were not yet synced at a power loss. */
 export type UnsyncedBytes = ReadonlyMap<string, Observation<number>>;
 
 /** What the disk faults and power losses of a node apply to. */
 export type DiskCoverage = {
   /** The paths from `--disk`. The faults reach every program that uses them. */
   readonly disks: readonly string[];
-  /** How they reach the data of the node's etcd. `none` is a real etcd whose data is on no disk. */
+  /**
+   * How the faults affect the data of the node's etcd: by simulation, or through the disk that holds the data.
+   * `none` means that the node runs a real etcd whose data is on none of `disks`.
+   */
   readonly store: 'simulated' | 'disk' | 'none';
 };
 
 export type CorruptionRequest = {
-  /** An absolute glob in the node. Undefined stands for all files on its disks. */
+  /**
+   * An absolute glob that selects the node's files that may be damaged. Undefined selects all files on its
+   * disks.
+   */
   readonly files: string | undefined;
   readonly mode: DamageMode;
   readonly seed: number;
@@ -51,25 +57,41 @@ export type CorruptionObstacle = 'not-mounted' | 'failed-disk' | 'no-match' | 'o
 
 export interface MachineFaultControl {
   getDiskCoverage(): Promise<DiskCoverage>;
-  /** Whether an older release created the node, so that it cannot enter containers that do not run as root. */
+  /**
+   * Whether an older release created the node. Such a node cannot enter containers that do not run as root, so
+   * it cannot reset their connections.
+   */
   isOutdated?(): Promise<boolean>;
-  /** Returns why the node's disks cannot have this effect. */
+  /** Returns why `effect` cannot be applied to the node's disks, or undefined if it can. */
   checkRule?(effect: Partial<MachineRule>): Promise<string | undefined>;
-  /** Replaces `NodeHandle.kill` in a power loss. It also discards what was not synced to the node's disks. */
+  /**
+   * Kills the node, and discards what was not synced to its disks. A power loss calls this instead of
+   * `NodeHandle.kill`.
+   */
   cutPower?(): Promise<UnsyncedBytes>;
   /** Returns why `corrupt` would fail for this glob, without disturbing the node. */
   findCorruptionObstacle?(files: string | undefined): Promise<CorruptionObstacle | undefined>;
-  /** Replaces `NodeHandle.kill` in a `corrupt` fault. The node is killed even if no file can be damaged. */
+  /**
+   * Kills the node and damages a file. A `corrupt` fault calls this instead of `NodeHandle.kill`. The node is
+   * killed even if no file can be damaged.
+   */
   corrupt?(request: CorruptionRequest): Promise<DamagedFile | CorruptionObstacle>;
-  /** Fills the space that programs have freed on the node's disks since the rule made them full. */
+  /** During a full-disk fault, fills any space that programs have freed on the node's disks in the meantime. */
   refillDisks?(): Promise<void>;
-  /** Whether a disk still fails although the rule no longer says so. */
+  /**
+   * Whether the node must reboot, because a disk still fails although its fault has been removed from the
+   * rule.
+   */
   needsReboot?(): Promise<boolean>;
-  /** Returns why these faults cannot be simulated, for example on a node that an older release started. */
+  /**
+   * Returns why disk, power and clock faults cannot be simulated, for example on a node that an older release
+   * started. Returns undefined if they can.
+   */
   findUnsupportedReason(): Promise<string | undefined>;
   /**
-   * Resolves when the running programs have confirmed the rule. A node that is down or paused applies it before its
-   * programs continue. The rule lasts across restarts of the programs and of the node. Throws ClusterError E_FAILED.
+   * Applies the node's disk and clock faults. Resolves when the running programs have confirmed the rule. A
+   * node that is down or paused applies it before its programs continue. The rule lasts across restarts of the
+   * programs and of the node. Throws ClusterError E_FAILED.
    */
   setRule(rule: MachineRule): Promise<void>;
   /**

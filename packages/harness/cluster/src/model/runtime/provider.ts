@@ -59,7 +59,7 @@ export interface ClusterProvider {
    * read their mounts from the plan at each start. Throws ClusterError.
    */
   rebindMounts?(state: ClusterState, plan: ClusterPlan, signal?: AbortSignal): Promise<void>;
-  /** Used when there is no daemon to query. */
+  /** Whether any node of the cluster is running. Commands call this when there is no daemon to query. */
   hasRunningNodes(state: ClusterState): Promise<boolean>;
   /**
    * Kills the host processes that an exited daemon left running. With `remove`, deletes the

@@ -39,7 +39,10 @@ export type RequestFaultOutcome = {
   readonly problem: string | null;
 };
 
-/** `hit` and `problem` are both null while the fault is waiting for a matching request. */
+/**
+ * The current state of a request fault. `hit` and `problem` are both null while the fault is waiting for a
+ * matching request.
+ */
 export type RequestFaultStatus = RequestFaultSpec &
   RequestFaultOutcome & {
     readonly id: number;

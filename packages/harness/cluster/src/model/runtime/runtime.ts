@@ -72,12 +72,18 @@ export type InspectOptions = {
   readonly fresh?: boolean;
   /** The unit whose main process is reported as `pid`. */
   readonly pidOf?: string;
-  /** Accepts the unit states that the node last reported, however old, and a node state that is up to 1 s old. */
+  /**
+   * Allows cached results: the unit states that the node last reported, however old they are, and a node state
+   * that is up to 1 s old.
+   */
   readonly asTold?: boolean;
 };
 
 export type NodeStartOptions = {
-  /** Set if the start only ends an outage. The node then keeps its cloud-config and its builds of loaded images. */
+  /**
+   * Set if the node is started only to end an outage. It then does not pick up a changed cloud-config, or
+   * newer builds of the images from `--load-image`.
+   */
   readonly isHealing?: boolean;
 };
 
@@ -104,7 +110,7 @@ export interface ClientListeners {
   servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void>;
 }
 
-/** The path from the host to the inspectors of a node's programs, or of the discovery service. */
+/** Lets the host connect to the Node.js inspectors of a node's programs, or of the discovery service. */
 export interface InspectorAccess {
   /** The loopback address on which the program is to open its inspector. */
   readonly host: string;
@@ -115,7 +121,10 @@ export interface InspectorAccess {
 /** Controls one node. Each method resolves when its action is complete, not when it has merely been requested. */
 export interface NodeHandle {
   readonly cluster: string;
-  /** Its `observedRole` and `observedSettings`, and with them the URLs below, change when etcd is reconfigured. */
+  /**
+   * The node's current plan. When etcd is reconfigured, `observedRole` and `observedSettings` change, and so
+   * do the URLs below.
+   */
   readonly plan: NodePlan;
   /** The client URLs, as reached from the host. Empty if the node does not run etcd. */
   readonly clientUrls: readonly string[];
@@ -131,20 +140,20 @@ export interface NodeHandle {
    * writes to it.
    */
   readonly devDir: string;
-  /** Absent if the runtime cannot inject disk, power and clock faults. */
+  /** Injects disk, power and clock faults. Absent if the runtime does not support them. */
   readonly machine?: MachineFaultControl;
-  /** Absent if the runtime has no disks. */
+  /** Resets the user's programs and disks. Absent if the runtime does not support `--disk`. */
   readonly application?: ApplicationControl;
-  /** Absent if the node has no units. */
+  /** Kills or pauses single units. Absent if the node has no units. */
   readonly unitFaults?: UnitFaultControl;
-  /** Absent if the node has no loopback address of its own. */
+  /** Connects a debugger to the node's programs. Absent if the node has no loopback address of its own. */
   readonly inspectorAccess?: InspectorAccess;
   /** Resolves once a start has loaded the images of `plan.loadImage`. Absent if nodes have no Docker. */
   readonly imagesLoaded?: Promise<void>;
   readonly isLoadingImages?: boolean;
   /** Makes a change in `devDir` visible to the node. Absent if the node always reads that directory itself. */
   syncDevDir?(): Promise<void>;
-  /** Runs a shell script as root. Only container nodes have it. */
+  /** Runs a shell script as root on the node. Only container nodes have this method. */
   run?(script: string): Promise<{ readonly stdout: string }>;
   /**
    * Applies the cloud-config and boots the node, or resumes it if it is paused. Resolves when etcd
@@ -154,7 +163,7 @@ export interface NodeHandle {
   start(options?: NodeStartOptions): Promise<void>;
   /** Stops the node gracefully, giving each unit its stop timeout. A paused node is resumed first. */
   stop(): Promise<NodeStopResult>;
-  /** The list is empty if the node does not report its stopping units. */
+  /** Lists the units that are still stopping. The list is empty if the node does not report them. */
   listStoppingUnits(): Promise<readonly string[]>;
   /**
    * Stops the node gracefully and boots it with a new boot ID, using the cloud-config from its last
@@ -178,8 +187,8 @@ export interface NodeHandle {
    */
   runsInstalledCode?(cache?: { fingerprint?: string }): boolean;
   /**
-   * Changes `plan`. Each unit gets the new settings at its next start. The node must not be paused.
-   * Absent if the node has no units.
+   * Updates the settings in the node's `plan`. Each unit gets the new settings at its next start. The node
+   * must not be paused. Absent if the node has no units.
    */
   applySettings?(settings: NodeSettings): Promise<void>;
   /** Atomically replaces a file on the running node. */
@@ -213,20 +222,23 @@ export type LinkRule = {
   readonly delayMs: number;
   /** The upper bound of a random delay that is added to `delayMs`. It never reorders data. */
   readonly jitterMs: number;
-  /** Undefined means unlimited. */
+  /** The link's bandwidth limit. Undefined means unlimited. */
   readonly bytesPerSecond: number | undefined;
   /** The fraction of packets that is dropped, from 0 to 1. */
   readonly lossRatio: number;
 };
 
-/** As one end of a link, the programs on the host that use the other end's ports from `--publish`. */
+/** A link endpoint that stands for the host programs that connect to a node's published ports (`--publish`). */
 export const publishedEndpoint = 'client:published';
 
 export function isPublishedLink({ from, to }: DirectedLink): boolean {
   return from === publishedEndpoint || to === publishedEndpoint;
 }
 
-/** The relays of the ports from `--publish`. They apply all of a rule except its packet loss. */
+/**
+ * The relays that forward the ports from `--publish`. They support every part of a `LinkRule` except packet
+ * loss.
+ */
 export interface PublishedRelays {
   setRule(link: DirectedLink, rule: LinkRule): Promise<void>;
   reset(link: DirectedLink): void;
@@ -263,7 +275,7 @@ export interface DiscoveryHandle {
   stop(): Promise<void>;
 }
 
-/** Runs `start` when it is the node's turn. */
+/** Limits how many nodes start at once, by delaying the call of `start` until `node` may start. */
 export type PaceStart = (node: NodePlan, start: () => Promise<void>) => Promise<void>;
 
 /** The nodes of one cluster and the links between them. */
@@ -281,7 +293,7 @@ export interface NodeRuntime {
    * published ports.
    */
   allocate(node: NodePlan): Promise<NodePlan>;
-  /** Does not start the node. */
+  /** Creates the handle of a node, without starting the node. */
   create(node: NodePlan): NodeHandle;
   /** Stops a node and deletes all its resources. */
   remove(node: NodeHandle): Promise<void>;
@@ -289,7 +301,10 @@ export interface NodeRuntime {
   setPlan(plan: ClusterPlan): Promise<void>;
   /** Connects to a TCP port of a node. Returns undefined if the host can reach the node's address itself. */
   openTunnel?(node: NodePlan, port: number): Duplex | undefined;
-  /** From now on, `setLink` and `resetLink` pass the links with `publishedEndpoint` to `relays`. */
+  /**
+   * Registers the relays to which `setLink` and `resetLink` delegate any link that has `publishedEndpoint` as
+   * one end.
+   */
   setPublishedRelays?(relays: PublishedRelays): void;
   setLink(link: DirectedLink, rule: LinkRule): Promise<void>;
   /** Resets all connections that use the link. */
@@ -299,7 +314,7 @@ export interface NodeRuntime {
    * silent or refuses the connection.
    */
   probeLink(link: DirectedLink): Promise<LinkProbe>;
-  /** From now on, the nodes that the runtime restarts by itself go through `pace`. */
+  /** Registers `pace`, which from now on decides when a node that the runtime restarts by itself may start. */
   paceRestarts?(pace: PaceStart): void;
   /** Calls `onAction` with a node's name when a program on that node reboots it or powers it off. */
   watchPowerActions?(onAction: (node: string) => void): void;

@@ -1,8 +1,8 @@
 // Limits how many runs of a query overlap, so that callers cannot pile up work on a busy machine.
 
 /**
- * Callers beyond the limit share the next run. They never join a run that has already started, so a
- * result is never older than the call.
+ * Runs a query at most `runsMax` times concurrently. Callers beyond that limit wait, and share the next run.
+ * They never join a run that has already started, so a result is never older than the call.
  */
 export class SharedQuery<T> {
   readonly #query: () => Promise<T>;

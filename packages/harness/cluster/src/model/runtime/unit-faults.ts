@@ -1,23 +1,26 @@
 // The interface through which a runtime kills or pauses one unit of a node.
 
-/** A service that has a process or a container. */
+/** A service that a fault can kill or pause, because it has a process or a container. */
 export type UnitTarget = {
   readonly name: string;
   readonly containers: readonly string[];
   /** The node's running containers that cannot be attributed to any unit. */
   readonly unknownContainers: readonly string[];
-  /** Resolves when the processes have exited. The unit's restart policy then applies. */
+  /** Kills the unit's processes, and resolves when they have exited. The unit's restart policy then applies. */
   kill(): Promise<void>;
-  /** Resolves when the processes have stopped. After a failure, some may still need `resume`. */
+  /**
+   * Pauses the unit's processes, and resolves when they have stopped. If the call fails, some processes may be
+   * paused anyway, and need `UnitFaultControl.resume`.
+   */
   pause(): Promise<void>;
 };
 
 export interface UnitFaultControl {
-  /** The node must be running. */
+  /** Lists the services that can be killed or paused. The node must be running. */
   listTargets(): Promise<readonly UnitTarget[]>;
   /** Whether the paused unit has since exited or begun to stop, or its node has gone down. */
   hasEnded(unit: string): Promise<boolean>;
-  /** On a paused node, this takes effect when the node resumes. */
+  /** Resumes a paused unit. On a paused node, this takes effect when the node resumes. */
   resume(unit: string): Promise<void>;
   /** Resumes the units that a previous daemon paused. Absent if nodes cannot outlive their daemon. */
   adopt?(): Promise<void>;

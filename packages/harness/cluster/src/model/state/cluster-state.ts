@@ -56,10 +56,13 @@ export class ClusterState {
     return basename(this.dir);
   }
 
-  /** False for a directory that Corral did not create. True for one that cannot be read. */
+  /**
+   * Whether the cluster exists. A directory that Corral did not create does not count, but an unreadable one
+   * does.
+   */
   get exists(): boolean {
-    // A file system that ignores case finds the directory of "demo" for "Demo", but Docker would
-    // not find its containers.
+    // Require the exact case of the name. A file system that ignores case finds the directory of "demo" for
+    // "Demo", but Docker would not find the cluster's containers.
     const { dir, name } = this;
     return (
       this.#isInHome &&
@@ -68,7 +71,7 @@ export class ClusterState {
     );
   }
 
-  /** Throws if the directory cannot be read. */
+  /** Tells whether Corral created the cluster's directory. Throws if the directory cannot be read. */
   get ownership(): Ownership {
     if (this.#isInHome) return findOwnership(this.dir);
     return findEntry(this.dir) === undefined ? 'absent' : 'foreign';
@@ -97,12 +100,12 @@ export class ClusterState {
     return join(this.dir, 'keeper.log');
   }
 
-  /** Holds the last known member list. */
+  /** The path of the file that holds the last known member list. */
   get membershipFile(): string {
     return join(this.dir, 'members.json');
   }
 
-  /** Holds the time of the build with which the nodes were booted. */
+  /** The path of the file that holds the build time of the programs with which the nodes were booted. */
   get buildTimeFile(): string {
     return join(this.dir, 'build-time');
   }
@@ -145,7 +148,7 @@ export class ClusterState {
     }
   }
 
-  /** Whether the last daemon to start has this secret. Throws if the file is unreadable. */
+  /** Whether `secret` belongs to the most recently started daemon. Throws if the secret's file is unreadable. */
   matchesSecret(secret: string): boolean {
     try {
       return this.secret() === secret;
@@ -221,7 +224,10 @@ export class ClusterState {
     return Number(readText(join(this.dir, markerName))) || 0;
   }
 
-  /** The process with which a temporary cluster ends. Undefined for other clusters. */
+  /**
+   * The process that owns a temporary cluster, which is removed when that process exits. Undefined for other
+   * clusters.
+   */
   get owner(): ProcessIdentity | undefined {
     const text = readText(join(this.dir, 'owner.json')) ?? '';
     return tryOrUndefined(() => JSON.parse(text) as ProcessIdentity);
@@ -265,8 +271,9 @@ export class ClusterState {
   }
 
   /**
-   * Only the daemon that holds the lock may call this. The file is overwritten in place, so that it
-   * keeps its owner if root starts the daemon, and so that the write succeeds on a full disk.
+   * Saves the secret of the control socket. Only the daemon that holds the lock may call this. The file is
+   * overwritten in place, so that it keeps its owner if root starts the daemon, and so that the write succeeds
+   * on a full disk.
    */
   writeSecret(secret: string): void {
     const { O_CREAT, O_WRONLY } = constants;
@@ -284,8 +291,9 @@ export class ClusterState {
   }
 
   /**
-   * The caller must have created the cluster, read its plan, or checked its `ownership`. The marker
-   * is deleted last, so that Corral still recognizes the directory after an interrupted removal.
+   * Deletes the cluster's directory. The caller must have created the cluster, read its plan, or checked its
+   * `ownership`. The marker file that identifies the directory as Corral's is deleted last, so that Corral
+   * still recognizes the directory after an interrupted removal.
    */
   remove(): void {
     checkRemovable(this.dir);
@@ -313,7 +321,10 @@ export const foreignDirRemedies = [
   'set CORRAL_HOME to a directory that only Corral uses',
 ] as const;
 
-/** A directory that cannot be read may be a cluster. Commands that use it report the error. */
+/**
+ * Whether `dir` is Corral's or cannot be read. An unreadable directory may be a cluster, and the commands that
+ * use it report the read error.
+ */
 function mayBeCluster(dir: string): boolean {
   return (tryOrUndefined(() => findOwnership(dir)) ?? 'corral') === 'corral';
 }
@@ -333,7 +344,10 @@ function writeDurably(path: string, text: string): void {
   }
 }
 
-/** Omits what Corral did not create. Throws if the directory of clusters cannot be read. */
+/**
+ * Lists the names of the clusters in `home`, omitting directories that Corral did not create. Throws if the
+ * directory of clusters cannot be read.
+ */
 export function listClusters(home: string): string[] {
   const clustersDir = join(home, 'clusters');
   if (findEntry(clustersDir) === undefined) return [];
@@ -343,8 +357,8 @@ export function listClusters(home: string): string[] {
 }
 
 /**
- * Skips unreadable plans. A new cluster may therefore pick a skipped cluster's addresses, and only
- * notice when it uses them.
+ * Returns the plans of all clusters in `home`, and skips unreadable plans. A new cluster may therefore pick a
+ * skipped cluster's addresses, and only notice the conflict when it uses them.
  */
 export function readPlans(home: string): readonly ClusterPlan[] {
   return listClusters(home).flatMap((name) => {
@@ -357,7 +371,7 @@ export function readPlans(home: string): readonly ClusterPlan[] {
   });
 }
 
-/** The staging directories come from `createPlan`. */
+/** Lists the temporary directories in which `createPlan` prepares a cluster before it renames them. */
 export function listStagingDirs(
   home: string,
 ): readonly { readonly path: string; readonly creatorPid: number }[] {

@@ -19,8 +19,9 @@ export type Mount =
     };
 
 /**
- * `mountInfo` is the content of /proc/self/mountinfo. A read-only bind mount must repeat its
- * source's nosuid, nodev and noexec options, because an unprivileged user cannot clear them.
+ * Formats `mounts` as an fstab file. `mountInfo` is the content of /proc/self/mountinfo. A read-only bind
+ * mount must repeat its source's nosuid, nodev and noexec options, because an unprivileged user cannot clear
+ * them.
  */
 export function formatFstab(mounts: readonly Mount[], mountInfo: string): string {
   const entries = parseMountTable(mountInfo);
@@ -36,7 +37,7 @@ export function formatFstab(mounts: readonly Mount[], mountInfo: string): string
     .join('');
 }
 
-/** A mount point may be a directory or a file. */
+/** Returns the paths of all mount points, which may be directories or files. */
 export function mountPoints(mountInfo = readMountTable()): ReadonlySet<string> {
   return new Set(parseMountTable(mountInfo).map(({ path }) => path));
 }

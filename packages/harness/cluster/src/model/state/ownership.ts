@@ -3,16 +3,22 @@
 import { join } from 'node:path';
 import { findEntry, listEntries, readPlanFile, readText } from './state-files.js';
 
-/** Holds the creator's PID. Every release writes this file before the directory gets its name. */
+/**
+ * The name of the file that marks a directory as Corral's. It holds the PID of the cluster's creator. Every
+ * release writes this file before it renames the new directory to the cluster's name.
+ */
 export const markerName = 'maker';
 
-/** `absent` includes an empty directory, which a new cluster can replace without loss. */
+/**
+ * Who created a cluster's directory. An empty directory counts as `absent`, because a new cluster can replace
+ * it without loss.
+ */
 export type Ownership = 'corral' | 'foreign' | 'absent';
 
 /**
- * The names that earlier releases used in a cluster's directory. They deleted the marker in no
- * particular order, so an interrupted removal may have left any of these without it. Today the
- * marker is deleted last.
+ * Matches the file names that earlier releases used in a cluster's directory. Those releases deleted files in
+ * no particular order, so an interrupted removal may have left any of these files without the marker file.
+ * Today the marker file is deleted last.
  */
 const releasedNamePattern = new RegExp(
   `^(${[
@@ -35,7 +41,7 @@ const distinctiveNodePaths = [
   'root/usr/lib/systemd/system/etcd2.service',
 ];
 
-/** Throws if the directory cannot be read. */
+/** Determines whether Corral created `dir`. Throws if the directory cannot be read. */
 export function findOwnership(dir: string): Ownership {
   if (hasMarkerOrPlan(dir)) return 'corral';
   if (findEntry(dir)?.isDirectory() === false) return 'foreign';
@@ -61,7 +67,10 @@ function hasMarkerOrPlan(dir: string): boolean {
   );
 }
 
-/** Whether `names` are what is left of a cluster that has lost both its marker and its plan. */
+/**
+ * Whether `dir`, whose entries are `names`, is left over from a cluster that has lost its marker file and its
+ * plan.
+ */
 function isRemnant(dir: string, names: readonly string[]): boolean {
   if (!names.every((name) => releasedNamePattern.test(name))) return false;
   const nodePaths = listEntries(join(dir, 'nodes')).flatMap((node) =>

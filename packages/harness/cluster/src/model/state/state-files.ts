@@ -5,7 +5,7 @@ import type { Stats } from 'node:fs';
 import { systemErrorCode, tryOrUndefined } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 
-/** Describes a symlink itself. */
+/** Returns the stats of `path` without following a symlink, or undefined if it does not exist. */
 export function findEntry(path: string): Stats | undefined {
   return unlessMissing(() => lstatSync(path));
 }

@@ -11,7 +11,10 @@ export function fallbackTempDir(home: string): string {
   return resolve(home, 'tmp');
 }
 
-/** Returns an absolute path. Throws ClusterError E_FOLDER_UNFIT if TMPDIR is not writable. */
+/**
+ * Returns the absolute path of a temporary directory from which programs can run: TMPDIR, or else a directory
+ * in `home`. Throws ClusterError E_FOLDER_UNFIT if TMPDIR is not writable.
+ */
 export function chooseTempDir(home: string): string {
   const dir = resolve(tmpdir());
   // A path that contains the delimiter cannot be an entry of PATH.

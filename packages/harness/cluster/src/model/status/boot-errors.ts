@@ -11,7 +11,7 @@ import { isCentral } from './status.js';
 
 const logLineCount = 3;
 
-/** `reason` should be a few words. */
+/** Builds the error for a node whose etcd failed to start. `reason` should be a few words. */
 export async function startFailedError(node: NodeHandle, reason: string): Promise<ClusterError> {
   const { name } = node.plan;
   return new ClusterError('E_FAILED', `etcd2 on ${name} failed to start (${reason})`, {
@@ -43,7 +43,7 @@ export function notPausableError({ plan }: NodeHandle, state: NodeState): Cluste
   return new ClusterError('E_FAILED', message);
 }
 
-/** `problem` follows the unit's name in the message. */
+/** Builds the error for a failed unit. `problem` follows the unit's name in the message. */
 export async function unitFailedError(
   node: NodeHandle,
   unit: string,
@@ -104,9 +104,9 @@ async function findBlockingNode(
 }
 
 /**
- * After a rollback, the cluster or node is gone and cannot be inspected. So this prefixes the first
- * remedy with the command from `suggestRetry`, which should boot again and keep the cluster on failure.
- * Without `suggestRetry`, it removes the remedies.
+ * Adapts the remedies of a boot error after a rollback has removed the cluster or node, which can then no
+ * longer be inspected. Prefixes the first remedy with the command from `suggestRetry`, which should boot again
+ * and keep the cluster on failure. Without `suggestRetry`, removes all remedies.
  */
 export function adjustRemediesAfterRollback(
   error: unknown,
@@ -126,12 +126,15 @@ export function adjustRemediesAfterRollback(
   );
 }
 
-/** Only useful for a node that is not removed after the failure. */
+/** Returns the command that starts the node. Suggest it only if the node is not removed after the failure. */
 export function startNodeRemedy({ cluster, plan }: NodeHandle): Remedy {
   return `corral node start ${plan.name}${nameFlag(cluster)}`;
 }
 
-/** Only useful for a node that is not removed after the failure. */
+/**
+ * Returns the command that shows the node's logs. Suggest it only if the node is not removed after the
+ * failure.
+ */
 export function viewLogsRemedy({ cluster, plan }: NodeHandle): Remedy {
   return `corral logs ${plan.name}${nameFlag(cluster)}`;
 }

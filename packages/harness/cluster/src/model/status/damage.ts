@@ -7,7 +7,10 @@ import type { ClusterStatus, NodeStatus } from './status.js';
 
 type Members = Pick<ClusterStatus, 'nodes' | 'otherMembers' | 'etcd'>;
 
-/** Returns undefined if the node is not damaged. `why` follows the node's name. */
+/**
+ * Explains why the node's etcd cannot start, and how to repair it. `why` is phrased to follow the node's name.
+ * Returns undefined if the node is not damaged.
+ */
 export function explainDamage(
   node: NodeStatus,
   status: Members,
@@ -24,8 +27,9 @@ export function explainDamage(
 }
 
 /**
- * Whether the voters form a majority without the nodes that are `isLost`. A member that was added
- * but has never started is a lost voter for a real etcd, and no voter for Corral's.
+ * Whether the voters still form a majority without the nodes for which `isLost` returns true. With a real
+ * etcd, a member that was added but has never started counts as a lost voter. With Corral's etcd, it does not
+ * count as a voter at all.
  */
 export function canFormQuorum(
   { nodes, otherMembers = [], etcd }: Members,
@@ -33,7 +37,8 @@ export function canFormQuorum(
 ): boolean {
   const countsUnstarted = etcd !== undefined;
   const voters = votersOf(nodes).filter(({ unstarted }) => countsUnstarted || unstarted !== true);
-  // The member list still shows a member as unstarted for a moment after its node has started it.
+  // Match by peer URL to avoid counting a member twice. For a moment after a node has started its member, the
+  // member list still shows that member as unstarted.
   const nodeUrls = voters.flatMap(({ peerUrls }) => peerUrls);
   const externalVoters = otherMembers
     .filter(({ name }) => countsUnstarted || name !== '')
@@ -46,7 +51,10 @@ export function canFormQuorum(
   return lostCount === 0 || lostCount < (voters.length + externalVoters.length) / 2;
 }
 
-/** A member's files are only deleted if a majority has sound data, and therefore every acknowledged write. */
+/**
+ * Chooses the remedy for a node with damaged data. The remedy deletes a member's files only if a majority has
+ * intact data, and therefore every acknowledged write.
+ */
 function chooseDataRemedy(node: NodeStatus, status: Members, flag: NameFlag): Remedy {
   const remove = ({ name }: NodeStatus): Remedy => `corral node rm ${name}${flag}`;
   const add = (replaced: NodeStatus): Remedy => {
@@ -57,7 +65,8 @@ function chooseDataRemedy(node: NodeStatus, status: Members, flag: NameFlag): Re
     return `corral node add --role ${role} ${options}${flag}`;
   };
   if (!isCentral(node)) {
-    // A new worker copies its cloud-config from an existing one, but its own file may need the old hostname.
+    // Add the new worker first, because it copies its cloud-config from an existing worker. But if the old
+    // worker has its own file, remove it first, because the new worker may need its hostname.
     const steps = [add(node), remove(node)];
     return joinRemedies(node.damage?.cloudConfig === undefined ? steps : steps.reverse());
   }
@@ -73,7 +82,10 @@ function hasLostData({ damage }: NodeStatus): boolean {
   return damage?.kind === 'data';
 }
 
-/** Continues with the sound member that is furthest ahead, or else with a backup. Deletes nothing. */
+/**
+ * Returns the remedy for a lost quorum: restart the cluster from the undamaged member with the highest commit
+ * index, or else from a backup. The remedy deletes no files.
+ */
 export function restoreQuorumRemedy(status: Members, flag: NameFlag): Remedy {
   const [survivor] = votersOf(status.nodes)
     .filter((voter) => !hasLostData(voter))
@@ -85,7 +97,10 @@ export function restoreQuorumRemedy(status: Members, flag: NameFlag): Remedy {
   return `corral exec ${name}${flag} -- sh -c '${forceNewClusterScript}'  # makes ${name} the only member, without any writes that it has missed`;
 }
 
-/** The drop-in is removed at once, because each further start with it would remove the other members again. */
+/**
+ * A script that restarts etcd with ETCD_FORCE_NEW_CLUSTER in a drop-in. It removes the drop-in right away,
+ * because each further start with that setting would remove the other members again.
+ */
 const forceNewClusterScript = [
   'f=/etc/systemd/system/etcd2.service.d/zz-force.conf',
   'printf "[Service]\\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\\n" >$f && systemctl daemon-reload && systemctl restart etcd2',

@@ -5,10 +5,13 @@ import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import { diskRemedy } from './disks.js';
 import type { DiskProblem } from './status.js';
 
-/** With less free space, one request of etcd's default maximum size may not fit. */
+/** A disk with less free space counts as full, because a request of etcd's default maximum size may not fit. */
 const freeBytesMin = 1.5 * 1024 * 1024;
 
-/** `dir` does not have to exist yet. */
+/**
+ * Returns the problem of the disk that holds `dir`, or undefined if none is found. `dir` does not have to
+ * exist yet.
+ */
 export function checkDisk(dir: string): DiskProblem['problem'] | undefined {
   try {
     const existingDir = findExistingDir(dir);

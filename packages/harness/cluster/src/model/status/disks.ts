@@ -9,7 +9,7 @@ export type NodeDisk = Pick<NodeStatus, 'name' | 'disk'>;
 export type DiskReport = {
   /** For example "the disk of n1 n2 is full". */
   readonly summary: string;
-  /** The injected fault, the mount point of a full disk, or else the member's directory. */
+  /** Where the problem is: the injected fault, the mount point of a full disk, or else the member's directory. */
   readonly location: string;
   readonly remedy: Remedy;
 };
@@ -21,7 +21,7 @@ const problemTexts = {
   failed: 'has failed with an I/O error',
 } as const;
 
-/** Nodes that share a full disk get one report. */
+/** Describes the nodes' disk problems. Nodes that share a full disk get one report. */
 export function reportDisks(nodes: readonly NodeDisk[]): readonly DiskReport[] {
   const groups = new Map<string, { readonly disk: DiskProblem; readonly names: string[] }>();
   for (const { name, disk } of nodes) {
@@ -38,7 +38,7 @@ export function reportDisks(nodes: readonly NodeDisk[]): readonly DiskReport[] {
   }));
 }
 
-/** Lists the reasons why members that may well respond do not accept writes: their disks, and alarms. */
+/** Lists the disk problems and alarms, which can keep members from accepting writes even though they respond. */
 export function describeWriteProblems(
   status: Pick<ClusterStatus, 'name' | 'nodes' | 'alarms'>,
 ): readonly string[] {

@@ -15,7 +15,7 @@ export type MemberView = Pick<
 /** The view of a node that was not queried, or is not a member. */
 export const emptyView: MemberView = { raft: null, memberId: null };
 
-/** The result of one query, or why a member that runs cannot be queried. */
+/** The result of one status query, or the reason why a running member cannot be queried. */
 export type PollResult = RaftStatus | NoResponse | { readonly unreachable: string };
 
 type MemberQueries = Pick<StoreAdapter, 'getRaftStatus'>;
@@ -38,8 +38,9 @@ export class MemberPoller {
   }
 
   /**
-   * Both maps are keyed by node name. A member that is slow or unreachable is not marked as down. It is
-   * still reported as the leader if other members follow it.
+   * Converts the results of a poll to each node's status fields. Both maps are keyed by node name. A member
+   * that is slow or unreachable is not marked as down. It is still reported as the leader if other members
+   * follow it.
    */
   toViews(results: ReadonlyMap<string, PollResult>): ReadonlyMap<string, MemberView> {
     const responses = [...results.values()].flatMap((result) =>
@@ -86,8 +87,8 @@ export function collectAlarms(views: ReadonlyMap<string, MemberView>): readonly 
 }
 
 /**
- * A member that did not respond in time counts as the leader if others follow it, since that takes
- * frequent heartbeats. Its last known applied index is kept as a lower bound.
+ * Infers the status of a member that did not respond in time. It counts as the leader if other members follow
+ * it, since they only do so while it sends heartbeats. Its last known applied index is kept as a lower bound.
  */
 function inferSlowMemberView(
   last: RaftStatus | undefined,

@@ -1,5 +1,5 @@
-// Follows etcd's member list, and queries the members that run on no node. The last known list stays
-// in force while no member can provide a newer one.
+// Tracks etcd's member list, and queries the members that do not run on a node of the cluster. The last known
+// list is used as long as no member can provide a newer one.
 import { notObserved } from '@corral/kit/internal';
 import type { MissingObservation } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
@@ -19,16 +19,19 @@ type QueriedNode = Pick<
   NodeStatus,
   'clientUrls' | 'peerUrls' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum'
 > & { readonly plan: NodePlan };
-/** A member that may provide the list, whether or not it runs on a node. */
+/** A member from which the member list may be read, whether or not it runs on a node. */
 type Source = Pick<
   NodeStatus,
   'role' | 'state' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum' | 'removed' | 'learner'
 > & { readonly url: string | undefined };
 
-/** `isPermanent` means that a retry would not help, for example because the list needs a password. */
+/**
+ * Why the member list could not be read. `isPermanent` means that a retry would not help, for example because
+ * the list needs a password.
+ */
 export type MissingMemberList = MissingObservation & { readonly isPermanent?: boolean };
 
-/** The same timeout as for a node's status request. */
+/** The timeout for reading the member list, which is the same as for a node's status request. */
 const listTimeoutMs = 1_000;
 
 export class MembershipTracker {
@@ -40,7 +43,7 @@ export class MembershipTracker {
   /** The applied index of the member that provided the current list. */
   #listIndex = 0;
 
-  /** Without the path `file`, the list is kept only in memory. */
+  /** `file` is the path at which the member list is saved. Without it, the list is kept only in memory. */
   constructor(clock: Clock, store: MemberQueries, file?: string) {
     this.#clock = clock;
     this.#store = store;
@@ -67,7 +70,10 @@ export class MembershipTracker {
     this.#set({ ...this.#current, nodes: { ...this.#current.nodes, [node]: { removed: true } } });
   }
 
-  /** Call this when a node is deleted, because a new node may get its name. */
+  /**
+   * Drops what is known about the node's member. Call this when a node is deleted, because a new node may get
+   * its name.
+   */
   forget(node: string): void {
     const { [node]: _forgotten, ...nodes } = this.#current.nodes;
     this.#set({ ...this.#current, nodes });
@@ -107,9 +113,10 @@ export class MembershipTracker {
   }
 
   /**
-   * The member with the highest applied index has the most recent list. A member that is behind the
-   * current list may be cut off, even if it reports itself as the leader. It is only trusted as part
-   * of a quorum, which means that the index has really gone back, as it does after a restore.
+   * Chooses the member from which to read the member list. The member with the highest applied index has the
+   * most recent list. A member whose index is below `#listIndex` may be cut off, even if it reports itself as
+   * the leader. Such a member is only trusted as part of a quorum, which means that the index has really gone
+   * back, as it does after a restore.
    */
   async #findSource(nodes: readonly QueriedNode[]): Promise<Source | undefined> {
     const knownIds = listMemberIds(this.#current);
@@ -122,7 +129,8 @@ export class MembershipTracker {
       state: 'running',
       url,
     }));
-    // The index of another cluster is not comparable, so members of the known one take precedence.
+    // Prefer members that are in the last known list. Any other member may belong to a different etcd cluster,
+    // whose indexes are not comparable.
     const upToDateNode = findNewest(nodeSources.filter(isKnown).filter(isUpToDate));
     if (upToDateNode !== undefined) return upToDateNode;
     const externals = await this.#queryExternalVoters();
@@ -130,7 +138,8 @@ export class MembershipTracker {
     const quorum = hasQuorum(members) ? servingMembers(members) : [];
     const mayBeUp = (source: Source): boolean =>
       source.raft !== null || source.slowToAnswer === true;
-    // If the known cluster is down, any other is the cluster now, as after a restore from a backup.
+    // If all known members are down, accept a different etcd cluster on the nodes as their successor. This
+    // happens after a restore from a backup.
     const successors = members.filter(isKnown).some(mayBeUp)
       ? []
       : nodeSources.filter(({ raft }) => knownIds.length === 0 || raft?.role === 'leader');
@@ -163,7 +172,7 @@ export class MembershipTracker {
     const list = await this.#store.listMembers(url, listTimeoutMs);
     if (list === undefined) return noResponse;
     if (list.kind === 'refused') return { ...notObserved(list.reason), isPermanent: list.isFinal };
-    // Usually every member has already reported that it votes, which saves a request.
+    // Skip the request for the learners if every member has already reported that it votes, as is usual.
     const areAllVoters = list.value.every(({ id }) =>
       nodes.some(({ memberId, raft }) => memberId === id && raft !== null && !raft.learner),
     );
@@ -175,8 +184,8 @@ export class MembershipTracker {
   }
 
   /**
-   * Ignores a response with a different member ID, because an advertised address such as localhost
-   * may lead to another server from this host.
+   * Queries the Raft status of a member that does not run on a node. Ignores a response with a different
+   * member ID, because an advertised address such as localhost may lead to another server from this host.
    */
   async #queryExternal(member: Member): Promise<RaftStatus | null> {
     const url = chooseClientUrl(member);
@@ -198,7 +207,7 @@ export class MembershipTracker {
   }
 }
 
-/** Skips the members that would not respond in time. */
+/** Returns the member with the highest applied index, skipping members that would not respond in time. */
 function findNewest(sources: readonly Source[]): Source | undefined {
   return sources
     .filter(

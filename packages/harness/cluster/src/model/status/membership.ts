@@ -10,17 +10,21 @@ export type ListedMember = Omit<OtherMember, 'raft'>;
 type NodeMembership = Pick<NodeStatus, 'learner' | 'removed' | 'unstarted'> & {
   readonly id?: string;
   /**
-   * Set if the node's data belongs to another etcd cluster than the list, as after another node was restored from a
-   * backup. The node does not count as a member. Unlike a removed member it can start, and its cluster may return.
+   * Set if the node's data belongs to a different etcd cluster than the member list does, for example after
+   * another node was restored from a backup. The node does not count as a member. Unlike a removed member, it
+   * can still start, and its etcd cluster may come back.
    */
   readonly isForeign?: true;
 };
 
-/** Saved in the cluster's directory, because a start must know which nodes can no longer join. */
+/**
+ * etcd's member list, matched to the cluster's nodes. It is saved in the cluster's directory, because the next
+ * start must know which nodes can no longer join.
+ */
 export type Membership = {
-  /** By node name. A node that has never appeared in the member list has no entry. */
+  /** The membership of each node, by node name. A node that has never appeared in the member list has no entry. */
   readonly nodes: Readonly<Record<string, NodeMembership>>;
-  /** The members that run on no node. */
+  /** The members that do not run on a node of the cluster. */
   readonly others: readonly ListedMember[];
 };
 
@@ -61,7 +65,8 @@ export function matchMembers(
       (before === undefined || isOtherCluster ? findMemberOfNode(plan, list, store) : undefined);
     if (member !== undefined) {
       const { id, name, learner } = member;
-      // A founding member has no name either until the cluster first has a quorum, but it responds.
+      // An empty name alone does not prove that a member never started. A founding member also has no name
+      // until the cluster first has a quorum, but it responds to status requests.
       const isUnstarted = name === '' && raft === null;
       return [
         [plan.name, { id, ...(learner && { learner }), ...(isUnstarted && { unstarted: true }) }],
@@ -81,8 +86,9 @@ export function listMemberIds({ nodes, others }: Membership): readonly string[] 
 }
 
 /**
- * A cloud-config may change the peer port, so the node's address is enough for a match. But a member
- * that was added by hand may have that address too, so the exact URL and started members come first.
+ * Finds the member that runs on `node`. A cloud-config may change the peer port, so the node's address is
+ * enough for a match. But a member that was added by hand may have that address too, so an exact peer URL is
+ * preferred, and then a member that has started.
  */
 export function findMemberOfNode<T extends Pick<Member, 'name' | 'peerUrls'>>(
   node: NodePlan,
@@ -100,7 +106,10 @@ export function findMemberOfNode<T extends Pick<Member, 'name' | 'peerUrls'>>(
   );
 }
 
-/** Drops what a removed member reports, since it may not have learned of its removal yet. */
+/**
+ * Adds the facts from the member list to a node's status. For a removed member, drops the status that the
+ * member reports itself, since it may not have learned of its removal yet.
+ */
 export function withMembership(node: NodeStatus, { nodes }: Membership): NodeStatus {
   if (!isCentral(node)) return node;
   const { id = null, removed, isForeign, learner, unstarted } = nodes[node.name] ?? {};

@@ -27,15 +27,16 @@ export type QuorumView = {
   readonly wallTime: number;
 };
 
-/** The module that exports this name needs Node. */
+/** A copy of the constant in store-unit.ts, which needs Node.js and cannot be imported in a browser. */
 const storeUnit: string = 'etcd2.service';
 /** If more heal commands than this are needed, `heal --all` is suggested instead. */
 const healCommandsMax = 2;
 
 /**
- * Splits the central nodes into `reachable` and `missing` ones, with an explanation for each
- * missing node. The reachable nodes are the leader's side of any partition, or the largest side if
- * there is no leader. `missing` also lists the unresponsive voters that run on no node. `slow` lists the missing nodes that may be healthy, because they are only slow or unreachable.
+ * Splits the central nodes into `reachable` and `missing` ones, with an explanation for each missing node. The
+ * reachable nodes are the leader's side of any partition, or the largest side if there is no leader. `missing`
+ * also lists the unresponsive voters that run on no node. `slow` lists the missing nodes that may be healthy,
+ * because they are only slow or unreachable.
  */
 export function explainMissing(view: QuorumView): {
   readonly reachable: readonly string[];
@@ -62,7 +63,7 @@ export function countReachable(view: QuorumView): {
   readonly words: string;
   /** Whether the reachable voters form a majority. */
   readonly isEnough: boolean;
-  /** Whether they would form a majority together with the slow nodes. */
+  /** Whether the reachable voters and the slow nodes together would form a majority. */
   readonly isEnoughWithSlow: boolean;
 } {
   const { reachable, slow } = explainMissing(view);
@@ -151,9 +152,9 @@ export function addNodeWithFileCommand(
 }
 
 /**
- * A central node is removed first, to make room in the membership. So is a node with its own file,
- * to free its hostname. Any other worker is removed last, because the new worker copies its
- * cloud-config from an existing one.
+ * Returns the commands that replace a node with a new one. A central node is removed first, to make room in
+ * the membership. A node with its own cloud-config is also removed first, to free its hostname. Any other
+ * worker is removed last, because the new worker copies its cloud-config from an existing one.
  */
 export function replaceNodeCommand(
   node: Pick<NodePlan, 'name' | 'role'> & Partial<NodePlan>,
@@ -201,7 +202,7 @@ function findMainPartition(
   return central.filter(({ name }) => names.includes(name));
 }
 
-/** A link counts as blocked if either direction is. */
+/** Returns the faults that block a link between `node` and any of `others`, in either direction. */
 function findBlockingFaults(
   faults: readonly FaultRecord[],
   node: string,
@@ -267,7 +268,7 @@ function explainNode(
     const { fault, remedy } = node.disk ?? {};
     if (remedy !== undefined)
       return { why: `is running, but disk fault #${fault ?? ''} keeps its store down`, remedy };
-    // systemd may forget a unit that has stopped.
+    // systemd may unload a stopped unit, so on a container node, a missing etcd unit also counts as stopped.
     const store = node.units.find(({ name }) => name === storeUnit);
     const isForgotten = store === undefined && node.container !== null && node.units.length > 0;
     if (isForgotten || store?.reason === 'stopped') {

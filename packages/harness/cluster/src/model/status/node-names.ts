@@ -4,7 +4,7 @@ const rangeLengthMin = 4;
 /** Lists of workers or units up to this length are shown in full. */
 export const unfoldedRowsMax = 12;
 
-/** Uses ranges such as "w1..w50" only in a long list. */
+/** Joins node names with spaces. A long list is shortened with ranges such as "w1..w50". */
 export function formatNodeList(names: readonly string[]): string {
   return names.length > unfoldedRowsMax ? formatNodeRanges(names) : names.join(' ');
 }

@@ -20,12 +20,18 @@ type NodeFields = Pick<NodeStatus, 'name' | 'problems' | 'unreachable'>;
 export const unreachableRemedy: Remedy =
   "keep a client URL on the node's address that needs no client certificate";
 
-/** Returns the problem that keeps a cluster from being healthy while a check has no result. */
+/**
+ * Returns the problem to report for a service that could not be checked. It keeps the cluster from being
+ * `healthy`.
+ */
 export function uncheckedProblem(service: string, { reason }: MissingObservation): NodeProblem {
   return { service, cause: `could not be checked: ${reason}`, isUnchecked: true };
 }
 
-/** Nodes with the same problem share a report. Limits come last. */
+/**
+ * Describes the nodes' problems. Nodes with the same problem share a report. Documented limitations
+ * (`isLimit`) come last.
+ */
 export function reportProblems(nodes: readonly NodeFields[]): readonly ProblemReport[] {
   const groups = new Map<string, { readonly problem: NodeProblem; readonly names: string[] }>();
   for (const { name, problems = [] } of nodes) {
@@ -48,7 +54,7 @@ export function reportProblems(nodes: readonly NodeFields[]): readonly ProblemRe
   ];
 }
 
-/** Lists what keeps the cluster from being healthy, with the causes. Limits are left out. */
+/** Lists what keeps the cluster from being healthy, with the causes. Omits documented limitations (`isLimit`). */
 export function describeProblems({ nodes }: Pick<ClusterStatus, 'nodes'>): readonly string[] {
   return reportProblems(nodes).flatMap(({ summary, isLimit }) => (isLimit ? [] : summary));
 }
@@ -62,7 +68,7 @@ export function summarizeProblems({ nodes }: Pick<ClusterStatus, 'nodes'>): read
   return [...summarize('does not work', undefined), ...summarize('could not be checked', true)];
 }
 
-/** Lists what a healthy cluster was not seen to do, for its headline. */
+/** Lists the services that have not been confirmed to work, for the status headline of a healthy cluster. */
 export function summarizeUnconfirmed(
   status: Pick<ClusterStatus, 'nodes' | 'isQuick'>,
 ): readonly string[] {

@@ -22,7 +22,7 @@ export class StallDetector {
     const { applied, isCatchingUp, disk } = member;
     const previous = this.#laggards.get(node);
     const now = this.#clock.now();
-    // A disk problem has a report of its own.
+    // A member with a disk problem does not count as stalled, because that problem is reported separately.
     if (applied >= commit || isCatchingUp === true || disk !== undefined) {
       this.forget(node);
       return 'working';
@@ -33,13 +33,16 @@ export class StallDetector {
     return 'suspect';
   }
 
-  /** Call this when the member has a reason to be behind, or its status is unknown. */
+  /**
+   * Resets the member's stall timer. Call this when the member has a reason to be behind, or its status is
+   * unknown.
+   */
   forget(node: string): void {
     this.#laggards.delete(node);
   }
 }
 
-/** The text follows the name of the member's unit. */
+/** Describes how a member is stalled. The text is phrased to follow the name of the member's unit. */
 export function explainStall({ role, commit, applied }: RaftStatus): string {
   if (applied < commit)
     return `has stopped applying entries at index ${applied}, although later ones are committed`;

@@ -29,11 +29,14 @@ export type DiskProblem = {
   readonly remedy?: Remedy;
 };
 
-/** Why a stack service or a mount on a running node does not do its job. */
+/** Why a built-in service, such as fleet, or a mount does not work on a running node. */
 export type NodeProblem = {
-  /** The service's unit, such as `fleet.service`, or `mount PATH`. With `isUnchecked`, also the subject of a check, such as `units`. */
+  /**
+   * What has the problem: a unit such as `fleet.service`, or `mount PATH`. With `isUnchecked`, it may also be
+   * the subject of the failed check, such as `units`.
+   */
   readonly service: string;
-  /** For example "is stopped". */
+  /** What is wrong with the service, for example "is stopped". */
   readonly cause: string;
   readonly remedy?: Remedy;
   /** Set for a documented limit of the runtime or of the chosen etcd. It leaves the cluster `healthy`. */
@@ -48,12 +51,15 @@ export type NodeProblem = {
 export type NodeDamage = {
   /** `data`: its files are corrupt or gone. `start`: another cause, such as a wrong drop-in. */
   readonly kind: 'data' | 'start';
-  /** From the log or the unit of the node's etcd. */
+  /** The reason, taken from etcd's log or from the state of its unit. */
   readonly cause: string;
   /** The path of the node's own cloud-config, which its replacement needs too. */
   readonly cloudConfig?: string;
   readonly hasUnknownKeys?: true;
-  /** Set if the node was moved to peer TLS by hand, so that its cloud-config cannot create a replacement. */
+  /**
+   * Set if peer TLS was configured on the node by hand. A replacement from its cloud-config would lack those
+   * settings.
+   */
   readonly hasManualTls?: true;
 };
 
@@ -72,13 +78,16 @@ export type UserUnit = {
     | 'failed';
   /** Automatic restarts since the unit was last started on request. Omitted if the node does not report them. */
   readonly restarts?: number;
-  /** `cut-off`: a global unit still runs on a worker that cannot reach etcd. No problem affects the cluster's `state`. */
+  /**
+   * What is wrong with the unit. `cut-off` means that a global fleet unit still runs on a worker that cannot
+   * reach etcd. These problems never affect the cluster's `state`.
+   */
   readonly problem?: 'failed' | 'restart-loop' | 'cut-off';
 };
 
 export type NodeStatus = {
   readonly name: string;
-  /** What the node was created as. */
+  /** The role with which the node was created. */
   readonly role: Role;
   /** Set if the node now acts in the other role: a worker that runs a member, or a central node that runs a proxy. */
   readonly observedRole?: Role | undefined;
@@ -92,7 +101,7 @@ export type NodeStatus = {
    * report them.
    */
   readonly doorUrls?: readonly string[];
-  /** For a member that is down, its last known ID. */
+  /** The ID of the node's etcd member. While the member is down, this is its last known ID. */
   readonly memberId: string | null;
   readonly pid: number | null;
   readonly container: string | null;
@@ -127,23 +136,33 @@ export type NodeStatus = {
    * then counts neither toward the quorum nor as missing, and its `raft` is null.
    */
   readonly removed?: true;
-  /** Set if the member list names the node's member as a learner. Unlike `raft.learner`, also while it is down. */
+  /**
+   * Set if the member list shows the node's member as a learner. Unlike `raft.learner`, this field is also set
+   * while the member is down.
+   */
   readonly learner?: true;
   /** Set if the node's member was added to the member list, but has never started. */
   readonly unstarted?: true;
   /** Omitted unless the member's disk is known to have a problem. */
   readonly disk?: DiskProblem;
-  /** Omitted if there are none. With `units: false`, only those that are cheap to find are listed. */
+  /**
+   * The problems of the node's services and mounts. Omitted if there are none. A status that was requested
+   * with `units: false` lists only the problems that are cheap to find.
+   */
   readonly problems?: readonly NodeProblem[];
   /**
-   * What was not seen to work, but leaves the cluster `healthy`: a service that still has time to recover
-   * from a boot or a fault, or a check that needs credentials. Omitted if there is nothing.
+   * The services that have not been confirmed to work, because they still have time to recover from a boot or
+   * a fault, or because their check needs credentials. They leave the cluster `healthy`. Omitted if there are
+   * none.
    */
   readonly unconfirmed?: readonly Pick<NodeProblem, 'service' | 'cause'>[];
   /** Set if the node's etcd cannot start. The node itself stays up if it can, so that it can be repaired. */
   readonly damage?: NodeDamage;
   readonly units: readonly UnitStatus[];
-  /** Omitted if there are none, if the node is not running, or if the daemon is too old to report them. */
+  /**
+   * The user's own services. Omitted if there are none, if the node is not running, or if the daemon is too
+   * old to report them.
+   */
   readonly userUnits?: readonly UserUnit[];
   /** Warnings about the cloud-config from the node's last start. Omitted if there are none. */
   readonly warnings?: readonly string[];
@@ -194,11 +213,15 @@ export type ClusterStatus = {
   readonly name: string;
   readonly runtime: 'process' | 'docker';
   /**
-   * `degraded` also covers an active alarm, a problem of a disk or a service, and the case where Corral cannot tell
-   * whether there is a quorum or a problem. `healthy` and `no-quorum` are only reported when certain.
+   * The cluster's overall health. `degraded` also covers an active alarm, a problem of a disk or a service,
+   * and the case where Corral cannot tell whether there is a quorum or a problem. `healthy` and `no-quorum`
+   * are only reported when certain.
    */
   readonly state: 'healthy' | 'degraded' | 'no-quorum' | 'stopped';
-  /** Set with `units: false`. `state` then ignores the services of container nodes, and the workers' proxies. */
+  /**
+   * Set if the status was requested with `units: false`. `state` then ignores the services of container nodes,
+   * and the workers' proxies.
+   */
   readonly isQuick?: true;
   /** How many more central nodes can safely fail without losing quorum. */
   readonly tolerates: number;
@@ -227,8 +250,9 @@ export type ClusterStatus = {
   /** Set if the cluster uses quick failover, which hides most of a leader failure from clients. */
   readonly failover?: 'quick';
   /**
-   * Features that the host cannot provide to any node, each with a remedy. For a stopped cluster, why its daemon
-   * exited, unless a command requested that. Omitted if there are none.
+   * Notes for the user. They name the features that the host cannot provide to any node, each with a remedy.
+   * For a stopped cluster, they say why its daemon exited, unless a command stopped it. Omitted if there are
+   * none.
    */
   readonly notes?: readonly string[];
   /** What a reset has left on the disks. Only set in the result of a reset, and omitted if there is nothing. */
@@ -245,7 +269,7 @@ type QuorumFields = Pick<
 type HealthFields = QuorumFields &
   Pick<NodeStatus, 'name' | 'faults' | 'slowToAnswer' | 'disk' | 'problems' | 'damage'>;
 
-/** If two nodes claim to be the leader, the one with the lower term is stale. */
+/** Returns the current leader. If two nodes claim to be the leader, the one with the lower term is stale. */
 export function leaderOf<N extends Pick<QuorumFields, 'state' | 'raft'>>(
   nodes: readonly N[],
 ): N | undefined {
@@ -303,7 +327,10 @@ export function hasConnectedLeader(status: Pick<ClusterStatus, 'nodes' | 'otherM
   return connectedVoters(members).length >= majorityOf(votersOf(members));
 }
 
-/** Whether faults block the worker's links to the leader's majority or, if there is none, to all voters. */
+/**
+ * Whether faults block the worker's links to the leader and to all voters that are connected to the leader. If
+ * no leader has a majority, the links to all voters must be blocked.
+ */
 export function isWorkerCutOff(
   worker: NodeStatus,
   status: Pick<ClusterStatus, 'nodes' | 'otherMembers'>,
@@ -329,7 +356,7 @@ export function commitIndexOf(
   return Math.max(0, ...servingMembers(nodes).map(({ raft }) => raft?.commit ?? 0));
 }
 
-/** Checks the leader and its followers. Nodes with a fault are exempt. */
+/** Whether the leader and its followers have applied the log up to `index`. Nodes with a fault are exempt. */
 export function haveApplied(
   nodes: readonly Pick<NodeStatus, 'role' | 'observedRole' | 'state' | 'raft' | 'faults'>[],
   index: number,
@@ -339,7 +366,10 @@ export function haveApplied(
   );
 }
 
-/** A member that is merely slow to respond counts as neither healthy nor down. */
+/**
+ * Computes the cluster's state, and how many more failures it tolerates. A member that is merely slow to
+ * respond counts as neither healthy nor down.
+ */
 export function assessHealth(
   clusterNodes: readonly HealthFields[],
   otherMembers: readonly OtherMember[] = [],
@@ -373,12 +403,12 @@ export function assessHealth(
   };
 }
 
-/** Limits do not count. */
+/** Whether the node has a problem other than a documented limitation (`isLimit`). */
 export function hasProblem({ problems = [] }: Pick<NodeStatus, 'problems'>): boolean {
   return problems.some(({ isLimit }) => isLimit !== true);
 }
 
-/** Whether the node has problems, and all of them are failed checks. */
+/** Whether the node has problems, and each of them only says that something could not be checked. */
 export function isUnchecked({ problems = [] }: Pick<NodeStatus, 'problems'>): boolean {
   const failures = problems.filter(({ isLimit }) => isLimit !== true);
   return failures.length > 0 && failures.every((problem) => problem.isUnchecked === true);

@@ -7,9 +7,10 @@ const moveRemedy =
   'use the previous options for one corral up, which moves the cluster here, and then repeat the change';
 
 /**
- * Nodes can only be added or removed after a start. If the project has moved, `corral start` may fail
- * on the old paths and suggest the rejected `corral up`, so the move must come first.
- * Returns other errors than ClusterError unchanged.
+ * Puts `corral start` before each remedy that adds or removes nodes, because that needs a running cluster. If
+ * the project's directory has moved, `corral start` may fail on the old paths and suggest the rejected
+ * `corral up` again, so the remedy then says to move the cluster first. Returns any error that is not a
+ * ClusterError unchanged.
  */
 export function adaptToStoppedCluster(error: unknown, name: string, hasMoved: boolean): unknown {
   if (!(error instanceof ClusterError)) return error;

@@ -6,7 +6,7 @@ import { servesV3 } from '../store-settings/v3-setting.js';
 
 type StoreInfo = Pick<ClusterStatus, 'data' | 'etcd' | 'failover' | 'ports' | 'v3'>;
 
-/** The status is requested often, and scanning cloud-configs is slow. */
+/** Caches the result for each plan, because the status is requested often and scanning cloud-configs is slow. */
 const cache = new WeakMap<ClusterPlan, StoreInfo>();
 
 export function getStoreInfo(plan: ClusterPlan): StoreInfo {

@@ -7,7 +7,10 @@ import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { isCentral, leaderOf, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
-/** Throws ClusterError E_UNKNOWN_NODE, with a list of the valid names. */
+/**
+ * Returns the node that `target` refers to. If there is none, throws ClusterError E_UNKNOWN_NODE with a list
+ * of the valid names.
+ */
 export function resolveTarget(status: ClusterStatus, target: string): NodeStatus {
   const { nodes, leader, name } = status;
   const exact = nodes.find((node) => node.name === target);
@@ -70,7 +73,8 @@ export function resolveTargets(status: ClusterStatus, list: string): readonly No
           : [resolveTarget(status, target)],
       ),
   );
-  // These roles come last, so that `n2,follower` and `follower,follower` mean two nodes.
+  // Resolve `follower`, `worker` and `any` last, among the nodes that are not yet chosen, so that
+  // `n2,follower` and `follower,follower` each mean two nodes.
   for (const role of targets.filter(isChoice)) {
     const nodes = status.nodes.filter((node) => !chosen.has(node));
     const node = findByRole({ ...status, nodes }, role) ?? resolveTarget(status, role);
@@ -97,7 +101,10 @@ export function expandWorkers(list: string, { nodes }: Pick<ClusterPlan, 'nodes'
     .join(',');
 }
 
-/** `targets` defaults to the central nodes that vote. Throws ClusterError. */
+/**
+ * Returns the name and client URL of each target. `targets` defaults to the central nodes that vote. Throws
+ * ClusterError.
+ */
 export function listStoreAddresses(
   status: ClusterStatus,
   targets: readonly string[] | undefined,

@@ -1,5 +1,6 @@
-// Corral's etcd gives an added member its vote only once it connects, whereas real etcd counts it at once. The
-// status counts such a member as a missing voter with both, but must not claim that working writes are impossible.
+// Adjusts the status for members that were added but have never started. Corral's etcd gives such a member its
+// vote only once it connects, whereas a real etcd counts it at once. The status shows the member as a missing
+// voter in both cases, but must not report a lost quorum while writes still work.
 import { hasConnectedLeader } from './status.js';
 import type { ClusterStatus } from './status.js';
 

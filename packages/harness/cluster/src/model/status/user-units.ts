@@ -4,7 +4,7 @@ import type { NodeStatus, UserUnit } from './status.js';
 
 type Nodes = readonly Pick<NodeStatus, 'name' | 'userUnits'>[];
 
-/** `nodes` is a list such as "n1 w1..w50". */
+/** A unit with the nodes on which it is in the same condition. `nodes` is a list such as "n1 w1..w50". */
 type UnitGroup = UserUnit & { readonly nodes: string };
 
 const headlineUnitsMax = 3;
@@ -19,7 +19,7 @@ export function isGlobalValue(value = ''): boolean {
   return /^"?(true|yes|on|t|1)"?$/i.test(value);
 }
 
-/** Nodes on which a unit is in the same condition share a group. Problems come first. */
+/** Groups the nodes on which a unit is in the same condition. Groups with a problem come first. */
 export function groupUserUnits(nodes: Nodes): readonly UnitGroup[] {
   return groupBy(nodes, ({ name, state, restarts, problem }) =>
     [name, state, restarts, problem].join(' '),
@@ -44,7 +44,10 @@ export function foldUserUnits(nodes: Nodes): readonly UnitGroup[] {
   return [...groups.filter((group) => !isHealthy(group)), ...foldedGroups];
 }
 
-/** Maps the units that share their template with another one to a label such as "web@*.service (98 units)". */
+/**
+ * Maps each instance of a template unit to a label such as "web@*.service (98 units)". Omits templates that
+ * have only one instance.
+ */
 export function labelInstances(names: readonly string[]): ReadonlyMap<string, string> {
   const instances = new Map<string, Set<string>>();
   for (const name of names) {

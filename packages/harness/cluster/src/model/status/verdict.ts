@@ -41,7 +41,7 @@ export function describeVerdict(view: VerdictView): Verdict {
   if (problems.length + serviceProblems.length === 0) return { title, words: text };
   if (title === 'NO QUORUM')
     return { title, words: [text, ...problems, ...serviceProblems].join(' · ') };
-  // Drop "writes are possible", which would be misleading after such a problem.
+  // Drop "writes are possible", which would be misleading next to a disk problem or an alarm.
   const membersText = problems.length === 0 ? text : text.replace(/ · writes are possible$/, '');
   return {
     title: 'DEGRADED',
@@ -77,8 +77,9 @@ function describeMembers(view: VerdictView): Verdict {
 }
 
 /**
- * Healthy means that every voter works, however few there are. Without tolerance that may surprise,
- * so the text then gives the count, like that of a degraded cluster.
+ * Describes a healthy cluster, which is one whose voters all work, however few there are. Users may not expect
+ * that a healthy cluster of several voters tolerates no failure, so the text then gives the number of voters,
+ * as it does for a degraded cluster.
  */
 function describeHealthy(status: ClusterStatus): Verdict {
   const { total, noun } = countVoters(status);
@@ -89,7 +90,10 @@ function describeHealthy(status: ClusterStatus): Verdict {
   return { title: 'HEALTHY', words: [words, ...summarizeUnconfirmed(status)].join(' · ') };
 }
 
-/** If the cluster tolerates no failure, the text names the nodes that writes depend on. */
+/**
+ * Says how many voters the cluster can lose. If it can lose none, the text names the nodes that writes depend
+ * on.
+ */
 export function describeTolerance(status: ClusterStatus): string {
   const { tolerates } = status;
   const names = votersOf(withExternalVoters(status)).map(({ name }) => name);
@@ -98,7 +102,10 @@ export function describeTolerance(status: ClusterStatus): string {
   return `can lose ${tolerates} of ${total} ${noun}${neededText}`;
 }
 
-/** Members that are merely slow to respond or unreachable are reported as such, not as missing. */
+/**
+ * Describes a degraded cluster. Members that are merely slow to respond or unreachable are reported as such,
+ * not as missing.
+ */
 function describeDegraded(view: VerdictView): Verdict {
   const { status, faults } = view;
   const members = withExternalVoters(status);

@@ -40,7 +40,7 @@ function listWorkers({ status }: View): readonly NodeStatus[] {
   return status.nodes.filter((node) => !isCentral(node));
 }
 
-/** Each condition follows the worker's name. */
+/** Lists what is wrong with a worker, as phrases that follow its name, such as "is cut off". */
 function listConditions(worker: NodeStatus, view: View): readonly string[] {
   if (worker.faults.includes('power-loss')) return ['lost power'];
   if (worker.faults.includes('corrupt')) return ['was killed by a corrupt fault'];

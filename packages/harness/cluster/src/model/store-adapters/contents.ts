@@ -119,7 +119,10 @@ async function advanceRevision(url: string): Promise<void> {
   await writeV3(url, 'kv/deleterange', { key: markerKey });
 }
 
-/** No keys are left at this point, so revoking the leases creates no revision. */
+/**
+ * Removes the leases, users, roles and alarms. No keys are left at this point, so revoking the leases creates
+ * no revision.
+ */
 async function clearV3Metadata(urls: readonly string[], deleteResponse: V3Response): Promise<void> {
   const [url = ''] = urls;
   const [leases, users, roles, alarms] = await Promise.all(
@@ -203,7 +206,7 @@ async function sendWrite(url: string, options: RequestOptions): Promise<string> 
   throw rejectionError(response.body);
 }
 
-/** Compacting a revision twice is harmless. */
+/** Matches the error for compacting a revision twice, which is harmless. */
 const compactedPattern = /required revision has been compacted/;
 
 function noResponseError(url: string): ClusterError {

@@ -111,6 +111,7 @@ function send(
     const onTimeout = (): void => void runAfterIo(() => finish('late'));
     const timer = setSteppedTimer(clock, timeoutMs, onTimeout);
     // With TLS 1.3, a server checks the client's certificate only after the client has finished its handshake.
+    // An error after the handshake therefore counts as a rejection too.
     let hasShakenHands = false;
     outgoing.on('socket', (socket) => {
       if (isSecure && !outgoing.reusedSocket)
@@ -125,8 +126,9 @@ function send(
 }
 
 /**
- * Counts at most `timeoutStepMs` for each event-loop iteration. A request takes several iterations, so
- * an overloaded process could otherwise time out before it has even sent the request.
+ * Sets a timer that runs in steps, so that one slow event-loop iteration uses up at most `timeoutStepMs` of
+ * the delay. A request takes several iterations, so an overloaded process could otherwise time out before it
+ * has even sent the request.
  */
 function setSteppedTimer(clock: Clock, delayMs: number, callback: () => void): Timer {
   let timer: Timer;
@@ -142,7 +144,7 @@ export async function isResponding(clientUrl: string): Promise<boolean> {
   return (await httpProbe(`${clientUrl}/version`)) !== undefined;
 }
 
-/** `user` is NAME:PASSWORD. */
+/** Returns the value of the Authorization header for `user`, which has the form NAME:PASSWORD. */
 export function basicAuthHeader(user: string | undefined): string | undefined {
   return user === undefined ? undefined : `Basic ${Buffer.from(user).toString('base64')}`;
 }

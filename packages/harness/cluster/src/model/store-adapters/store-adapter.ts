@@ -10,7 +10,7 @@ export type RaftStatus = {
   readonly term: number;
   readonly commit: number;
   readonly applied: number;
-  /** In hex. */
+  /** The member's ID, in hexadecimal. */
   readonly memberId: string;
   /** The ID of the leader that this member knows, or undefined if it has none. */
   readonly leaderId: string | undefined;
@@ -30,7 +30,7 @@ export type RaftStatus = {
 export type RaisedAlarm = { readonly alarm: string; readonly memberId: string };
 
 export type Member = {
-  /** In hex. */
+  /** The member's ID, in hexadecimal. */
   readonly id: string;
   /** Empty until the member has started for the first time. */
   readonly name: string;
@@ -39,18 +39,25 @@ export type Member = {
   readonly clientUrls: readonly string[];
 };
 
-/** `isFinal` means that every other member would reject the request too. */
+/**
+ * A member's response to a membership request. `isFinal` means that every other member would reject the
+ * request too.
+ */
 export type MemberResponse<T> =
   | { readonly kind: 'done'; readonly value: T }
   | { readonly kind: 'refused'; readonly reason: string; readonly isFinal: boolean };
 
 /**
- * With `guarded` and `alarm`, the store is up but rejects the write. It requires credentials that
- * Corral does not have, or has an alarm that the user can clear only while it runs.
+ * The result of the write that verifies a boot. With `guarded` and `alarm`, the store is up but rejects the
+ * write. `guarded` means that it requires credentials that Corral does not have. `alarm` means that it has an
+ * alarm, which the user can clear only while the store runs.
  */
 export type TestWriteResult = 'written' | 'guarded' | 'alarm';
 
-/** Each `url` is a member's client URL. An undefined response means that the member did not respond in time. */
+/**
+ * The requests that Corral sends to etcd members. Each `url` is a member's client URL. An undefined response
+ * means that the member did not respond in time.
+ */
 export interface StoreAdapter {
   /** The API that workloads use, and that is used to compare the members' data. */
   readonly api: ApiName;

@@ -58,7 +58,7 @@ export const v2Adapter: StoreAdapter = {
     const response = await httpProbe(`${url}${memberProbePath}`, { timeoutMs });
     if (response === undefined) return undefined;
     const learners = parseMemberProbe(response.body)?.learners;
-    // A release that has neither route has no learners.
+    // A release that serves neither the probe endpoint nor the v3 member list has no learners.
     return learners ?? (await v3Adapter.listLearners(url, timeoutMs)) ?? [];
   },
 

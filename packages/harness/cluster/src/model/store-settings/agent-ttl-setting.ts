@@ -16,7 +16,7 @@ export function hasUserAgentTtl({ role, cloudConfig: { file, text } }: NodePlan)
   return setsAgentTtl(text) && !presets.some((preset) => file === builtInName(role, preset));
 }
 
-/** Finds the key in the fleet section or in fleet.conf, and the variable in a drop-in. */
+/** Whether a cloud-config sets `agent_ttl`: in its fleet section, in fleet.conf, or as a variable in a drop-in. */
 export function setsAgentTtl(cloudConfigText: string): boolean {
   return /^[^#\n]*agent[-_]ttl/im.test(cloudConfigText);
 }

@@ -41,9 +41,12 @@ const cloudConfigAdvice = advise(
 
 type CheckContext = {
   readonly spec: SettingsSpec;
-  /** Empty for a new cluster. */
+  /** The nodes of the existing cluster. The list is empty for a new cluster. */
   readonly nodes: readonly NodePlan[];
-  /** Throws for a name that the code does not know, unless a stored setting is being removed. */
+  /**
+   * Throws the error for a setting that the program does not know, unless the user is removing a stored
+   * setting.
+   */
   readonly rejectUnknown: (programName: string, nearest: string | undefined) => void;
 };
 
@@ -61,7 +64,8 @@ export function checkSettings(
   const changes = existing === undefined ? [] : findChangedSettings(set, existing);
   for (const setting of toFlagEntries(set)) {
     const [name, value] = setting;
-    // An option outlives the development code that knew it, and must not block later commands.
+    // Skip unchanged options. A stored option may have been valid only for development code that is now gone,
+    // and it must not block later commands.
     if (stored[name] === value) continue;
     const isRemoval = value === '' && changes.some((change) => change.name === name);
     const rejectUnknown: CheckContext['rejectUnknown'] = (etcdName, nearest) => {
@@ -90,7 +94,10 @@ function listValidators(spec: WithValidators, nodes: readonly NodePlan[]): reado
     : nodes.map((node) => selectValidators(spec, node));
 }
 
-/** A name is valid if one node knows it, because the others ignore its variable. */
+/**
+ * Checks the name and value of an etcd setting. Nodes may run different code, and a name is valid if any of
+ * them knows it, because the other nodes ignore the variable.
+ */
 function checkEtcdSetting(
   [name, value]: Setting,
   { spec, nodes, rejectUnknown }: CheckContext,
@@ -145,8 +152,9 @@ function checkEtcdSetting(
 }
 
 /**
- * `corral dev` skips the nodes that do not run a service, so their code must not reject an option.
- * If there is development code, an option is therefore valid if any of that code accepts it.
+ * Returns the validators for a service's options: those of its development code, or else the installed one. An
+ * option is valid if any of them accepts it. `corral dev` skips the nodes that do not run the service, so the
+ * older code on those nodes must not reject an option.
  */
 function listServiceValidators(
   { program, unit }: Service,
@@ -190,7 +198,8 @@ function checkServiceValues(nodes: readonly NodePlan[], spec: SettingsSpec): voi
     if (Object.keys(options).length === 0) continue;
     const variables = toVariables(Object.entries(options));
     const sections = [{}, ...nodes.map((node) => readSection(node, component))];
-    // Code that does not know an option would accept any value.
+    // Prefer the validators that know all the options, because a validator accepts any value for an unknown
+    // option.
     const candidates = listServiceValidators(service, spec, nodes);
     const readers = candidates.filter(({ optionNames }) =>
       Object.keys(options).every((name) => optionNames.includes(splitSettingName(name).option)),

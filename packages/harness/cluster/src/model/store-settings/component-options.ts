@@ -11,11 +11,17 @@ export type Service = {
   readonly program: ServiceProgram;
   readonly variablePrefix: string;
   readonly unit?: string;
-  /** Options that the harness sets itself, or that it must find in the cloud-config. */
+  /**
+   * Matches the options that `--set` rejects, because the harness sets them itself or reads them from the
+   * cloud-config.
+   */
   readonly reservedPattern: RegExp;
 };
 
-/** By the prefix of their options. */
+/**
+ * The services that take `--set` options, by the prefix of those options, such as `fleet` in
+ * `fleet.agent-ttl`.
+ */
 export const services: ReadonlyMap<string, Service> = new Map<string, Service>([
   [
     'fleet',
@@ -56,7 +62,10 @@ export const services: ReadonlyMap<string, Service> = new Map<string, Service>([
   ],
 ]);
 
-/** The component is `store` for the members, `proxy` for the workers, or else the name's prefix. */
+/**
+ * Splits a `--set` name into its component and its option. The component is `store` for the members, `proxy`
+ * for the workers, or else the name's prefix.
+ */
 export function splitSettingName(name: string): {
   readonly component: string;
   readonly option: string;
@@ -65,7 +74,10 @@ export function splitSettingName(name: string): {
   return { component: component ?? (name.startsWith('proxy-') ? 'proxy' : 'store'), option };
 }
 
-/** Gives each option one spelling. fleet's own documentation uses underscores. */
+/**
+ * Returns the canonical spelling of an option, with dashes and without a redundant prefix. Underscores are
+ * accepted because fleet's own documentation uses them.
+ */
 export function normalizeOptionName(name: string): string {
   if (!name.includes('.')) return name;
   return name.replaceAll('_', '-').replace(/^(store\.|proxy\.(?=proxy-))/, '');
@@ -88,7 +100,7 @@ export function toVariables(settings: readonly Setting[]): Readonly<Record<strin
   );
 }
 
-/** An empty value removes an option. */
+/** Applies `settings` to the stored `options`. An empty value removes an option. */
 export function mergeOptions(
   options: NodePlan['options'],
   settings: readonly Setting[],
@@ -97,7 +109,10 @@ export function mergeOptions(
   return Object.fromEntries(merged.filter(([, value]) => value !== ''));
 }
 
-/** A node that once had options gets every drop-in, so that a removed option is overwritten. */
+/**
+ * Returns the systemd drop-ins that pass the `--set` options to the node's services. A node that has ever had
+ * options gets a drop-in for every service, even an empty one, so that a removed option is overwritten.
+ */
 export function listOptionDropIns(
   node: NodePlan,
 ): readonly { readonly path: string; readonly text: string }[] {

@@ -9,9 +9,9 @@ import { servesV3 } from './v3-setting.js';
 export const defaultsVariable = 'ETCD_DEFAULTS';
 
 /**
- * Returns ETCD_DEFAULTS for a member of a new cluster: normally 3.6, the version that the member
- * reports. Returns undefined if the cloud-config sets the variable itself. Undefined also selects
- * 2.3 for a member without the v3 API, and for a user's cloud-config with a `coreos.etcd2` section,
+ * Returns ETCD_DEFAULTS for a member of a new cluster: normally 3.6, the version that the member reports.
+ * Returns undefined if the cloud-config sets the variable itself. Also returns undefined, which selects the
+ * defaults of 2.3, if the member lacks the v3 API or if the user's cloud-config has a `coreos.etcd2` section,
  * as on CoreOS.
  */
 export function chooseDefaultsVersion(node: NodePlan): '3.6' | undefined {
@@ -23,7 +23,10 @@ export function chooseDefaultsVersion(node: NodePlan): '3.6' | undefined {
   return isDecided || !servesV3({ nodes: [node] }) ? undefined : '3.6';
 }
 
-/** All members get the same defaults, so the file of one member can select 2.3 for the others. */
+/**
+ * Sets ETCD_DEFAULTS on the members of a new cluster. All members get the same defaults, so if the
+ * cloud-config of one member implies the defaults of etcd 2.3, the other members use them too.
+ */
 export function withInitialDefaults(members: readonly NodePlan[]): NodePlan[] {
   const selectsOldDefaults = (node: NodePlan): boolean =>
     chooseDefaultsVersion(node) === undefined &&
@@ -43,7 +46,7 @@ export function withInheritedDefaults(
   return withDefaults(node, member?.environment[defaultsVariable]);
 }
 
-/** Skips workers: they run proxies, whose defaults are the same in both versions. */
+/** Sets ETCD_DEFAULTS on a node. Skips workers, because a proxy has the same defaults in etcd 2.3 and 3.6. */
 function withDefaults(node: NodePlan, value: string | undefined): NodePlan {
   if (value === undefined || node.role === 'worker') return node;
   return { ...node, environment: { ...node.environment, [defaultsVariable]: value } };

@@ -1,6 +1,6 @@
-// Finds the etcd endpoints that a cloud-config gives to Corral's agents and command-line tools, so
-// that warnings can name the line. The search is textual and misses addresses that are computed at
-// boot. The redirection does not depend on it. Does no I/O.
+// Finds the etcd endpoints that a cloud-config gives to Corral's agents and command-line tools, so that
+// warnings can name the line. The search is textual and misses addresses that are computed at boot. The
+// redirection of outside addresses (see outside-etcd.ts) does not depend on this search. Does no I/O.
 import { planCloudConfig } from '@corral/cloudinit';
 import { parseEndpointList } from '@corral/etcd-client';
 import { getUserData } from '../plan/cloud-config.js';
@@ -11,7 +11,7 @@ export type EndpointSetting = {
   /** The option, variable or flag, as the user wrote it. */
   readonly name: string;
   readonly urls: readonly string[];
-  /** Returns "FILE:LINE". Scans the whole file. */
+  /** Returns the "FILE:LINE" at which the setting names `address`. Each call scans the whole file. */
   locate(address: string): string;
 };
 
@@ -32,10 +32,16 @@ const variable = (names: string): RegExp =>
 const flag = (names: string): RegExp =>
   new RegExp(String.raw`(?<![\w-])(--?(?:${names}))(?:=|\s+)${valuePattern}`, 'g');
 
-/** With any other port, fleetctl's endpoint is a fleetd and not an etcd. */
+/**
+ * Matches the signs that fleetctl connects to etcd: one of etcd's ports, or the etcd driver. Otherwise its
+ * endpoint is a fleetd.
+ */
 const fleetctlUsesEtcd = String.raw`(?::(?:2379|4001)\b|driver[= ]etcd)`;
 
-/** Part of every match of `sources`. It saves splitting large files that set no endpoint. */
+/**
+ * A quick filter that matches any text that `sources` can match. It avoids splitting large files that set no
+ * endpoint.
+ */
 const candidatePattern = /endpoint|etcd_servers|etcdctl/i;
 
 const sources: readonly Source[] = [
@@ -76,7 +82,10 @@ const sources: readonly Source[] = [
   },
 ];
 
-/** Searches every file that the cloud-config writes, including units and encoded files. */
+/**
+ * Returns the settings that name an etcd endpoint. Searches every file that the cloud-config writes, including
+ * units and encoded files.
+ */
 export function findEndpointSettings(node: NodePlan): readonly EndpointSetting[] {
   const data = getUserData(node);
   if (data.kind !== 'cloud-config') return [];
@@ -109,7 +118,10 @@ export function setsEndpoint(line: string): boolean {
   return matchSources(line).length > 0;
 }
 
-/** Joins continued lines, drops comments, and splits shell lists and substitutions so that a flag belongs to one program. */
+/**
+ * Splits a file into single commands, so that each flag can be attributed to one program. Joins continued
+ * lines, drops comments, and splits at shell operators and command substitutions.
+ */
 function splitCommands(text: string): readonly string[] {
   return text
     .replaceAll('\\\n', ' ')
@@ -141,7 +153,10 @@ function matchSources(
     );
 }
 
-/** Omits URLs that contain a specifier, a command or a variable that the cloud-config does not set. */
+/**
+ * Returns the URLs in a setting's value, after expanding `variables`. Omits URLs that still contain a systemd
+ * specifier, a command substitution or a variable.
+ */
 function parseUrls(value: string, variables: ReadonlyMap<string, string>): readonly string[] {
   const expanded = value.replace(
     /\$+\{?(\w+)\}?/g,
@@ -151,7 +166,10 @@ function parseUrls(value: string, variables: ReadonlyMap<string, string>): reado
   return parseEndpointList(list).filter((url) => !/[$%{][^@]*$/.test(url));
 }
 
-/** Falls back to `start`, the line of the file's entry, if the file is encoded. */
+/**
+ * Returns the "FILE:LINE" of a setting in the cloud-config. `start` is the first line of the entry that
+ * contains the setting. That line is returned if the entry's content is encoded.
+ */
 function locate({ cloudConfig }: NodePlan, start: number, key: string, address: string): string {
   const normalize = (text: string): string => text.toLowerCase().replaceAll('-', '_');
   const lines = normalize(cloudConfig.text)

@@ -9,7 +9,7 @@ export const failoverModes: readonly Failover[] = ['etcd', 'quick'];
 
 const failoverVariable = 'ETCD_FAILOVER';
 
-/** Undefined if no mode was explicitly requested. Added nodes get the same mode. */
+/** Returns the failover mode that was explicitly requested, if any. Added nodes get the same mode. */
 export function requestedFailover({ nodes }: Pick<ClusterPlan, 'nodes'>): Failover | undefined {
   const values = nodes.map(({ environment }) => environment[failoverVariable]);
   return failoverModes.find((mode) => values.includes(mode));
@@ -25,7 +25,7 @@ export function effectiveFailover({ etcd, nodes }: Pick<ClusterPlan, 'etcd' | 'n
     : 'etcd';
 }
 
-/** A real etcd does not have the `quick` mode. Also false if that mode is already in effect. */
+/** Whether the cluster could switch to `quick` failover: it runs Corral's etcd, and does not use that mode yet. */
 export function canUseQuickFailover(plan: Pick<ClusterPlan, 'etcd' | 'nodes'>): boolean {
   return plan.etcd === undefined && effectiveFailover(plan) === 'etcd';
 }

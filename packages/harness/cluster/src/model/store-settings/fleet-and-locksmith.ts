@@ -25,7 +25,10 @@ export function locksmithSettings(node: NodePlan): CloudConfig['locksmith'] {
   return data.kind === 'cloud-config' ? data.config.locksmith : [];
 }
 
-/** The options in locksmithd's own unit override these variables. */
+/**
+ * Returns the node's environment variables for locksmithd and locksmithctl. The options in locksmithd's own
+ * unit override these variables.
+ */
 export function locksmithVariables(
   plan: ClusterPlan,
   node: NodePlan,
@@ -37,7 +40,8 @@ export function locksmithVariables(
   const shared = locksmithSettings(node).flatMap(({ variable, value }) => {
     const [, option] = /^LOCKSMITHD_(ENDPOINT|GROUP|ETCD_\w+FILE)$/.exec(variable) ?? [];
     if (option === undefined) return [];
-    // In a shell, locksmithctl does not redirect its endpoint itself.
+    // Replace the addresses of an outside etcd here, because locksmithctl does not do so when it runs in a
+    // shell.
     const isRedirected = option === 'ENDPOINT' && local !== undefined;
     const text = isRedirected ? replaceOutsideUrls(parseEndpointList(value), local).join() : value;
     return [[`LOCKSMITHCTL_${option}`, text] as const];

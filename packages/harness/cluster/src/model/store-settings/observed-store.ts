@@ -13,7 +13,7 @@ import { listenUrls, mapLocalHosts, nodeUrls } from './store-urls.js';
 export type StoreCommand = {
   /** The command line, including the program. */
   readonly args: readonly string[];
-  /** Each as NAME=VALUE. */
+  /** The environment variables, each as NAME=VALUE. */
   readonly environment: readonly string[];
   /** The lines of the file that `--config-file` names. */
   readonly configLines: readonly string[];
@@ -53,7 +53,10 @@ export function readStoreSetting(command: StoreCommand, flag: string): string {
   return environment.findLast((entry) => entry.startsWith(prefix))?.slice(prefix.length) ?? '';
 }
 
-/** Returns undefined while the process has not yet decided, as during discovery. */
+/**
+ * Returns `central` if the etcd process is a member, and `worker` if it is a proxy. Returns undefined while
+ * the process has not yet decided, as during discovery.
+ */
 export function findStoreRole(store: StoreProcess): Role | undefined {
   if (isGateway(store)) return 'worker';
   // etcd lets the contents of its data directory override `--proxy`.
@@ -63,7 +66,10 @@ export function findStoreRole(store: StoreProcess): Role | undefined {
   return ['', 'off'].includes(readStoreSetting(store, 'proxy')) ? undefined : 'worker';
 }
 
-/** Records where `store` differs from the plan. Returns `node` itself if that is already recorded. */
+/**
+ * Returns the node's plan with a record of how the running etcd differs from it, in role or in settings.
+ * Returns `node` itself if its record is up to date.
+ */
 export function withObservedStore(
   node: NodePlan,
   store: StoreProcess,
@@ -125,7 +131,7 @@ function isGateway({ args }: StoreCommand): boolean {
   return ['gateway', 'grpc-proxy'].includes(args[1] ?? '');
 }
 
-/** Leaves out the settings that are empty. */
+/** Returns the listen URLs and directories of an etcd process, by variable name. Omits empty settings. */
 function readSettings(store: StoreCommand, { toNodePath }: NodeLayout): Variables {
   const read = (variable: string): string =>
     readStoreSetting(store, variable.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-'));

@@ -21,12 +21,18 @@ import { clientPorts, isProxy, nodeUrls, parseInitialCluster } from './store-url
 /** Limits the warnings, because finding each one's line number scans the entire file. */
 const warningsMax = 100;
 
-/** Returns undefined if the cluster keeps outside addresses. */
+/**
+ * Describes the cluster's own etcd, to which the node's programs redirect the addresses of any outside etcd.
+ * Returns undefined if the cluster keeps outside addresses.
+ */
 export function findLocalEtcd(plan: ClusterPlan, node: NodePlan): LocalEtcd | undefined {
   return plan.outsideEtcd === 'redirect' ? describeLocalEtcd(plan, node) : undefined;
 }
 
-/** Only units get these variables. A command that the user types connects where it is told to. */
+/**
+ * Returns the variables that make Corral's programs use the cluster's etcd in place of an outside one. Only
+ * units get these variables, so a command that the user types is not redirected.
+ */
 export function redirectVariables(plan: ClusterPlan, node: NodePlan): Record<string, string> {
   const local = findLocalEtcd(plan, node);
   return local === undefined ? {} : toLocalEtcdVariables(local);
@@ -65,8 +71,8 @@ export function keptAddressWarnings(plan: ClusterPlan): readonly string[] {
 }
 
 /**
- * Returns the command that changes the mode of an existing cluster, or undefined if that takes a new
- * cluster. Containers keep the programs of their image, which may be too old to redirect.
+ * Returns the command that changes the `--outside-etcd` mode of an existing cluster, or undefined if the
+ * cluster must be recreated. Containers keep the programs of their image, which may be too old to redirect.
  */
 export function outsideEtcdCommand(
   { name, runtime }: ClusterPlan,
@@ -76,9 +82,13 @@ export function outsideEtcdCommand(
   return `corral stop ${name} && corral up ${name} --outside-etcd ${mode}`;
 }
 
-/** etcd stores the peers that it has found, so only a new cluster can bootstrap differently. */
+/**
+ * Warns if the node's etcd finds its peers through an address outside the cluster. etcd stores the peers that
+ * it has found, so only a new cluster can bootstrap differently.
+ */
 function keptBootstrapWarnings(plan: ClusterPlan, node: NodePlan): readonly string[] {
-  // With any other bootstrap, the planner has replaced all outside addresses. Skip parsing the file then.
+  // Outside addresses can only remain with an external discovery service, or if the bootstrap is left to the
+  // cloud-config. In all other cases the planner has replaced them, so skip parsing the file.
   const { meeting = { by: 'file' } } = plan;
   const isExternal = meeting.by === 'discovery' && findExternalHost(meeting.url) !== undefined;
   if (!isExternal && meeting.by !== 'file') return [];

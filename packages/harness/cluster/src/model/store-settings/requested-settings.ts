@@ -64,7 +64,10 @@ export function turnsV2Off([name, value]: Setting): boolean {
   return name === 'enable-v2' && parseGoBoolean(value) === false;
 }
 
-/** The settings override the cloud-config. Every node keeps all `options`, also of programs that it does not run. */
+/**
+ * Applies `--set` settings to a node's plan, where they override the cloud-config. Every node stores all
+ * `options`, including those of programs that it does not run.
+ */
 export function withSettings(node: NodePlan, set: Settings): NodePlan {
   const settings = toFlagEntries(set);
   const etcdSettings = selectSettings(settings, node.role === 'worker' ? 'proxy' : 'store');
@@ -86,7 +89,10 @@ export function planDiscoveryOptions(
     : { discoveryOptions: mergeOptions(discoveryOptions, settings) };
 }
 
-/** Converts variable names such as ETCD_MAX_TXN_OPS to flag names. The last spelling of a name wins. */
+/**
+ * Returns the settings as pairs of flag name and value, converting variable names such as ETCD_MAX_TXN_OPS. If
+ * a setting appears in several spellings, the last value wins.
+ */
 export function toFlagEntries(set: Settings): readonly Setting[] {
   const entries = Object.entries(set).map(([name, value]): Setting => [
     resolveSettingName(normalizeOptionName(name)),
@@ -95,7 +101,7 @@ export function toFlagEntries(set: Settings): readonly Setting[] {
   return [...new Map(entries)];
 }
 
-/** Returns an empty string for the default. */
+/** Returns the node's value for a setting, or an empty string if the node uses the default. */
 export function readNodeSetting(node: NodePlan, name: string): string {
   const isStoreSetting = splitSettingName(name).component === 'store';
   return (

@@ -37,8 +37,8 @@ const urlVariables = [
 type BootstrapPlan = { readonly bootstrap: Bootstrap; readonly warnings: readonly PlanWarning[] };
 
 /**
- * The file of the first central node decides. `localDiscoveryUrl` is a URL of the cluster's own
- * discovery service.
+ * Decides how the initial members find each other, based on the cloud-config of the first central node.
+ * `localDiscoveryUrl` is a URL of the cluster's own discovery service.
  */
 export function planBootstrap(
   central: readonly NodePlan[],
@@ -197,8 +197,9 @@ function joinAsWorker(context: JoinContext, outsideEtcd: OutsideEtcd): void {
 }
 
 /**
- * Where the central nodes bootstrap as their file says, so does a worker, unless its file leads to
- * another cluster. It then becomes a proxy of the first central node.
+ * Decides how a worker finds the members, which is normally as the central nodes do. But if the bootstrap is
+ * left to the cloud-configs and the worker's file points at another cluster, the worker becomes a proxy of the
+ * first central node, unless outside addresses are kept.
  */
 function chooseWorkerBootstrap(
   { node, bootstrap, central, settings }: JoinContext,
@@ -218,12 +219,15 @@ function chooseWorkerBootstrap(
   return leadsOutside ? { by: 'members', list } : bootstrap;
 }
 
-/** The planner sets ETCD_NAME for nodes with a built-in cloud-config. */
+/** Whether the node has a built-in cloud-config. The planner sets ETCD_NAME for such nodes. */
 function usesBuiltInConfig({ environment }: NodePlan): boolean {
   return environment['ETCD_NAME'] !== undefined;
 }
 
-/** etcd would default to the loopback address, which other nodes cannot reach. */
+/**
+ * Fills in the listen and advertise URLs that the cloud-config omits. etcd would default to the loopback
+ * address, which other nodes cannot reach.
+ */
 function fillUrls({ node, bootstrap, settings }: JoinContext): void {
   const fill = (name: string, value: string): void => {
     if (!isSet(settings, name)) settings.set(name, value);
@@ -246,7 +250,11 @@ function fillUrls({ node, bootstrap, settings }: JoinContext): void {
     fill('ETCD_ADVERTISE_CLIENT_URLS', mappedUrls('ETCD_LISTEN_CLIENT_URLS'));
 }
 
-/** The file of a single machine often has that machine's address, which is the one that it advertises. */
+/**
+ * Replaces another machine's address in the listen URLs with the node's address. A cloud-config that was
+ * written for one real machine often listens on that machine's address, which is recognized because the file
+ * also advertises it.
+ */
 function fixListenUrls({ node, settings, warnings }: JoinContext): void {
   const readUrls = (name: string): readonly string[] =>
     (settings.get(name) ?? '').split(',').filter((url) => url.trim() !== '');
@@ -301,7 +309,10 @@ function explainUnusableBootstrap(
     : `${location} initial-cluster lists hosts that are not nodes of this cluster (${foreignHosts.join(', ')})`;
 }
 
-/** An outside discovery service or DNS domain lists the members of a real cluster, which a node would join. */
+/**
+ * Returns a warning if the node's cloud-config uses a discovery service or DNS domain outside the cluster.
+ * Such a service lists the members of a real cluster, which the node would join.
+ */
 function describeOutsideDiscovery(node: NodePlan): string | undefined {
   const settings = storeSettings(node);
   const domain = settings.variables.get(srvVariable) ?? '';
@@ -312,7 +323,10 @@ function describeOutsideDiscovery(node: NodePlan): string | undefined {
   return `${locateSetting(node, discoveryVariable)} discovery names a service outside this cluster (${host})`;
 }
 
-/** Whether `configOwner` bootstraps from a list of exactly the central nodes, each under its member name. */
+/**
+ * Whether the node `configOwner` bootstraps from an `initial-cluster` that lists exactly the central nodes,
+ * each under its member name.
+ */
 function listsAllMembers(configOwner: NodePlan, central: readonly NodePlan[]): boolean {
   const { variables } = storeSettings(configOwner);
   const list = variables.get(initialClusterVariable) ?? '';

@@ -27,7 +27,7 @@ export type StoreSettings = {
 };
 
 const storeUnits = [storeUnit, 'etcd.service'];
-/** Every status poll needs a node's URLs, and parsing its unit is slow. */
+/** Caches `storeVariables`, because every status poll needs a node's URLs and parsing its unit is slow. */
 const variablesCache = new WeakMap<NodePlan, Variables | undefined>();
 
 /** Returns the settings from the cloud-config alone, without those that the cluster adds. */

@@ -21,8 +21,8 @@ const addressVariablesHint =
   "$private_ipv4 and $public_ipv4 are the variables for the node's addresses";
 
 /**
- * etcd2's own error would name an environment variable instead of the cloud-config option. Throws
- * ClusterError E_CLOUD_CONFIG with the line number.
+ * Throws ClusterError E_CLOUD_CONFIG, with the line number, if a listen or advertise URL is invalid. etcd2's
+ * own error would name an environment variable instead of the cloud-config option.
  */
 export function checkStoreUrls(node: NodePlan, settings: Variables): void {
   for (const [variable, isListenUrl] of Object.entries(urlVariables)) {
@@ -78,7 +78,10 @@ export function nodeUrls(node: NodePlan): NodeUrls {
   return { client, peer: isProxy(node) ? [] : peer };
 }
 
-/** Callers use the first client URL, so URLs without TLS come first. */
+/**
+ * Returns the URLs on which an etcd with these settings listens. Callers use the first client URL, so URLs
+ * without TLS come first.
+ */
 export function listenUrls(settings: Variables, address: string): NodeUrls {
   const readUrls = (name: string, defaultPorts: readonly number[]): readonly string[] => {
     const urls =
@@ -127,7 +130,10 @@ export function resolveNodeNames(text: string, nodes: readonly NodePlan[]): stri
   });
 }
 
-/** A loopback host refers to `configOwner`, the node whose settings contain the URL. */
+/**
+ * Whether the host in `url` is the address of `node`. A loopback host refers to `configOwner`, the node whose
+ * settings contain the URL.
+ */
 export function pointsToNode(node: NodePlan, url: string, configOwner: NodePlan): boolean {
   return parseHost(mapLocalHosts(url, configOwner.address)) === node.address;
 }
