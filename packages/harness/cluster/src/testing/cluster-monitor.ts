@@ -107,7 +107,7 @@ export class ClusterMonitor {
       ...this.#workloads.map((workload) => workload.halt()),
     ]);
     const lines = await this.#readLogs();
-    this.leaders.recordLogs(await this.#selectOwnLines(lines));
+    this.leaders.recordLogs(await this.#selectLinesSinceStart(lines));
     // Skip the check for two leaders with a real etcd. It reports the term of its last applied entry, so a new
     // leader briefly shows the old term.
     const contestedTerms =
@@ -207,7 +207,7 @@ export class ClusterMonitor {
    * Returns the log lines that were written since this test started. An earlier test may have bootstrapped the
    * same cluster anew, so older lines can repeat Raft terms.
    */
-  async #selectOwnLines(lines: readonly LogLine[]): Promise<readonly LogLine[]> {
+  async #selectLinesSinceStart(lines: readonly LogLine[]): Promise<readonly LogLine[]> {
     const { events } = await this.cluster.events();
     return [...new Set(lines.map(({ node }) => node))].flatMap((name) => {
       const toHostTime = createHostTimeConverter(name, events, systemClock.wallTime());

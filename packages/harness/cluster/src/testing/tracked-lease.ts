@@ -68,7 +68,7 @@ export class TrackedLease {
   async waitForExpiry(client: LeaseClient): Promise<void> {
     const attempt = (): Promise<true | undefined> =>
       client.get(this.key, { timeoutMs: requestTimeoutMs }).then(
-        (found) => found === undefined || undefined,
+        (entry) => entry === undefined || undefined,
         () => undefined,
       );
     const timeoutMs = this.ttlMs + graceMs;

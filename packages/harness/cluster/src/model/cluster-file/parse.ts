@@ -79,13 +79,13 @@ export function belongsToAnotherTool(text: string): boolean {
       : (text.match(/^\w[\w-]*/gm) ?? []);
   if (names.length === 0) return isSeq(contents);
   if (names.some((name) => distinctiveKeys.includes(name))) return false;
-  const evidence = names.filter((name) => name !== 'name');
-  const unrelated = evidence.filter(
+  const keysExceptName = names.filter((name) => name !== 'name');
+  const unrelated = keysExceptName.filter(
     (name) =>
       !commandLineOnlyFlags.includes(name) &&
       nearestName(name.toLowerCase(), fileKeys) === undefined,
   );
-  return unrelated.length > evidence.length / 2;
+  return unrelated.length > keysExceptName.length / 2;
 }
 
 /**

@@ -31,7 +31,7 @@ export const fileBytesMax = 1024 * 1024;
 const locationSettingPattern =
   /^[^=]*(file|dir|directory|path|socket|addr|address|urls?|endpoints?)=.|\/|(priv|pub)-key=/;
 
-type Origin = { readonly dir: string; readonly isConfined: boolean };
+type PathScope = { readonly dir: string; readonly isConfined: boolean };
 
 /** Reads a file that the user named. Throws ClusterError E_CONFIG. */
 export async function readClusterFile(file: string, cwd = '.'): Promise<ClusterFile> {
@@ -50,7 +50,7 @@ export async function findClusterFile(
 ): Promise<ClusterFile | undefined> {
   const path = join(cwd, clusterFileName);
   if (!existsSync(path) || !statSync(path).isFile()) return undefined;
-  const origin = { dir: realpathSync(cwd), isConfined: true };
+  const scope = { dir: realpathSync(cwd), isConfined: true };
   const source = readSource(clusterFileName, path);
   const { belongsToAnotherTool } = await import('./parse.js');
   if (belongsToAnotherTool(source.text)) {
@@ -60,8 +60,8 @@ export async function findClusterFile(
     return undefined;
   }
   // This call throws if the cluster file itself is a symlink that leads out of the directory.
-  resolvePath(clusterFileName, origin);
-  return loadFile(source, origin);
+  resolvePath(clusterFileName, scope);
+  return loadFile(source, scope);
 }
 
 function readSource(file: string, path: string): FileSource {
@@ -74,14 +74,14 @@ function readSource(file: string, path: string): FileSource {
   }
 }
 
-async function loadFile(source: FileSource, origin: Origin): Promise<ClusterFile> {
+async function loadFile(source: FileSource, scope: PathScope): Promise<ClusterFile> {
   // Commands without a cluster file do not need to load the YAML library.
   const { parseClusterFile } = await import('./parse.js');
   const values = { ...parseClusterFile(source) };
   for (const key of fileKeys) {
     const resolved = values[key]?.map(({ text, offset }): FileValue => {
       try {
-        return { text: resolveValue(key, text, origin), offset };
+        return { text: resolveValue(key, text, scope), offset };
       } catch (error) {
         if (!(error instanceof ClusterError)) throw error;
         throw locateError(source, offset, error);
@@ -91,9 +91,9 @@ async function loadFile(source: FileSource, origin: Origin): Promise<ClusterFile
   }
   return {
     ...source,
-    path: join(origin.dir, basename(source.file)),
+    path: join(scope.dir, basename(source.file)),
     values,
-    isConfined: origin.isConfined,
+    isConfined: scope.isConfined,
   };
 }
 
@@ -101,11 +101,11 @@ async function loadFile(source: FileSource, origin: Origin): Promise<ClusterFile
  * Resolves one value of a cluster file, and makes the checks that the planner cannot make. The planner checks
  * the rest later, and `explainSource` adds the position in the file to its errors.
  */
-function resolveValue(key: string, text: string, origin: Origin): string {
-  if (key === 'mount') return resolveMount(text, origin);
-  if (key === 'cloud-config') return resolveCloudConfig(text, origin);
-  if (key === 'set') return resolveSetting(text, origin);
-  if (key === 'subnet' && origin.isConfined && !isPrivate(parseSubnetOption(text)))
+function resolveValue(key: string, text: string, scope: PathScope): string {
+  if (key === 'mount') return resolveMount(text, scope);
+  if (key === 'cloud-config') return resolveCloudConfig(text, scope);
+  if (key === 'set') return resolveSetting(text, scope);
+  if (key === 'subnet' && scope.isConfined && !isPrivate(parseSubnetOption(text)))
     throw confinementError(`the subnet ${text} takes addresses outside the private ranges`);
   if (key === 'port') checkValue('ports', text);
   if (key !== 'name' || namePattern.test(text)) return text;
@@ -114,22 +114,22 @@ function resolveValue(key: string, text: string, origin: Origin): string {
   });
 }
 
-function resolveMount(text: string, origin: Origin): string {
+function resolveMount(text: string, scope: PathScope): string {
   const rule = parseMountRule(text);
-  if (rule.isWritable && origin.isConfined)
+  if (rule.isWritable && scope.isConfined)
     throw confinementError(`the mount of ${rule.source} is writable`);
-  return formatRule({ ...rule, source: resolvePath(rule.source, origin) });
+  return formatRule({ ...rule, source: resolvePath(rule.source, scope) });
 }
 
-function resolveCloudConfig(text: string, origin: Origin): string {
+function resolveCloudConfig(text: string, scope: PathScope): string {
   const [target, path] = splitEntry(text);
-  if (isCloudConfigTarget(target)) return `${target}=${resolvePath(expandHome(path), origin)}`;
+  if (isCloudConfigTarget(target)) return `${target}=${resolvePath(expandHome(path), scope)}`;
   throw new ClusterError('E_CONFIG', `cloud-config: "${target}" is not a role or a node`, {
     remedies: ['use central, worker, or the position of a node, such as n1 or w2'],
   });
 }
 
-function resolveSetting(text: string, { isConfined }: Origin): string {
+function resolveSetting(text: string, { isConfined }: PathScope): string {
   const [name, value] = splitEntry(text);
   const setting = toFlagEntries({ [name]: value })
     .flat()
@@ -139,7 +139,7 @@ function resolveSetting(text: string, { isConfined }: Origin): string {
   return setting;
 }
 
-function resolvePath(text: string, { dir, isConfined }: Origin): string {
+function resolvePath(text: string, { dir, isConfined }: PathScope): string {
   let path = resolve(dir, text);
   try {
     path = realpathSync(path);

@@ -48,8 +48,8 @@ export type ClusterOption<Value = unknown> = OptionType<Value> & {
 
 export const namePattern = /^[a-z0-9][a-z0-9_-]{0,38}$/;
 
-const runAndTry = (help: string) => ({ run: help, try: help });
-const upRunAndTry = (help: string) => ({ up: help, ...runAndTry(help) });
+const helpForRunAndTry = (help: string) => ({ run: help, try: help });
+const helpForUpRunAndTry = (help: string) => ({ up: help, ...helpForRunAndTry(help) });
 
 /** All cluster options, by their field in the spec. Suggested commands list the options in this order. */
 export const clusterOptions: {
@@ -78,7 +78,7 @@ export const clusterOptions: {
     flag: 'store',
     ...choice('store', ['corral', 'etcd']),
     help: {
-      ...upRunAndTry(
+      ...helpForUpRunAndTry(
         "what the central nodes run: Corral's etcd by default, or the real etcd on PATH, version 3.4 or later",
       ),
       check: 'store of a fresh cluster',
@@ -93,7 +93,7 @@ export const clusterOptions: {
         'behavior when the leader is lost. etcd, the default: requests in flight fail and the election waits ' +
         'for its timeout; quick: requests are retried, a killed leader is replaced immediately, and ' +
         'a leader with a slow disk keeps leading',
-      ...runAndTry('failover mode, as for corral up'),
+      ...helpForRunAndTry('failover mode, as for corral up'),
       check: 'failover mode of a fresh cluster',
     },
     key: { description: 'The behavior when the leader is lost.', example: 'quick' },
@@ -110,7 +110,7 @@ export const clusterOptions: {
   set: {
     flag: 'set',
     ...settingMap,
-    help: upRunAndTry(
+    help: helpForUpRunAndTry(
       'set an etcd flag or environment variable on all members, such as quota-backend-bytes=16777216, or ' +
         'an option of another component: proxy-NAME, discovery.NAME, fleet.NAME, locksmith.NAME or flannel.NAME',
     ),
@@ -122,7 +122,7 @@ export const clusterOptions: {
   from: {
     flag: 'from',
     ...text('path'),
-    help: upRunAndTry(
+    help: helpForUpRunAndTry(
       'start with existing data: an etcd v3 snapshot, or the data directory of a stopped member (etcd 2.0 to ' +
         '3.7, or Corral). The source is not modified',
     ),
@@ -130,7 +130,7 @@ export const clusterOptions: {
   ports: {
     flag: 'port',
     ...portList,
-    help: upRunAndTry(
+    help: helpForUpRunAndTry(
       'also listen on this localhost port, and forward each connection to a live member',
     ),
     key: { description: 'Ports on localhost that forward to a live member.', example: '[2379]' },
@@ -140,7 +140,7 @@ export const clusterOptions: {
     ...choice('runtime', ['auto', 'process', 'docker']),
     help: {
       up: 'how nodes run. auto, the default, uses containers if Docker and the node image are available',
-      ...runAndTry('how nodes run; the default is process'),
+      ...helpForRunAndTry('how nodes run; the default is process'),
       check: 'runtime of a fresh cluster',
     },
     key: { description: 'Whether nodes are processes or containers.', example: 'docker' },

@@ -36,7 +36,7 @@ export function constrainNodeCounts(preset: Preset, { central, workers }: NodeCo
   };
 }
 
-const startUnits = (...units: readonly string[]): string =>
+const formatStartedUnits = (...units: readonly string[]): string =>
   units.map((unit) => `    - name: ${unit}.service\n      command: start\n`).join('');
 
 /** The URL settings of an etcd member. The advertised addresses are reachable from every node. */
@@ -55,7 +55,7 @@ const fleetSection = (metadata = ''): string => `  fleet:
 ${metadata === '' ? '' : `    metadata: ${metadata}\n`}    public-ip: $private_ipv4
     agent_ttl: 10s
   units:
-${startUnits('etcd2', 'fleet')}`;
+${formatStartedUnits('etcd2', 'fleet')}`;
 
 const plain = {
   central: `#cloud-config
@@ -84,7 +84,7 @@ const laptop = `#cloud-config
 coreos:
   etcd2:
 ${singleMember}  units:
-${startUnits('etcd2')}    - name: docker-tcp.socket
+${formatStartedUnits('etcd2')}    - name: docker-tcp.socket
       command: start
       enable: true
       content: |
@@ -117,7 +117,7 @@ hostname: n1
 coreos:
   etcd2:
 ${singleMember.replace('http://0.0.0.0:2379', easyClientUrls)}  units:
-${startUnits('etcd2')}`,
+${formatStartedUnits('etcd2')}`,
   worker: `#cloud-config
 # For any number of machines. If the name n1 does not resolve, put its address in the URL.
 coreos:

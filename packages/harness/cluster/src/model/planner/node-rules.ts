@@ -56,9 +56,9 @@ export function listAddedRules(plan: ClusterPlan, spec: ClusterSpec): readonly s
 /** Parses and checks the spec's mounts, and resolves their source paths. Throws ClusterError E_CONFIG. */
 export function planMounts(spec: ClusterSpec, existing?: ClusterPlan): readonly MountRule[] {
   const rules: MountRule[] = [];
-  for (const { text } of listRequests('mount', spec, existing)) {
+  for (const { text } of listValuesWithSlots('mount', spec, existing)) {
     const rule = parseMountRule(text);
-    const conflict = rules.find((other) => other.path === rule.path && overlap(other, rule));
+    const conflict = rules.find((other) => other.path === rule.path && targetsOverlap(other, rule));
     if (conflict !== undefined) {
       throw optionError('mount', text, `${conflict.source} is already mounted at ${rule.path}`, [
         'use another path on the node, or mount them on different nodes',
@@ -75,7 +75,7 @@ export function planMounts(spec: ClusterSpec, existing?: ClusterPlan): readonly 
 export function planDisks(spec: ClusterSpec, existing?: ClusterPlan): readonly DiskRule[] {
   const mounts = spec.mount?.map(parseMountRule) ?? existing?.mount ?? [];
   const rules: DiskRule[] = [];
-  for (const { text } of listRequests('disk', spec, existing)) {
+  for (const { text } of listValuesWithSlots('disk', spec, existing)) {
     for (const rule of parseDiskRules(text)) {
       const systemPath = findSystemPathForDisk(rule.path);
       if (systemPath !== undefined)
@@ -97,7 +97,7 @@ function rejectOverlap(
   others: readonly (MountRule | DiskRule)[],
 ): void {
   const conflict = others.find(
-    (other) => overlap(other, rule) && pathsOverlap(other.path, rule.path),
+    (other) => targetsOverlap(other, rule) && pathsOverlap(other.path, rule.path),
   );
   if (conflict === undefined) return;
   const kind = 'source' in conflict ? 'mount' : 'disk';
@@ -130,7 +130,7 @@ function planPorts(spec: ClusterSpec, existing?: ClusterPlan): readonly PublishR
     ]);
   };
   const requested = new Map<number | string, PublishRule>();
-  for (const { text, slots } of listRequests('publish', spec, existing)) {
+  for (const { text, slots } of listValuesWithSlots('publish', spec, existing)) {
     // Bare nodes cannot publish ports. Their address is localhost, so a port could forward to itself.
     if (spec.isBare === true || existing?.portBlock !== undefined)
       throw optionError('publish', text, 'process nodes on this system run no units', [
@@ -168,7 +168,7 @@ function pinToNode(rule: PublishRule, slots: readonly NodeSlot[], text: string):
 
 export function planImages(spec: ClusterSpec, existing?: ClusterPlan): readonly ImageRule[] {
   const rules = [...(existing?.loadImage ?? [])];
-  for (const { text } of listRequests('loadImage', spec, existing)) {
+  for (const { text } of listValuesWithSlots('loadImage', spec, existing)) {
     const rule = parseImageRule(text);
     requireContainers('loadImage', text, spec, existing);
     if (!rules.some((other) => formatRule(other) === formatRule(rule))) rules.push(rule);
@@ -195,7 +195,7 @@ function requireContainers(
  * Returns each value of `spec[field]` with the nodes that it selects. A value for the `worker` role may select
  * no nodes yet.
  */
-function listRequests(
+function listValuesWithSlots(
   field: RuleField,
   spec: ClusterSpec,
   existing: ClusterPlan | undefined,
@@ -206,7 +206,7 @@ function listRequests(
       listSlots(existing?.nodes ?? [], role, spec[countKeys[role]]),
     );
     const slots = splitTargets(field, text).flatMap((scope) => {
-      const selected = allSlots.filter((target) => overlap(scope, { target }));
+      const selected = allSlots.filter((target) => targetsOverlap(scope, { target }));
       if (selected.length > 0 || scope.target === 'worker') return selected;
       throw optionError(field, text, `"${spec.name}" has no node ${scope.target}`, [
         `use a role, or one of its nodes: ${allSlots.join(' ')}`,
@@ -217,7 +217,7 @@ function listRequests(
 }
 
 /** Whether a node can match both rules. */
-function overlap({ target: a }: NodeRule, { target: b }: NodeRule): boolean {
+function targetsOverlap({ target: a }: NodeRule, { target: b }: NodeRule): boolean {
   if (a === undefined || b === undefined) return true;
   return a === b || a === targetRole(b) || b === targetRole(a);
 }

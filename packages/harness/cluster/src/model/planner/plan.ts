@@ -123,7 +123,7 @@ export function makePlan(
   };
   for (const node of plan.nodes)
     warnings.push(...outsideEtcdWarnings(plan, node).map((text) => ({ text })));
-  return { plan, warnings: unique(warnings) };
+  return { plan, warnings: deduplicateWarnings(warnings) };
 }
 
 /**
@@ -176,7 +176,7 @@ export function getBootstrap(plan: ClusterPlan): Bootstrap {
 function planStores(
   nodes: readonly NodePlan[],
   localDiscoveryUrl: string,
-  isEtcd: boolean,
+  isRealEtcd: boolean,
   outsideEtcd: OutsideEtcd,
 ): {
   readonly nodes: readonly NodePlan[];
@@ -184,7 +184,7 @@ function planStores(
   readonly warnings: readonly PlanWarning[];
 } {
   const central = centralNodes(nodes);
-  const { bootstrap, warnings } = isEtcd
+  const { bootstrap, warnings } = isRealEtcd
     ? { bootstrap: { by: 'names' } as const, warnings: [] }
     : planBootstrap(central, localDiscoveryUrl, outsideEtcd);
   const planned = nodes.map((node) => withStoreOverrides(node, bootstrap, central, outsideEtcd));
@@ -321,6 +321,6 @@ export function builtInCloudConfig(
   return { file: builtInName(role, preset), text };
 }
 
-function unique(warnings: readonly PlanWarning[]): PlanWarning[] {
+function deduplicateWarnings(warnings: readonly PlanWarning[]): PlanWarning[] {
   return [...new Map(warnings.map((warning) => [warning.text, warning])).values()];
 }

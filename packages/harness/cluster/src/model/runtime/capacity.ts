@@ -57,17 +57,17 @@ export function listCapacityWarnings(plan: SizedPlan, capacity: Capacity): reado
   const sum = (resource: 'memoryMiB' | 'cores'): number =>
     count * nodeCosts[runtime][resource] + fleetCount * nodeCosts.fleet[resource];
   const machine = isEngineInVm ? "Docker's virtual machine" : 'this machine';
-  const resize = `use fewer workers, or ${isEngineInVm ? "raise the limit in Docker's settings" : 'a larger machine'}`;
+  const resizeAdvice = `use fewer workers, or ${isEngineInVm ? "raise the limit in Docker's settings" : 'a larger machine'}`;
   const needs: string[] = [];
 
   const memoryMiB = Math.floor(capacity.memoryBytes / 2 ** 20);
   if (sum('memoryMiB') > memoryMiB)
     needs.push(
-      `${sum('memoryMiB')} MiB of memory, but ${machine} allows ${memoryMiB} MiB; ${resize}`,
+      `${sum('memoryMiB')} MiB of memory, but ${machine} allows ${memoryMiB} MiB; ${resizeAdvice}`,
     );
   const cores = Math.floor((sum('cores') / idleLoadMax) * 10) / 10;
   if (cores > capacity.cores)
-    needs.push(`${cores} CPU cores, but ${machine} allows ${capacity.cores}; ${resize}`);
+    needs.push(`${cores} CPU cores, but ${machine} allows ${capacity.cores}; ${resizeAdvice}`);
   // The second term counts the daemon's listening sockets: one relay from each node to each other node's
   // fleetd.
   const openFiles = count * nodeCosts.process.openFiles + fleetCount * (count - 1);

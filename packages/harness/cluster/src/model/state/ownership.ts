@@ -20,7 +20,7 @@ export type Ownership = 'corral' | 'foreign' | 'absent';
  * no particular order, so an interrupted removal may have left any of these files without the marker file.
  * Today the marker file is deleted last.
  */
-const releasedNamePattern = new RegExp(
+const knownEntryPattern = new RegExp(
   `^(${[
     'maker|build-time|kept|proven|secret|hold|keeper\\.log|ca\\.pem|page\\.html|plan\\.json\\.tmp',
     '(plan|owner|members|page|system-calls)\\.json',
@@ -72,7 +72,7 @@ function hasMarkerOrPlan(dir: string): boolean {
  * plan.
  */
 function isRemnant(dir: string, names: readonly string[]): boolean {
-  if (!names.every((name) => releasedNamePattern.test(name))) return false;
+  if (!names.every((name) => knownEntryPattern.test(name))) return false;
   const nodePaths = listEntries(join(dir, 'nodes')).flatMap((node) =>
     distinctiveNodePaths.map((path) => join('nodes', node, path)),
   );

@@ -20,7 +20,7 @@ type QueriedNode = Pick<
   'clientUrls' | 'peerUrls' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum'
 > & { readonly plan: NodePlan };
 /** A member from which the member list may be read, whether or not it runs on a node. */
-type Source = Pick<
+type MemberListSource = Pick<
   NodeStatus,
   'role' | 'state' | 'memberId' | 'raft' | 'slowToAnswer' | 'waitsForQuorum' | 'removed' | 'learner'
 > & { readonly url: string | undefined };
@@ -118,11 +118,11 @@ export class MembershipTracker {
    * the leader. Such a member is only trusted as part of a quorum, which means that the index has really gone
    * back, as it does after a restore.
    */
-  async #findSource(nodes: readonly QueriedNode[]): Promise<Source | undefined> {
+  async #findSource(nodes: readonly QueriedNode[]): Promise<MemberListSource | undefined> {
     const knownIds = listMemberIds(this.#current);
-    const isKnown = ({ memberId }: Source): boolean => knownIds.includes(memberId ?? '');
-    const isUpToDate = (source: Source): boolean => appliedIndexOf(source) >= this.#listIndex;
-    const nodeSources = nodes.map(({ plan, clientUrls: [url], ...view }): Source => ({
+    const isKnown = ({ memberId }: MemberListSource): boolean => knownIds.includes(memberId ?? '');
+    const isUpToDate = (source: MemberListSource): boolean => appliedIndexOf(source) >= this.#listIndex;
+    const nodeSources = nodes.map(({ plan, clientUrls: [url], ...view }): MemberListSource => ({
       ...view,
       ...this.#current.nodes[plan.name],
       role: 'central',
@@ -136,7 +136,7 @@ export class MembershipTracker {
     const externals = await this.#queryExternalVoters();
     const members = [...nodeSources.filter(({ removed }) => removed !== true), ...externals];
     const quorum = hasQuorum(members) ? servingMembers(members) : [];
-    const mayBeUp = (source: Source): boolean =>
+    const mayBeUp = (source: MemberListSource): boolean =>
       source.raft !== null || source.slowToAnswer === true;
     // If all known members are down, accept a different etcd cluster on the nodes as their successor. This
     // happens after a restore from a backup.
@@ -146,10 +146,10 @@ export class MembershipTracker {
     return findNewest([...externals.filter(isUpToDate), ...quorum, ...successors]);
   }
 
-  #queryExternalVoters(): Promise<readonly Source[]> {
+  #queryExternalVoters(): Promise<readonly MemberListSource[]> {
     const voters = this.#current.others.filter(({ learner }) => learner !== true);
     return Promise.all(
-      voters.map(async (member): Promise<Source> => {
+      voters.map(async (member): Promise<MemberListSource> => {
         const raft = await this.#queryExternal(member);
         const url = chooseClientUrl(member);
         return {
@@ -208,7 +208,7 @@ export class MembershipTracker {
 }
 
 /** Returns the member with the highest applied index, skipping members that would not respond in time. */
-function findNewest(sources: readonly Source[]): Source | undefined {
+function findNewest(sources: readonly MemberListSource[]): MemberListSource | undefined {
   return sources
     .filter(
       ({ raft, slowToAnswer, waitsForQuorum }) => raft !== null && !slowToAnswer && !waitsForQuorum,
@@ -216,7 +216,7 @@ function findNewest(sources: readonly Source[]): Source | undefined {
     .sort((a, b) => appliedIndexOf(b) - appliedIndexOf(a))[0];
 }
 
-function appliedIndexOf({ raft }: Source): number {
+function appliedIndexOf({ raft }: MemberListSource): number {
   return raft?.applied ?? 0;
 }
 

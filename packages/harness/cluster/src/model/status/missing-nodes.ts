@@ -52,7 +52,7 @@ export function explainMissing(view: QuorumView): {
     .map((node) => ({
       node: node.name,
       ...(slow.includes(node.name)
-        ? explainSilence(node, view)
+        ? explainUnresponsiveNode(node, view)
         : explainNode(node, reachable, view)),
     }));
   return { reachable, missing: [...missing, ...explainExternalVoters(view)], slow };
@@ -233,7 +233,7 @@ function explainExternalVoters({ status }: QuorumView): readonly MissingNode[] {
     }));
 }
 
-function explainSilence(
+function explainUnresponsiveNode(
   { unreachable }: NodeStatus,
   { status }: Pick<QuorumView, 'status'>,
 ): Omit<MissingNode, 'node'> {
@@ -270,8 +270,8 @@ function explainNode(
       return { why: `is running, but disk fault #${fault ?? ''} keeps its store down`, remedy };
     // systemd may unload a stopped unit, so on a container node, a missing etcd unit also counts as stopped.
     const store = node.units.find(({ name }) => name === storeUnit);
-    const isForgotten = store === undefined && node.container !== null && node.units.length > 0;
-    if (isForgotten || store?.reason === 'stopped') {
+    const isUnitUnloaded = store === undefined && node.container !== null && node.units.length > 0;
+    if (isUnitUnloaded || store?.reason === 'stopped') {
       return {
         why: 'is running, but its store is stopped',
         remedy: `corral exec ${node.name}${flag} -- systemctl restart ${storeUnit}`,
@@ -285,7 +285,7 @@ function explainNode(
   const blockingFaults = findBlockingFaults(faults, node.name, reachable);
   const [first] = blockingFaults;
   if (first === undefined) {
-    if (node.raft === null) return explainSilence(node, { status });
+    if (node.raft === null) return explainUnresponsiveNode(node, { status });
     return { why: 'is running, but has no leader', remedy: `corral logs ${node.name}${flag}` };
   }
   const ids = blockingFaults.map(({ id }) => `#${id}`).join(' and ');

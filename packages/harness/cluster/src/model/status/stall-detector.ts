@@ -8,7 +8,7 @@ const stallMs = 3_000;
 export class StallDetector {
   readonly #clock: Clock;
   /** The members that are behind, by node name, with the time since which `applied` has not changed. */
-  readonly #laggards = new Map<string, { readonly applied: number; readonly sinceMs: number }>();
+  readonly #laggingMembers = new Map<string, { readonly applied: number; readonly sinceMs: number }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -20,7 +20,7 @@ export class StallDetector {
    */
   record(node: string, member: RaftStatus, commit: number): 'working' | 'suspect' | 'stalled' {
     const { applied, isCatchingUp, disk } = member;
-    const previous = this.#laggards.get(node);
+    const previous = this.#laggingMembers.get(node);
     const now = this.#clock.now();
     // A member with a disk problem does not count as stalled, because that problem is reported separately.
     if (applied >= commit || isCatchingUp === true || disk !== undefined) {
@@ -29,7 +29,7 @@ export class StallDetector {
     }
     if (previous?.applied === applied)
       return now - previous.sinceMs >= stallMs ? 'stalled' : 'suspect';
-    this.#laggards.set(node, { applied, sinceMs: now });
+    this.#laggingMembers.set(node, { applied, sinceMs: now });
     return 'suspect';
   }
 
@@ -38,7 +38,7 @@ export class StallDetector {
    * unknown.
    */
   forget(node: string): void {
-    this.#laggards.delete(node);
+    this.#laggingMembers.delete(node);
   }
 }
 

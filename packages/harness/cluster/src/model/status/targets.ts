@@ -62,11 +62,11 @@ export function resolveTargets(status: ClusterStatus, list: string): readonly No
     throw new ClusterError('E_UNKNOWN_NODE', message);
   }
   const isName = (target: string): boolean => status.nodes.some(({ name }) => name === target);
-  const isChoice = (target: string): boolean =>
+  const isMultiNodeRole = (target: string): boolean =>
     !isName(target) && target !== 'leader' && roleTargets.includes(target);
   const chosen = new Set(
     targets
-      .filter((target) => !isChoice(target))
+      .filter((target) => !isMultiNodeRole(target))
       .flatMap((target) =>
         target === 'all' && !isName(target)
           ? status.nodes.filter(({ removed }) => removed !== true)
@@ -75,7 +75,7 @@ export function resolveTargets(status: ClusterStatus, list: string): readonly No
   );
   // Resolve `follower`, `worker` and `any` last, among the nodes that are not yet chosen, so that
   // `n2,follower` and `follower,follower` each mean two nodes.
-  for (const role of targets.filter(isChoice)) {
+  for (const role of targets.filter(isMultiNodeRole)) {
     const nodes = status.nodes.filter((node) => !chosen.has(node));
     const node = findByRole({ ...status, nodes }, role) ?? resolveTarget(status, role);
     if (chosen.has(node))

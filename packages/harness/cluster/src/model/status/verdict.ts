@@ -120,16 +120,16 @@ function describeDegraded(view: VerdictView): Verdict {
   const unreachable = status.nodes.flatMap((node) =>
     node.unreachable === undefined ? [] : node.name,
   );
-  const silent = [...slow, ...unreachable];
-  if (silent.length === 0 && writable <= total / 2) {
+  const unresponsive = [...slow, ...unreachable];
+  if (unresponsive.length === 0 && writable <= total / 2) {
     const words = hasConnectedLeader(status)
       ? 'writes fail, or are about to'
       : 'the leader cannot reach a majority · writes are impossible';
     return { title: 'DEGRADED', words };
   }
-  if (silent.length === 0 && writable === total && affectsOnlyWorkers(view))
+  if (unresponsive.length === 0 && writable === total && affectsOnlyWorkers(view))
     return { title: 'DEGRADED', words: `${servingText} up` };
-  if (silent.length === 0) {
+  if (unresponsive.length === 0) {
     const toleranceText =
       status.tolerates === 0
         ? 'one more failure loses quorum'
@@ -138,7 +138,7 @@ function describeDegraded(view: VerdictView): Verdict {
   }
   const writesText =
     writable > total / 2 ? 'writes are possible' : 'unknown whether writes are possible';
-  const responsive = members.filter(({ name, removed }) => !silent.includes(name) && !removed);
+  const responsive = members.filter(({ name, removed }) => !unresponsive.includes(name) && !removed);
   const areOthersHealthy =
     faults.length === 0 &&
     responsive.every((node) => node.state === 'running' && (!isCentral(node) || node.raft));

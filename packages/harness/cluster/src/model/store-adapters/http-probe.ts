@@ -112,13 +112,13 @@ function send(
     const timer = setSteppedTimer(clock, timeoutMs, onTimeout);
     // With TLS 1.3, a server checks the client's certificate only after the client has finished its handshake.
     // An error after the handshake therefore counts as a rejection too.
-    let hasShakenHands = false;
+    let isHandshakeComplete = false;
     outgoing.on('socket', (socket) => {
       if (isSecure && !outgoing.reusedSocket)
-        socket.once('secureConnect', () => (hasShakenHands = true));
+        socket.once('secureConnect', () => (isHandshakeComplete = true));
     });
     outgoing.on('error', (error) => {
-      const isRejected = hasShakenHands || /\balert\b/.test(error.message);
+      const isRejected = isHandshakeComplete || /\balert\b/.test(error.message);
       finish(outgoing.reusedSocket ? 'stale' : isRejected ? 'rejected' : 'none');
     });
     outgoing.end(body);

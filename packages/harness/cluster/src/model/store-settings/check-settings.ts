@@ -83,7 +83,7 @@ function isEtcdSetting(setting: Setting): boolean {
   return selectSettings([setting], 'store', 'proxy').length > 0;
 }
 
-function listEtcdReaders(name: string, nodes: readonly NodePlan[]): readonly NodePlan[] {
+function listNodesReadingSetting(name: string, nodes: readonly NodePlan[]): readonly NodePlan[] {
   const role = splitSettingName(name).component === 'proxy' ? 'worker' : 'central';
   return nodes.filter((node) => node.role === role);
 }
@@ -104,7 +104,7 @@ function checkEtcdSetting(
 ): void {
   const { store = 'corral' } = spec;
   const { component, option } = splitSettingName(name);
-  const readers = listEtcdReaders(name, nodes);
+  const readers = listNodesReadingSetting(name, nodes);
   const validators = listValidators(spec, readers.length === 0 ? nodes : readers);
   const results = validators.map(({ etcd2 }) => etcd2.checkSetting(option, value, store));
   for (const result of results) {
@@ -283,7 +283,7 @@ export function validateSettings(
   const warnings = toFlagEntries(set)
     .filter(isEtcdSetting)
     .flatMap(([name, value]) => {
-      const reason = explainNoEffect([name, value], listEtcdReaders(name, nodes), spec);
+      const reason = explainNoEffect([name, value], listNodesReadingSetting(name, nodes), spec);
       return reason === undefined
         ? []
         : [{ text: `--set ${name}=${value} has no effect: ${reason}` }];
@@ -301,12 +301,12 @@ function explainNoEffect(
   const { checkSetting, needsV3 } = selectValidators(spec, nodes[0]).etcd2;
   const result = checkSetting(option, value, store);
   if (result.kind === 'idle') return result.why;
-  const unawareNodes = nodes.filter(
+  const nodesLackingSetting = nodes.filter(
     (node) =>
       selectValidators(spec, node).etcd2.checkSetting(option, value, store).kind === 'unknown',
   );
-  if (unawareNodes.length > 0 && store === 'corral' && value !== '')
-    return `the etcd on ${unawareNodes.map((node) => node.name).join(' ')} has no such setting`;
+  if (nodesLackingSetting.length > 0 && store === 'corral' && value !== '')
+    return `the etcd on ${nodesLackingSetting.map((node) => node.name).join(' ')} has no such setting`;
   if (component === 'proxy') {
     if (nodes.length === 0) return 'only workers read it, and the cluster has none';
     if (store === 'etcd') return "the workers run etcd's gRPC proxy";

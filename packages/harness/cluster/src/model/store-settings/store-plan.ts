@@ -210,13 +210,13 @@ function chooseWorkerBootstrap(
   const urls = parseInitialCluster(settings.get(initialClusterVariable) ?? '').map(
     ({ url }) => url,
   );
-  const leadsOutside =
+  const pointsOutsideCluster =
     findForeignHosts(urls, [...central, node], node).length > 0 ||
     describeOutsideDiscovery(node) !== undefined;
   const list = nodeUrls(first)
     .peer.map((url) => `${first.name}=${url}`)
     .join();
-  return leadsOutside ? { by: 'members', list } : bootstrap;
+  return pointsOutsideCluster ? { by: 'members', list } : bootstrap;
 }
 
 /** Whether the node has a built-in cloud-config. The planner sets ETCD_NAME for such nodes. */
@@ -296,9 +296,9 @@ function explainUnusableBootstrap(
     return `${locateSetting(node, discoveryVariable)} ${storeSettings(node).discoveryProblem ?? url}`;
   const location = locateSetting(node, list === '' ? discoveryVariable : initialClusterVariable);
   if (list === '') return `${location} neither discovery nor initial-cluster is set for etcd2`;
-  const dissenter = nodes.find((member) => !listsAllMembers(member, nodes));
-  if (node.role === 'central' && dissenter !== undefined && listsAllMembers(node, nodes))
-    return `${location} lists all central nodes in initial-cluster, but ${dissenter.cloudConfig.file} does not`;
+  const nodeWithOtherList = nodes.find((member) => !listsAllMembers(member, nodes));
+  if (node.role === 'central' && nodeWithOtherList !== undefined && listsAllMembers(node, nodes))
+    return `${location} lists all central nodes in initial-cluster, but ${nodeWithOtherList.cloudConfig.file} does not`;
   const foreignHosts = findForeignHosts(
     parseInitialCluster(list).map((member) => member.url),
     nodes,
