@@ -9,7 +9,7 @@ import type { ProxiedConnection } from './connections/proxied-connection.js';
 export class PassThroughProxy {
   #proxy: MemberProxy | undefined;
   /** The data that clients have sent since `hold`. Undefined while requests are not being held. */
-  #held: [connection: ProxiedConnection, bytes: Buffer][] | undefined;
+  #heldData: [connection: ProxiedConnection, bytes: Buffer][] | undefined;
   #holdCount = 0;
   connections = 0;
 
@@ -42,14 +42,14 @@ export class PassThroughProxy {
   /** Buffers client data until `release` has been called as often as `hold`. */
   hold(): void {
     this.#holdCount += 1;
-    this.#held ??= [];
+    this.#heldData ??= [];
   }
 
   release(): void {
     this.#holdCount = Math.max(0, this.#holdCount - 1);
     if (this.#holdCount > 0) return;
-    const held = this.#held ?? [];
-    this.#held = undefined;
+    const held = this.#heldData ?? [];
+    this.#heldData = undefined;
     for (const [connection, bytes] of held) connection.send(connection.member, bytes);
   }
 
@@ -60,8 +60,8 @@ export class PassThroughProxy {
   #forward(connection: ProxiedConnection): void {
     this.connections += 1;
     connection.client.on('data', (bytes: Buffer) => {
-      if (this.#held === undefined) connection.send(connection.member, bytes);
-      else this.#held.push([connection, bytes]);
+      if (this.#heldData === undefined) connection.send(connection.member, bytes);
+      else this.#heldData.push([connection, bytes]);
     });
     connection.member.on('data', (bytes: Buffer) => connection.send(connection.client, bytes));
   }

@@ -11,8 +11,8 @@ export type ConnectionPorts = { readonly client: number; readonly proxy: number 
 
 export class SharedSnapshot {
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #take: () => ConnectionSnapshot | undefined;
-  readonly #open = new Set<ConnectionPorts>();
+  readonly #takeSnapshot: () => ConnectionSnapshot | undefined;
+  readonly #openConnections = new Set<ConnectionPorts>();
   /**
    * The client ports of the connections that have closed since the snapshot was taken. If a new connection
    * reuses such a port, the snapshot may still show the previous owner.
@@ -23,7 +23,7 @@ export class SharedSnapshot {
 
   constructor(clock: Pick<Clock, 'now'>, take: () => ConnectionSnapshot | undefined) {
     this.#clock = clock;
-    this.#take = take;
+    this.#takeSnapshot = take;
   }
 
   get current(): ConnectionSnapshot | undefined {
@@ -31,11 +31,11 @@ export class SharedSnapshot {
   }
 
   onOpen(ports: ConnectionPorts): void {
-    this.#open.add(ports);
+    this.#openConnections.add(ports);
   }
 
   onClose(ports: ConnectionPorts): void {
-    this.#open.delete(ports);
+    this.#openConnections.delete(ports);
     if (this.#snapshot !== undefined) this.#closedPorts.add(ports.client);
   }
 
@@ -43,7 +43,7 @@ export class SharedSnapshot {
   findOwner(ports: ConnectionPorts): number | undefined {
     const pid = this.current?.findOwner(ports.client, ports.proxy);
     if (pid !== undefined && !this.#isReused(ports)) return pid;
-    this.#snapshot = this.#take();
+    this.#snapshot = this.#takeSnapshot();
     this.#takenAt = this.#clock.now();
     this.#closedPorts.clear();
     return this.#snapshot?.findOwner(ports.client, ports.proxy);
@@ -52,7 +52,7 @@ export class SharedSnapshot {
   #isReused(ports: ConnectionPorts): boolean {
     return (
       this.#closedPorts.has(ports.client) ||
-      [...this.#open].some((other) => other !== ports && other.client === ports.client)
+      [...this.#openConnections].some((other) => other !== ports && other.client === ports.client)
     );
   }
 }

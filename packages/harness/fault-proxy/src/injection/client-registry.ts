@@ -51,7 +51,7 @@ export class ClientRegistry {
    * within that process, and is reused after its connection closes.
    */
   readonly #slots = new Map<string, (Connection | undefined)[]>();
-  readonly #letters = new Map<string, string>();
+  readonly #lettersBySlot = new Map<string, string>();
 
   /**
    * `cliToolPattern` matches a command-line client such as etcdctl. Its requests are attributed to
@@ -75,8 +75,8 @@ export class ClientRegistry {
       ({ args }) => !args.slice(0, 2).some((arg) => this.#cliToolPattern.test(arg)),
     );
     const slot = this.#assignSlot(connection, owner?.pid);
-    const letter = this.#letters.get(slot) ?? indexToLetters(this.#letters.size);
-    this.#letters.set(slot, letter);
+    const letter = this.#lettersBySlot.get(slot) ?? indexToLetters(this.#lettersBySlot.size);
+    this.#lettersBySlot.set(slot, letter);
     const killablePids =
       this.#killText === undefined ? undefined : findKillablePids(processes, this.#killText);
     const client = {

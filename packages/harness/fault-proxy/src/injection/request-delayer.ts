@@ -16,14 +16,14 @@ type DelayedRequest = {
 
 export class RequestDelayer {
   readonly #clock: Clock;
-  readonly #delayed = new Map<object, DelayedRequest>();
+  readonly #delayedRequests = new Map<object, DelayedRequest>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   get isEmpty(): boolean {
-    return this.#delayed.size === 0;
+    return this.#delayedRequests.size === 0;
   }
 
   /**
@@ -37,7 +37,7 @@ export class RequestDelayer {
   ): Promise<boolean> {
     let isOvertaken = false;
     const released = new AbortController();
-    this.#delayed.set(request, {
+    this.#delayedRequests.set(request, {
       ...condition,
       release: (wasOvertaken) => {
         isOvertaken = wasOvertaken;
@@ -45,7 +45,7 @@ export class RequestDelayer {
       },
     });
     await this.#clock.sleep(withinMs, { signal: released.signal }).catch(() => undefined);
-    this.#delayed.delete(request);
+    this.#delayedRequests.delete(request);
     return isOvertaken;
   }
 
@@ -54,12 +54,12 @@ export class RequestDelayer {
    * mistaken for a competing request.
    */
   onAbandoned(request: object): void {
-    this.#delayed.get(request)?.release(false);
-    this.#delayed.delete(request);
+    this.#delayedRequests.get(request)?.release(false);
+    this.#delayedRequests.delete(request);
   }
 
   releaseAll(): void {
-    for (const { release } of this.#delayed.values()) release(false);
+    for (const { release } of this.#delayedRequests.values()) release(false);
   }
 
   onRead(keys: readonly KeyRange[], connection: object): void {
@@ -67,13 +67,13 @@ export class RequestDelayer {
       keys: delayedKeys,
       ownConnection = connection,
       release,
-    } of this.#delayed.values()) {
+    } of this.#delayedRequests.values()) {
       if (ownConnection !== connection && haveCommonKeys(delayedKeys, keys)) release(true);
     }
   }
 
   onWritten(keys: readonly KeyRange[]): void {
-    for (const delayed of this.#delayed.values()) {
+    for (const delayed of this.#delayedRequests.values()) {
       if (haveCommonKeys(delayed.keys, keys)) delayed.release(true);
     }
   }

@@ -108,11 +108,11 @@ export class Baseline {
 }
 
 function createUnsettledError(keys: readonly string[]): ClusterError {
-  const reported = keys.slice(0, reportedKeysMax);
+  const reportedKeys = keys.slice(0, reportedKeysMax);
   const suffix = keys.length > reportedKeysMax ? ` and ${keys.length - reportedKeysMax} more` : '';
   return new ClusterError(
     'E_FAILED',
-    `cannot reset the API server: after ${roundsMax} rounds, objects are still changing: ${reported.join(', ')}${suffix}; ` +
+    `cannot reset the API server: after ${roundsMax} rounds, objects are still changing: ${reportedKeys.join(', ')}${suffix}; ` +
       'make sure that the test command stops every process that it starts',
   );
 }

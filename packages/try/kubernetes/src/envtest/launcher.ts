@@ -182,11 +182,11 @@ export class EnvtestLauncher {
       ...storageFlags,
     };
     // Corral's flags replace envtest's, except for the `*-headers` flags, whose values accumulate.
-    const replaced = Object.keys(flags).filter((name) => !name.endsWith('-headers'));
+    const replacedFlagNames = Object.keys(flags).filter((name) => !name.endsWith('-headers'));
     return {
       words: [
         findApiServer(request),
-        ...removeFlags(request.words, replaced),
+        ...removeFlags(request.words, replacedFlagNames),
         ...formatFlags(flags),
       ],
     };

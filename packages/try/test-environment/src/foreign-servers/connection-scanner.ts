@@ -32,7 +32,7 @@ const retentionMs = 5_000;
 export class ConnectionScanner {
   readonly #servers: ForeignServers;
   /** When each connection was last in the table. */
-  readonly #seenAt = new Map<string, number>();
+  readonly #lastSeenAt = new Map<string, number>();
 
   constructor(servers: ForeignServers) {
     this.#servers = servers;
@@ -45,19 +45,19 @@ export class ConnectionScanner {
   scan(listHelperPids: () => readonly number[]): readonly Connection[] {
     if (this.#servers.list().length === 0) return [];
     const sockets = this.#servers.listSockets();
-    const added = this.#selectNew(this.#findConnections(sockets));
+    const newConnections = this.#selectNew(this.#findConnections(sockets));
     this.#servers.forgetClosed(sockets);
-    if (added.length === 0) return [];
+    if (newConnections.length === 0) return [];
     // If a connection looks closed, read the table again. A read during a connect() can show only the server's
     // end, which looks the same as a closed connection.
-    const reread = added.some(({ id }) => id === undefined)
+    const rescannedConnections = newConnections.some(({ id }) => id === undefined)
       ? this.#findConnections(this.#servers.listSockets())
       : undefined;
     const ownSockets = mapOwnSockets(listHelperPids());
     // A socket that is not in `ownSockets` may just have closed during that lookup. Attribute it to another
     // program only if it is still open now.
     const openIds = new Set(this.#servers.listSockets().flatMap(({ id }) => id ?? []));
-    return added.flatMap(({ key, server, id = reread?.get(key)?.id }) => {
+    return newConnections.flatMap(({ key, server, id = rescannedConnections?.get(key)?.id }) => {
       const pid = ownSockets.get(id);
       return pid === undefined && openIds.has(id ?? '') ? [] : { server, pid };
     });
@@ -81,10 +81,10 @@ export class ConnectionScanner {
 
   #selectNew(connections: ReadonlyMap<string, TableEntry>): readonly TableEntry[] {
     const now = systemClock.now();
-    const added = [...connections.values()].filter(({ key }) => !this.#seenAt.has(key));
-    for (const key of connections.keys()) this.#seenAt.set(key, now);
-    for (const [key, seenAt] of this.#seenAt)
-      if (now - seenAt > retentionMs) this.#seenAt.delete(key);
-    return added;
+    const newConnections = [...connections.values()].filter(({ key }) => !this.#lastSeenAt.has(key));
+    for (const key of connections.keys()) this.#lastSeenAt.set(key, now);
+    for (const [key, seenAt] of this.#lastSeenAt)
+      if (now - seenAt > retentionMs) this.#lastSeenAt.delete(key);
+    return newConnections;
   }
 }

@@ -28,26 +28,26 @@ const nodeHostPattern = /^127\.(?![01]\.)/;
 
 export class ForeignServers {
   readonly #ports: readonly number[];
-  readonly #local: readonly ForeignServer[];
-  readonly #remote: readonly ForeignServer[];
+  readonly #localServers: readonly ForeignServer[];
+  readonly #remoteServers: readonly ForeignServer[];
   #listeners: readonly TcpSocket[] = [];
   readonly #onIncomplete: ((reason: string) => void) | undefined;
 
   constructor(servers: readonly ForeignServer[], onIncomplete?: (reason: string) => void) {
     this.#onIncomplete = onIncomplete;
     this.#ports = [...new Set(servers.map(({ port }) => port))];
-    this.#local = servers.filter(({ host }) => isLocal(host));
-    this.#remote = servers.filter(({ host }) => !isLocal(host));
+    this.#localServers = servers.filter(({ host }) => isLocal(host));
+    this.#remoteServers = servers.filter(({ host }) => !isLocal(host));
   }
 
   /** The servers that exist, each with the address at which it listens. */
   list(): readonly ForeignServer[] {
     const local = this.#listeners.flatMap(({ local: address }) =>
-      this.#local
+      this.#localServers
         .filter(({ port }) => port === address.port)
         .map((server) => ({ ...server, ...address })),
     );
-    const servers = [...local, ...this.#remote];
+    const servers = [...local, ...this.#remoteServers];
     return [...new Map(servers.map((server) => [formatAddress(server), server])).values()];
   }
 
@@ -64,17 +64,17 @@ export class ForeignServers {
 
   /** Looks for servers that have started or stopped. The listeners of Corral and of the tests do not count. */
   refresh(): void {
-    if (this.#local.length === 0) return;
+    if (this.#localServers.length === 0) return;
     const listeners = this.listSockets().filter(
       ({ isListening, local }) => isListening && !nodeHostPattern.test(local.host),
     );
     this.forgetClosed(listeners);
-    const added = listeners.filter(({ id }) => this.#listeners.every((known) => known.id !== id));
-    if (added.length === 0) return;
+    const newListeners = listeners.filter(({ id }) => this.#listeners.every((known) => known.id !== id));
+    if (newListeners.length === 0) return;
     const ownSockets = mapOwnSockets();
-    const foreign = added.filter(({ id }) => !ownSockets.has(id));
-    if (foreign.length === 0) return;
-    this.#listeners = [...this.#listeners, ...foreign];
+    const foreignListeners = newListeners.filter(({ id }) => !ownSockets.has(id));
+    if (foreignListeners.length === 0) return;
+    this.#listeners = [...this.#listeners, ...foreignListeners];
     // If a test closed its listener during the lookup of the owners, that listener was just mistaken for a
     // foreign one. Remove it again.
     this.forgetClosed(this.listSockets());

@@ -34,12 +34,12 @@ const scanIntervalMs = 500;
  */
 const blindScanIntervalMs = 100;
 
-const untracedTests: BlindSpot = {
+const untracedTestsBlindSpot: BlindSpot = {
   reason:
     "a process that was already running, such as Gradle's daemon, runs the tests outside strace",
   remedy: "stop that process before you start Corral, or stop the server's other clients",
 };
-const lateServer: BlindSpot = {
+const lateServerBlindSpot: BlindSpot = {
   reason: 'the server started during that run',
   remedy: 'start the server before Corral, or stop it',
 };
@@ -50,7 +50,7 @@ export class ForeignServerGuard {
   readonly #scanner: ConnectionScanner;
   readonly #runs = new Set<Run>();
   #tracer: ConnectTracer | undefined;
-  #untraced: UntracedProcesses | undefined;
+  #untracedProcesses: UntracedProcesses | undefined;
   /** Why the tests cannot be traced. It is set only if a tracer was needed and could not be started. */
   #missingTracer: BlindSpot | undefined;
   /**
@@ -59,7 +59,7 @@ export class ForeignServerGuard {
    */
   #wasTestUnwatched = false;
   #scannedAt = 0;
-  #hasWarnedOfTable = false;
+  #hasWarnedOfIncompleteTable = false;
   #error: ClusterError | undefined;
 
   constructor(servers: readonly ForeignServer[], options: GuardOptions) {
@@ -99,8 +99,8 @@ export class ForeignServerGuard {
     this.#wasTestUnwatched = !hasServers && testId !== undefined;
     if (!hasServers) return start(run.controller.signal);
     this.#openTracer();
-    if (this.#runs.size === 0) this.#untraced?.reset();
-    this.#untraced?.findDaemons();
+    if (this.#runs.size === 0) this.#untracedProcesses?.reset();
+    this.#untracedProcesses?.findDaemons();
     this.#runs.add(run);
     const timer = systemClock.every(traceIntervalMs, () => this.#poll());
     try {
@@ -139,7 +139,7 @@ export class ForeignServerGuard {
       this.#missingTracer = { reason: tracer, remedy };
     } else {
       this.#tracer = tracer;
-      this.#untraced = new UntracedProcesses(tracer);
+      this.#untracedProcesses = new UntracedProcesses(tracer);
     }
     if (isQuiet) return;
     const names = [...new Set(this.#servers.list().map(({ name }) => name))].join(' or ');
@@ -156,7 +156,7 @@ export class ForeignServerGuard {
    */
   #checkBetweenRuns(): void {
     this.#stopOnFailure(() => this.#servers.refresh());
-    this.#scan(this.#wasTestUnwatched ? lateServer : undefined);
+    this.#scan(this.#wasTestUnwatched ? lateServerBlindSpot : undefined);
   }
 
   #poll(): void {
@@ -168,14 +168,14 @@ export class ForeignServerGuard {
   #readTrace(): void {
     for (const call of this.#tracer?.read() ?? []) {
       const server = this.#servers.find(call);
-      if (server === undefined) this.#untraced?.recordConnection(call);
+      if (server === undefined) this.#untracedProcesses?.recordConnection(call);
       else this.#stop(server);
     }
   }
 
   #warnOfIncompleteTable(reason: string): void {
-    if (this.#hasWarnedOfTable || !this.#options.mayRepeat) return;
-    this.#hasWarnedOfTable = true;
+    if (this.#hasWarnedOfIncompleteTable || !this.#options.mayRepeat) return;
+    this.#hasWarnedOfIncompleteTable = true;
     this.#options.context.printErr(
       `corral: warning: ${reason}. Corral may not notice if the tests connect to one of your own servers, because ` +
         'lsof shows neither closed connections nor the servers of other users. Stop any server whose data matters\n',
@@ -210,22 +210,22 @@ export class ForeignServerGuard {
       // Read the trace again, because a run may have handed its tests to a build daemon while the socket table
       // was being read.
       this.#readTrace();
-      return this.#untraced?.listDaemonPids() ?? [];
+      return this.#untracedProcesses?.listDaemonPids() ?? [];
     });
-    if (this.#runs.size > 0) this.#untraced?.inspectRuns();
+    if (this.#runs.size > 0) this.#untracedProcesses?.inspectRuns();
     this.#scannedAt = systemClock.now();
-    const attributed = connections.find(({ pid }) => pid !== undefined);
+    const testConnection = connections.find(({ pid }) => pid !== undefined);
     // If strace may have missed connections, a connection of unknown origin may come from a test. Stop in that
     // case too, because repeating the test could destroy data.
     const blindSpot = knownBlindSpot ?? this.#findBlindSpot();
-    if (attributed !== undefined) this.#stop(attributed.server);
+    if (testConnection !== undefined) this.#stop(testConnection.server);
     else if (blindSpot !== undefined && connections[0] !== undefined)
       this.#stop(connections[0].server, blindSpot);
   }
 
   #findBlindSpot(): BlindSpot | undefined {
     if (this.#runs.size === 0) return undefined;
-    return this.#untraced?.wasSeen === true ? untracedTests : this.#missingTracer;
+    return this.#untracedProcesses?.wasSeen === true ? untracedTestsBlindSpot : this.#missingTracer;
   }
 
   /**

@@ -78,10 +78,10 @@ export class UntracedProcesses {
   listDaemonPids(): readonly number[] {
     return [...this.#usedDaemons.values()].flatMap(({ pid, startTime }) => {
       const entries = listProcessesSince(startTime);
-      const family = new Set([pid]);
-      for (const member of family)
-        for (const entry of entries) if (entry.parentPid === member) family.add(entry.pid);
-      return [...family];
+      const treePids = new Set([pid]);
+      for (const treePid of treePids)
+        for (const entry of entries) if (entry.parentPid === treePid) treePids.add(entry.pid);
+      return [...treePids];
     });
   }
 }

@@ -52,8 +52,8 @@ export function needsSingleAddress(templates: readonly EnvTemplate[]): boolean {
  * where another program may be listening.
  */
 export function lacksPort(templates: readonly EnvTemplate[]): boolean {
-  const used = templates.flatMap(({ template }) => findPlaceholders(template));
-  return used.includes('host') && !used.includes('port');
+  const usedPlaceholders = templates.flatMap(({ template }) => findPlaceholders(template));
+  return usedPlaceholders.includes('host') && !usedPlaceholders.includes('port');
 }
 
 /**

@@ -121,7 +121,7 @@ export async function bootTemporaryCluster(
   const spec = {
     ...resolved.spec,
     isBare: isPlainProcess && process.platform !== 'linux',
-    memberPorts: isPlainProcess && canMoveMembers(commandName, flags) ? sparePorts : undefined,
+    memberPorts: isPlainProcess && canUseSparePorts(commandName, flags) ? sparePorts : undefined,
   };
   // Paths under `home` are added to PATH and KUBECONFIG, so `home` must be valid in such a list.
   checkSearchPathEntry(home);
@@ -167,6 +167,6 @@ function withoutCloudConfigAdvice(warning: string): string {
  * because the tests never get the members' addresses. Under `corral run`, the tests do get them, and may
  * combine a member's host with port 2379, unless `--port` says that they use another port.
  */
-function canMoveMembers(commandName: 'run' | 'try', { port }: BootFlags): boolean {
+function canUseSparePorts(commandName: 'run' | 'try', { port }: BootFlags): boolean {
   return commandName === 'try' || readPorts(port)?.includes(etcdClientPort) === false;
 }

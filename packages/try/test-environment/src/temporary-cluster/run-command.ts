@@ -46,17 +46,17 @@ export async function runCommandUnderTest(
   options: CommandOptions,
 ): Promise<CommandResult> {
   const { cwd, env, stdoutFile, inspector, keepDetached, timeoutMs, signal } = options;
-  const recorded = options.output ?? recordTestOutput((line) => inspector?.keeps(line) ?? true);
+  const recordedOutput = options.output ?? recordTestOutput((line) => inspector?.keeps(line) ?? true);
   const startWallTime = systemClock.wallTime();
   const startedAt = systemClock.now();
   const [file = ''] = command;
   const processes = RunProcesses.create();
-  const marked = processes.mark(toSpawnableArgs(command), { cwd, env });
-  const [program = '', ...args] = marked.args;
+  const markedCommand = processes.mark(toSpawnableArgs(command), { cwd, env });
+  const [program = '', ...args] = markedCommand.args;
   const stdout = stdoutFile === undefined ? 'pipe' : openSync(stdoutFile, 'w');
   const child = spawn(program, args, {
     cwd,
-    env: marked.env,
+    env: markedCommand.env,
     // A new session keeps the terminal's signals away from the command.
     detached: true,
     stdio: ['ignore', stdout, 'pipe'],
@@ -67,8 +67,8 @@ export async function runCommandUnderTest(
   }
   keepDetached?.(processes);
   if (stdout !== 'pipe') closeSync(stdout);
-  child.stdout?.pipe(recorded.stdio.stdout, { end: false });
-  child.stderr?.pipe(recorded.stdio.stderr, { end: false });
+  child.stdout?.pipe(recordedOutput.stdio.stdout, { end: false });
+  child.stderr?.pipe(recordedOutput.stdio.stderr, { end: false });
   const kill = (): void => {
     child.kill('SIGKILL');
   };
@@ -91,7 +91,7 @@ export async function runCommandUnderTest(
             return;
           sizeCheck?.cancel();
           const reason = new TooLargeError(outputBytesMax).message;
-          recorded.stdio.stderr.write(
+          recordedOutput.stdio.stderr.write(
             `\ncorral: killed ${file}, because its output is ${reason}\n`,
           );
           kill();
@@ -99,7 +99,7 @@ export async function runCommandUnderTest(
   signal.addEventListener('abort', stop, { once: true });
   // The signal may have been aborted while the store was being reset.
   if (signal.aborted) stop();
-  let killing: Promise<void> | undefined;
+  let pendingKill: Promise<void> | undefined;
   const code = await new Promise<number>((resolve, reject) => {
     child.once('error', (error) =>
       reject(toSpawnError(file, 'on this machine', error, { cwd, env })),
@@ -108,7 +108,7 @@ export async function runCommandUnderTest(
     // pipes open.
     child.once('exit', () => {
       inspector?.detach();
-      killing = keepDetached === undefined ? processes.kill() : processes.killSession();
+      pendingKill = keepDetached === undefined ? processes.kill() : processes.killSession();
       closeOutputsWhenDrained(child);
     });
     child.once('close', (exitCode, killSignal) => {
@@ -120,11 +120,11 @@ export async function runCommandUnderTest(
     sizeCheck?.cancel();
     signal.removeEventListener('abort', stop);
   });
-  recorded.finish();
+  recordedOutput.finish();
   const durationMs = systemClock.now() - startedAt;
-  await killing;
+  await pendingKill;
   const { isHung } = state;
-  const { lines: output } = recorded;
+  const { lines: output } = recordedOutput;
   return {
     from: startWallTime,
     code: isHung && code === 0 ? terminatedExitCode : code,

@@ -66,12 +66,12 @@ export async function runUnderTest(
   },
 ): Promise<CommandResult> {
   const userEnv = { ...withUserPath(context.environment), ...userVariables };
-  const discardedDir = join(setup.cluster.folder, 'discarded');
-  emptyDirectory(discardedDir);
+  const discardedOutputDir = join(setup.cluster.folder, 'discarded');
+  emptyDirectory(discardedOutputDir);
   // `CORRAL_TRY` tells tests that request their own fault not to fail if it is never injected,
   // because the search chooses the faults.
   const base = {
-    ...withoutOutputs(userEnv, outputDir ?? discardedDir),
+    ...withoutOutputs(userEnv, outputDir ?? discardedOutputDir),
     ...(outputDir !== undefined && userVariables),
     PYTHONUNBUFFERED: '1',
     CORRAL_TRY: '1',
@@ -82,13 +82,13 @@ export async function runUnderTest(
   const variables = { ...setup.variables, ...Object.fromEntries(overrides) };
   const standardEnv = await buildCommandEnv(setup.cluster, base, { ...setup, variables });
   const result = await guard.watch(testId, async (guardSignal) => {
-    const start = (launched: Invocation): Promise<CommandResult> => {
-      const cwd = resolve(context.folder, launched.cwd ?? '.');
-      const env = applyInvocationEnv(launched, standardEnv);
-      return runCommandUnderTest(guard.wrap(launched.words, cwd, env), {
+    const start = (actualInvocation: Invocation): Promise<CommandResult> => {
+      const cwd = resolve(context.folder, actualInvocation.cwd ?? '.');
+      const env = applyInvocationEnv(actualInvocation, standardEnv);
+      return runCommandUnderTest(guard.wrap(actualInvocation.words, cwd, env), {
         cwd,
         env,
-        stdoutFile: launched.stdoutFile,
+        stdoutFile: actualInvocation.stdoutFile,
         inspector,
         output: setup.output,
         keepDetached: isSetupStep ? onSetupStep : undefined,

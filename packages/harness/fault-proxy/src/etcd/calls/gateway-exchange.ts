@@ -23,7 +23,7 @@ type ErrorBody = { readonly code?: number; readonly message?: string; readonly e
 
 export class GatewayExchange implements Exchange {
   readonly rewrite: ((body: string) => string) | undefined = undefined;
-  readonly #call: CallObserver;
+  readonly #observer: CallObserver;
   readonly #requestType: AnyMessageType;
   readonly #responseType: AnyMessageType;
   readonly #isStream: boolean;
@@ -34,7 +34,7 @@ export class GatewayExchange implements Exchange {
 
   constructor(name: RpcName, head: RequestHead, run: EtcdRun, urlRewriter: MemberUrlRewriter) {
     const { request, response, streams } = rpcs[name];
-    this.#call = createCallObserver(name, run, head);
+    this.#observer = createCallObserver(name, run, head);
     this.#requestType = request;
     this.#requests = new BoundedStream(readJsonMessages(this.#requestType).push);
     this.#responseType = response;
@@ -61,7 +61,7 @@ export class GatewayExchange implements Exchange {
     const isEmpty = isLast && this.#requestBytes === 0;
     if (isEmpty) messages.push(readJson(this.#requestType, ''));
     for (const message of messages) {
-      action = this.#call.onRequest(message) ?? action;
+      action = this.#observer.onRequest(message) ?? action;
     }
     return action;
   }
@@ -72,15 +72,15 @@ export class GatewayExchange implements Exchange {
     if (!isLast) return undefined;
     const text = this.#responseBody.take();
     if (text === undefined) {
-      this.#call.onEnd(0, '');
+      this.#observer.onEnd(0, '');
       return undefined;
     }
     if (status === 200) {
       const message = tryOrUndefined(() => readJson(this.#responseType, text));
-      return message && this.#call.onResponse(message);
+      return message && this.#observer.onResponse(message);
     }
     const { code = 2, message, error } = tryOrUndefined(() => JSON.parse(text) as ErrorBody) ?? {};
-    this.#call.onEnd(code, message ?? error ?? (text.trim() || `status ${status}`));
+    this.#observer.onEnd(code, message ?? error ?? (text.trim() || `status ${status}`));
     return undefined;
   }
 
@@ -94,10 +94,10 @@ export class GatewayExchange implements Exchange {
     for (const line of this.#lines.read(body, isLast)) {
       const parsed = tryOrUndefined(() => readJsonResult(this.#responseType, line));
       if (parsed === undefined) continue;
-      if ('result' in parsed) action = this.#call.onResponse(parsed.result) ?? action;
-      else this.#call.onEnd(parsed.failure.code, parsed.failure.message);
+      if ('result' in parsed) action = this.#observer.onResponse(parsed.result) ?? action;
+      else this.#observer.onEnd(parsed.failure.code, parsed.failure.message);
     }
-    if (isLast) this.#call.onInterrupt?.();
+    if (isLast) this.#observer.onInterrupt?.();
     return action;
   }
 

@@ -23,7 +23,7 @@ export class GrpcStream {
   hasSentHeaders = false;
   /** Whether the client has finished sending. */
   isHalfClosed = false;
-  readonly #call: CallObserver;
+  readonly #observer: CallObserver;
   readonly #requests = createMessageStream();
   readonly #responses = createMessageStream();
 
@@ -31,7 +31,7 @@ export class GrpcStream {
     this.id = id;
     this.name = name;
     this.contentType = contentType;
-    this.#call = call;
+    this.#observer = call;
   }
 
   /** Whether this is a streaming call whose responses are no longer inspected, because one was too large. */
@@ -41,22 +41,22 @@ export class GrpcStream {
 
   onRequestData(data: Buffer): FaultAction | undefined {
     return inspectMessages(this.#requests.read(data), rpcs[this.name].request, (message) =>
-      this.#call.onRequest(message),
+      this.#observer.onRequest(message),
     );
   }
 
   onResponseData(data: Buffer): FaultAction | undefined {
     return inspectMessages(this.#responses.read(data), rpcs[this.name].response, (message) =>
-      this.#call.onResponse(message),
+      this.#observer.onResponse(message),
     );
   }
 
   onEnd(code: number | undefined, message = ''): void {
-    this.#call.onEnd(code, message);
+    this.#observer.onEnd(code, message);
   }
 
   onInterrupt(): void {
-    this.#call.onInterrupt?.();
+    this.#observer.onInterrupt?.();
   }
 }
 

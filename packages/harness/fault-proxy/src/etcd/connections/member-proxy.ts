@@ -55,7 +55,7 @@ export class MemberProxy {
   readonly #connections = new Set<ProxiedConnection>();
   #server: Server | undefined;
   /** The attempt to reopen the port that is in progress, if any. */
-  #opening: Promise<void> | undefined;
+  #pendingListen: Promise<void> | undefined;
   #port = 0;
   #isPortClosed = false;
   #isMemberDown = false;
@@ -115,7 +115,7 @@ export class MemberProxy {
     const socket = connect(this.#member);
     this.#setMemberUp(await isReachable(socket));
     socket.destroy();
-    await this.#opening;
+    await this.#pendingListen;
   }
 
   async close(): Promise<void> {
@@ -123,7 +123,7 @@ export class MemberProxy {
     this.#monitorSocket?.destroy();
     this.closeConnections();
     this.#updateListener();
-    await Promise.all([this.#opening, this.#monitorLoop]);
+    await Promise.all([this.#pendingListen, this.#monitorLoop]);
   }
 
   async #listen(): Promise<void> {
@@ -134,14 +134,14 @@ export class MemberProxy {
   }
 
   #updateListener(): void {
-    if (this.#opening !== undefined) return;
+    if (this.#pendingListen !== undefined) return;
     const shouldListen = !this.#isPortClosed && !this.#isMemberDown && !this.#isClosed;
     if (shouldListen && this.#server === undefined) {
-      this.#opening = this.#listen()
+      this.#pendingListen = this.#listen()
         // Another process may hold the port briefly, so wait and retry.
         .catch(() => this.#clock.sleep(pollIntervalMs))
         .then(() => {
-          this.#opening = undefined;
+          this.#pendingListen = undefined;
           this.#updateListener();
         });
     } else if (!shouldListen) {

@@ -27,15 +27,15 @@ export function startRelay(
   };
   if (run.details !== undefined) endWatchesOnClose(connection, run.details);
   client.once('close', run.restartOutage.onStart(stop));
-  let received = Buffer.alloc(0);
+  let initialBytes = Buffer.alloc(0);
   const onData = (chunk: Buffer): void => {
-    received = Buffer.concat([received, chunk]);
-    const text = received.toString('latin1', 0, http2PrefaceStart.length);
+    initialBytes = Buffer.concat([initialBytes, chunk]);
+    const text = initialBytes.toString('latin1', 0, http2PrefaceStart.length);
     if (text.length < http2PrefaceStart.length && http2PrefaceStart.startsWith(text)) return;
     client.off('data', onData);
     if (text === http2PrefaceStart) http2 = new Http2Relay(connection, run, urlRewriter);
     else new Http1Relay(connection, run, urlRewriter);
-    client.emit('data', received);
+    client.emit('data', initialBytes);
   };
   client.on('data', onData);
 }

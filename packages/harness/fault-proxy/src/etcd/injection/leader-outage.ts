@@ -12,7 +12,7 @@ export class LeaderOutage {
   readonly #clock: Clock;
   /** Resolves when the cluster has a leader again. Undefined outside of an outage. */
   #elected: Promise<void> | undefined;
-  #elect: (() => void) | undefined;
+  #finishElection: (() => void) | undefined;
   /** The URLs of the members that have requested a read index during this outage. */
   readonly #membersWithReadIndex = new Set<string>();
 
@@ -27,7 +27,7 @@ export class LeaderOutage {
   start(): void {
     this.#elected ??= new Promise((resolve) => {
       const timer = this.#clock.setTimer(outageMs, () => this.end());
-      this.#elect = () => {
+      this.#finishElection = () => {
         timer.cancel();
         resolve();
       };
@@ -35,7 +35,7 @@ export class LeaderOutage {
   }
 
   end(): void {
-    this.#elect?.();
+    this.#finishElection?.();
     this.#elected = undefined;
     this.#membersWithReadIndex.clear();
   }

@@ -11,7 +11,7 @@ type LeasedKey = { readonly keys: KeyRange; readonly lease: bigint; readonly own
 export class LeaseLossTracker {
   #leasedKeys: readonly LeasedKey[] = [];
   /** The revoked leases. Undefined until the expiry has been injected. */
-  #revoked: ReadonlySet<bigint> | undefined;
+  #revokedLeases: ReadonlySet<bigint> | undefined;
   readonly #owners = new WeakMap<RequestEntry, string>();
   /** Clients that lost a key to the lease expiry, and have not written a leased key since. */
   readonly #affectedOwners = new Set<string>();
@@ -24,7 +24,7 @@ export class LeaseLossTracker {
   /** Records which client sent a request. `owner` is the client's unique ID. */
   onSent(entry: RequestEntry, owner: string): void {
     this.#owners.set(entry, owner);
-    if (this.#revoked !== undefined) this.#sentAfterExpiry.add(entry);
+    if (this.#revokedLeases !== undefined) this.#sentAfterExpiry.add(entry);
   }
 
   /**
@@ -37,7 +37,7 @@ export class LeaseLossTracker {
   ): Promise<void> {
     const keysBefore = new Set(this.#leasedKeys);
     const revoked = await expire();
-    this.#revoked = revoked;
+    this.#revokedLeases = revoked;
     for (const { lease, owner } of [...keysBefore, ...this.#leasedKeys]) {
       if (revoked.has(lease)) this.#affectedOwners.add(owner);
     }
@@ -61,7 +61,7 @@ export class LeaseLossTracker {
       this.#leasedKeys = [...this.#leasedKeys, { keys, lease, owner }];
       // etcd rejects a put with a revoked lease. So this put either was applied just before the
       // revocation (the client lost the key), or uses a new lease (the client has recovered).
-      if (this.#revoked?.has(lease) === true && !this.#sentAfterExpiry.has(entry)) {
+      if (this.#revokedLeases?.has(lease) === true && !this.#sentAfterExpiry.has(entry)) {
         this.#affectedOwners.add(owner);
         return;
       }

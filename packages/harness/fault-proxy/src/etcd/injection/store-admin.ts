@@ -51,14 +51,14 @@ export class StoreAdmin {
     const key = 'corral/witness';
     const servers = this.#targetServers();
     const { header } = await this.#send(servers, 'range', { key, countOnly: true }, token);
-    let newest = header?.revision ?? 0;
-    if (newest <= revision) {
+    let latestRevision = header?.revision ?? 0;
+    if (latestRevision <= revision) {
       // Compaction keeps the latest revision, so advance the revision with a temporary key first.
       await this.#send(servers, 'put', { key }, token);
       const deleted = await this.#send(servers, 'deleteRange', { key }, token);
-      newest = deleted.header?.revision ?? 0;
+      latestRevision = deleted.header?.revision ?? 0;
     }
-    await this.#send(servers, 'compact', { revision: newest, physical: false }, token);
+    await this.#send(servers, 'compact', { revision: latestRevision, physical: false }, token);
   }
 
   #targetServers(): readonly string[] {

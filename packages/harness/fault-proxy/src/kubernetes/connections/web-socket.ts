@@ -134,9 +134,9 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
   // error.
   messages.on('error', () => undefined);
   let client: WebSocket | undefined;
-  let closed: { readonly code: number; readonly reason?: Buffer } | undefined;
-  upstream.once('close', (code, reason) => (closed = { code, reason }));
-  let finalClose: NonNullable<typeof closed> = { code: closeCodes.normal };
+  let serverClose: { readonly code: number; readonly reason?: Buffer } | undefined;
+  upstream.once('close', (code, reason) => (serverClose = { code, reason }));
+  let finalClose: NonNullable<typeof serverClose> = { code: closeCodes.normal };
 
   async function* events(): AsyncGenerator<Message> {
     try {
@@ -150,9 +150,9 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
     } catch (cause) {
       throw createConnectionError(cause);
     }
-    if (closed === undefined || closed.code === closeCodes.abnormal) throw createConnectionError();
+    if (serverClose === undefined || serverClose.code === closeCodes.abnormal) throw createConnectionError();
     // Pass on the server's close code. A watch that a fault has ended never gets here.
-    finalClose = closed;
+    finalClose = serverClose;
   }
 
   return {

@@ -100,12 +100,12 @@ export class DirectCalls {
       .slice(call.requestCount);
     call.requestCount += requests.length;
     call.attempts += 1;
-    const faulted = requests.find(({ failure: fault }) => fault !== undefined);
-    const wasFaulted = faulted !== undefined;
+    const faultedRequest = requests.find(({ failure: fault }) => fault !== undefined);
+    const wasFaulted = faultedRequest !== undefined;
     // A conflict means that another client has changed the object, and a manager reconciles after that change.
     const isRequeued =
       outcome === 'requeue' || requests.some(({ failure: fault }) => fault === 'conflict');
-    if (wasFaulted && !isRequeued) Object.assign(faulted, { isErrorSwallowed: true });
+    if (wasFaulted && !isRequeued) Object.assign(faultedRequest, { isErrorSwallowed: true });
     // A manager may also reconcile again after the operator's own writes. Corral does so only for the call that
     // `getCallToSettle` names, because doing it in every run would break tests that check one step at a time.
     const hasWritten =

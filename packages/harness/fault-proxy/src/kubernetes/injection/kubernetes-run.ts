@@ -68,11 +68,11 @@ export class KubernetesRun extends Run {
     getCallToSettle: () => this.#pauser.callToSettle,
   });
   readonly #inspectTest: InspectTest | undefined;
-  #spares: KubernetesRunOptions['spares'];
+  #isTestRequest: KubernetesRunOptions['spares'];
   #senderDetector: SenderDetector | undefined;
   #pauser: TestPauser;
   readonly #origins = new WeakMap<ApiCall, RequestOrigin>();
-  readonly #letters = new Map<string, string>();
+  readonly #lettersByCaller = new Map<string, string>();
   /** For each resource, a promise that resolves when its watch events may flow again. */
   readonly #staleUntil = new Map<string, Promise<unknown>>();
   /** For each resource, the oldest version from which a watch may start. */
@@ -89,7 +89,7 @@ export class KubernetesRun extends Run {
     super(clock, cliToolPattern, options);
     const { spares, look: inspectTest, failure: fault, isNoted: isRecording = true } = options;
     this.#inspectTest = inspectTest;
-    this.#spares = spares;
+    this.#isTestRequest = spares;
     this.#senderDetector = inspectTest && new SenderDetector(clock, inspectTest);
     this.#pauser = this.#createPauser(options);
     this.#nextPortScanAt = isRecording && fault === undefined ? 0 : Infinity;
@@ -116,7 +116,7 @@ export class KubernetesRun extends Run {
       Object.assign(request, { isCarriedOver: true, phase: 'set-up' }),
     );
     this.startOver(options, carriedOver as unknown as RequestEntry[]);
-    this.#spares = options.spares;
+    this.#isTestRequest = options.spares;
     this.#senderDetector = this.#inspectTest && new SenderDetector(this.clock, this.#inspectTest);
     this.#pauser = this.#createPauser(options);
     this.#nextPortScanAt = options.failure === undefined ? 0 : Infinity;
@@ -144,8 +144,8 @@ export class KubernetesRun extends Run {
       !caller.agent.startsWith('kubectl')
     ) {
       const origin = await this.#senderDetector.detectOrigin(apiRequest, caller.agent);
-      const { isSenderUnconfirmed: _, ...confirmed } = origin;
-      this.#origins.set(call, isDirect ? { ...confirmed, sender: 'test' } : origin);
+      const { isSenderUnconfirmed: _, ...confirmedOrigin } = origin;
+      this.#origins.set(call, isDirect ? { ...confirmedOrigin, sender: 'test' } : origin);
     }
     if (directOrigin) this.#origins.set(call, { ...this.#origins.get(call), ...directOrigin });
     const info = this.#buildRequestInfo(call, '');
@@ -298,7 +298,7 @@ export class KubernetesRun extends Run {
   }
 
   #isExempt(info: RequestInfo): boolean {
-    return info.sender === 'test' || this.#spares?.(info) === true;
+    return info.sender === 'test' || this.#isTestRequest?.(info) === true;
   }
 
   #buildRequestInfo(call: ApiCall, requestClass: string): RequestInfo {
@@ -345,8 +345,8 @@ export class KubernetesRun extends Run {
    */
   #identifyClient({ connection, isDirect }: ApiCall, { caller, sender }: RequestInfo): Client {
     const name = sender === 'test' ? 'the test' : caller.name;
-    const letter = this.#letters.get(name) ?? indexToLetters(this.#letters.size);
-    this.#letters.set(name, letter);
+    const letter = this.#lettersByCaller.get(name) ?? indexToLetters(this.#lettersByCaller.size);
+    this.#lettersByCaller.set(name, letter);
     return { ...(isDirect ? undefined : this.clientOf(connection)), letter };
   }
 }

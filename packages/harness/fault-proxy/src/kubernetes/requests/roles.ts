@@ -71,7 +71,7 @@ export function inferRoles(
   const hasDistinctAgent = ({ program, agent }: Caller): boolean =>
     !defaultAgentPattern.test(agent) &&
     testCallers.some(
-      (tester) => tester.program === program && tester.agent !== agent && !isKubectl(tester),
+      (testCaller) => testCaller.program === program && testCaller.agent !== agent && !isKubectl(testCaller),
     );
   const isShared = (caller: Caller): boolean =>
     mayBeTest(caller) && !usesDirect && !hasDistinctAgent(caller);

@@ -63,21 +63,21 @@ export function selectFaults(
   const candidates = stableRequests.filter(
     (request) => !isBackgroundResource(request) && !isEnvtestSetup(request, stableRequests),
   );
-  const ambiguous = candidates.filter((request) =>
+  const ambiguousRequests = candidates.filter((request) =>
     isSenderAmbiguous(request, stableRequests, roles),
   );
-  const cleanupAt = findCleanupStart(runs.at(-1) ?? [], candidates, ambiguous);
+  const cleanupAt = findCleanupStart(runs.at(-1) ?? [], candidates, ambiguousRequests);
   // Faults during cleanup come last, because few assertions follow them.
   const isCleanup = ({ at }: NumberedRequest): boolean => at >= cleanupAt;
   const requests = candidates.filter(
     (request) => !isCleanup(request) && request.isCarriedOver !== true,
   );
-  const rules = createFaultRules(candidates, ambiguous.length > 0);
+  const rules = createFaultRules(candidates, ambiguousRequests.length > 0);
   const classes = rules.flatMap((rule) => groupFaults(rule, requests));
   const cleanupRequests = candidates.filter(
-    (request) => isCleanup(request) && !ambiguous.includes(request),
+    (request) => isCleanup(request) && !ambiguousRequests.includes(request),
   );
-  const races = findRaces(requests, runs.at(-1) ?? [], ambiguous);
+  const races = findRaces(requests, runs.at(-1) ?? [], ambiguousRequests);
   return {
     cases: [
       ...classes.flatMap(({ boundaries }) => boundaries),
@@ -91,7 +91,7 @@ export function selectFaults(
         .flatMap(({ boundaries }) => boundaries),
     ],
     races: races.flat(),
-    shared: new Set(ambiguous.map(({ name }) => name)),
+    shared: new Set(ambiguousRequests.map(({ name }) => name)),
   };
 }
 
@@ -102,13 +102,13 @@ export function selectFaults(
 function findCleanupStart(
   run: readonly KubernetesRequestRecord[],
   requests: readonly NumberedRequest[],
-  ambiguous: readonly NumberedRequest[],
+  ambiguousRequests: readonly NumberedRequest[],
 ): number {
   if (run.some(({ phase }) => phase !== undefined)) {
     return run.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity;
   }
-  const lastWork = requests.findLast(({ verb, sort }) => verb !== 'delete' && sort !== 'event');
-  return ambiguous.find(({ at }) => at > (lastWork?.at ?? Infinity))?.at ?? Infinity;
+  const lastNonDeleteRequest = requests.findLast(({ verb, sort }) => verb !== 'delete' && sort !== 'event');
+  return ambiguousRequests.find(({ at }) => at > (lastNonDeleteRequest?.at ?? Infinity))?.at ?? Infinity;
 }
 
 /** Whether the request came through a client that the test uses too, and its sender could not be identified. */
@@ -148,15 +148,15 @@ function isEnvtestSetup(request: NumberedRequest, candidates: readonly NumberedR
   const fillsCache = ({ verb }: NumberedRequest): boolean => verb === 'list' || verb === 'watch';
   if (!mayBeTest(request.caller) || request.sender !== undefined || fillsCache(request))
     return false;
-  const firstFill = candidates.find(fillsCache);
-  return isEnvtestResource(request) || (firstFill !== undefined && request.at < firstFill.at);
+  const firstListOrWatch = candidates.find(fillsCache);
+  return isEnvtestResource(request) || (firstListOrWatch !== undefined && request.at < firstListOrWatch.at);
 }
 
 function createFaultRules(
   requests: readonly NumberedRequest[],
   isShared: boolean,
 ): readonly FaultRule[] {
-  const watched = new Set(
+  const watchedResources = new Set(
     requests.flatMap((request) => (request.sort === 'watch' ? request.resource : [])),
   );
   const isWrite = ({ sort }: NumberedRequest): boolean => sort === 'write';
@@ -177,7 +177,7 @@ function createFaultRules(
     { kind: 'conflict', appliesTo: (request) => isAppliedWrite(request) && request.isConditional },
     {
       kind: 'stale-cache',
-      appliesTo: (request) => isWrite(request) && watched.has(request.resource),
+      appliesTo: (request) => isWrite(request) && watchedResources.has(request.resource),
     },
     { kind: 'refused', appliesTo: hasResponse },
     { kind: 'watch-expired', appliesTo: isEvent },
@@ -227,13 +227,13 @@ function groupFaults(
 function findRaces(
   requests: readonly NumberedRequest[],
   run: readonly KubernetesRequestRecord[],
-  ambiguous: readonly NumberedRequest[],
+  ambiguousRequests: readonly NumberedRequest[],
 ): readonly (readonly RequestFault[])[] {
   const races = requests.flatMap((request) => {
     const { name, count, at, keys = [] } = request;
     const isFromOtherSender = (other: KubernetesRequestRecord): boolean =>
       other.client !== request.client ||
-      (ambiguous.includes(request) && other.class !== request.class);
+      (ambiguousRequests.includes(request) && other.class !== request.class);
     if (request.sort !== 'write' || !request.isOfOne || isFromDirectCall(request)) return [];
     const competitor = run.find(
       // Ignore writes during cleanup. Delaying a write until then would only show that the test

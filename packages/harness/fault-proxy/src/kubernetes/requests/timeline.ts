@@ -21,10 +21,10 @@ export function findFaultEnd(requests: readonly KubernetesRequestRecord[]): numb
     watches.find((watch) => watch.resource === kind && watch.at > at)?.at ?? Infinity;
   if (fault === 'restarted') {
     const firstFaultAt = requests.find((request) => request.failure !== undefined)?.at ?? at;
-    const interrupted = watches.filter((watch) => watch.at < at && !watch.isOfOne);
+    const interruptedWatches = watches.filter((watch) => watch.at < at && !watch.isOfOne);
     return Math.max(
       firstFaultAt + outageMs,
-      ...interrupted.map((watch) => findResumeTime(watch.resource)),
+      ...interruptedWatches.map((watch) => findResumeTime(watch.resource)),
     );
   }
   if (isInformerRequest(lastFaulted, requests)) return findResumeTime(resource);
@@ -63,14 +63,14 @@ export function isInformerRequest(
 ): boolean {
   const { verb, resource, at, caller } = request;
   if (verb !== 'list') return verb === 'watch';
-  const related = requests.filter(
+  const relatedRequests = requests.filter(
     (other) =>
       other.resource === resource && other.caller.name === caller.name && other.isSpared !== true,
   );
-  const watch = related.find(({ sort }) => sort === 'watch');
+  const watch = relatedRequests.find(({ sort }) => sort === 'watch');
   if (watch === undefined || watch.at < at) return false;
   // Only the last successful list fills the cache. An earlier one may come from the test.
-  const laterLists = related.filter(
+  const laterLists = relatedRequests.filter(
     (other) => other.verb === 'list' && other.at > at && other.at < watch.at,
   );
   return laterLists.length <= (request.failure === undefined ? 0 : 1);

@@ -13,7 +13,7 @@ export class LeaderKiller {
   readonly #members: readonly string[];
   /** The fault-free proxy for the test's own requests. It forwards to the last member, which is never killed. */
   readonly #directProxy: PassThroughProxy;
-  #killing: Promise<string> | undefined;
+  #pendingKill: Promise<string> | undefined;
   #election: Promise<unknown> = Promise.resolve();
 
   constructor(cluster: Cluster, members: readonly string[], directProxy: PassThroughProxy) {
@@ -30,21 +30,21 @@ export class LeaderKiller {
     const [first = url] = this.#members;
     // The test's own requests must not fail, so they wait until there is a new leader.
     this.#directProxy.hold();
-    this.#killing = killAsLeader(this.#cluster, url === this.#members.at(-1) ? first : url);
-    this.#election = this.#killing
+    this.#pendingKill = killAsLeader(this.#cluster, url === this.#members.at(-1) ? first : url);
+    this.#election = this.#pendingKill
       .then((killedNode) => this.#cluster.settle({ lost: killedNode, withinMs: electionTimeoutMs }))
       .catch(() => undefined)
       .then(() => this.#directProxy.release());
-    await this.#killing;
+    await this.#pendingKill;
   };
 
   /** Restarts the killed member and waits until the cluster is healthy. Returns false if no kill was attempted. */
   async restore(): Promise<boolean> {
-    if (this.#killing === undefined) return false;
+    if (this.#pendingKill === undefined) return false;
     // If the kill failed, the reason is already recorded with the request.
-    await this.#killing.catch(() => undefined);
+    await this.#pendingKill.catch(() => undefined);
     await this.#election;
-    this.#killing = undefined;
+    this.#pendingKill = undefined;
     await this.#cluster.heal();
     await this.#cluster.waitFor.healthy({ within: recoveryTimeoutMs });
     return true;

@@ -5,7 +5,7 @@ import type { FaultProxy } from '@corral/fault-proxy';
 
 export class LocalPorts {
   readonly #listeners = new Map<number, Listener>();
-  readonly #suspended = new Set<number>();
+  readonly #suspendedPorts = new Set<number>();
   #serve: ((listener: Listener) => void) | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
@@ -64,7 +64,7 @@ export class LocalPorts {
   releaseIfUnused(port: number): boolean {
     if (this.#listeners.get(port)?.isUsed === true) return false;
     this.suspend(port);
-    this.#suspended.delete(port);
+    this.#suspendedPorts.delete(port);
     return true;
   }
 
@@ -74,7 +74,7 @@ export class LocalPorts {
    */
   suspend(port: number): void {
     this.#listeners.get(port)?.close();
-    if (this.#listeners.delete(port)) this.#suspended.add(port);
+    if (this.#listeners.delete(port)) this.#suspendedPorts.add(port);
   }
 
   /**
@@ -82,8 +82,8 @@ export class LocalPorts {
    * E_PORT_TAKEN if another program took one, because the next run must not start without it.
    */
   async reopen(): Promise<void> {
-    for (const port of this.#suspended) await this.#add(port);
-    this.#suspended.clear();
+    for (const port of this.#suspendedPorts) await this.#add(port);
+    this.#suspendedPorts.clear();
     for (const [port, listener] of this.#listeners) {
       await listener.reopen().catch((error: unknown) => {
         throw localPortError(port, error);

@@ -17,7 +17,7 @@ export class KubernetesTestEnvironment implements TestEnvironment {
   readonly #options: TestEnvironmentOptions;
   readonly #cluster: Cluster;
   readonly #testbed: Testbed;
-  #isUsed = false;
+  #hasRun = false;
 
   private constructor(options: TestEnvironmentOptions, cluster: Cluster, testbed: Testbed) {
     this.#options = options;
@@ -44,8 +44,8 @@ export class KubernetesTestEnvironment implements TestEnvironment {
 
   async run(runOptions: RunOptions = {}): Promise<TestRun> {
     await this.#testbed.witness.begin({ isNoted: false });
-    if (this.#isUsed) await this.#testbed.reset();
-    this.#isUsed = true;
+    if (this.#hasRun) await this.#testbed.reset();
+    this.#hasRun = true;
     const assets = runOptions.userVariables?.['KUBEBUILDER_ASSETS'];
     return this.#testbed.record({ ...runOptions, cwd: runOptions.invocation?.cwd, assets }, () =>
       this.#runOnce(runOptions),

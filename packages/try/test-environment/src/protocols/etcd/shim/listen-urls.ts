@@ -22,11 +22,11 @@ export async function rewriteBlockedWildcards(settings: Settings): Promise<Setti
   const overrides: Record<string, string> = {};
   if (process.platform !== 'linux') return overrides;
   for (const name of ['listen-client-urls', 'listen-peer-urls']) {
-    const configured = settings.get(name);
-    if (configured === undefined) continue;
+    const configuredUrls = settings.get(name);
+    if (configuredUrls === undefined) continue;
     const urls: string[] = [];
-    for (const url of configured.split(',')) urls.push(await rewriteIfBlocked(url));
-    if (urls.join() !== configured) overrides[name] = [...new Set(urls)].join();
+    for (const url of configuredUrls.split(',')) urls.push(await rewriteIfBlocked(url));
+    if (urls.join() !== configuredUrls) overrides[name] = [...new Set(urls)].join();
   }
   return overrides;
 }

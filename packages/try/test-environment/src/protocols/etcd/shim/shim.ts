@@ -136,27 +136,27 @@ export class EtcdShim {
     const server = new ServerProcess(this.#dir, pid);
     this.#processes.add(server);
     void server.exited.then(() => this.#processes.delete(server));
-    const unchanged = {
+    const defaultResponse = {
       command: [...this.#command, ...args],
       unset: this.#clientVariables,
       notes: [],
     };
-    if (args.some((arg) => /^--?(h|help|version)(=true)?$/.test(arg))) return unchanged;
+    if (args.some((arg) => /^--?(h|help|version)(=true)?$/.test(arg))) return defaultResponse;
     if (['gateway', 'grpc-proxy'].includes(args[0] ?? '')) {
       // Corral's etcd does not implement these subcommands, so use a real etcd if there is one.
       // They are clients and need no proxy.
       const realEtcd = findTool('etcd', withUserPath(this.#options.context.environment), []);
       const usesCorralEtcd = this.#options.cluster.plan.etcd === undefined;
       return usesCorralEtcd && realEtcd !== undefined
-        ? { ...unchanged, command: [realEtcd, ...args] }
-        : unchanged;
+        ? { ...defaultResponse, command: [realEtcd, ...args] }
+        : defaultResponse;
     }
     this.startedCount += 1;
     let settings: Settings;
     try {
       settings = readEtcdSettings(request);
     } catch (error) {
-      return { ...unchanged, notes: this.#warnUnproxied(error) };
+      return { ...defaultResponse, notes: this.#warnUnproxied(error) };
     }
     for (const port of readClientPorts(settings)) this.#options.proxy?.releasePort(port);
     const wildcardOverrides = await rewriteBlockedWildcards(settings);
