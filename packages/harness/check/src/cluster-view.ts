@@ -5,7 +5,10 @@
 export type NodeView = {
   readonly name: string;
   readonly role: 'central' | 'worker';
-  /** Set if the node no longer acts in its `role`. See `currentRole`. */
+  /**
+   * The role that the node has now, if that differs from the `role` that it was created with. See
+   * `currentRole`.
+   */
   readonly observedRole?: 'central' | 'worker' | undefined;
   readonly state: string;
   readonly clientUrls: readonly string[];
@@ -42,7 +45,7 @@ export type ClusterView = {
   readonly nodes: readonly NodeView[];
   /** Active alarms of the v3 API. */
   readonly alarms?: readonly { readonly alarm: string }[];
-  /** Members that run on no node. `raft` is null while one does not respond. */
+  /** The etcd members that run outside the cluster's nodes. `raft` is null while the member does not respond. */
   readonly otherMembers?: readonly {
     readonly learner?: true;
     readonly raft: { readonly role: string } | null;
@@ -78,7 +81,7 @@ export function membersOf<N extends RoleFields & Pick<NodeView, 'removed'>>(
   return nodes.filter((node) => isCentral(node) && node.removed !== true);
 }
 
-/** Excludes central nodes that are known to be removed or to be learners. */
+/** Returns the nodes of the voting members: all central nodes except those known to be removed or learners. */
 export function votersOf<N extends VoterFields>(nodes: readonly N[]): readonly N[] {
   return membersOf(nodes).filter(({ raft, learner }) => (raft?.learner ?? learner) !== true);
 }

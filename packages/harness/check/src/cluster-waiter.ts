@@ -11,7 +11,7 @@ import { votersOf } from './cluster-view.js';
 import type { ClusterView, NodeView } from './cluster-view.js';
 
 export type WaitOptions = {
-  /** Default: 15 seconds. */
+  /** The time limit of the wait. Default: 15 seconds. */
   readonly within?: Duration;
   readonly signal?: AbortSignal | undefined;
 };
@@ -21,7 +21,10 @@ export type MemberRoles = {
   readonly followers: readonly [string, string, ...string[]];
 };
 
-/** Members that return the same different data for this long have diverged. A shorter difference may be a change in progress. */
+/**
+ * How long an unchanged difference between the members' data must last to count as divergence. A shorter
+ * difference may be a change in progress.
+ */
 const divergenceMs = 2_000;
 
 export class ClusterWaiter<View extends ClusterView> {
@@ -31,9 +34,9 @@ export class ClusterWaiter<View extends ClusterView> {
   readonly #canSpeedUpFailover: () => boolean;
 
   /**
-   * `api` returns the API version that the cluster serves. If `canSpeedUpFailover` returns true,
-   * timeout errors may include advice on faster failover (see store/failover-advice.ts).
-   * `fetchFullStatus` confirms a healthy state, if `fetchStatus` may miss problems in order to be quick.
+   * `api` returns the API version that the cluster serves. If `canSpeedUpFailover` returns true, timeout
+   * errors may include advice on faster failover (see store/failover-advice.ts). Pass `fetchFullStatus` if
+   * `fetchStatus` is a quick query that may miss problems. `healthy()` then uses it to confirm the result.
    */
   constructor(
     fetchStatus: () => Promise<View>,
@@ -122,7 +125,8 @@ export class ClusterWaiter<View extends ClusterView> {
         const comparison = await compareMembers(status, api);
         const previous = difference;
         difference = typeof comparison === 'string' ? undefined : comparison;
-        // A compaction changes the hash but not the revision, so a member that only lags may differ too.
+        // A difference does not count as divergence while a member lags. A compaction changes the hash but
+        // not the revision, so a lagging member may have a different hash at the same revision.
         const isLagging = new Set(votersOf(status.nodes).map(({ raft }) => raft?.applied)).size > 1;
         if (isLagging || difference?.message !== previous?.message)
           differentSince = systemClock.now();
@@ -174,7 +178,8 @@ export class ClusterWaiter<View extends ClusterView> {
       if (!(error instanceof PollTimeoutError)) throw error;
       const state = lastStatus === undefined ? 'no response' : describeCluster(lastStatus);
       const message = `waited ${timeoutMs} ms for ${description}; current state: ${state}`;
-      // A quicker failover does not help against an alarm, or a problem of a disk or a service.
+      // Do not suggest quick failover if there is an alarm or a disk or service problem, because it would not
+      // help.
       const { nodes = [], alarms = [] } = lastStatus ?? {};
       const hasWriteProblem =
         alarms.length > 0 ||
@@ -188,7 +193,10 @@ export class ClusterWaiter<View extends ClusterView> {
   }
 }
 
-/** A leader that has lost its quorum still reports itself as the leader until it notices. */
+/**
+ * Returns whether the given leader can no longer reach a majority of the voters. A leader that has lost its
+ * quorum still reports itself as the leader until it notices.
+ */
 function hasLostQuorum(
   { name, raft, faults }: NodeView,
   { nodes, otherMembers = [] }: ClusterView,

@@ -1,5 +1,5 @@
-// Derives the types of faults from the descriptors in fault-kinds/, and answers questions about a
-// fault. Browser pages import this file too, so it must not depend on Node.
+// Derives the types of faults from the descriptors in fault-kinds/, and provides functions that classify and
+// describe a fault. Browser pages import this file too, so it must not depend on Node.
 import type {
   LinkEffect,
   LinkFaultDescriptor,
@@ -51,12 +51,18 @@ type FieldsOf<Descriptor> =
     : Descriptor extends LinkFaultDescriptor<infer Values>
       ? {
           readonly links: readonly DirectedLink[];
-          /** Whether the links of `client` include the nodes' ports from `--publish`. */
+          /**
+           * Whether a fault on a link between `client` and a node also affects the ports that the node
+           * publishes with `--publish`.
+           */
           readonly published?: boolean | undefined;
         } & Values
       : unknown;
 
-/** A fault that a user may request. Earlier releases named the node of `clock` and `disk` in `on`. */
+/**
+ * A fault that a user may request. The second form is that of earlier releases, in which `clock` and `disk`
+ * faults named their node in the field `on`.
+ */
 export type FaultSpec = Fault | { readonly kind: 'clock' | 'disk'; readonly on: string };
 
 export type FaultKind = FaultSpec['kind'];
@@ -74,7 +80,7 @@ export type FaultRecord = {
   readonly since: string;
   /** When the fault heals by itself (ISO 8601), or null if it lasts until it is healed. */
   readonly until: string | null;
-  /** Absent only if an older release injected the fault. */
+  /** What the fault affects and what it misses. Absent only if an older release injected the fault. */
   readonly reach?: FaultReach;
 } & DataReport;
 
@@ -84,15 +90,15 @@ export type DataReport = PowerLossReport & {
   readonly damage?: readonly FileDamage[];
 };
 
-/** The result of a fault that is over at once, such as `reset`. */
+/** The result of injecting an instantaneous fault, such as `reset`. */
 export type OneShotResult = Pick<FaultRecord, 'spec' | 'reach'> &
   Partial<Record<'id' | 'until' | keyof DataReport, undefined>>;
 
-/** What a fault applies to, given the programs that ran when it was injected. */
+/** Which programs a fault affects and which it misses, among those that were running when it was injected. */
 export type FaultReach = {
-  /** Phrases such as "all processes of n1". */
+  /** What the fault affects, in phrases such as "all processes of n1". */
   readonly reached: readonly string[];
-  /** Each entry is a warning. */
+  /** What the fault does not affect. Each entry is a warning for the user. */
   readonly missed: readonly FaultMiss[];
 };
 
@@ -109,7 +115,10 @@ export const missCauses = [
 export type FaultMiss = {
   readonly node: string;
   readonly cause: (typeof missCauses)[number];
-  /** Unit names, and containers as `container NAME`. Empty for `published-port`. */
+  /**
+   * The units that the fault misses, by name, and the containers, as `container NAME`. Empty if `cause` is
+   * `published-port`.
+   */
   readonly units: readonly string[];
   readonly message: string;
   readonly remedy: string;
@@ -119,7 +128,7 @@ export function formatMiss({ message, remedy }: FaultMiss): string {
   return `${message}; fix: ${remedy}`;
 }
 
-/** Returns undefined for a fault that leaves the data alone. */
+/** Describes the data that a fault damaged or lost. Returns undefined for a fault that does not affect data. */
 export function describeDataReport({ damage = [], ...report }: DataReport): string | undefined {
   return damage.length > 0 ? damage.map(describeDamage).join('; ') : describeUnsyncedData(report);
 }
@@ -163,9 +172,10 @@ export const faultParameters = {
 export const blockingKinds = linkFaultKinds.filter((kind) => linkFaults[kind].blocks === true);
 
 /**
- * The kinds of a check of etcd: those of `corral fault` except `corrupt`, with `cut` split in two.
- * `partition` isolates the target nodes from all others, and `one-way` does so in one direction
- * only. If all central nodes are targets, they are isolated from each other.
+ * The fault kinds that a check of etcd can inject. They are the node and link faults of `corral fault` except
+ * `corrupt`, and two kinds take the place of `cut`: `partition` isolates the target nodes from all others,
+ * and `one-way` does so in one direction only. If all central nodes are targets, they are isolated from each
+ * other.
  */
 export type CheckFaultKind =
   | Exclude<NodeFaultKind, 'corrupt'>
@@ -173,14 +183,17 @@ export type CheckFaultKind =
   | 'one-way'
   | Exclude<LinkFaultKind, 'cut'>;
 
-/** These kinds need a second central node. */
+/** The network faults that a check can inject. They need at least two central nodes. */
 export const checkLinkFaultKinds: readonly CheckFaultKind[] = linkFaultKinds.flatMap((kind) =>
   kind === 'cut' ? (['partition', 'one-way'] as const) : [kind],
 );
 
 const checkNodeFaultKinds = nodeFaultKinds.filter((kind) => kind !== 'corrupt');
 
-/** The kinds that work with any store. Programs pass this list with a seed, so it must not change. */
+/**
+ * The fault kinds that a check can inject with any store. This list must not change, because users' programs
+ * pass it together with a seed, and the same seed must keep giving the same faults.
+ */
 export const checkFaultKinds: readonly CheckFaultKind[] = [
   ...checkNodeFaultKinds.filter((kind) => !needsMachineControl(kind)),
   ...checkLinkFaultKinds,
@@ -193,7 +206,10 @@ export const allCheckFaultKinds: readonly CheckFaultKind[] = [
 
 type ClusterFaultTexts = Readonly<Record<'where' | 'mark' | 'title' | 'story' | 'healed', string>>;
 
-/** Falls back to generic texts for an unknown kind, which a newer daemon may report. */
+/**
+ * Returns the display texts of a cluster-wide fault. Falls back to generic texts for an unknown kind, which a
+ * newer daemon may report.
+ */
 export function getClusterFaultTexts(kind: string): ClusterFaultTexts {
   const textsByKind: Readonly<Record<string, ClusterFaultTexts>> = clusterFaults;
   const [where, story, healed] = [kind, `${kind} began`, `${kind} is over`];
@@ -245,13 +261,16 @@ export function describeEffect(spec: NodeFault | LinkFault): string {
   return descriptor.formatLabel?.(getParameterValues(spec)) ?? descriptor.past;
 }
 
-/** Returns what the fault adds to the rule of each link that it affects, if anything. */
+/**
+ * Returns the fault's lasting effect on the traffic of each link that it affects, or undefined if it has
+ * none.
+ */
 export function getLinkEffect(spec: Fault): LinkEffect | undefined {
   if (spec.kind === 'no-leader') return { cut: true };
   return 'links' in spec ? linkFaults[spec.kind].linkRule?.(getParameterValues(spec)) : undefined;
 }
 
-/** Returns what the fault adds to the rule of its nodes' disks and clocks, if anything. */
+/** Returns the fault's lasting effect on the disks and clocks of its nodes, or undefined if it has none. */
 export function getMachineEffect(spec: Fault): MachineEffect | undefined {
   return 'node' in spec
     ? findNodeDescriptor(spec.kind)?.machineRule?.(getParameterValues(spec))
@@ -265,7 +284,10 @@ export function needsMachineControl(kind: string): boolean {
   return descriptor?.machineRule !== undefined || descriptor?.losesUnsyncedData === true;
 }
 
-/** Returns undefined for an unknown kind, which a newer daemon may report. */
+/**
+ * Returns the descriptor of a node fault. Returns undefined for an unknown kind, which a newer daemon may
+ * report.
+ */
 function findNodeDescriptor(kind: string): NodeFaultDescriptor<ParameterValues> | undefined {
   return isNodeKind(kind) ? nodeFaults[kind] : undefined;
 }
@@ -275,7 +297,10 @@ export function getUnit(spec: FaultSpec): string | undefined {
   return 'unit' in spec ? spec.unit : undefined;
 }
 
-/** Returns "n1" or "db.service on n1". `nodes` is the text for the fault's nodes. */
+/**
+ * Formats the target of a node fault, such as "n1" or "db.service on n1". `nodes` is the already formatted
+ * list of the fault's nodes.
+ */
 export function formatNodeTarget(spec: Fault, nodes: string): string {
   const unit = getUnit(spec);
   return unit === undefined ? nodes : `${unit} on ${nodes}`;
@@ -317,7 +342,7 @@ export function getAffectedNodes(spec: Fault): readonly string[] {
   return [...endpoints].filter((name) => name !== clientEndpoint);
 }
 
-/** Returns the nodes at the other end of the links of `client`. */
+/** Returns the nodes that `links` connect to the `client` endpoint, in either direction. */
 export function listClientPeers(links: readonly DirectedLink[]): readonly string[] {
   const peers = links.flatMap(({ from, to }) => {
     if (from === clientEndpoint) return [to];

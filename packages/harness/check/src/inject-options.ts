@@ -2,7 +2,10 @@
 
 export type InjectOptions = { readonly forMs: number; readonly onReach?: () => void };
 
-/** A check tests only the store, so it does not warn of the other programs that a fault misses. */
+/**
+ * Returns options that inject a fault for `forMs` without warnings about programs that the fault misses. A
+ * check does not need these warnings, because it tests only the store.
+ */
 export function withoutWarnings(forMs: number): InjectOptions {
   return { forMs, onReach: () => undefined };
 }

@@ -22,7 +22,10 @@ import type {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Throws `ClusterError` E_CONFIG, naming the field that is missing or invalid. */
+/**
+ * Validates a fault in its JSON form. Throws `ClusterError` E_CONFIG, naming the field that is missing or
+ * invalid.
+ */
 export function parseFault(value: unknown): Fault {
   const fields = isRecord(value) ? value : {};
   const { kind } = fields;
@@ -36,7 +39,7 @@ export function parseFault(value: unknown): Fault {
   return { kind, ...target, ...values, ...unit, ...(published && { published }) } as Fault;
 }
 
-/** As in systemctl, a name without a type is that of a service. */
+/** Validates the optional `unit` field. As in systemctl, a name without a suffix gets `.service`. */
 function parseUnit({ kind, unit }: Fields): { readonly unit?: string } {
   if (unit === undefined) return {};
   if (!isNodeKind(kind) || nodeFaults[kind].unitHelp === undefined)

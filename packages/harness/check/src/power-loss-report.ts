@@ -1,4 +1,5 @@
-// What was unsynced in a power loss, and its text for the command line and the dashboard. Does no I/O.
+// Describes the data that had not been synced to disk at a power loss, and formats it for the command line
+// and the dashboard. Does no I/O.
 
 export type PowerLossReport = {
   /** For a power loss, what happened to the unsynced writes of each etcd whose disk is simulated. */
@@ -11,7 +12,7 @@ type SimulatedLoss = { readonly node: string } & Readonly<
   Record<'keptWrites' | 'tornWrites' | 'lostWrites', number>
 >;
 
-/** Counts neither metadata nor deleted files. */
+/** The amount of unsynced file data on one disk. Metadata and deleted files are not counted. */
 export type UnsyncedData = {
   readonly node: string;
   readonly path: string;
@@ -21,7 +22,7 @@ export type UnsyncedData = {
   readonly reason?: string;
 };
 
-/** Returns undefined for other faults than power losses. */
+/** Summarizes the unsynced data of a power loss on one line. Returns undefined for any other fault. */
 export function describeUnsyncedData({
   unsyncedData = [],
   losses = [],
@@ -32,11 +33,15 @@ export function describeUnsyncedData({
       ? [`unsynced writes on etcd's simulated disk: ${formatLosses(losses)}`]
       : []),
   ];
-  // Without this note, "none" would read as if the fault could not have undone a rename or a new file.
+  // Say that metadata is not counted. Otherwise an amount of "none" would suggest that the fault cannot have
+  // undone a rename or the creation of a file.
   return phrases.length === 0 ? undefined : [...phrases, 'metadata is not counted'].join(' · ');
 }
 
-/** Disks with the same amount share an entry, so that a long reason appears only once. */
+/**
+ * Lists the amount of unsynced data on each disk. Disks with the same amount share an entry, so that a long
+ * explanation of an unknown amount appears only once.
+ */
 function formatDisks(disks: readonly UnsyncedData[]): string {
   const entries = disks.map((disk) => ({ ...disk, amount: formatAmount(disk) }));
   return [...new Set(entries.map(({ amount }) => amount))]

@@ -70,13 +70,19 @@ function groupByCloudConfig(cluster: ExportedCluster): readonly NodeGroup[] {
   });
 }
 
-/** A list of many nodes would exceed the maximum length of a file name. */
+/**
+ * Joins the nodes' names into a file name. A long list becomes a name such as `n1-and-40-more`, so that it
+ * does not exceed the maximum length of a file name.
+ */
 function nameGroup(nodes: NodeGroup['nodes']): string {
   const name = nodes.map((node) => node.name).join('-');
   return name.length <= groupNameLengthMax ? name : `${nodes[0].name}-and-${nodes.length - 1}-more`;
 }
 
-/** In Corral, the planner reconciles such files. Machines that boot from them would not find each other. */
+/**
+ * Reports a problem if some members' files use discovery and others do not. Corral's planner reconciles such
+ * files when it boots a cluster, but real machines that boot from them would not find each other.
+ */
 function mixedBootstrapOmissions(
   files: readonly { readonly group: NodeGroup; readonly body: FileBody }[],
 ): readonly Omission[] {
@@ -144,7 +150,10 @@ function formatAddressVariables(text: string): string {
     .join('');
 }
 
-/** "#cloud-config" must stay on the first line, because it identifies the file type. */
+/**
+ * Inserts `header` after the first line of `text`. "#cloud-config" must stay on the first line, because it
+ * identifies the file type.
+ */
 function insertHeader(text: string, header: string): string {
   const [first = '', ...lines] = text.split('\n');
   return [first, header.trimEnd(), ...lines].join('\n');
@@ -202,8 +211,8 @@ function rewriteCloudConfig(
 }
 
 /**
- * The export does not provide units that the file lists without content, so they must already exist
- * on the machine.
+ * Reports the units that the file lists without content. The export does not provide these units, so they
+ * must already exist on the machine.
  */
 function undefinedUnitOmissions(coreos: YAMLMap, file: string): Omission[] {
   const units = coreos.get('units');
@@ -228,7 +237,10 @@ function ensureStoreUnit(coreos: YAMLMap): YAMLMap {
   return unit;
 }
 
-/** Also sets the `start` command. Returns false, and changes nothing, if the unit already has content. */
+/**
+ * Sets the unit's content, and sets its command to `start`. Returns false, and changes nothing, if the unit
+ * already has content.
+ */
 function setContentIfAbsent(unit: YAMLMap, content: string): boolean {
   if (unit.has('content')) return false;
   unit.set('command', 'start');
@@ -236,7 +248,10 @@ function setContentIfAbsent(unit: YAMLMap, content: string): boolean {
   return true;
 }
 
-/** The drop-in comes last, as on the cluster's nodes, so its settings override the `etcd2` section. */
+/**
+ * Adds a systemd drop-in to `unit` that sets `settings` as environment variables. The drop-in comes last, as
+ * on the cluster's nodes, so its settings override the `etcd2` section.
+ */
 function addDropIn(unit: YAMLMap, settings: readonly (readonly [string, string])[]): void {
   const lines = settings.map(
     ([name, value]) => `Environment=${quoteUnitFileWord(`${name}=${value}`)}\n`,
@@ -262,15 +277,16 @@ function toBlockScalar(text: string): Scalar {
 }
 
 /**
- * coreos-cloudinit passes the `etcd2` section to the unit as environment variables, which the unit
- * forwards to the container by name.
+ * Returns the systemd unit that runs etcd in a container. coreos-cloudinit passes the `etcd2` section to the
+ * unit as environment variables, which the unit forwards to the container by name.
  */
 function formatStoreUnit(cluster: ExportedCluster, node: ExportedNode): string {
   const { name, store, token } = cluster;
   const hasData = node.role === 'member' && dataDirToMount(cluster) !== undefined;
   const tlsDirs = [node.clientTls, node.peerTls].flatMap((tls) =>
     [tls?.certificate, tls?.key, tls?.trustedCa].flatMap((path) =>
-      // Docker cannot mount over the root directory, so a file there is mounted by itself.
+      // Mount the directory of each TLS file. If that is the root directory, which Docker cannot mount over,
+      // mount only the file.
       path === undefined ? [] : [path.slice(0, path.lastIndexOf('/')) || path],
     ),
   );
@@ -318,7 +334,10 @@ RestartSec=10
 `;
 }
 
-/** systemd expands `%` and `$` in a unit's command line and, unlike a shell, backslashes in single quotes. */
+/**
+ * Quotes an argument for a unit's command line. systemd expands `%` and `$` there. Unlike a shell, it also
+ * interprets backslashes inside single quotes.
+ */
 function quoteExecArg(text: string): string {
   return /^[\w@+=:,./-]+$/.test(text) ? text : quoteUnitFileWord(text).replaceAll('$', '$$$$');
 }

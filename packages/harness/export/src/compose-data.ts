@@ -10,7 +10,10 @@ export function formatDataMount(node: ExportedNode, dir: string | undefined): st
   return node.role !== 'member' || dir === undefined ? '' : formatBindMount(dir, initialDataDir);
 }
 
-/** Uses the long `volumes` syntax, because the short one cannot express a colon in a path. */
+/**
+ * Formats a read-only bind mount. Uses the long `volumes` syntax, because the short one cannot express a
+ * colon in a path.
+ */
 export function formatBindMount(source: string, target: string): string {
   return `      - { type: bind, source: ${formatValue(source)}, target: ${target}, read_only: true }\n`;
 }
@@ -36,7 +39,10 @@ export function dataUsage(cluster: ExportedCluster, composeCommand: string): rea
   return ['', 'Before the first start, restore the data of each member:', ...restoreCommands];
 }
 
-/** The command must run in a container that mounts the member's volume and the exported directory. */
+/**
+ * Returns the command that restores a member's data from the exported snapshot. The command must run in a
+ * container that mounts the member's volume and the exported directory.
+ */
 export function memberRestoreCommand(cluster: ExportedCluster, node: ExportedNode): string {
   return restoreCommand(cluster, `${initialDataDir}/snapshot.db`, {
     name: node.name,

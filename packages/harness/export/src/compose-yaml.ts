@@ -6,10 +6,13 @@ import type { Environment } from './store-settings.js';
 import { tlsFileNames } from './tls-files.js';
 import { formatScalar } from './yaml-format.js';
 
-/** Also the node's host name on the network. Swarm does not allow dots. */
+/**
+ * Returns the name of a node's service, which is also its host name on the network. Dots are replaced,
+ * because Swarm does not allow them.
+ */
 export const serviceName = ({ name }: ExportedNode): string => name.replaceAll('.', '-');
 
-/** Escapes `$`, because Docker would substitute `$NAME`. */
+/** Formats `text` as a YAML scalar for a Compose file. Escapes `$`, because Docker would substitute `$NAME`. */
 export function formatValue(text: string): string {
   return formatScalar(text.replaceAll('$', '$$$$'));
 }
@@ -23,7 +26,10 @@ export const loggingBlock = `  logging:
     options: { max-size: 10m, max-file: "3" }
 `;
 
-/** The YAML key may need quotes, because a node can be named "on" or "1e3". */
+/**
+ * Formats a node's service name as a YAML key. The key may need quotes, because a node can be named "on" or
+ * "1e3".
+ */
 export const serviceKey = (node: ExportedNode): string => formatScalar(serviceName(node));
 
 export const volumeName = ({ token }: ExportedCluster, { name }: ExportedNode): string =>
@@ -35,7 +41,10 @@ export function formatVolumes(cluster: ExportedCluster): string {
     .join('');
 }
 
-/** `clientHostNames` describes the host names that clients use, such as "localhost". */
+/**
+ * Returns the header lines that tell the user which TLS files to provide. `clientHostNames` describes the
+ * host names that clients use, such as "localhost".
+ */
 export function tlsUsage(cluster: ExportedCluster, clientHostNames: string): readonly string[] {
   const files = [...tlsFileNames(cluster).values()];
   if (files.length === 0) return [];

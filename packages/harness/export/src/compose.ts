@@ -102,7 +102,10 @@ function advertisedUrlSettings(cluster: ExportedCluster, node: ExportedNode): En
   return { ETCD_ADVERTISE_CLIENT_URLS: urls.join(',') };
 }
 
-/** Each node needs its own port, because all of them share one machine. */
+/**
+ * Returns the host port on which a node's client port is published. Each node needs its own port, because all
+ * of them share one machine.
+ */
 function hostPort({ nodes }: ExportedCluster, node: ExportedNode): number {
   return 2379 + 10 * nodes.indexOf(node);
 }

@@ -37,8 +37,8 @@ export function rewriteDiscovery(
 }
 
 /**
- * The user's own units and files may still mention the public discovery service, because the export
- * does not rewrite them.
+ * Reports a remaining mention of the public discovery service in `text`. The user's own units and files may
+ * still contain one, because the export does not rewrite them.
  */
 export function publicDiscoveryOmissions(text: string, file: string): readonly Omission[] {
   if (!text.includes(publicDiscoveryHost)) return [];
@@ -83,8 +83,9 @@ function useStaticMemberList(
 }
 
 /**
- * Many example files mention the public discovery service in comments. `section` itself is checked
- * too, because the parser attaches a comment above the first key to the map.
+ * Removes the comment lines that mention the public discovery service, which many example files have. The
+ * comments of `section` itself are filtered too, because the parser attaches a comment above the first key to
+ * the map.
  */
 function removePublicDiscoveryComments(section: YAMLMap): void {
   const scalars = section.items.flatMap(({ key, value }) => [key, value]).filter(isScalar);
@@ -99,7 +100,7 @@ function removePublicDiscoveryComments(section: YAMLMap): void {
   }
 }
 
-/** Like coreos-cloudinit, treats `_` in a key as `-`. */
+/** Finds the entry of `section` whose key is `name`. Like coreos-cloudinit, treats `_` in a key as `-`. */
 function findEntry(section: YAMLMap, name: string): YAMLMap['items'][number] | undefined {
   return section.items.find(({ key }) => String(key).replaceAll('_', '-') === name);
 }

@@ -7,7 +7,7 @@ export type ExportedStore = {
   /** The container image reference, such as `corral/etcd2:0.2.0`. */
   readonly image: string;
   readonly servesV2: boolean;
-  /** A real etcd always serves the v3 API, but Corral's store must be configured to. */
+  /** Whether the store serves the v3 API. A real etcd always does, and Corral's store only if configured to. */
   readonly servesV3: boolean;
   /** True if the store does not support discovery URLs, as in etcd 3.7 and later. */
   readonly lacksDiscovery?: boolean;
@@ -27,7 +27,7 @@ export type ExportedNode = {
   /** A member votes and stores the data. A proxy forwards requests to the members. */
   readonly role: 'member' | 'proxy';
   readonly clientPorts: readonly number[];
-  /** Empty for a proxy. */
+  /** The ports on which the member listens for other members. Empty for a proxy. */
   readonly peerPorts: readonly number[];
   /**
    * Additional store settings by etcd variable name, such as `ETCD_HEARTBEAT_INTERVAL`. Names,
@@ -44,7 +44,7 @@ export type ExportedNode = {
    * default directory is used.
    */
   readonly dataFolders?: readonly string[];
-  /** Absent if clients use plain HTTP. */
+  /** The TLS files for client connections. Absent if clients use plain HTTP. */
   readonly clientTls?: TlsFiles;
   readonly peerTls?: TlsFiles;
   /** The cloud-config as the user wrote it, with its variables unexpanded. */
@@ -72,7 +72,7 @@ export type ExportedCluster = {
    */
   readonly token: string;
   readonly nodes: readonly ExportedNode[];
-  /** Absent if the cluster starts empty. */
+  /** The data that the members start with. Absent if the cluster starts empty. */
   readonly data?: InitialData;
   /**
    * The parts of the cloud-configs, such as units and users, that need a whole machine. They are

@@ -3,7 +3,10 @@ import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { membersOf, proxiesOf } from './store-settings.js';
 import { formatComment } from './yaml-format.js';
 
-/** The result ends in a newline. `targetName` is the display name of the export target. */
+/**
+ * Returns the header comment of an exported file. The result ends in a newline. `targetName` is the display
+ * name of the export target.
+ */
 export function formatHeader(
   cluster: ExportedCluster,
   targetName: string,

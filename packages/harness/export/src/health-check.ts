@@ -6,9 +6,9 @@ import { clientPort, membersOf } from './store-settings.js';
 import { tlsDir, tlsFileNames } from './tls-files.js';
 
 /**
- * The `quorum` check passes if the node can write, and the `process` check if it responds at all.
- * Use `process` with an orchestrator that kills unhealthy containers. `node` defaults to the first
- * member.
+ * Returns the health check command for a node's container. The `quorum` check passes if the node can write,
+ * and the `process` check if it responds at all. Use `process` with an orchestrator that kills unhealthy
+ * containers. `node` defaults to the first member.
  */
 export function healthCheckCommand(
   cluster: ExportedCluster,
@@ -16,13 +16,15 @@ export function healthCheckCommand(
   node?: ExportedNode,
 ): readonly string[] {
   if (cluster.store.kind === 'corral') {
-    // Use the probe path, because any other request may block until the member first has a quorum.
+    // The `process` check requests the member's probe path, because any other request may block until the
+    // member first has a quorum.
     const path = kind === 'quorum' ? [] : [memberProbePath];
     return ['CMD', '/usr/bin/node', '/usr/lib/corral/health.mjs', 'etcd2', ...path];
   }
   const [first] = membersOf(cluster);
   if (first === undefined) return ['NONE'];
-  // A gateway passes connections through, so it presents the members' TLS.
+  // A proxy node runs `etcd gateway`, which passes connections through, so use a member's TLS settings for
+  // it.
   const { clientTls } = node?.role === 'member' ? node : first;
   const names = tlsFileNames(cluster);
   const tlsPath = (path = ''): string => `${tlsDir}/${names.get(path) ?? ''}`;

@@ -7,11 +7,17 @@ import type { ExportedCluster, ExportedStore } from './exported-cluster.js';
 /** The directory in the container where Corral's store finds the initial data. */
 export const initialDataDir = '/initial-data';
 
-/** Some targets refuse to start a container once its mounted directory has been deleted. */
+/**
+ * A header line that warns against deleting the directory with the initial data. Some export targets refuse
+ * to start a container once its mounted directory has been deleted.
+ */
 export const keepDirNotice =
   'Keep that directory: no member starts without it. Before you delete it, remove the lines in this file that mount it.';
 
-/** Undefined for a real etcd, because only Corral's store can load initial data at startup. */
+/**
+ * Returns the directory of initial data to mount into the members, if there is one. Undefined for a real
+ * etcd, because only Corral's store can load initial data at startup.
+ */
 export function dataDirToMount({ store, data }: ExportedCluster): string | undefined {
   return store.kind === 'corral' ? data?.folder : undefined;
 }
@@ -55,12 +61,12 @@ export function restoreCommand(
 }
 
 /**
- * etcd 3.6 moved `snapshot restore` to `etcdutl`. It also dropped the v2 API, so `servesV2`
- * identifies the older versions.
+ * Returns the program that restores a snapshot. etcd 3.6 moved `snapshot restore` to `etcdutl`. It also
+ * dropped the v2 API, so `servesV2` identifies the older versions.
  */
 const restoreTool = ({ servesV2 }: ExportedStore): string => (servesV2 ? 'etcdctl' : 'etcdutl');
 
-/** Returns undefined if there are no v2 keys to import. */
+/** Returns the etcdctl command that imports the exported v2 keys, or undefined if there are no such keys. */
 export function importCommand({ data }: ExportedCluster, endpoint: string): string | undefined {
   if (data?.v2Keys === undefined) return undefined;
   const hiddenFlags = data.v2Keys.hidden.flatMap((key) => ['--hidden', key]);

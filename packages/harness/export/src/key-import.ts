@@ -4,7 +4,10 @@ import { shellQuote } from '@corral/kit';
 import type { ExportedCluster, Omission } from './exported-cluster.js';
 import { importCommand } from './initial-data.js';
 
-/** A real etcd cannot load v2 keys at startup. */
+/**
+ * Returns the instructions for importing the v2 keys into a running real etcd, which cannot load them at
+ * startup.
+ */
 export function importV2KeysUsage(cluster: ExportedCluster, endpoint: string): readonly string[] {
   if (cluster.store.kind === 'corral') return [];
   const command = importCommand(cluster, endpoint);
@@ -18,7 +21,10 @@ export function importV2KeysUsage(cluster: ExportedCluster, endpoint: string): r
   ];
 }
 
-/** For targets that cannot restore a snapshot before the members start. */
+/**
+ * Returns the instructions for copying the v3 and v2 keys into a running real etcd. They are for export
+ * targets that cannot restore a snapshot before the members start.
+ */
 export function copyKeysUsage(cluster: ExportedCluster, endpoint: string): readonly string[] {
   const { name, data, store } = cluster;
   if (store.kind === 'corral') return [];

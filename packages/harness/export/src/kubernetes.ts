@@ -46,8 +46,8 @@ export const kubernetesWriter: Writer = (cluster) => {
 };
 
 /**
- * A Service name must start with a letter and contain no underscore, and "kubernetes" is taken by
- * the API server's Service.
+ * Converts a cluster name into a valid name for Kubernetes objects. A Service name must start with a letter
+ * and contain no underscore, and "kubernetes" is taken by the API server's Service.
  */
 function objectName(clusterName: string): string {
   const name = clusterName.replaceAll('_', '-').replace(/-+$/, '');
@@ -55,8 +55,8 @@ function objectName(clusterName: string): string {
 }
 
 /**
- * Uses the cluster's unique token. Volumes outlive their StatefulSet, so with a fixed name, a later
- * cluster of the same name would reuse the old data.
+ * Returns the name of the members' volume claim, which is made from the cluster's unique token. Volumes
+ * outlive their StatefulSet, so with a fixed name, a later cluster of the same name would reuse the old data.
  */
 const claimName = ({ token }: ExportedCluster): string => objectName(token);
 
@@ -84,7 +84,10 @@ function proxyOmissions(cluster: ExportedCluster): readonly Omission[] {
   ];
 }
 
-/** All pods of a StatefulSet have the same settings. */
+/**
+ * Reports the settings in which a member differs from the first member. They cannot be exported, because all
+ * pods of a StatefulSet have the same settings.
+ */
 function differingSettingOmissions(members: readonly ExportedNode[]): readonly Omission[] {
   const [first, ...others] = members;
   const variables = new Set(members.flatMap((member) => Object.keys(listPodSettings(member))));
@@ -102,7 +105,7 @@ function differingSettingOmissions(members: readonly ExportedNode[]): readonly O
   });
 }
 
-/** Returns the settings that a pod takes from its member, by the name to show. */
+/** Returns the settings of `member` that apply to a pod, keyed by the names that messages use for them. */
 function listPodSettings(member: ExportedNode): Readonly<Record<string, string>> {
   const describeTls = (tls: TlsFiles | undefined): string => {
     if (tls === undefined) return 'off';
@@ -185,8 +188,9 @@ function secretUsage(cluster: ExportedCluster, name: string): readonly string[] 
 }
 
 /**
- * Keys are copied into a running real etcd. A snapshot restore is not offered, because it would
- * have to run before a pod's first start but not before later ones.
+ * Returns the instructions for copying keys into a running real etcd through `kubectl port-forward`. A
+ * snapshot restore is not offered, because it would have to run before a pod's first start but not before
+ * later starts.
  */
 function portForwardUsage(cluster: ExportedCluster, member: ExportedNode): readonly string[] {
   const port = 12_379;
@@ -410,14 +414,20 @@ function formatTlsVolume(name: string): string {
 `;
 }
 
-/** A probe cannot present a client certificate, so a member that requires one gets another port. */
+/**
+ * Returns a separate port for the readiness probe if the member requires client certificates, because a
+ * Kubernetes probe cannot present one. Otherwise returns undefined.
+ */
 function findProbePort(member: ExportedNode): number | undefined {
   if (member.clientTls?.checksClients !== true) return undefined;
   const usedPorts = [clientPort(member), peerPort(member)];
   return [2381, 2382, 2383].find((port) => !usedPorts.includes(port));
 }
 
-/** etcd has /readyz only since 3.4.29 and 3.5.11, and Corral's store only with the v3 API. */
+/**
+ * Formats the readiness probe. It requests /health, because etcd has /readyz only since 3.4.29 and 3.5.11,
+ * and Corral's store has it only with the v3 API.
+ */
 function formatReadinessProbe(member: ExportedNode): string {
   const probePort = findProbePort(member);
   const lines = [

@@ -11,8 +11,8 @@ export type HostResolver = (node: ExportedNode) => string;
 
 export const volumeDir = '/var/lib/etcd';
 /**
- * A subdirectory of the volume, because etcd wants its data directory to be private, and the root
- * of some volumes is not empty.
+ * etcd's data directory. It is a subdirectory of the volume, because etcd wants its data directory to be
+ * private, and the root of some volumes is not empty.
  */
 export const storeDataDir = `${volumeDir}/data`;
 
@@ -34,7 +34,10 @@ export function clientUrl(node: ExportedNode, host: string): string {
   return `${node.clientTls === undefined ? 'http' : 'https'}://${host}:${clientPort(node)}`;
 }
 
-/** With TLS, the host must be `localhost`, which is the name in the certificates. */
+/**
+ * Returns the host name for reaching a node from the same machine. With TLS, the host must be `localhost`,
+ * which is the name in the certificates.
+ */
 export function loopbackHost({ clientTls }: ExportedNode): string {
   return clientTls === undefined ? '127.0.0.1' : 'localhost';
 }
@@ -49,7 +52,10 @@ export function initialCluster(cluster: ExportedCluster, getHost: HostResolver):
     .join(',');
 }
 
-/** Empty for the proxy of a real etcd, which `storeCommand` configures instead. */
+/**
+ * Returns the environment variables that configure etcd on `node`. Empty for the proxy of a real etcd, which
+ * `storeCommand` configures instead.
+ */
 export function storeEnvironment(
   cluster: ExportedCluster,
   node: ExportedNode,
@@ -105,8 +111,8 @@ function tlsSettings(
 }
 
 /**
- * The proxy of a real etcd runs `etcd gateway`. Undefined for all other nodes, which use the
- * image's default command.
+ * Returns the `etcd gateway` command for a proxy node of a real etcd. Returns undefined for all other nodes,
+ * which use the image's default command.
  */
 export function storeCommand(
   cluster: ExportedCluster,

@@ -158,8 +158,8 @@ x-deploy: &deploy
 }
 
 /**
- * Disabled for a real etcd, to avoid a deadlock: etcd responds only after it has found its peers,
- * but Swarm resolves only the names of healthy containers.
+ * Formats the services' health check. It is disabled for a real etcd, to avoid a deadlock: etcd responds only
+ * after it has found its peers, but Swarm resolves only the names of healthy containers.
  */
 function formatHealthCheck(cluster: ExportedCluster): string {
   if (cluster.store.kind === 'etcd') {

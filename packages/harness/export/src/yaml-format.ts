@@ -21,7 +21,10 @@ const unsafeCharPattern = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069\ufeff]/g;
 const escapeChar = (char: string): string =>
   `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
-/** Escapes control characters, because names in the text may contain terminal escape sequences. */
+/**
+ * Formats `text` as YAML comment lines. Escapes control characters, because names in the text may contain
+ * terminal escape sequences.
+ */
 export function formatComment(text: string, indent = ''): string {
   return text
     .split(/\r\n|[\r\n\u0085\u2028\u2029]/)

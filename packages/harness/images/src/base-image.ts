@@ -19,7 +19,10 @@ export type BaseImage = {
 
 const nodePaths = ['/usr/bin/node', '/usr/local/bin/node'];
 
-/** Throws ClusterError E_IMAGE_MISSING if the image is absent, and E_IMAGE_BUILD if it has no Node. */
+/**
+ * Returns the ID of a local base image and the path of its Node binary. Throws ClusterError E_IMAGE_MISSING
+ * if the image is absent, and E_IMAGE_BUILD if it has no Node.
+ */
 export async function inspectBaseImage(engine: Engine, name: string): Promise<BaseImage> {
   const image = await inspectImage(engine, name);
   if (image === undefined) {
@@ -62,7 +65,7 @@ export async function requireNativeImage({ docker }: Engine, name: string): Prom
 }
 
 /**
- * Pulls without credentials, for the Docker daemon's own architecture. Throws ClusterError
+ * Pulls the base image without credentials, for the Docker daemon's own architecture. Throws ClusterError
  * E_IMAGE_BUILD or E_DISK_LOW.
  */
 export async function pullBaseImage(

@@ -45,7 +45,10 @@ export async function bundlePrograms(
   names: readonly string[],
   options: {
     readonly installDir: string;
-    /** The Node that runs the bundler, and so the only one that can use the code caches. Defaults to this Node. */
+    /**
+     * The Node binary that runs the bundler. Only this binary can use the V8 code caches that the bundler
+     * writes. Defaults to the Node of this process.
+     */
     readonly node?: string | undefined;
     readonly environment?: Environment | undefined;
     readonly signal?: AbortSignal | undefined;
@@ -79,7 +82,7 @@ export async function writeBuildContext(
   options: {
     readonly target: ImageTarget;
     readonly installDir: string;
-    /** `undefined` if the image has no bundles. */
+    /** The directory that `bundlePrograms` returned, or `undefined` if the image has no bundled programs. */
     readonly bundlesDir: string | undefined;
     readonly binary: NodeBinary | undefined;
     readonly base: BaseImage | undefined;
@@ -90,7 +93,8 @@ export async function writeBuildContext(
   // files is newer.
   const mtime = new Date();
   const addEntry = (path: string, bytes: Buffer | string, mode = 0o644): void => {
-    // A V8 code cache is valid only for the Node binary that wrote it.
+    // Omit V8 code caches unless the host runs Linux. A cache is valid only for the Node binary that wrote
+    // it.
     if (path.endsWith('/main.compiled') && !isLinuxHost()) return;
     pack.entry({ name: path, mode, mtime }, bytes as string);
   };

@@ -11,9 +11,12 @@ import type { Environment } from './tool.js';
 
 export type BuildProxy = {
   readonly variables: Readonly<Record<string, string>>;
-  /** A container can reach a proxy on the host's loopback interface only from the host's network. */
+  /**
+   * Whether the build must use the host's network, which is the only way for a container to reach a proxy on
+   * the host's loopback interface.
+   */
   readonly usesHostNetwork: boolean;
-  /** Tells the user which settings were ignored, and why. Never contains a value. */
+  /** Messages that tell the user which settings were ignored, and why. They never contain a setting's value. */
   readonly notes: readonly string[];
 };
 
@@ -22,8 +25,9 @@ type Variables = Record<string, string>;
 const loopbackUrlPattern = /^(\w+:\/\/)?(.*@)?(127(\.\d+){3}|localhost|\[::1\])(:\d+)?\/?$/i;
 
 /**
- * A variable of the environment takes precedence over Docker's config.json, as if it were passed with
- * `--build-arg`. That holds for each spelling separately, and also for an empty value.
+ * Collects the proxy settings from Docker's config.json and the environment. An environment variable takes
+ * precedence, as if it were passed with `--build-arg`, even if it is empty. The uppercase and lowercase names
+ * of a variable are overridden separately.
  */
 export async function findBuildProxy(
   engine: Engine,
@@ -44,7 +48,8 @@ export async function findBuildProxy(
     proxyVariableNames.some((name) => pointsToLoopback(source, name));
   const canReachLoopback =
     (hasLoopback(environment) || hasLoopback(variables)) && (await sharesHostNetwork(engine));
-  // Passing these would break a build that works without them, as through Docker Desktop's own proxy.
+  // Ignore the variables that name a proxy on localhost if the daemon cannot reach it. They would break a
+  // build that works without them, for example through Docker Desktop's own proxy.
   const unreachable = proxyVariableNames.filter(
     (name) => !canReachLoopback && pointsToLoopback(environment, name),
   );
@@ -54,7 +59,8 @@ export async function findBuildProxy(
     const value = environment[name];
     if (value !== undefined && !unreachable.includes(name)) variables[name] = value;
   }
-  // Fill in a missing spelling, because apt reads only the lowercase names.
+  // Set each variable under both its uppercase and its lowercase name, because apt reads only the lowercase
+  // names.
   for (const [name, value] of Object.entries(variables)) {
     variables[name.toLowerCase()] ??= value;
     variables[name.toUpperCase()] ??= value;
@@ -66,7 +72,10 @@ export async function findBuildProxy(
   };
 }
 
-/** An entry for the daemon's address replaces the default entry completely. */
+/**
+ * Reads the proxy variables from Docker's config.json. An entry for the daemon's address replaces the default
+ * entry completely.
+ */
 function readConfiguredProxies(file: string, address: string): Variables {
   const proxies = asObject(findField(readConfig(file), 'proxies'), '"proxies"');
   const key = Object.hasOwn(proxies, address) ? address : 'default';
@@ -87,7 +96,7 @@ function readConfig(file: string): Readonly<Record<string, unknown>> {
     return asObject(JSON.parse(readDockerCliFile(file).trim() || '{}'), 'the content');
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return {};
-    // The parser's message quotes the file, which contains credentials.
+    // Replace the JSON parser's message, because it quotes the file, which contains credentials.
     throw error instanceof SyntaxError ? new Error('the file is not valid JSON in UTF-8') : error;
   }
 }
@@ -98,7 +107,7 @@ function asObject(value: unknown, description: string): Readonly<Record<string, 
   throw new Error(`${description} is not an object`);
 }
 
-/** Ignores case, as the Docker CLI does. */
+/** Returns the value of the field `name`. Like the Docker CLI, it ignores the case of field names. */
 function findField(object: Readonly<Record<string, unknown>>, name: string): unknown {
   return Object.entries(object).findLast(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
 }

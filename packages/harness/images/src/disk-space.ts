@@ -57,7 +57,10 @@ export function requireFreeSpace(
   );
 }
 
-/** Returns `undefined` on failure, such as when only the Docker daemon may access `dir`. */
+/**
+ * Returns the free space on the file system of `dir`. Returns `undefined` on failure, such as when only the
+ * Docker daemon may access `dir`.
+ */
 async function freeBytes(dir: string): Promise<number | undefined> {
   try {
     const { bavail, bsize } = await statfs(dir);

@@ -26,8 +26,8 @@ export type EngineBuildOptions = {
 const logLinesMax = 20;
 
 /**
- * Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. Tries to remove the partial image of a failed or
- * aborted build.
+ * Builds and tags one image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. Tries to remove the partial
+ * image of a failed or aborted build.
  */
 export async function buildOnEngine(engine: Engine, options: EngineBuildOptions): Promise<void> {
   const { target, tags, proxy, signal } = options;
@@ -80,7 +80,10 @@ class BuildLog {
     this.#options = options;
   }
 
-  /** Logs only complete lines, because `output` may end in the middle of a proxy's password. */
+  /**
+   * Adds a chunk of build output to the log. An incomplete line is held back, because it may end in the
+   * middle of a proxy's password, which could then not be hidden.
+   */
   append(output: string): void {
     // Strip the ANSI color codes that Docker adds to the stderr of a step.
     const lines = (this.#partialLine + output.replace(/\u001b\[[\d;]*m/g, '')).split('\n');
@@ -117,7 +120,7 @@ function toBuildError(
     "check that a container can reach the proxy that your environment or Docker's config.json names";
   const hasProxy = Object.keys(proxy?.variables ?? {}).some((name) => !/^no_/i.test(name));
   return createBuildError(`building the ${target} image failed: ${reason}`, output, {
-    // The original error would reveal the credentials.
+    // Attach the original error only if it contains no proxy credentials.
     ...(reason === message && { cause: error }),
     details: { log },
     remedies: [

@@ -95,11 +95,17 @@ type BuildState = {
   readonly installDir: string;
   readonly options: BuildOptions;
   readonly base: BaseImage | undefined;
-  /** `undefined` without a base image, when no step of a Dockerfile needs the network. */
+  /**
+   * The proxy settings of the build. `undefined` without a base image, because no step of the Dockerfile then
+   * needs the network.
+   */
   readonly proxy: BuildProxy | undefined;
-  /** `undefined` if the host's Node cannot be copied into an image. */
+  /** The host's Node binary, or `undefined` if it cannot be copied into an image. */
   readonly hostNode: NodeBinary | undefined;
-  /** Set by the first image that needs a download, and shared by the others. */
+  /**
+   * The Node binary that was downloaded in place of the host's. The first image that needs it sets this
+   * field, and later images reuse it.
+   */
   downloadedNode?: DownloadedNode;
 };
 
@@ -240,7 +246,10 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
   return { target, reference, id: image.Id, bytes: image.Size, cached: false };
 }
 
-/** Returns the Node for an image without a base image: the host's if it is portable, or else a download. */
+/**
+ * Returns the Node binary to copy into an image that has no base image. This is the host's Node if it can run
+ * in an image, and otherwise a downloaded Node.
+ */
 async function provideNode(state: BuildState, target: ImageTarget): Promise<NodeBinary> {
   const { hostNode, options } = state;
   if (hostNode !== undefined) return hostNode;
@@ -250,7 +259,8 @@ async function provideNode(state: BuildState, target: ImageTarget): Promise<Node
     downloadNode(nodePackage, options),
   );
   const { path, libraries } = state.downloadedNode;
-  // A root image has the libraries. The other images get them from the host.
+  // Images that are built on the Debian root image already have Node's shared libraries. The other images
+  // need copies from the host.
   if (libraries !== undefined || usesRootImage(target)) return { path, libraries: libraries ?? [] };
   throw new ClusterError(
     'E_IMAGE_BUILD',

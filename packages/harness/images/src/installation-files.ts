@@ -29,7 +29,10 @@ type LockfileEntry = {
 const excludedPathPattern =
   /\.(map|[cm]?ts|md|node|markdown)$|\/(test|tests|docs|\.github)\/|\/local-cache\.\d/;
 
-/** The returned paths are relative to `installDir`. */
+/**
+ * Returns the files and symlinks of the Corral installation that go into an image. Their paths are relative
+ * to `installDir`.
+ */
 export function listInstallationFiles(installDir: string): {
   readonly files: readonly SourceFile[];
   readonly links: readonly Symlink[];

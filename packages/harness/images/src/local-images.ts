@@ -20,7 +20,7 @@ export type StoredImage = {
   /** The content hash from the image's label, if it has one. */
   readonly content: string | undefined;
   readonly bytes: number;
-  /** In ISO 8601 format. */
+  /** When the image was created, in ISO 8601 format. */
   readonly createdAt: string;
   /** Whether the current source tree would build this same image. */
   readonly current: boolean;
@@ -37,7 +37,7 @@ export type InspectedImage = {
   readonly labels: Readonly<Record<string, string>>;
 };
 
-/** Returns `undefined` if the Docker daemon has no such image. */
+/** Returns an image's ID, size and labels, or `undefined` if the Docker daemon has no such image. */
 export async function inspectImage(
   engine: Engine,
   reference: string,
@@ -84,7 +84,8 @@ export async function removeIfUntagged(engine: Engine, id: string): Promise<void
 
 export async function listImages(engine: Engine): Promise<readonly StoredImage[]> {
   const summaries = await engine.docker.listImages({ filters: { label: [imageLabel] } });
-  // Computing a hash reads all of the target's code, and a target may have dozens of images.
+  // Cache the content hash of each target. Computing a hash reads all of the target's code, and a target may
+  // have dozens of images.
   const currentHashes = new Map<string, string | undefined>();
   const images = summaries.flatMap((image): StoredImage[] => {
     const labels = image.Labels as Readonly<Record<string, string>>;
@@ -146,7 +147,10 @@ export async function removeImages(
   return removed;
 }
 
-/** Throws ClusterError E_FAILED if `archive` is not the output of `docker save`. */
+/**
+ * Loads the images in `archive` into the Docker daemon. Throws ClusterError E_FAILED if `archive` is not the
+ * output of `docker save`.
+ */
 export async function loadImage(
   engine: Engine,
   archive: Readable,
@@ -165,7 +169,8 @@ export async function loadImage(
   const loaded: LoadedImage[] = [];
   for (const name of names) {
     const reference = shortenImageReference(name);
-    // Podman saves its prefix in an archive, and to Docker that is a different repository.
+    // In an archive from Podman, names have a prefix such as `localhost/`. Docker treats such a name as a
+    // different repository, so also tag the image without the prefix.
     if (reference !== name && !engine.isPodman) {
       const [repo = '', tag = 'latest'] = reference.split(':');
       await engine.docker.getImage(name).tag({ repo, tag });
@@ -204,7 +209,10 @@ function matchesName(image: StoredImage, name: string): boolean {
   );
 }
 
-/** Returns `undefined` if `name` is not an image target, or if this installation cannot build images. */
+/**
+ * Returns the content hash that the image `name` would have if it were built now. Returns `undefined` if
+ * `name` is not an image target, or if this installation cannot build images.
+ */
 function currentContentHash(name: string): string | undefined {
   const target = imageTargets.find((candidate) => candidate === name);
   if (target === undefined) return undefined;

@@ -34,7 +34,10 @@ export function includesInstallation(target: ImageTarget): boolean {
   return target === 'cli' || target === 'cluster';
 }
 
-/** The images without a Debian root image are built from scratch or on a base image. */
+/**
+ * Whether `target` is built on the Debian root image. The other images are built from scratch or on a base
+ * image.
+ */
 export function usesRootImage(target: ImageTarget): boolean {
   return target === 'node' || target === 'cli';
 }

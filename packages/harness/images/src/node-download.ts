@@ -19,20 +19,26 @@ import type { ToolCommand } from './tool.js';
 export type NodePackage = {
   readonly name: string;
   readonly version: string;
-  /** As `npm view NAME@VERSION dist.integrity` prints it. */
+  /** The package's checksum, as `npm view NAME@VERSION dist.integrity` prints it. */
   readonly integrity: string;
 };
 
-/** Disposing removes the binary. */
+/** A Node binary in a temporary directory. Disposing of this object removes the binary. */
 export type DownloadedNode = {
   readonly path: string;
-  /** `undefined` if the host cannot run the binary, like NixOS or Alpine, and so cannot provide its libraries. */
+  /**
+   * The host's shared libraries that the binary needs. `undefined` if the host cannot run the binary, as on
+   * NixOS or Alpine, and so cannot provide them.
+   */
   readonly libraries: NodeBinary['libraries'] | undefined;
 } & Disposable;
 
 type DownloadOptions = ToolSearch & Pick<ToolCommand, 'signal' | 'onLine'>;
 
-/** Pinned with checksums, because the binary runs as root in every container node. */
+/**
+ * The Node version to download. It is pinned with checksums, because the binary runs as root in every
+ * container node.
+ */
 const nodeVersion = '24.24.0';
 const integrityByArch: Readonly<Record<string, string>> = {
   x64: 'sha512-xYN4A7XAcYxmqIBttSk7fqc+bJzsZoID7vOkRt0Q15P21Sjc9NdoOQWk94YYs8LQNaCUhN7P0Kz0quC7Q6+/TA==',
@@ -47,7 +53,10 @@ export const otherNodeRemedies = [
   'use a Node build from nodejs.org, which can be copied into an image',
 ] as const;
 
-/** Throws ClusterError E_IMAGE_BUILD if there is no package for the architecture. */
+/**
+ * Returns the npm package that contains Node for `arch`. Throws ClusterError E_IMAGE_BUILD if there is no
+ * package for the architecture.
+ */
 export function findNodePackage(arch: string = process.arch): NodePackage {
   const integrity = integrityByArch[arch];
   if (integrity !== undefined)
@@ -56,7 +65,10 @@ export function findNodePackage(arch: string = process.arch): NodePackage {
   throw new ClusterError('E_IMAGE_BUILD', message, { remedies: [...otherNodeRemedies] });
 }
 
-/** Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. */
+/**
+ * Downloads the package with npm, verifies its checksum, and extracts the Node binary. Throws ClusterError
+ * E_IMAGE_BUILD or E_DISK_LOW.
+ */
 export async function downloadNode(
   nodePackage: NodePackage,
   options: DownloadOptions,

@@ -9,7 +9,10 @@ export type ProgressMessage = {
   readonly errorDetail?: { readonly message?: string };
 };
 
-/** Throws an Error with the Docker daemon's message if the operation failed. */
+/**
+ * Reads a progress stream to its end, and calls `onMessage` with each message. Throws an Error with the
+ * Docker daemon's message if the operation failed.
+ */
 export async function followProgress(
   response: NodeJS.ReadableStream,
   onMessage: (message: ProgressMessage) => void,

@@ -1,12 +1,15 @@
 // The variables that configure a proxy, and the removal of their credentials from output.
 import { unescape } from 'node:querystring';
 
-/** Docker's predefined build arguments. */
+/** The names of the proxy variables that Docker predefines as build arguments, in uppercase and lowercase. */
 export const proxyVariableNames: readonly string[] = ['http', 'https', 'ftp', 'no', 'all'].flatMap(
   (prefix) => [`${prefix.toUpperCase()}_PROXY`, `${prefix}_proxy`],
 );
 
-/** Replaces the user names and passwords of the proxy URLs in `variables`, which tools quote in their errors. */
+/**
+ * Returns `text` with the user names and passwords of the proxy URLs in `variables` replaced by `***`. Tools
+ * quote these URLs in their error messages.
+ */
 export function hideProxyCredentials(
   text: string,
   variables: Readonly<Record<string, string | undefined>> = {},
@@ -18,7 +21,7 @@ export function hideProxyCredentials(
     const forms = password === undefined ? [`${userInfo}@`] : [`${userInfo}@`, password];
     return forms.flatMap((form) => [form, unescape(form)]);
   });
-  // Longest first, because one secret may contain another.
+  // Replace the longest secrets first, because one secret may contain another.
   return secrets
     .toSorted((a, b) => b.length - a.length)
     .reduce((rest, secret) => rest.replaceAll(secret, secret.endsWith('@') ? '***@' : '***'), text);

@@ -23,9 +23,15 @@ import { createBuildError } from './disk-space.js';
 import { startTool } from './tool.js';
 import type { Environment, RunningTool, ToolResult, ToolCommand } from './tool.js';
 
-/** Its archives are also signed with Debian 12's keys, the newest that Ubuntu 24.04's keyring has. */
+/**
+ * The Debian release of the root image. Its archives are also signed with Debian 12's keys, which are the
+ * newest keys in Ubuntu 24.04's keyring.
+ */
 const debianSuite = 'trixie';
-/** A Debian 12 base image lacks these packages. Its docker.io and tzdata contain all but buildx. */
+/**
+ * Packages that exist only since Debian 13, so a Debian 12 base image cannot install them. In Debian 12,
+ * `docker.io` and `tzdata` provide the same files, except for buildx.
+ */
 const packagesSinceDebian13 = ['docker-cli', 'docker-buildx', 'tzdata-legacy'];
 const defaultMirror = 'http://deb.debian.org/debian';
 const defaultKeyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
@@ -57,7 +63,10 @@ export function rootImageReference({ packages, mirror }: RootSystem): string {
   return `${repositoryName(rootImageName)}:${hash.digest('hex').slice(0, 12)}`;
 }
 
-/** Throws ClusterError E_IMAGE_BUILD if neither mmdebstrap nor debootstrap is usable. */
+/**
+ * Finds the tool with which to install Debian. Throws ClusterError E_IMAGE_BUILD if neither mmdebstrap nor
+ * debootstrap is usable.
+ */
 export function findBootstrapper(
   environment: Environment | undefined,
   uid: number = process.getuid?.() ?? 0,
@@ -83,7 +92,10 @@ export function findBootstrapper(
   return { name: 'debootstrap', path: debootstrap };
 }
 
-/** Throws ClusterError E_IMAGE_BUILD. Ubuntu does not install Debian's keyring along with mmdebstrap. */
+/**
+ * Throws ClusterError E_IMAGE_BUILD if Debian's keyring is missing. Ubuntu does not install that keyring
+ * along with mmdebstrap.
+ */
 export function requireKeyring(keyring = defaultKeyring): void {
   if (existsSync(keyring)) return;
   throw new ClusterError(
@@ -98,7 +110,10 @@ export function baseRootImageReference(packages: readonly string[], base: BaseIm
   return `${repositoryName(rootImageName)}:${hash.digest('hex').slice(0, 12)}`;
 }
 
-/** Builds a root image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. */
+/**
+ * Builds a root image by installing `packages` on a base image with apt. Throws ClusterError E_IMAGE_BUILD or
+ * E_DISK_LOW.
+ */
 export async function installPackagesOnBase(
   engine: Engine,
   image: {
@@ -109,7 +124,8 @@ export async function installPackagesOnBase(
   options: BootstrapOptions & { readonly proxy?: BuildProxy | undefined },
 ): Promise<void> {
   const { packages, base, reference } = image;
-  // Unlike a name, a pattern may match no package. (apt-patterns(7))
+  // Select the packages that the base image may not know by an apt pattern. apt fails on an unknown name, but
+  // accepts a pattern that matches no package. See apt-patterns(7).
   const selectors = packages.map((name) =>
     packagesSinceDebian13.includes(name) ? `'?exact-name(${name})'` : name,
   );
@@ -133,7 +149,10 @@ export async function installPackagesOnBase(
   });
 }
 
-/** Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. */
+/**
+ * Bootstraps a Debian system, and imports it into Docker as a root image. Throws ClusterError E_IMAGE_BUILD
+ * or E_DISK_LOW.
+ */
 export async function buildRootImage(
   engine: Engine,
   system: RootSystem,
@@ -192,7 +211,10 @@ function includeFlag({ packages }: RootSystem): string {
   return `--include=${[...nodeLibraryPackages, ...packages].join(',')}`;
 }
 
-/** Debian's package scripts expect Debian's programs, not ones that come earlier on the user's PATH. */
+/**
+ * Returns a command that runs `args` with only the system's directories on PATH. Debian's package scripts
+ * expect Debian's programs, not ones that come earlier on the user's PATH.
+ */
 function withSystemPath(options: BootstrapOptions, args: readonly string[]): ToolCommand {
   return { ...options, program: 'env', args: [`PATH=${systemBinDirs.join(':')}`, ...args] };
 }
@@ -311,7 +333,10 @@ function createBootstrapError(
   });
 }
 
-/** Returns `undefined` if the output shows no known cause. */
+/**
+ * Recognizes known causes of a failed bootstrap in the tool's output, and returns the reason and remedies.
+ * Returns `undefined` if the output shows no known cause.
+ */
 function explainBootstrapFailure(
   output: string,
   { mirror = defaultMirror }: RootSystem,

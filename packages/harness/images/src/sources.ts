@@ -50,7 +50,10 @@ export function readDockerfile(target: ImageTarget, installDir: string): string 
   return pruneStages(readFileSync(join(installDir, 'docker', 'Dockerfile'), 'utf8'), target);
 }
 
-/** Excludes the programs and the Node binary. */
+/**
+ * Returns the files of the build context of `target`, except the Dockerfile, the programs and the Node
+ * binary.
+ */
 export function readContextFiles(target: ImageTarget, installDir: string): readonly SourceFile[] {
   const dockerDir = join(installDir, 'docker');
   if (target === 'node') {
@@ -73,7 +76,10 @@ export function readContextFiles(target: ImageTarget, installDir: string): reado
   return [...readFilesRecursively(dockerDir, 'component'), ...componentEntrypoints(target)];
 }
 
-/** Returns 12 hex digits. The hash does not depend on when or where the files were written. */
+/**
+ * Hashes the inputs of an image into the 12 hex digits of its tag. The hash does not depend on when or where
+ * the files were written.
+ */
 export function contentHash(target: ImageTarget, installDir: string): string {
   const hash = createHash('sha256');
   const add = (name: string, bytes: Buffer | string, mode = 0): void => {
@@ -89,7 +95,10 @@ export function contentHash(target: ImageTarget, installDir: string): string {
   return hash.digest('hex').slice(0, 12);
 }
 
-/** A packaged install includes prebuilt bundles, whereas a Git clone has to build them. */
+/**
+ * Whether `installDir` is a packaged release of Corral. A release includes prebuilt bundles, whereas a Git
+ * clone has to build them.
+ */
 export function isPackagedInstall(installDir: string): boolean {
   return !existsSync(join(installDir, 'tools/build/bundle.js'));
 }
@@ -119,9 +128,13 @@ function listPluginFiles(installDir: string, path: string): readonly string[] {
     .filter((filePath) => /\.([cm]?js|py)$/.test(filePath));
 }
 
-/** `path` is relative to the directory of the bundles. */
+/**
+ * Whether a bundled file belongs to one of the programs in the image `target`. `path` is relative to the
+ * directory of the bundles.
+ */
 export function isProgramFile(target: ImageTarget, path: string): boolean {
-  // A program writes its local code cache at run time, which must not change the image.
+  // Exclude the code caches that programs write at run time, because running a program must not change the
+  // image.
   if (path.includes('/local-cache.')) return false;
   return listImagePrograms(target).some(
     (name) => path === `${name}.mjs` || path.startsWith(`${name}/`),
@@ -194,7 +207,10 @@ function clusterEntrypoint(installDir: string): SourceFile {
   return { path: 'entries/corral-cluster', bytes: Buffer.from(text), mode: 0o755 };
 }
 
-/** The entrypoints are Node scripts, because a component image has no shell. */
+/**
+ * Returns an entrypoint for each program in the image. The entrypoints are Node scripts, because a component
+ * image has no shell.
+ */
 function componentEntrypoints(target: ImageTarget): readonly SourceFile[] {
   return listImagePrograms(target).map((program) => ({
     path: `entries/${program === 'etcd2' ? 'etcd' : program}`,
@@ -203,7 +219,7 @@ function componentEntrypoints(target: ImageTarget): readonly SourceFile[] {
   }));
 }
 
-/** Returns the files in sorted order. Symlinks are followed. */
+/** Reads the file at `path`, or all files below it, in sorted order. Symlinks are followed. */
 export function readFilesRecursively(
   rootDir: string,
   path: string,

@@ -12,7 +12,7 @@ export type ToolCommand = {
   readonly program: string;
   readonly args: readonly string[];
   readonly cwd?: string;
-  /** Defaults to `process.env`. */
+  /** The tool's environment variables. Defaults to `process.env`. */
   readonly environment?: Environment | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called with each line of stderr, and of stdout unless the caller reads that itself. */
@@ -20,7 +20,7 @@ export type ToolCommand = {
 };
 
 export type ToolResult = {
-  /** `null` if the tool could not be started or was killed by a signal. */
+  /** The exit code, or `null` if the tool could not be started or was killed by a signal. */
   readonly code: number | null;
   /** The last lines of output. */
   readonly log: readonly string[];
@@ -32,8 +32,8 @@ const logLinesMax = 20;
 const killAfterMs = 5_000;
 
 /**
- * `exited` never rejects. With `exposeStdout`, the caller must read stdout. Otherwise it is logged
- * along with stderr.
+ * Starts a tool in its own process group. The returned `exited` promise never rejects. With `exposeStdout`,
+ * the caller must read stdout. Otherwise stdout is logged along with stderr.
  */
 export function startTool(
   command: ToolCommand,

@@ -1,19 +1,23 @@
-// Warns of the arguments and options that the library ignores, because test runners do not check
-// types. It never throws, so that a program with such a mistake keeps running.
+// Prints a warning when a library call gets an argument or an option that the library ignores. Test runners
+// do not check types, so such a mistake would otherwise go unnoticed. The check never throws, so the user's
+// program keeps running.
 import { inspect } from 'node:util';
 import { escapeControls, nearestName } from '@corral/kit';
 
 /**
- * Describes an argument or an option. `true` accepts any value, and `OptionKeys` describes an object
- * of options. A function chooses between those, or returns the reason why the call ignores the value.
- * Its `parent` is the object that has the option, or the call's arguments.
+ * The rule for checking one argument or option. `true` accepts any value, and `OptionKeys` describes an
+ * object of options. A function looks at the value and returns one of these two rules, or a string that says
+ * why the call ignores the value. `parent` is the object that has the option, or the call's arguments.
  */
 type Rule<Value, Parent> =
   | true
   | OptionKeys<NonNullable<Value>>
   | ((value: NonNullable<Value>, parent: Parent) => true | string | AnyKeys);
 
-/** The type checker requires a rule for every key of `Options`, and for no other. */
+/**
+ * The rules for an object of options. The type requires a rule for every key of `Options`, and for no other
+ * key.
+ */
 export type OptionKeys<Options> = {
   readonly [Key in keyof Required<Options>]: Rule<Options[Key], Partial<Options>>;
 };
@@ -21,7 +25,7 @@ export type OptionKeys<Options> = {
 export type ArgumentRules<Args extends readonly unknown[]> = RulesOf<Required<Args>, Args>;
 type RulesOf<Values, Args> = { readonly [Index in keyof Values]: Rule<Values[Index], Args> };
 
-/** The type checker requires rules for every method of `Target`. */
+/** The argument rules of an object's methods. The type requires an entry for every method of `Target`. */
 export type MethodRules<Target> = {
   readonly [
     Name in keyof Target & string as Target[Name] extends AnyFunction ? Name : never
@@ -33,7 +37,10 @@ type AnyKeys = Readonly<Record<string, unknown>>;
 
 const printedWarnings = new Set<string>();
 
-/** Wraps the methods of `target`. Warnings name them with `prefix`, such as `cluster`. */
+/**
+ * Wraps the methods of `target` so that they warn of ignored arguments. In a warning, `prefix` (such as
+ * `cluster`) comes before the method's name.
+ */
 export function checkMethodArguments<Target extends object>(
   prefix: string,
   target: Target,
@@ -53,14 +60,17 @@ export function withArgumentCheck<Args extends readonly unknown[], Result>(
   return wrap(name, call, rules);
 }
 
-/** Prints each warning only once, because a test may repeat a call many times. */
+/**
+ * Warns on stderr that `caller` ignores `what`. Prints each warning only once, because a test may repeat a
+ * call many times.
+ */
 export function warnOfIgnored(caller: string, what: string): void {
   const text = `corral: warning: ${escapeControls(`${caller} ignores ${what}`)}\n`;
   if (!printedWarnings.has(text)) process.stderr.write(text);
   printedWarnings.add(text);
 }
 
-/** Lets a test see a warning that an earlier test has caused too. */
+/** Resets the record of printed warnings, so that a test can see a warning that an earlier test also caused. */
 export function forgetPrintedWarnings(): void {
   printedWarnings.clear();
 }
@@ -82,7 +92,10 @@ function wrap<Call extends AnyFunction>(name: string, call: Call, rules: readonl
   });
 }
 
-/** `path` precedes the names of the value's own options, as in `spec.`. */
+/**
+ * Checks `value` against `rule`, and returns a message for each ignored argument or option. `label` names the
+ * value in these messages. `path` is the prefix for the names of nested options, such as `spec.`.
+ */
 function listIgnored(
   value: unknown,
   rule: unknown,

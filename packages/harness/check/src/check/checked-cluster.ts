@@ -26,6 +26,6 @@ export interface BreakableCluster extends CheckedCluster {
     readonly withinMs: number;
     readonly signal?: AbortSignal | undefined;
   }): Promise<ClusterView>;
-  /** Resolves when the fault is active. It heals by itself after `forMs`. */
+  /** Injects a fault, and resolves when it is active. The fault heals by itself after `options.forMs`. */
   inject(fault: FaultSpec, options: InjectOptions): Promise<unknown>;
 }

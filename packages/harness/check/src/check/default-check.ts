@@ -25,7 +25,10 @@ export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
   };
 
 export type DefaultCheckRun = Omit<CheckRun, 'history' | 'directory'> & {
-  /** One history for each API, because each API counts its own indexes. */
+  /**
+   * The recorded histories. Each etcd API has a separate history, because v2 and v3 number their writes
+   * separately.
+   */
   readonly histories: ReadonlyMap<ApiName, History>;
   /** The violations that no history shows, such as a leader that does not step down. */
   readonly violations: readonly string[];
@@ -37,16 +40,23 @@ type DefaultCheckCluster = BreakableCluster &
     recordingClient(options: { readonly apis: readonly ApiName[] }): RecordingClient;
   };
 
-/** In requests per second. Without a limit, the clients would starve the members on a small machine. */
+/**
+ * The default request rate of all clients together, per second. Without a limit, the clients would starve the
+ * members on a small machine.
+ */
 const defaultCheckRate = 300;
 
 /**
- * Shorter than an election, so that clients keep probing their member during a fault. One client of
- * each node waits longer, and so makes progress even if the machine is overloaded.
+ * The request timeout of most clients. It is shorter than an election, so that the clients keep probing their
+ * member during a fault. One client of each node has a longer timeout, so that it makes progress even if the
+ * machine is overloaded.
  */
 const probeTimeoutMs = 800;
 
-/** The cluster must be healthy. Errors after the clients have started are returned in the result, not thrown. */
+/**
+ * Runs the default check, and returns its histories. The cluster must be healthy. Errors after the clients
+ * have started are returned in the result, not thrown.
+ */
 export async function runDefaultCheck(
   cluster: DefaultCheckCluster,
   options: DefaultCheckOptions,
@@ -73,13 +83,14 @@ export async function runDefaultCheck(
     const run = await runClients(cluster, options, schedule.plan, {
       workloads: running.map(({ workload }) => workload),
       apis,
-      // Taking a lock needs several writes within one TTL, which an overloaded machine often misses.
+      // Allow a long time for the first write. Taking a lock needs several writes within one TTL, which an
+      // overloaded machine often misses.
       startTimeoutMs: recoveryTimeoutMs,
       otherHistories: apis.map((api) => () => client.getSettledHistory(api)),
       finish: (withinMs, signal) => Promise.all([client.stop(withinMs, signal), checkTtls(signal)]),
       violated: schedule.signal,
     });
-    // A history that lacks a write in flight would look incorrect.
+    // Wait for the requests in flight. A history that lacks one of these writes could look like a violation.
     await client.halt();
     const histories = [...client.histories].map(([api, sequenceHistory]) => {
       const others = running.flatMap((entry) => (entry.api === api ? entry.workload.history : []));
@@ -97,7 +108,10 @@ export async function runDefaultCheck(
   }
 }
 
-/** Each client stays with one node, so that a faulty node blocks only its own clients. */
+/**
+ * Returns the options of the workloads to run on `api`. Each client stays with one node, so that a faulty
+ * node blocks only its own clients.
+ */
 function listWorkloads(
   api: ApiName,
   { members, workers, clients, leaseTtlSeconds }: DefaultCheckOptions,

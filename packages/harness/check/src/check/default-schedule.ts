@@ -1,5 +1,5 @@
-// The schedule of the default check: the aimed sequences, a crash of the leader and, if allowed, of a
-// majority, then random faults.
+// The fault schedule of the default check. It first runs the scripted fault sequences in sequences/. It then
+// crashes the leader and, if allowed, enough members to lose quorum. Random faults fill the remaining time.
 import type { BreakableCluster } from './checked-cluster.js';
 import { planInitialFaults } from './fault-schedule.js';
 import type { CheckFaultKind } from './fault-schedule.js';
@@ -17,19 +17,28 @@ export type ScheduleOptions = {
   readonly timeMs: number;
   /** The kinds of the random faults. */
   readonly faults: readonly CheckFaultKind[];
-  /** The number of voting members, and how many of them may be faulty at the same time. */
+  /**
+   * `central` is the number of voting members. At most `faultyNodesMax` of them may be faulty at the same
+   * time.
+   */
   readonly central: number;
   readonly faultyNodesMax: number;
-  /** Whether the cluster has three or more voting members, all on its own nodes. */
+  /** Whether the cluster has three or more voting members, and all of them run on the cluster's own nodes. */
   readonly canRunSequences: boolean;
   readonly workers: readonly string[];
   readonly signal?: AbortSignal | undefined;
 };
 
-/** The estimated time for one sequence. It decides how many fit, however slow the host is. */
+/**
+ * The estimated duration of one fault sequence. The number of sequences to run is computed from this
+ * estimate, so that number does not depend on the speed of the host.
+ */
 const sequenceMs = 4_000;
 const attempts = 2;
-/** The sequences already pause and isolate the leader. */
+/**
+ * The fault kinds that are aimed at the leader after the scripted sequences. Only crashes are needed, because
+ * the sequences already pause and isolate the leader.
+ */
 const crashKinds: ReadonlySet<CheckFaultKind> = new Set(['kill', 'power-loss']);
 
 export class DefaultSchedule {
@@ -39,7 +48,7 @@ export class DefaultSchedule {
   readonly #client: SequenceClient;
   readonly #signal: AbortSignal | undefined;
   readonly #violated = new AbortController();
-  /** Why each sequence that has not passed or failed yet is not covered. */
+  /** For each sequence that has neither passed nor found a violation, the reason to report it as not covered. */
   readonly #gaps = new Map<string, string>();
 
   #hasLostQuorum = false;
@@ -58,7 +67,7 @@ export class DefaultSchedule {
     const fitting = sequences.slice(0, Math.max(1, Math.floor(timeMs / sequenceMs)));
     const timeLeftMs = timeMs - fitting.length * sequenceMs;
     const initialKinds = canRunSequences ? faults.filter((kind) => crashKinds.has(kind)) : faults;
-    // The fewest nodes whose loss leaves no majority.
+    // To lose quorum, target the smallest number of nodes that leaves the others without a majority.
     const victims = Array.from({ length: Math.ceil(central / 2) }, (_, i) => i);
     const quorumLoss =
       victims.length > faultyNodesMax
@@ -83,7 +92,7 @@ export class DefaultSchedule {
     };
   }
 
-  /** Aborts at the first violation, because further faults would only delay the verdict. */
+  /** A signal that aborts when a sequence finds a violation. Further faults would only delay the verdict. */
   get signal(): AbortSignal {
     return this.#violated.signal;
   }
@@ -118,7 +127,8 @@ function listSequences(worker: string | undefined): readonly (readonly [string, 
     ['deposed-leader', readFromDeposedLeader],
     ['isolated-leader', writeToIsolatedLeader],
   ];
-  // This one comes first, because a proxy avoids a member for a while after a fault.
+  // Run `lost-response` before any other fault, because after a fault the worker's proxy avoids the affected
+  // member for a while.
   if (worker !== undefined)
     sequences.unshift([
       'lost-response',

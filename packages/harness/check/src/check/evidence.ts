@@ -6,8 +6,8 @@ import type { CheckResult } from './verdict.js';
 const requestsMax = 8;
 
 /**
- * Returns one line for each request that contradicts the others. If the history has no such
- * requests, returns its last ones. The faults and elections among them get a line too.
+ * Returns one line for each request that proves a violation. If there are no such requests, it lists the last
+ * requests of the history. Each fault or election during the listed requests also gets a line.
  */
 export function listEvidence(
   history: History,
@@ -30,7 +30,7 @@ export function listEvidence(
     .map(({ at, text }) => `${(at / 1_000).toFixed(3).padStart(7)} s  ${text}`);
 }
 
-/** Adds the last write that the contradicting requests should have seen. */
+/** Returns the contradicting requests of a violation, plus the last write that they should have seen. */
 function listProof({ operations, order }: Violation): readonly Operation[] {
   const lastWrite = order.findLast(
     ({ action, outcome }) => action.kind !== 'get' && outcome.kind !== 'refused',

@@ -6,7 +6,10 @@ import type { FaultSpec } from '../faults.js';
 import { toFaultSpecs } from './fault-schedule.js';
 import type { PlannedFault } from './fault-schedule.js';
 
-/** Long, because container nodes have to boot again. */
+/**
+ * How long a cluster may take to recover from a fault. The limit is high, because container nodes have to
+ * boot again.
+ */
 export const recoveryTimeoutMs = 60_000;
 
 export type FaultOutcome = {
@@ -16,7 +19,10 @@ export type FaultOutcome = {
   readonly healthyAfterMs: number;
 };
 
-/** Rejects if the cluster does not recover, or if `signal` aborts. The injected fault may still be active in that case. */
+/**
+ * Injects `fault`, holds it for its duration, heals it, and waits until the cluster is healthy. Rejects if
+ * the cluster does not recover, or if `signal` aborts. The injected fault may still be active in that case.
+ */
 export async function runFaultCycle(
   cluster: Pick<BreakableCluster, 'settle' | 'heal' | 'waitFor'>,
   fault: PlannedFault,

@@ -25,14 +25,14 @@ export type PlannedFault = {
 };
 
 /**
- * Election timeouts are 1 to 2 s, so a fault that lasts between this and `holdMsMax` may or may not
- * trigger an election.
+ * The shortest duration of a random fault. Election timeouts are 1 to 2 s, so a fault that lasts between
+ * `holdMsMin` and `holdMsMax` may or may not trigger an election.
  */
 export const holdMsMin = 300;
 const holdMsMax = 4_000;
 const [restMsMin, restMsMax] = [300, 1_500];
 
-/** Long enough for an unresponsive leader to be replaced. */
+/** The duration of each initial fault. It is long enough for an unresponsive leader to be replaced. */
 const initialHoldMs = 2_200;
 /**
  * The estimated total time for one initial fault, including the pause before it and the recovery.
@@ -58,7 +58,10 @@ export function durationForAllKindsMs(kinds: readonly CheckFaultKind[]): number 
   return kinds.length * initialFaultMs;
 }
 
-/** `central` is the number of central nodes, and each fault targets at most `victimsMax` of them. */
+/**
+ * Yields an endless sequence of random faults. `central` is the number of central nodes, and each fault
+ * targets at most `victimsMax` of them.
+ */
 export function* generateRandomFaults(
   prng: Prng,
   options: {
@@ -83,7 +86,10 @@ export function* generateRandomFaults(
   }
 }
 
-/** `centralNames` lists the leader first. */
+/**
+ * Converts a planned fault, whose targets are indexes, into faults on named nodes and links. `centralNames`
+ * must list the leader first.
+ */
 export function toFaultSpecs(
   { kind, victims: targets, degree }: PlannedFault,
   centralNames: readonly string[],
@@ -99,7 +105,8 @@ export function toFaultSpecs(
   }
   const values = getDescriptor(kind).chooseValues?.(degree);
   if (!isNodeKind(kind)) return [{ kind, links, ...values } as Fault];
-  // Daemons that lack the newer kinds also lack lists, so the other kinds hit one node at a time.
+  // Older daemons do not accept a list of nodes in one fault, so inject a separate fault for each node. Disk,
+  // clock and power faults do use a list, because every daemon that knows these kinds also accepts lists.
   const lists = needsMachineControl(kind) ? [targetNames.join(',')] : targetNames;
   return lists.map((node) => ({ kind, node, ...values }) as Fault);
 }

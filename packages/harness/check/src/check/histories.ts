@@ -2,8 +2,8 @@
 import type { History, LockAttempt, Watcher } from '@corral/history-checker';
 
 /**
- * Renumbers the clients and renames watchers to keep them distinct. Cluster events come from the
- * first history, since all workloads observed the same cluster.
+ * Merges several histories into one. Renumbers the clients and renames watchers to keep them distinct.
+ * Cluster events come from the first history, since all workloads observed the same cluster.
  */
 export function joinHistories([first, ...rest]: readonly [History, ...History[]]): History {
   return rest.reduce((merged, history) => {

@@ -5,9 +5,12 @@ import type { EtcdClient } from '@corral/etcd-client';
 import { systemClock } from '@corral/kit';
 
 const shortTtlSeconds = 1;
-/** Outlasts any check. The key is deleted at the end, and otherwise expires. */
+/**
+ * The TTL of the renewed key, which is longer than any check. The check deletes the key at its end. If it
+ * does not, the key expires after this time.
+ */
 const renewedTtlSeconds = 7 * 24 * 3_600;
-/** How long a healthy cluster may take to remove an expired key. The lock checker allows the same. */
+/** How long a healthy cluster may take to remove an expired key. The lock checker gives leases the same time. */
 const graceMs = 10_000;
 const pollIntervalMs = 200;
 
@@ -17,7 +20,10 @@ export async function writeExpiringKeys({ keys }: EtcdClient, directory: string)
   await keys.set(`${directory}/renewed`, 'x', { ttl: renewedTtlSeconds });
 }
 
-/** Returns the violation, if there is one. The cluster must be healthy. Rejects if a request fails. */
+/**
+ * Verifies the keys that `writeExpiringKeys` wrote: `expiring` must disappear, and `renewed` must still
+ * exist. Returns the violation, if there is one. The cluster must be healthy. Rejects if a request fails.
+ */
 export async function checkExpiringKeys(
   { keys }: EtcdClient,
   directory: string,
@@ -38,7 +44,7 @@ export async function checkExpiringKeys(
     await systemClock.sleep(pollIntervalMs);
   }
   const isRenewed = await exists('renewed');
-  // If this fails, the key expires by itself.
+  // Ignore a failed delete, because the key eventually expires by itself.
   await keys.delete(`${directory}/renewed`, { signal }).catch(() => undefined);
   if (readsLeft === 0)
     return `${directory}/expiring still existed more than ${graceMs / 1_000} s after its TTL of ${shortTtlSeconds} s had passed`;

@@ -7,8 +7,8 @@ import { TooLargeError, describeLimit } from '@corral/kit';
 export type LineLimits = { readonly bytesMax: number; readonly lineBytesMax: number };
 
 /**
- * Throws `TooLargeError` if the file is too large, `HistoryFormatError` if a line is too long, or a
- * system error.
+ * Calls `onLine` with each line of the file. Throws `TooLargeError` if the file is too large,
+ * `HistoryFormatError` if a line is too long, or a system error.
  */
 export async function readLines(
   path: string,

@@ -1,4 +1,5 @@
-// The nemesis alternately injects a fault and heals the cluster until the check's time is up.
+// The nemesis (Jepsen's term for the fault injector) alternately injects a fault and heals the cluster until
+// the check's time is up.
 import { seededPrng, systemClock } from '@corral/kit';
 import { withoutWarnings } from '../inject-options.js';
 import type { BreakableCluster } from './checked-cluster.js';
@@ -11,7 +12,10 @@ import { isCentral } from '../cluster-view.js';
 type TimedFault = Pick<PlannedFault, 'restMs' | 'holdMs'>;
 
 export type NemesisPlan<Fault extends TimedFault = PlannedFault> = {
-  /** Run before the initial faults. Each heals its own faults, and describes what happened. */
+  /**
+   * Scripted steps that run before the initial faults. Each step heals the faults that it injects, and
+   * returns a description of what happened.
+   */
   readonly steps?: readonly {
     readonly name: string;
     readonly run: (violated: AbortSignal) => Promise<string>;
@@ -47,7 +51,10 @@ export class Nemesis<Fault extends TimedFault = PlannedFault> {
   readonly #options: Pick<CheckOptions, 'onProgress' | 'signal'>;
   readonly #violated: AbortSignal;
 
-  /** `options.signal` ends the faults after the current one. `violated` also interrupts its recovery. */
+  /**
+   * When `signal` aborts, the nemesis injects no further faults, but waits for the cluster to recover from
+   * the current fault. When `violated` aborts, it does not wait for that recovery either.
+   */
   constructor(
     plan: NemesisPlan<Fault>,
     { onProgress, signal }: Pick<CheckOptions, 'onProgress' | 'signal'>,
@@ -61,7 +68,10 @@ export class Nemesis<Fault extends TimedFault = PlannedFault> {
     };
   }
 
-  /** Rejects if the cluster does not recover from a fault. */
+  /**
+   * Runs the plan's steps and initial faults, and then further faults until `deadline`. Rejects if the
+   * cluster does not recover from a fault.
+   */
   async run(deadline: number): Promise<void> {
     const { steps = [], first: initialFaults, later: laterFaults } = this.#plan;
     for (const { name, run } of steps) {

@@ -7,7 +7,7 @@ import type { CheckFaultKind } from './fault-schedule.js';
 import type { WorkloadName } from './workloads.js';
 
 export type CheckOptions = {
-  /** Several workloads run concurrently, each with its own clients. */
+  /** The workload to run. If several are listed, they run concurrently, each with its own clients. */
   readonly workload: WorkloadName | readonly WorkloadName[];
   /** The fault kinds to inject. If empty, only the clients run. */
   readonly faults: readonly CheckFaultKind[];
@@ -17,7 +17,7 @@ export type CheckOptions = {
   readonly rate?: number | undefined;
   /** The number of clients per workload. */
   readonly clients: number;
-  /** Default: the API that the cluster's store is configured for. */
+  /** The etcd API that the clients use. Default: the API that the cluster's store is configured for. */
   readonly api?: ApiName | undefined;
   /** Allows faults on so many nodes that the cluster loses quorum. It must still recover afterward. */
   readonly loseQuorum?: boolean;
@@ -28,7 +28,7 @@ export type CheckOptions = {
   readonly hasCrashed?: (() => Promise<boolean>) | undefined;
 };
 
-/** The options that also apply to an external cluster. */
+/** The names of the check options that apply both to Corral's own clusters and to external clusters. */
 export const commonCheckKeys = {
   workload: true,
   timeMs: true,
@@ -40,11 +40,11 @@ export const commonCheckKeys = {
   hasCrashed: true,
 } as const;
 
-/** All operations stay in memory until the history is checked. */
+/** The maximum number of operations in one check. All operations stay in memory until the history is checked. */
 const operationsMax = 5_000_000;
 const timeMsMin = 1_000;
 
-/** Throws `ClusterError` E_CONFIG. */
+/** Throws `ClusterError` E_CONFIG if the duration, the rate, the number of clients or a fault kind is invalid. */
 export function validateCheckOptions({
   timeMs,
   rate,

@@ -1,13 +1,17 @@
-// Decides whether a history shows the end of its last outage. An outage that lasts until the end of
-// the history may be longer than any limit.
+// Decides whether the service recovered from its last outage before the history ended. If it did not, the
+// length of that outage is unknown and may exceed any limit.
 import type { Operation } from '@corral/history-checker';
 
-/** Shorter runs of failed writes at the end of a history also occur while a service is available. */
+/**
+ * Failed writes at the end of a history count as an outage once they reach this number or this duration.
+ * Shorter runs of failures also occur while a service is available.
+ */
 const outageMin = { writes: 10, ms: 1_000 };
 
 /**
- * `faultAt` is the time of the last fault. In a history of etcd, a linearizable read after the last
- * acknowledged write also shows a recovery, because the read needs a leader and a quorum.
+ * Returns whether `operations` show that the service was available again at their end. `faultAt` is the time
+ * of the last fault. In a history of etcd, a linearizable read after the last acknowledged write also shows a
+ * recovery, because the read needs a leader and a quorum.
  */
 export function hasRecovered(
   operations: readonly Operation[],
@@ -20,7 +24,7 @@ export function hasRecovered(
     .reduce((latest, write) => Math.max(latest, endTime(write)), -Infinity);
   if (endsInOutage(writes, lastAcknowledgedAt)) return false;
   const readAt = findFirstRead(operations, Math.max(lastAcknowledgedAt, faultAt ?? -Infinity));
-  // A write that timed out has no end time, so only the read bounds the outage.
+  // A write that timed out has no end time, so only a later successful read can show when the outage ended.
   const endsInTimeout = writes.some(
     ({ invokedAt, returnedAt }) => returnedAt === undefined && invokedAt >= lastAcknowledgedAt,
   );
@@ -28,7 +32,10 @@ export function hasRecovered(
   return faultAt === undefined || readAt < Infinity || hasResumed(writes, faultAt);
 }
 
-/** A service can also fail long after a fault, or without one. */
+/**
+ * Returns whether the failures after the last acknowledged write amount to an outage. The time of the last
+ * fault is not considered, because a service can also fail long after a fault, or without any fault.
+ */
 function endsInOutage(writes: readonly Operation[], lastAcknowledgedAt: number): boolean {
   const failures = writes.filter(hasFailed);
   return (
@@ -45,7 +52,10 @@ function findFirstRead(operations: readonly Operation[], time: number): number {
     .reduce((first, read) => Math.min(first, endTime(read)), Infinity);
 }
 
-/** A fault is marked before it takes effect, so writes can still succeed after its mark. */
+/**
+ * Returns whether writes succeeded again after the fault at `faultAt`. That time is recorded before the fault
+ * takes effect, so if a write failed after it, only a success after that failure counts.
+ */
 function hasResumed(writes: readonly Operation[], faultAt: number): boolean {
   const laterWrites = writes.filter(({ invokedAt }) => invokedAt > faultAt);
   const failedAt = laterWrites.find(hasFailed)?.invokedAt ?? faultAt;

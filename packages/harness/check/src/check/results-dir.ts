@@ -26,7 +26,10 @@ import type { CheckResult } from './verdict.js';
 const reportFileName = 'timeline.html';
 export const historyFileName = 'history.ndjson';
 
-/** A history is checked entirely in memory. The line limit fits two of etcd's largest values. */
+/**
+ * The size limits of a history file, which is checked entirely in memory. A line has room for two of etcd's
+ * largest values.
+ */
 const historyLimits = { bytesMax: 2 * 1024 ** 3, lineBytesMax: 16 * 1024 ** 2 };
 
 const linesPerWrite = 5_000;
@@ -71,7 +74,7 @@ function removeEmptyDirs(dir: string, top: string): void {
   if (dir !== top) removeEmptyDirs(dirname(dir), top);
 }
 
-/** Returns the path of the HTML report. */
+/** Writes the history, the events, `repro.sh` and the HTML report to `dir`. Returns the path of the report. */
 export function writeResults(
   dir: string,
   run: {
@@ -97,9 +100,9 @@ export function writeResults(
 }
 
 /**
- * Returns the report's path. In the metadata, `violation` is one that the history does not show, such
- * as a crash, and `trouble` is the error that kept the cluster from recovering. `testFailure` is the
- * error of the test that saved the history.
+ * Writes the HTML report to `dir`, and returns its path. In the metadata, `violation` describes a violation
+ * that the history does not show, such as a crash. `trouble` is the error that kept the cluster from
+ * recovering, and `testFailure` is the error of the test that saved the history.
  */
 export function writeReport(
   dir: string,
@@ -109,7 +112,8 @@ export function writeReport(
 ): string {
   const path = join(dir, reportFileName);
   const { set, linearizability, durability, watches, locks } = getCheckStatuses(result);
-  // The page itself explains a set history, and any lost write that breaks linearizability.
+  // Do not list lost writes twice. `renderHistory` already shows them for a set workload, and when they break
+  // linearizability.
   const isDurabilityShown = set !== undefined || linearizability.kind === 'violated';
   const statuses = [isDurabilityShown ? undefined : durability, watches, locks];
   const listReasons = (kind: 'violated' | 'skipped'): readonly string[] =>

@@ -17,13 +17,19 @@ import type { WorkloadName } from './workloads.js';
 import type { CheckOptions } from './options.js';
 import type { Workload } from '../workload/workload.js';
 
-/** Applies after the cluster has failed to recover. The reads may still succeed if a quorum is up. */
+/**
+ * The time limit for the final reads if the cluster has failed to recover. The reads may still succeed if a
+ * quorum is up.
+ */
 const finalReadsTimeoutMs = 10_000;
-/** After a violation, the final reads only add the number of lost writes to the report. */
+/**
+ * The time limit for the final reads once a violation has been found. It is short, because the reads then
+ * only add the number of lost writes to the report.
+ */
 const finalReadsAfterViolationMs = 3_000;
 
 export type CheckRun = {
-  /** Its times are relative to the first request or event. */
+  /** The recorded history. Its times are relative to the first request or event. */
   readonly history: History;
   /** The store directory that holds the first workload's keys. */
   readonly directory: string;
@@ -37,23 +43,28 @@ export type CheckRun = {
   readonly trouble: ClusterError | undefined;
 };
 
-/** The clients of a check. */
 export type CheckClients = {
-  /** Not started yet. */
+  /** The workloads to run. They must not have been started yet. */
   readonly workloads: readonly Workload[];
   /** The APIs whose data must converge. `undefined` stands for the cluster's default. */
   readonly apis: readonly (ApiName | undefined)[];
   /** How long each workload may take for its first write. Default: 10 s. */
   readonly startTimeoutMs?: number;
-  /** The settled histories of other clients, which are searched for violations like the workloads'. */
+  /**
+   * Functions that return the histories of clients outside `workloads`, cut off before any request in flight.
+   * These histories are also searched for violations while the check runs.
+   */
   readonly otherHistories?: readonly (() => History)[];
-  /** Makes the final requests of other clients, while the workloads make theirs. */
+  /** Sends the final requests of the clients outside `workloads`. It runs during the workloads' final reads. */
   readonly finish?: (withinMs: number, signal: AbortSignal) => Promise<unknown>;
-  /** Aborts if the caller has found a violation. */
+  /** A signal that the caller aborts when it has found a violation itself. */
   readonly violated?: AbortSignal;
 };
 
-/** The cluster must be healthy. Errors after the clients have started are returned in the result, not thrown. */
+/**
+ * Runs the chosen workloads under the faults of `plan`, and returns their joint history. The cluster must be
+ * healthy. Errors after the clients have started are returned in the result, not thrown.
+ */
 export async function runCheck(
   cluster: CheckedCluster,
   options: Omit<CheckOptions, 'faults'>,
@@ -73,7 +84,10 @@ export async function runCheck(
   return { history: shiftToZero(history), directory: first.directory, ...run };
 }
 
-/** Runs the clients under the faults of `plan`, and halts them. Only an error at their start is thrown. */
+/**
+ * Runs the clients under the faults of `plan`, and then halts them. Throws only if the clients cannot start.
+ * A later error is returned in the result's `trouble`.
+ */
 export async function runClients(
   cluster: CheckedCluster,
   options: Pick<CheckOptions, 'clients' | 'timeMs' | 'onProgress' | 'signal' | 'hasCrashed'>,
@@ -96,7 +110,8 @@ export async function runClients(
   };
   let failure: ClusterError | undefined;
   const recordFailure = (error: unknown): void => void (failure ??= asClusterError(error));
-  // A wait that a violation has cut short says nothing about the cluster's recovery.
+  // A violation aborts all waits. Ignore the resulting errors, because they do not mean that the cluster
+  // failed to recover.
   const recordFailedWait = (error: unknown): void => {
     if (!violated.aborted) recordFailure(error);
   };
@@ -115,8 +130,9 @@ export async function runClients(
     );
   }
   await forEach((workload) => workload.halt());
-  // Compare the members before the final reads, whose watchers would wait in vain for a diverged
-  // member. At most one wait takes the full recovery timeout.
+  // Compare the members' data before the final reads, during which the watchers would wait in vain for a
+  // diverged member. Skip the comparison after a timeout, so that at most one wait takes the full recovery
+  // timeout.
   let isBroken = violated.aborted || hasErrorCode(failure, 'E_TIMEOUT');
   if (!isBroken) {
     const wait = { within: recoveryTimeoutMs, signal: violated };
@@ -135,12 +151,13 @@ export async function runClients(
     forEach((workload) => workload.stop(withinMs, giveUp).catch(recordFailedWait)),
     finish?.(withinMs, giveUp).catch(recordFailedWait),
   ]);
-  // A check that was cut short must not pass.
+  // If the monitor ended the check early for a violation that it cannot confirm, the check is incomplete and
+  // must not pass.
   if (await monitor.isFalseAlarm())
     recordFailure(
       'the check stopped early for a violation that it could not confirm; run it again',
     );
-  // Otherwise leave the step unfinished, which the progress output shows as failed.
+  // Report the recovery step as done only on success. The progress output shows an unfinished step as failed.
   const hasRecovered = failure === undefined && !isBroken;
   if (hasRecovered) {
     const text = 'all members have the same data';
@@ -150,7 +167,10 @@ export async function runClients(
   return { faults: nemesis.counts, tookMs: healedAt - startedAt, equalAfterMs, trouble: failure };
 }
 
-/** Returns a signal that aborts `delayMs` after `signal` has, and no earlier than `delayMs` from now. */
+/**
+ * Returns a signal that aborts `delayMs` after `signal` aborts. If `signal` has already aborted, the delay
+ * starts now.
+ */
 function delayAbort(signal: AbortSignal, delayMs: number): AbortSignal {
   const delayed = new AbortController();
   setMaxListeners(0, delayed.signal);

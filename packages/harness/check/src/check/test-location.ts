@@ -12,18 +12,24 @@ export type Task = {
   readonly name: string;
   readonly suite?: Task | undefined;
   readonly file?: { readonly tasks: readonly Task[] };
-  /** Undefined for a test. */
+  /** The tests and suites inside a suite. Undefined for a test. */
   readonly tasks?: readonly Task[];
 };
 
-/** Returns a random seed if `text` is empty. Throws `ClusterError` E_CONFIG if it is invalid. */
+/**
+ * Parses the value of CORRAL_SEED. Returns a random seed if `text` is empty. Throws `ClusterError` E_CONFIG
+ * if it is invalid.
+ */
 export function readSeed(text = ''): number {
   if (text === '') return randomInt(1_000_000);
   if (/^\d{1,15}$/.test(text)) return Number(text);
   throw new ClusterError('E_CONFIG', `CORRAL_SEED=${text}: expected a non-negative integer`);
 }
 
-/** Without a `task`, the command repeats the whole file. */
+/**
+ * Returns the directory for a test's results, and the command that reruns the test. Without a `task`, the
+ * command reruns the whole file.
+ */
 export function locateTestResults(
   testPath: string,
   task: Task | undefined,
@@ -35,13 +41,17 @@ export function locateTestResults(
     .map((variable) => `${variable}=${process.env[variable] ?? ''} `)
     .filter((assignment) => /^\w+=\w+ $/.test(assignment))
     .join('');
-  // In Corral's own repository, tests load the sources, but the nodes run the last build.
+  // In Corral's own repository, the command must rebuild first. Tests there load the TypeScript sources, but
+  // the nodes run the last build.
   const rebuild = import.meta.url.endsWith('.ts') ? 'npm run package && ' : '';
   const reproduceCommand = `${rebuild}${selection}CORRAL_SEED=${seed} npx vitest run ${shellQuote(file)}${filter}`;
   return { dir, reproduceCommand };
 }
 
-/** Numbers the tests of a file whose titles give the same name. macOS ignores the case of names. */
+/**
+ * Returns a directory name made from the test's titles. If several tests in a file would get the same name,
+ * the later ones get a suffix such as `+2`. The comparison ignores case, as macOS does for file names.
+ */
 function toUniqueDirName(test: Task): string {
   const toDirName = (task: Task): string => toFileName(listTitles(task).join(' '));
   const name = toDirName(test);
@@ -51,7 +61,10 @@ function toUniqueDirName(test: Task): string {
   return position > 0 ? `${name}+${position + 1}` : name;
 }
 
-/** A shortened name ends with a hash, so that texts with the same beginning stay distinct. */
+/**
+ * Converts `text` to a safe file name. A name that is too long is shortened and ends with a hash, so that
+ * texts with the same beginning stay distinct.
+ */
 function toFileName(text: string): string {
   const name = text.replace(/[^\w.]+/g, '-').replace(/^\.*$/, 'test');
   if (name.length <= fileNameLengthMax) return name;

@@ -13,7 +13,10 @@ import { locateTestResults, seed } from './test-location.js';
 import { evaluateHistory } from './verdict.js';
 import type { CheckResult } from './verdict.js';
 
-/** What this module and `ClusterMonitor` write. Any other file is the user's. */
+/**
+ * Matches the files that this module and the test's cluster monitor write. Any other file belongs to the
+ * user, and is never removed.
+ */
 const ownFilePattern = /^(timeline\.html|(history|events)\.ndjson|repro\.sh|members\.log)$/;
 const ownDirPattern = /^((report|attempt|workload)-\d+|v[23]-client|events)$/;
 
@@ -23,14 +26,17 @@ export type TestFailure = {
   readonly message: string;
   /** The result of checking the history after `shiftToZero`, if it is already known. */
   readonly result?: CheckResult;
-  /** A failure replaces the report of an earlier one with the same key. */
+  /** Identifies the failure. Saving another failure with the same key overwrites the earlier report. */
   readonly key?: unknown;
 };
 
-/** Keyed by the test, or by the file's path for failures outside of a test. */
+/** The results of each attempt of each test. For failures outside of a test, the key is the test file's path. */
 const attemptsByTest = new Map<RunnerTestCase | string, Map<string, TestResults>>();
 
-/** Returns the results of the test's current attempt. The first call removes those of earlier runs. */
+/**
+ * Returns the `TestResults` of the test's current attempt. The first call for a test removes the reports that
+ * earlier runs left on disk.
+ */
 export function openTestResults(test: RunnerTestCase | string): TestResults {
   const [testPath, task] = typeof test === 'string' ? [test] : [test.file.filepath, test];
   const { dir, reproduceCommand } = locateTestResults(testPath, task);
@@ -48,12 +54,12 @@ export function openTestResults(test: RunnerTestCase | string): TestResults {
   return results;
 }
 
-/** Distinguishes the retries and repeats of a test. */
+/** Returns a key that is different for each retry and repeat of a test. */
 function identifyAttempt(task: RunnerTestCase | undefined): string {
   return [task?.result?.repeatCount, task?.result?.retryCount].join();
 }
 
-/** Returns the part of an error message that heads a report. */
+/** Returns the first line of an error message, shortened and without colors, for use as a report's headline. */
 export function toHeadline(message: string): string {
   const [firstLine = ''] = stripVTControlCharacters(message).trim().split('\n');
   return firstLine.slice(0, headlineLengthMax);
@@ -64,8 +70,8 @@ export class TestResults {
   readonly reproduceCommand: string;
   readonly #reportDirs = new Map<unknown, string>();
   /**
-   * The number of operations in the last report of each history. All histories of a workload share
-   * one growing array of operations, which identifies them.
+   * How many operations each history had when it was last saved. The key is the `operations` array, because
+   * all snapshots of a workload's history share that one growing array.
    */
   readonly #savedCounts = new WeakMap<History['operations'], number>();
 
@@ -74,12 +80,15 @@ export class TestResults {
     this.reproduceCommand = reproduceCommand;
   }
 
-  /** The line that ends the message of a failure. */
+  /** The last line of a failure message, which shows the command that reproduces the test. */
   get reproduceLine(): string {
     return `\n  reproduce  ${this.reproduceCommand}`;
   }
 
-  /** Returns the lines that point to the report. Never throws, so that the failure stays visible. */
+  /**
+   * Saves `history` and its report, and returns lines with their paths for the failure message. Never throws,
+   * because an error here would hide the test's own failure.
+   */
   save(history: History, { message, result, key = Symbol() }: TestFailure): string {
     const { size } = this.#reportDirs;
     const dir =

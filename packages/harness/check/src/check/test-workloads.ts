@@ -7,7 +7,7 @@ import type { StartedWorkload } from '../workload/started-workloads.js';
 import { openTestResults } from './test-results.js';
 
 type Workload = StartedWorkload['workload'];
-/** A test can also throw an object that has no message. */
+/** What a failed test has thrown. `message` is optional, because a test can throw any object. */
 type Failure = {
   readonly message?: string;
   readonly stack?: string | undefined;
@@ -15,9 +15,12 @@ type Failure = {
 };
 
 const runningTests = new Map<RunnerTestCase, TestWorkloads>();
-/** The test that last claimed each cluster. */
+/** For each cluster, the last test that declared exclusive use of it with `claim()`. */
 const owners = new WeakMap<object, TestWorkloads>();
-/** The workloads of clusters that no test has claimed. Each may run through several tests of the file that it maps to. */
+/**
+ * The workloads on clusters that no test uses exclusively, each with the path of the test file that started
+ * it. Such a workload may keep running through several tests of that file.
+ */
 const sharedWorkloads = new Map<StartedWorkload, string | undefined>();
 
 onWorkloadStart((started) => {
@@ -32,7 +35,8 @@ onWorkloadStart((started) => {
 function findUsers({ cluster }: StartedWorkload): readonly TestWorkloads[] {
   const current = TestRunner.getCurrentTest<RunnerTestCase | undefined>();
   if (current !== undefined && current.concurrent !== true) return [trackWorkloads(current)];
-  // Among concurrent tests, vitest's current test is just the one that started last.
+  // When tests run concurrently, vitest's "current test" is only the test that started last. So return every
+  // running test that has this cluster as a fixture.
   return [...runningTests.values()].filter((test) => test.hasFixture(cluster));
 }
 
@@ -51,8 +55,9 @@ export function trackWorkloads(task: RunnerTestCase): TestWorkloads {
 }
 
 /**
- * Returns the test whose workload recorded `history`, or else `presumedTest`. The global `expect`
- * cannot tell which of several concurrent tests has called it.
+ * Returns the test whose workload recorded `history`, or `presumedTest` if there is not exactly one such
+ * test. This lookup is needed because the global `expect` cannot tell which of several concurrent tests has
+ * called it.
  */
 export function findTestOf(
   history: History,
@@ -62,7 +67,10 @@ export function findTestOf(
   return tests.length === 1 ? tests[0]?.[0] : presumedTest;
 }
 
-/** Some reporters print the message, and others the stack. */
+/**
+ * Appends `details` to both the message and the stack of `error`, because some reporters print the message
+ * and others the stack.
+ */
 export function appendToError(error: Failure, details: string): void {
   const { message = '', stack } = error;
   Object.assign(error, {
@@ -73,7 +81,7 @@ export function appendToError(error: Failure, details: string): void {
 
 export class TestWorkloads {
   readonly #task: RunnerTestCase;
-  /** After a retry, the task still has the errors of its earlier attempts. */
+  /** The number of errors from earlier attempts of the test. vitest keeps them in the task after a retry. */
   readonly #earlierErrorCount: number;
   readonly #unsaved = new Map<Workload, StartedWorkload>();
 
@@ -82,7 +90,7 @@ export class TestWorkloads {
     this.#earlierErrorCount = task.result?.errors?.length ?? 0;
   }
 
-  /** The errors of this attempt. */
+  /** The errors of the test's current attempt, without those from before a retry. */
   get errors(): readonly Failure[] {
     return this.#task.result?.errors?.slice(this.#earlierErrorCount) ?? [];
   }
@@ -108,14 +116,14 @@ export class TestWorkloads {
     this.#unsaved.set(started.workload, started);
   }
 
-  /** Excludes workloads whose histories the caller has saved. */
+  /** Stops tracking `workloads`, because the caller has already saved their histories. */
   forget(workloads: readonly Workload[]): void {
     for (const workload of workloads) this.#unsaved.delete(workload);
   }
 
   /**
-   * Saves each history once, and adds its location to an error of the failed test. `fixtureError` is
-   * one that a fixture is about to throw.
+   * If the test has failed, saves the histories that have not been saved yet, and appends their paths to one
+   * of the test's errors. `fixtureError` is an error that a fixture is about to throw.
    */
   async save(fixtureError?: Error): Promise<void> {
     const errors: readonly Failure[] = [
@@ -128,7 +136,8 @@ export class TestWorkloads {
     const workloads = [...this.#unsaved.values()];
     this.#unsaved.clear();
     await Promise.all(workloads.map((started) => this.#settle(started)));
-    // A failed matcher has saved its own report, which does not show any other failure.
+    // Look for an error that has no report yet. A failed matcher saves a report itself, but that report does
+    // not show the test's other errors.
     const unreported = errors.find(({ message = '' }) => !message.includes(results.reproduceLine));
     const error = unreported ?? firstError;
     const links = workloads.flatMap(({ workload }, i) => {
@@ -140,7 +149,10 @@ export class TestWorkloads {
       appendToError(error, links.join('') + (unreported ? results.reproduceLine : ''));
   }
 
-  /** Waits for the last responses and events. A workload that later tests may need keeps running. */
+  /**
+   * Waits for a workload's last responses and cluster events before its history is saved. A workload on a
+   * shared cluster keeps running, because later tests may need it.
+   */
   async #settle({ workload, cluster, catchUp }: StartedWorkload): Promise<void> {
     if (workload.isHalted || this.hasClaimed(cluster)) await workload.halt();
     await catchUp?.();

@@ -26,13 +26,19 @@ import type { SetVerdict } from '@corral/history-checker/internal';
 
 export type CheckName = 'set' | 'linearizability' | 'durability' | 'watches' | 'locks';
 
-/** The result of one check. It is a union, so that missing evidence cannot be mistaken for a pass. */
+/**
+ * The result of checking one property. `skipped` is separate from `passed`, so that missing evidence cannot
+ * be mistaken for a pass.
+ */
 export type CheckStatus =
   | { readonly kind: 'passed' }
   | { readonly kind: 'violated'; readonly reason: string }
   | { readonly kind: 'skipped'; readonly reason: string };
 
-/** A check that does not apply is absent, such as `locks` if no client tried to take a lock. */
+/**
+ * The status of each check, by name. A check that does not apply is absent, such as `locks` if no client
+ * tried to take a lock.
+ */
 export type CheckStatuses = Readonly<
   Record<'linearizability' | 'durability', CheckStatus> & Partial<Record<CheckName, CheckStatus>>
 >;
@@ -43,11 +49,11 @@ export type CheckResult = {
   /** `undecided` means that the history proves neither correctness nor a violation. It counts as a failure. */
   readonly verdict: 'passed' | 'violation' | 'undecided';
   readonly linearizable: Verdict;
-  /** Undefined if the history has no watchers. */
+  /** The verdict on the watch events. Undefined if the history has no watchers. */
   readonly watch?: WatchVerdict;
-  /** Undefined if no client took locks. */
+  /** The verdict on the locks. Undefined if no client took locks. */
   readonly locks?: LockVerdict;
-  /** Present for a workload with `add` and `read`, where it alone decides the verdict. */
+  /** The verdict of a set workload (a workload with `add` and `read`). If present, it alone decides `verdict`. */
   readonly set?: SetVerdict;
   /** The acknowledged writes that the final reads did not find, and that no later write or delete replaced. */
   readonly lost: readonly Operation[];
@@ -60,13 +66,19 @@ export type CheckResult = {
   readonly notTaken: number;
   /** The longest period without an acknowledged write while clients were trying to write. */
   readonly gap: WriteGap | undefined;
-  /** The checks that lacked their evidence. The fields above prove nothing about these. */
+  /**
+   * The checks that were skipped because the history lacks the data for them. The fields above prove nothing
+   * about a skipped check.
+   */
   readonly skippedChecks?: readonly SkippedCheck[];
 };
 
 type Findings = Omit<CheckResult, 'verdict'>;
 
-/** In the order in which their reasons explain a failure best. */
+/**
+ * All checks, in order of priority. If several are violated, the first is reported, because its reason
+ * explains the failure best.
+ */
 const checkNames: readonly CheckName[] = [
   'set',
   'linearizability',
@@ -107,7 +119,8 @@ function findMissingWatchEvidence(
 ): readonly SkippedCheck[] {
   if (watchers.every(({ changes }) => changes.length === 0))
     return [{ check: 'watches', reason: 'no watcher saw an event' }];
-  // Only the index of a write shows whether a watcher has missed it.
+  // A write's index is needed to tell whether a watcher missed the write, so skip the check if one is
+  // missing.
   const hasUnindexedChange = acknowledged.some(
     (write) =>
       writtenIndex(write) === 0 && watchers.some((watcher) => isWatched(watcher, write.key)),
@@ -155,7 +168,10 @@ export function explainFailure(result: CheckResult): string | undefined {
   return findFailure(getCheckStatuses(result))?.reason;
 }
 
-/** Everything that reports a result uses these statuses, because the raw findings look the same for a pass and for no evidence. */
+/**
+ * Returns whether each check passed, was violated or was skipped. All reports use these statuses, because the
+ * raw findings look the same for a check that passed and for a check that had no evidence.
+ */
 export function getCheckStatuses(findings: Findings): CheckStatuses {
   const { set, watch, locks, skippedChecks = [] } = findings;
   const statuses = {
@@ -185,7 +201,7 @@ function addVerdict(findings: Findings): CheckResult {
   };
 }
 
-/** Returns the first violation, or else the first skipped check that a pass depends on. */
+/** Returns the first violated check. If there is none, returns the first required check that was skipped. */
 function findFailure(
   statuses: CheckStatuses,
 ): Exclude<CheckStatus, { kind: 'passed' }> | undefined {

@@ -8,25 +8,37 @@ import type { Workload } from '../workload/workload.js';
 
 export type ViolationSources = {
   readonly workloads: readonly Pick<Workload, 'counts' | 'settledHistory'>[];
-  /** The settled histories of other clients, which send few requests. */
+  /**
+   * Functions that return the histories of clients outside `workloads`, cut off before any request in flight.
+   * These clients send few requests.
+   */
   readonly otherHistories?: readonly (() => History)[] | undefined;
   readonly hasCrashed?: (() => Promise<boolean>) | undefined;
 };
 
 const intervalMs = 1_000;
-/** A search blocks the clients, which would distort their timing if the history were longer. */
+/**
+ * Longer histories are not searched for violations while the check runs. The search blocks the clients, so a
+ * long search would distort their timing.
+ */
 const operationsMax = 20_000;
 const quickSearch = { stepsMax: 200_000 };
-/** Reading the members' logs is expensive, so it happens only if a step takes this long. */
+/**
+ * How long a step of the check must last before the monitor looks for crashed members. Looking is expensive,
+ * because it reads the members' logs.
+ */
 const crashIntervalMs = 5_000;
-/** Excuses every late expiry of a lease, because only the complete history has all faults and elections. */
+/**
+ * A fake fault that lasts forever, so that `checkLocks` accepts every late expiry of a lease. Late expiries
+ * can only be judged from the complete history, which has all faults and elections.
+ */
 const endlessFault = { at: -Infinity, until: Infinity, kind: 'fault', text: '' } as const;
 
 export class ViolationMonitor {
   readonly #sources: ViolationSources;
   readonly #found = new AbortController();
   readonly #timer: Timer;
-  /** Repeats the test that has found a violation. */
+  /** Set once a violation has been found. Calling it checks again whether that violation exists. */
   #confirm: (() => boolean | Promise<boolean>) | undefined;
   #crashSearch: Promise<void> | undefined;
   #crashSearchDueAt = systemClock.now() + crashIntervalMs;
@@ -36,7 +48,7 @@ export class ViolationMonitor {
     this.#timer = systemClock.every(intervalMs, () => this.#search());
   }
 
-  /** Aborts at the first violation. */
+  /** A signal that aborts when the monitor finds a violation. */
   get signal(): AbortSignal {
     return this.#found.signal;
   }
@@ -45,7 +57,7 @@ export class ViolationMonitor {
     this.#crashSearchDueAt = systemClock.now() + crashIntervalMs;
   }
 
-  /** Stops searching. Returns whether `signal` has aborted, although the final state shows no violation. */
+  /** Stops the monitor. Returns true if it reported a violation earlier that a second look does not confirm. */
   async isFalseAlarm(): Promise<boolean> {
     await this[Symbol.asyncDispose]();
     return this.#confirm !== undefined && !(await this.#confirm());
@@ -67,7 +79,8 @@ export class ViolationMonitor {
       return;
     }
     if (hasCrashed === undefined || systemClock.now() < this.#crashSearchDueAt) return;
-    // The logs of a faulty node may be unreadable. The check reads them again at its end.
+    // Ignore errors, because the logs of a faulty node may be unreadable. The check reads them again at its
+    // end.
     const findCrash = (): Promise<boolean> => hasCrashed().catch(() => false);
     this.#crashSearch ??= findCrash().then((isFound) => {
       if (isFound) this.#report(findCrash);

@@ -32,15 +32,15 @@ export const test = base
 type MatcherContext = {
   readonly isNot?: boolean;
   readonly testPath?: string;
-  /** Undefined outside of a test, for example in `beforeAll`. */
+  /** The running test. Undefined outside of a test, for example in `beforeAll`. */
   readonly task?: RunnerTestCase | undefined;
-  /** `expect.poll` calls the matcher again and again, with the same `assertion`. */
+  /** True under `expect.poll`, which calls the matcher repeatedly with the same `assertion` object. */
   readonly poll?: boolean;
   readonly assertion?: unknown;
 };
 type MatcherResult = { readonly pass: boolean; readonly message: () => string };
 
-/** `undecided` fails the assertion with and without `.not`. */
+/** What a matcher found out about its property. `undecided` fails the assertion with and without `.not`. */
 type Finding = {
   readonly kind: 'holds' | 'violated' | 'undecided';
   readonly reason?: string | undefined;
@@ -86,7 +86,8 @@ function checkLinearizable(result: CheckResult): Finding {
 
 function checkNoLostWrite({ lost, unread, set }: CheckResult): Finding {
   if (lost.length > 0) return { kind: 'violated', reason: set?.reason ?? describeLost(lost) };
-  // Duplicated and invented IDs fail, but must not satisfy a test that expects a loss.
+  // Duplicated IDs, and IDs that were never added, fail the assertion. They are reported as `undecided`, so
+  // that they do not satisfy a test that uses `.not` to expect a lost write.
   if (set !== undefined)
     return { kind: set.kind === 'complete' ? 'holds' : 'undecided', reason: set.reason };
   if (unread === 0) return { kind: 'holds' };
@@ -109,7 +110,8 @@ expect.extend({
   toHaveLostNoAcknowledgedWrite: createMatcher('free of lost writes', checkNoLostWrite),
   toHaveWriteGapBelow(received: History, limit: Duration): MatcherResult {
     const limitMs = toMilliseconds(limit);
-    // Every gap would exceed such a limit, which would satisfy `.not`.
+    // Reject a negative or NaN limit. No gap is below such a limit, so an assertion with `.not` would wrongly
+    // pass.
     if (!(limitMs >= 0)) throw new RangeError(`the limit must be a duration, not ${limit}`);
     const property = `free of write gaps of ${limit} or longer`;
     const matcher = createMatcher(property, ({ gap }) => {

@@ -32,7 +32,10 @@ export const workloadNames = Object.keys(workloads) as readonly WorkloadName[];
 
 export const v3Workloads: readonly WorkloadName[] = ['watch', 'lock'];
 
-/** The v3 workloads run concurrently, so they take no longer than one. */
+/**
+ * Returns the workloads to run if the user chooses none. The two v3 workloads run concurrently, so they take
+ * no longer than a single workload.
+ */
 export function defaultWorkloads(api: ApiName): readonly WorkloadName[] {
   return api === 'v3' ? v3Workloads : ['register'];
 }

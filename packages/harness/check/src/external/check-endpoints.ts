@@ -16,14 +16,17 @@ import { ExternalCluster } from './external-cluster.js';
 import type { ExternalClusterOptions } from './external-cluster.js';
 import { CommandNemesis } from './command-nemesis.js';
 
-/** In requests per second. The default is low because others may be using the cluster. */
+/**
+ * The default number of requests per second for an external cluster. It is low because others may be using
+ * the cluster.
+ */
 export const externalClusterRate = 50;
 
 export type ExternalCheckOptions = Omit<
   CheckOptions,
   'faults' | 'loseQuorum' | 'api' | 'workload'
 > & {
-  /** Default: `watch` and `lock` with the v3 API, `register` with the v2 API. */
+  /** The workloads to run. Default: `watch` and `lock` with the v3 API, `register` with the v2 API. */
   readonly workload?: CheckOptions['workload'] | undefined;
   /** The command to run with `start` and `stop` for each fault. Without it, no faults are injected. */
   readonly nemesis?: CommandOptions | undefined;
@@ -43,8 +46,9 @@ export type ExternalCheckRun = CheckRun & {
 };
 
 /**
- * Throws `ClusterError` before writing anything if the cluster cannot be checked. Later errors are
- * returned in the result. `onStart` is called once all preconditions are met.
+ * Runs a check on the external etcd cluster at the given endpoints. Throws `ClusterError` before writing
+ * anything if the cluster cannot be checked. Later errors are returned in the result. `onStart` is called
+ * once all preconditions are met.
  */
 export const checkEndpoints = withArgumentCheck(
   'checkEndpoints',

@@ -14,7 +14,7 @@ const pollIntervalMs = 200;
 type MemberState = {
   readonly member: ExternalMember;
   readonly probe: Probe;
-  /** Undefined while the member does not respond. */
+  /** The result of the last poll. Undefined while the member does not respond. */
   status: MemberStatus | undefined;
   pollCount: number;
   outage: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] } | undefined;
@@ -96,7 +96,8 @@ export class ClusterMonitor {
   #recordEvents(state: MemberState, status: MemberStatus | undefined, startedAt: number): void {
     if (status === undefined) {
       if (state.outage !== undefined) return;
-      // An outage during an active fault is an effect of that fault, so it is only a note.
+      // If an injected fault is active, the outage is an effect of that fault, so record it as a note and not
+      // as another fault.
       const isDuringFault = this.#events.some(
         ({ kind, until }) => kind === 'fault' && until === undefined,
       );

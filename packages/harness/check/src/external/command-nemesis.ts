@@ -14,13 +14,13 @@ import type { ExternalMember } from './resolve-cluster.js';
 import { runCommand } from './command.js';
 import type { Action, CommandOptions, CommandResult } from './command.js';
 
-/** Applies even if the check is about to end. */
+/** The minimum time that the nemesis command gets for its `start` action, even if the check is about to end. */
 const startTimeoutMsMin = 1_000;
 
 export type NemesisEnvironment = {
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy'>;
   readonly fetchStatus: () => Promise<ClusterView>;
-  /** In the order of the user's endpoints. */
+  /** The cluster's members, in the order in which the user listed their endpoints. */
   readonly members: readonly ExternalMember[];
   readonly addEvent: (event: TimelineEvent) => void;
 };

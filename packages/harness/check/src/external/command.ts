@@ -33,8 +33,9 @@ const graceMs = 3_000;
 const outputLengthMax = 200;
 
 /**
- * If `signal` aborts, the command's whole process group is terminated. After a normal exit, its
- * background processes keep running, and may keep writing to the log.
+ * Runs the nemesis command with `action` as its last argument, and appends its output to the log. If `signal`
+ * aborts, the command's whole process group is terminated. After a normal exit, its background processes keep
+ * running, and may keep writing to the log.
  */
 export async function runCommand(
   { command, log, folder: cwd, environment }: CommandOptions,

@@ -5,8 +5,8 @@ export const endpointsRemedy =
   'use one URL for each member: --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379';
 
 /**
- * As in etcdctl, an endpoint without a scheme uses https if `isTls` is set. Throws `ClusterError`
- * E_USAGE for an invalid endpoint.
+ * Parses a list of endpoints, separated by commas or spaces, into URLs. As in etcdctl, an endpoint without a
+ * scheme uses https if `isTls` is set. Throws `ClusterError` E_USAGE for an invalid endpoint.
  */
 export function parseEndpoints(text: string, isTls: boolean): readonly string[] {
   const entries = text.split(/[\s,]+/).filter((entry) => entry !== '');

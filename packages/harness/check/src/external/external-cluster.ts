@@ -18,7 +18,7 @@ import type { ClusterInfo } from './resolve-cluster.js';
 import { ClusterMonitor } from './cluster-monitor.js';
 import { inspectEndpoints } from './inspect-endpoints.js';
 
-/** An election may be in progress when the check starts. */
+/** How long to wait for a leader before the check starts. An election may be in progress at that time. */
 const leaderTimeoutMs = 8_000;
 const requestTimeoutMs = 5_000;
 const removalTimeoutMs = 15_000;
@@ -26,7 +26,7 @@ const removalTimeoutMs = 15_000;
 export type ExternalClusterOptions = StoreAccess & {
   /** The client URLs, one per member. No two may reach the same member. */
   readonly endpoints: readonly string[];
-  /** Default: v3 if all members serve it. */
+  /** The etcd API to use. Default: v3 if all members serve it. */
   readonly api?: ApiName | undefined;
   /** The check writes its keys in a new directory under this prefix. Default: the root. */
   readonly prefix?: string | undefined;
@@ -37,7 +37,10 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
   /** The prefix of all keys that the check writes. */
   readonly keyPrefix: string;
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged' | 'healthy'>;
-  /** Does nothing until `checkEndpoints` connects it to the user's nemesis command. */
+  /**
+   * Heals the active fault. It does nothing by default, and `checkEndpoints` replaces it with a function that
+   * runs the user's nemesis command.
+   */
   heal: () => Promise<void> = () => Promise.resolve();
   readonly #access: StoreAccess;
   readonly #api: StoreApi;
@@ -92,7 +95,10 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
     this.#monitor.add(event);
   }
 
-  /** Throws `ClusterError` E_TIMEOUT if no member confirms the deletion. */
+  /**
+   * Deletes all keys that the check wrote. Throws `ClusterError` E_TIMEOUT if no member confirms the
+   * deletion.
+   */
   async deleteKeys(): Promise<void> {
     const client = this.#connect();
     let cause: unknown;
@@ -144,8 +150,8 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
   }
 
   /**
-   * Updates a key that does not exist. This needs the same permission and quorum as a real write,
-   * but changes nothing.
+   * Verifies that the check may write, by updating a key that does not exist. This needs the same permission
+   * and quorum as a real write, but changes nothing.
    */
   async #checkWritePermission(): Promise<void> {
     const client = this.#connect();
@@ -171,7 +177,10 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
     );
   }
 
-  /** Compares only the keys under `keyPrefix`, because other clients may keep changing the rest. */
+  /**
+   * Waits until all members hold the same data. Compares only the keys under `keyPrefix`, because other
+   * clients may keep changing the rest.
+   */
   async #waitForConvergence(
     waiter: ClusterWaiter<ClusterView>,
     options: WaitOptions = {},

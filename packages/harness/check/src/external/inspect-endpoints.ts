@@ -9,7 +9,7 @@ import type { Member } from './probe.js';
 
 const requestTimeoutMs = 3_000;
 
-/** IDs are hexadecimal. */
+/** What an endpoint reports about itself and its cluster. The IDs are hexadecimal. */
 export type MemberIdentity = {
   readonly clusterId: string;
   readonly memberId: string;
@@ -24,7 +24,10 @@ export type EndpointInfo = {
   readonly apis: Readonly<Record<ApiName, MemberIdentity | string>>;
 };
 
-/** Throws `ClusterError` E_FAILED that names each endpoint at which no etcd responds. */
+/**
+ * Queries the version and identity of the server at each URL. Throws `ClusterError` E_FAILED that names each
+ * endpoint at which no etcd responds.
+ */
 export async function inspectEndpoints(
   urls: readonly string[],
   access: StoreAccess,
@@ -40,7 +43,7 @@ export async function inspectEndpoints(
   });
 }
 
-/** Returns an error message if no etcd responds at `url`. */
+/** Queries the version and identity of one server. Returns an error message if no etcd responds at `url`. */
 async function inspectEndpoint(url: string, access: StoreAccess): Promise<EndpointInfo | string> {
   const transport = new HttpTransport({ ...access, dialTimeoutMs: requestTimeoutMs });
   try {
@@ -111,7 +114,10 @@ const errorHints: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Returns one sentence without a final period, with advice if `message` suggests a fix. */
+/**
+ * Turns a connection error into a message for the user. Returns one sentence without a final period, with
+ * advice if `message` suggests a fix.
+ */
 export function explainEndpointError(url: string, message: string): string {
   const { port, protocol } = new URL(url);
   const advice = errorHints.find(([pattern]) => pattern.test(message))?.[1];

@@ -6,7 +6,7 @@ import type { ApiName } from '../store/store-apis.js';
 
 const requestTimeoutMs = 2_000;
 
-/** IDs are hexadecimal. */
+/** The Raft status that one member reports. The IDs are hexadecimal. */
 export type MemberStatus = {
   readonly memberId: string;
   /** Undefined while the member knows of no leader. */
@@ -17,12 +17,12 @@ export type MemberStatus = {
 
 export type Member = {
   readonly id: string;
-  /** Empty before the member's first start. */
+  /** The member's name, which is empty before the member's first start. */
   readonly name: string;
   readonly clientUrls: readonly string[];
 };
 
-/** The fetch methods reject if the member does not respond. */
+/** A read-only client for one member. The fetch methods reject if the member does not respond. */
 export interface Probe {
   fetchStatus(): Promise<MemberStatus>;
   fetchCluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }>;

@@ -20,7 +20,10 @@ export type ClusterInfo = {
   readonly unasked: readonly string[];
 };
 
-/** Uses `requestedApi` if given, otherwise v3 if all endpoints serve it. Throws `ClusterError` E_CONFIG. */
+/**
+ * Verifies that the endpoints are distinct members of one cluster, and describes that cluster. The API is
+ * `requestedApi` if given, otherwise v3 if all endpoints serve it. Throws `ClusterError` E_CONFIG.
+ */
 export function resolveCluster(
   endpoints: readonly EndpointInfo[],
   requestedApi: ApiName | undefined,

@@ -81,7 +81,7 @@ function isFile(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 }
 
-/** Returns '' if the file cannot be read. */
+/** Returns the first 256 bytes of the file as text, or '' if the file cannot be read. */
 function readFileStart(file: string): string {
   const bytes = Buffer.alloc(256);
   try {

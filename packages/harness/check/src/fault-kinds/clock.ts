@@ -1,4 +1,5 @@
-// A jump of the wall clock of Corral's programs on a node. The monotonic clock is not affected.
+// The `clock` fault shifts the wall clock of Corral's programs on a node. The monotonic clock is not
+// affected.
 import type { NodeFaultDescriptor } from './descriptor.js';
 import { formatDuration } from './parameters.js';
 
@@ -13,7 +14,7 @@ export const clock: NodeFaultDescriptor<{ readonly offsetMs: number }> = {
       flag: 'offset',
       value: 'offset',
       help: 'time to add to the clock, such as 30s or -1h',
-      // Ten years, which keeps the clock after 1970.
+      // The offset is limited to ten years, which keeps the shifted clock after 1970.
       max: 87_600 * hourMs,
     },
   },

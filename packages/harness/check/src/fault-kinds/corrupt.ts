@@ -1,14 +1,17 @@
-// A crash of a node that also damages one file on its disks from `--disk`.
+// The `corrupt` fault crashes a node, and damages one file on the disks that the node got from `--disk`.
 import { damageModes } from './file-damage.js';
 import type { DamageMode } from './file-damage.js';
 import type { NodeFaultDescriptor } from './descriptor.js';
 
 type Corrupt = {
-  /** An absolute glob in the node. The default is all files on its disks. */
+  /** An absolute glob that selects the files on the node that may be damaged. Default: all files on its disks. */
   readonly files?: string | undefined;
-  /** The default is `flip`. */
+  /** How the file is damaged. The default is `flip`. */
   readonly mode?: DamageMode | undefined;
-  /** The daemon chooses a missing seed, and records it in the fault. */
+  /**
+   * The seed that chooses the file and the offset. If it is omitted, the daemon picks a seed and records it
+   * in the fault.
+   */
   readonly seed?: number | undefined;
 };
 

@@ -1,4 +1,4 @@
-// A link on which traffic stalls.
+// The `cut` fault stalls all traffic on a network link.
 import type { LinkFaultDescriptor } from './descriptor.js';
 
 export const cut: LinkFaultDescriptor = {

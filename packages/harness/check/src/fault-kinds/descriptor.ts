@@ -1,6 +1,6 @@
-// Defines what describes a kind of fault: its parameters, their validation, its wording, and its
-// effect in terms of a mechanism that the daemon implements. `P` is the type of the parameters, as
-// they appear in the fault's JSON.
+// The types of fault descriptors. A descriptor defines one kind of fault: its parameters, their validation,
+// its messages, and which of the daemon's mechanisms it uses. `P` is the type of the parameters, as they
+// appear in the fault's JSON.
 import type { FaultParameter } from './parameters.js';
 
 type Descriptor<P> = {
@@ -17,33 +17,45 @@ type Descriptor<P> = {
   }[];
   /** If set, process nodes do not support the fault, and this is the reason that the user sees. */
   readonly notOnProcesses?: string;
-  /** Validates the combination of parameters. `nameOf` returns a parameter's flag or JSON field. */
+  /**
+   * Returns an error message if the combination of parameters is invalid. `nameOf` returns a parameter's flag
+   * or JSON field, for use in that message.
+   */
   findProblem?(values: Partial<P>, nameOf: (name: keyof P & string) => string): string | undefined;
-  /** Chooses the parameters during a check, from a number between 0 and 1. */
+  /**
+   * Chooses the fault's parameters when a check injects it. `degree` is a number between 0 and 1 from the
+   * check's schedule.
+   */
   chooseValues?(degree: number): P;
-  /** The severity for display, such as "80 ms", most important first. */
+  /** Returns texts that show the fault's severity, such as "80 ms", with the most important first. */
   listAmounts?(values: P): readonly string[];
-  /** The text after the target in a label, as in "n1 → n3 loses 30%". Default: `past`. */
+  /**
+   * Returns the text that follows the target in a label, such as "loses 30%" in "n1 → n3 loses 30%". Default:
+   * the `past` field.
+   */
   formatLabel?(values: P): string;
 };
 
 export type NodeFaultDescriptor<P = unknown> = Descriptor<P> & {
   readonly target: 'node';
-  /** The method of the node's handle that takes it down. Healing the fault starts the node. */
+  /** The method that the daemon calls on the node to take it down. Healing the fault starts the node again. */
   readonly action?: 'kill' | 'pause' | 'stop';
-  /** Whether the target `discovery` stops the discovery service. */
+  /** Set if the fault accepts `discovery` in place of a node name, which stops the discovery service. */
   readonly acceptsDiscovery?: true;
   /** The description of `--unit`, if the fault can hit one unit instead of its node. */
   readonly unitHelp?: string;
-  /** Whether unsynced writes are lost after `action`, as chosen by the parameter `seed`. */
+  /** Set if the node loses unsynced writes after `action`. The fault's `seed` parameter chooses which writes. */
   readonly losesUnsyncedData?: true;
-  /** Set if the node's member stays available. */
+  /** Set if the node's etcd member keeps serving clients during the fault. */
   readonly keepsServing?: true;
-  /** What a fault without an `action` adds to the rule of the node's disk and clock. */
+  /** Returns the fault's effect on the node's disk and clock. Only for faults without an `action`. */
   machineRule?(values: P): MachineEffect;
-  /** A sentence about the injection. Default: "n2 was killed", from `past`. */
+  /** Returns the message that reports the injection. The default is built from `past`, as in "n2 was killed". */
   formatInjection?(nodes: string, values: P): string;
-  /** A sentence about the healing, which must stay true if a similar fault remains active. Default: "n2 is back". */
+  /**
+   * Returns the message that reports the healing. The message must be true even if a similar fault remains
+   * active. Default: "n2 is back".
+   */
   formatHealing?(nodes: string): string;
 };
 
@@ -61,11 +73,17 @@ export type LinkFaultDescriptor<P = unknown> = Descriptor<P> & {
    */
   readonly blocks?: true;
   readonly resetsConnections?: true;
-  /** Harmless values with which a check finds out whether the host supports the fault. */
+  /** Harmless parameter values. A check injects the fault with them to find out whether the host supports it. */
   readonly probeValues?: P;
-  /** What the fault adds to the rule of its links. A fault without a rule is over at once. */
+  /**
+   * Returns the fault's lasting effect on the traffic of its links. A fault without this method, such as
+   * `reset`, is instantaneous.
+   */
   linkRule?(values: P): LinkEffect;
-  /** What `corral fault` prints after the link. `texts` are the flags' values. Default: `past`. */
+  /**
+   * Returns the text that `corral fault` prints after the link's name. `texts` are the values of the flags.
+   * Default: the `past` field.
+   */
   formatReport?(texts: { readonly [Name in keyof P]?: string }): string;
 };
 
@@ -80,16 +98,16 @@ export type LinkEffect = {
 
 export type ClusterFaultDescriptor = {
   readonly target: 'cluster';
-  /** The arguments of `corral fault`. */
+  /** The arguments of `corral fault` that inject this fault. */
   readonly command: readonly string[];
-  /** What the fault affects. */
+  /** A text that names what the fault affects, such as "all central nodes". */
   readonly where: string;
   /** The label in a check's timeline. */
   readonly mark: string;
-  /** The event's title. */
+  /** The title of the event that reports the fault. */
   readonly title: string;
-  /** The message for the injection. */
+  /** The message shown when the fault is injected. */
   readonly story: string;
-  /** The message for the healing. */
+  /** The message shown when the fault is healed. */
   readonly healed: string;
 };

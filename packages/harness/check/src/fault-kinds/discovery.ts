@@ -1,4 +1,4 @@
-// An outage of the discovery service.
+// The `discovery` fault takes the discovery service down.
 import type { ClusterFaultDescriptor } from './descriptor.js';
 
 export const discovery: ClusterFaultDescriptor = {

@@ -1,4 +1,4 @@
-// A node's disk that is slow, full or failing.
+// The `disk` fault makes a node's disk slow, full or failing.
 import type { NodeFaultDescriptor } from './descriptor.js';
 import { formatDuration } from './parameters.js';
 

@@ -1,4 +1,4 @@
-// A link that loses a fraction of its packets.
+// The `drop` fault makes a network link lose a fraction of its packets.
 import type { LinkFaultDescriptor } from './descriptor.js';
 import { formatPercent } from './parameters.js';
 

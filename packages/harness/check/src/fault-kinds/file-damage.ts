@@ -1,4 +1,4 @@
-// What a `corrupt` fault did to a file, and its text for reports. Does no I/O.
+// Describes the damage that a `corrupt` fault did to a file, and formats it for reports. Does no I/O.
 import { escapeControls } from '@corral/kit/page';
 
 export const damageModes = ['flip', 'truncate'] as const;

@@ -1,4 +1,4 @@
-// A crash of all processes of a node.
+// The `kill` fault crashes all processes of a node.
 import type { NodeFaultDescriptor } from './descriptor.js';
 
 export const kill: NodeFaultDescriptor = {

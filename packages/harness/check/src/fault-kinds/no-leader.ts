@@ -1,4 +1,5 @@
-// Members that keep running, but cannot reach each other, and so cannot elect a leader.
+// The `no-leader` fault keeps all members running, but cuts them off from each other so that they cannot
+// elect a leader.
 import type { ClusterFaultDescriptor } from './descriptor.js';
 
 export const noLeader: ClusterFaultDescriptor & { readonly help: string } = {

@@ -2,7 +2,7 @@
 import { parseDuration } from '@corral/kit/internal/duration';
 
 export type FaultParameter = {
-  /** Without the leading dashes. */
+  /** The name of the command-line flag, without the leading dashes. */
   readonly flag: string;
   /**
    * The format of the flag's value. See `parameterTypes` for the numeric formats. A `switch` has no value, and is a
@@ -14,24 +14,27 @@ export type FaultParameter = {
   readonly help: string;
   /** The flag's default value, in command-line syntax. */
   readonly usual?: string;
-  /** Whether the JSON may omit the field. Otherwise, an omitted flag means 0. */
+  /**
+   * Set if the fault's JSON may omit this parameter. If the parameter is not optional, an omitted flag means
+   * 0.
+   */
   readonly isOptional?: true;
-  /** The largest absolute value. */
+  /** The largest absolute value that the parameter may have. */
   readonly max?: number;
 };
 
 export type ParameterValues = Readonly<Record<string, number | boolean | string | undefined>>;
 
 type ParameterType = {
-  /** Completes "expected ...". */
+  /** A description of the valid values, which follows the word "expected" in an error message. */
   readonly expected: string;
-  /** Returns undefined for an invalid text. */
+  /** Parses a flag's value. Returns undefined if `text` is invalid. */
   parse(text: string): number | undefined;
   format(value: number): string;
 };
 
 export const parameterTypes = {
-  /** In milliseconds. */
+  /** A duration, which is parsed into milliseconds. */
   duration: {
     expected: 'a duration such as 250ms, 5s or 2m',
     parse: parseDuration,
@@ -51,7 +54,7 @@ export const parameterTypes = {
     parse: (text) => (/^\d{1,15}$/.test(text) ? Number(text) : undefined),
     format: String,
   },
-  /** In bytes per second. The syntax is that of tc. */
+  /** A bandwidth in the syntax of tc(8), which is parsed into bytes per second. */
   rate: {
     expected: 'a rate such as 64kbit or 1mbit',
     parse(text) {
@@ -61,7 +64,7 @@ export const parameterTypes = {
     },
     format: (bytesPerSecond) => `${(bytesPerSecond * 8) / 1000}kbit`,
   },
-  /** A fraction from 0 to 1. */
+  /** A percentage, which is parsed into a fraction from 0 to 1. */
   percent: {
     expected: 'a percentage above 0% and up to 100%, such as 30%',
     parse(text) {
@@ -93,7 +96,7 @@ export function toParameterSchema({ value: type, max, choices }: FaultParameter)
   };
 }
 
-/** Uses the largest unit that gives a whole number. `separator` precedes the unit. */
+/** Formats a duration in the largest unit that gives a whole number. `separator` goes between number and unit. */
 export function formatDuration(ms: number, separator: string): string {
   const units = [
     [3_600_000, 'h'],

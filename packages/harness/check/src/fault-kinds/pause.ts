@@ -1,4 +1,4 @@
-// A node that keeps its connections open, but does not respond.
+// The `pause` fault freezes a node, so that it keeps its connections open but does not respond.
 import type { NodeFaultDescriptor } from './descriptor.js';
 
 export const pause: NodeFaultDescriptor = {

@@ -1,7 +1,7 @@
-// A crash of a node that also loses what its programs had not synced to disk.
+// The `power-loss` fault crashes a node, and loses the writes that its programs had not synced to disk.
 import type { NodeFaultDescriptor } from './descriptor.js';
 
-/** The daemon chooses a missing seed, and records it in the fault if a simulated disk uses it. */
+/** If `seed` is omitted, the daemon picks one. It records that seed in the fault if a simulated disk uses it. */
 export const powerLoss: NodeFaultDescriptor<{ readonly seed?: number | undefined }> = {
   target: 'node',
   help: 'kill a node, and drop or tear the writes that it had not synced to disk',

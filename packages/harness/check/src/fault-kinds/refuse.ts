@@ -1,4 +1,4 @@
-// A link that resets its connections and refuses new ones.
+// The `refuse` fault resets the connections on a network link, and refuses new connections.
 import type { LinkFaultDescriptor } from './descriptor.js';
 
 export const refuse: LinkFaultDescriptor = {

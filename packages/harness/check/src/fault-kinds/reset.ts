@@ -1,4 +1,4 @@
-// A single reset of the connections on a link.
+// The `reset` fault resets the connections on a network link once.
 import type { LinkFaultDescriptor } from './descriptor.js';
 
 export const reset: LinkFaultDescriptor = {

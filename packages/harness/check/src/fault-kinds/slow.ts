@@ -1,4 +1,4 @@
-// A link with added latency or limited bandwidth.
+// The `slow` fault adds latency to a network link, or limits its bandwidth.
 import type { LinkFaultDescriptor } from './descriptor.js';
 
 type Slow = {

@@ -1,4 +1,4 @@
-// A graceful shutdown of a node.
+// The `stop` fault shuts a node down gracefully.
 import type { NodeFaultDescriptor } from './descriptor.js';
 
 export const stop: NodeFaultDescriptor = {

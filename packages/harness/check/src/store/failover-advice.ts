@@ -3,7 +3,7 @@ import type { History } from '@corral/history-checker';
 
 /** The longest that an election should take: twice etcd's default election timeout. */
 const electionMsMax = 2_000;
-/** The longest that a client waits for a write that it sent to a failed leader to time out. */
+/** The longest time until a write that was sent to a failed leader times out. */
 export const lostWriteMsMax = 5_000 + electionMsMax;
 
 /**

@@ -32,13 +32,16 @@ export type StoreClientOptions = StoreAccess & {
 /** A snapshot of all keys in one directory. */
 export type Listing = { readonly keys: ReadonlyMap<string, KeyVersion>; readonly index: number };
 
-/** Each request tries the endpoints in turn, at most once each, until one accepts it. */
+/**
+ * A workload's client for either etcd API. Each request tries the endpoints in turn, at most once each, until
+ * one accepts it.
+ */
 export interface StoreClient {
   /** The underlying v3 client, for leases, transactions and watches. Absent with the v2 API. */
   readonly etcd3?: Etcd3Client;
   /** The underlying v2 client, for watches. Absent with the v3 API. */
   readonly etcd2?: EtcdClient;
-  /** Never rejects. */
+  /** Performs `action` on `key`. Never rejects: a failure is reported in the result. */
   perform(key: string, action: Action): Promise<OperationResult>;
   /**
    * Creates a key that is ordered after all others in the directory. Never rejects. `key` is
@@ -50,14 +53,14 @@ export interface StoreClient {
   ): Promise<OperationResult & { readonly key: string | undefined }>;
   /** Returns the oldest key in the directory, or undefined if there is none or no member responds. */
   first(dir: string): Promise<{ readonly key: string; readonly modifiedIndex: number } | undefined>;
-  /** A linearizable listing. Rejects if no member responds. */
+  /** Lists the keys in the directory with a linearizable read. Rejects if no member responds. */
   list(dir: string, timeoutMs: number): Promise<Listing>;
   /**
    * Hashes everything under the directory, from the responding member's local data. Rejects if no
    * member responds.
    */
   content(dir: string): Promise<ContentDigest>;
-  /** Deletes recursively. Rejects if no member confirms the deletion. */
+  /** Deletes the directory and everything in it. Rejects if no member confirms the deletion. */
   remove(dir: string): Promise<void>;
   addEndpoints(urls: readonly string[]): void;
   close(): void;

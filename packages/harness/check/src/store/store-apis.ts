@@ -45,7 +45,10 @@ async function readV2Content({ keys }: EtcdClient): Promise<ContentDigest> {
   return { hash: hashTree(node, String(etcdIndex)), index: etcdIndex };
 }
 
-/** etcd's HashKV call covers all keys up to the revision in the response. */
+/**
+ * Hashes a member's v3 data with etcd's HashKV call, which covers all keys up to the revision in its
+ * response.
+ */
 async function readV3Content(client: Etcd3Client): Promise<ContentDigest> {
   const { hash, compactRevision, header } = await client.call('hashKv', {});
   const index = header?.revision ?? 0;

@@ -3,7 +3,10 @@ import { createHash } from 'node:crypto';
 import type { Hash } from 'node:crypto';
 import type { EtcdNode } from '@corral/etcd-client';
 
-/** TTLs are omitted, because they count down by themselves. Pass undefined for a missing node. */
+/**
+ * Hashes `node` and all keys below it. TTLs are omitted, because they count down by themselves. Pass
+ * undefined for a missing node.
+ */
 export function hashTree(node: EtcdNode | undefined, salt = ''): string {
   const hash = createHash('sha256').update(salt);
   if (node !== undefined) addNode(hash, node);

@@ -33,7 +33,10 @@ export class V3Client implements StoreClient {
     }
   }
 
-  /** The key name is random, because the queue is ordered by create revision. */
+  /**
+   * Adds an entry to the queue in `dir`. The key name is random, because the queue is ordered by create
+   * revision.
+   */
   async enqueue(dir: string, value: string): Promise<OperationResult & { readonly key: string }> {
     const key = `${dir}/${randomUUID()}`;
     return { key, ...(await this.perform(key, { kind: 'create', value })) };
@@ -73,7 +76,10 @@ export class V3Client implements StoreClient {
     await this.etcd3.delete({ prefix: `${dir}/` });
   }
 
-  /** The second key is nested under the first, so that `list` omits it. */
+  /**
+   * Writes `key` and `key/pair` in one transaction. The second key is nested under the first, so that `list`
+   * omits it.
+   */
   async #setPair(key: string, value: string): Promise<OperationResult> {
     const response = await this.etcd3.txn({
       then: [

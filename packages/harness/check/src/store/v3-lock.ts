@@ -40,7 +40,10 @@ export async function findLockHolder(
   return { createRevision: kvs[0]?.createRevision, revision };
 }
 
-/** Whether or not this call deleted the key, it is gone at the returned `revision`. */
+/**
+ * Releases the lock by deleting its key. Whether or not this call deleted the key, it is gone at the returned
+ * `revision`.
+ */
 export async function deleteLockKey(
   etcd3: Etcd3Client,
   { key, createRevision }: LockKey,

@@ -8,8 +8,8 @@ type RejectionReason = Extract<Outcome, { kind: 'refused' }>['reason'];
 type VersionedValue = Pick<KeyValue, 'value' | 'modRevision'>;
 
 /**
- * `after` is the key's state after the action (undefined if deleted), or the reason why the action
- * was rejected.
+ * Builds the result of an operation from a v3 response. `after` is the key's state after the action
+ * (undefined if deleted), or the reason why the action was rejected.
  */
 export function toResult(
   { revision: index, endpoint }: { readonly revision: number; readonly endpoint: string },

@@ -3,7 +3,10 @@ import type { TimelineEvent } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { WorkloadEnvironment } from './options.js';
 
-/** Omits the events that ended before `startedAt`. A fault that is still active lasts until now. */
+/**
+ * Returns the cluster's events, except those that ended before `startedAt`. A fault that is still active gets
+ * the current time as its end.
+ */
 export function listEventsSince(
   startedAt: number,
   environment: Pick<WorkloadEnvironment, 'marks'>,

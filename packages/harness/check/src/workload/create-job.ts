@@ -1,4 +1,4 @@
-// Creates the job that a workload's options specify.
+// Creates a workload's job, which decides what its clients do: use ordinary keys, a queue or locks.
 import type { KeyVersion } from '@corral/history-checker';
 import { ClusterError } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -23,7 +23,10 @@ export function validateApi({ keys }: WorkloadOptions, api: ApiName): void {
   );
 }
 
-/** Throws `ClusterError` E_CONFIG if the mix is invalid. */
+/**
+ * Creates the job that the `keys` option selects. Throws `ClusterError` E_CONFIG if the operation mix is
+ * invalid.
+ */
 export function createJob(
   { keys = 6, mix, leaseTtlSeconds = 2 }: Pick<WorkloadOptions, 'keys' | 'mix' | 'leaseTtlSeconds'>,
   directory: string,

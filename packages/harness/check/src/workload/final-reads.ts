@@ -8,7 +8,10 @@ import type { KeyLocation } from './task-generator.js';
 
 const listTimeoutMs = 10_000;
 
-/** `locations` must be grouped by directory. Rejects if no member responds. */
+/**
+ * Reads the final value of each key, and returns these reads as history operations. `locations` must be
+ * grouped by directory. Rejects if no member responds.
+ */
 export async function readFinalValues(
   client: StoreClient,
   clientNumber: number,

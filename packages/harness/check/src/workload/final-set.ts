@@ -13,10 +13,13 @@ type FinalReadOptions = {
   readonly nodes: readonly string[];
   readonly acknowledged: readonly string[];
   readonly timeoutMs: number;
-  /** The limit for a successful read, and after that for the copies to catch up. */
+  /** The time limit for `read` to succeed. The nodes' copies then get the same time again to catch up. */
   readonly withinMs: number;
   readonly signal: AbortSignal;
-  /** Receives a read that proves a loss, which stays valid if the wait for the copies fails. */
+  /**
+   * Called with the IDs of a read that proves that writes were lost. The caller can keep this proof even if
+   * the later wait for the nodes' copies fails.
+   */
   readonly onLoss: (finalRead: readonly string[]) => void;
 };
 
@@ -24,7 +27,10 @@ type FinalReadOptions = {
 const confirmationMs = 3_000;
 const rereadBackoff = { firstMs: 250, maxMs: 8_000 };
 
-/** Rejects with `ClusterError` E_TIMEOUT if `read` does not succeed. */
+/**
+ * Reads the set and the nodes' copies of it. While acknowledged IDs are missing or a copy differs, it reads
+ * again, up to a time limit. Rejects with `ClusterError` E_TIMEOUT if `read` does not succeed.
+ */
 export async function readFinalSet(options: FinalReadOptions): Promise<History['set']> {
   const { read, readCopy, nodes, acknowledged, withinMs, signal } = options;
   const delays = backoff(rereadBackoff);
@@ -32,7 +38,8 @@ export async function readFinalSet(options: FinalReadOptions): Promise<History['
   const startedAt = systemClock.now();
   const copyReaders = readCopy && nodes.map((node) => createCopyReader(readCopy, node, options));
   for (;;) {
-    // The time is taken before the copies are read, so that a slow read cannot use up their time.
+    // Measure the elapsed time before reading the copies, so that a slow read does not use up the time that
+    // the copies have to catch up.
     const elapsedMs = systemClock.now() - startedAt;
     const ids = finalRead;
     const lacksIds = subtract(acknowledged, ids).length > 0;
@@ -45,7 +52,8 @@ export async function readFinalSet(options: FinalReadOptions): Promise<History['
     );
     if (elapsedMs >= limitMs) return { finalRead, ...(copies && { copies }) };
     await systemClock.sleep(Math.min(delays.next(), limitMs - elapsedMs), { signal });
-    // An add that timed out may still take effect, so the copies need a current read to be compared with.
+    // Read the set again, so that the copies are compared with its current state. An add that timed out may
+    // have taken effect in the meantime.
     finalRead = await retryCall(read, options);
   }
 }
@@ -69,7 +77,10 @@ function isEqual(copy: NodeCopy): boolean {
   return 'missing' in copy && copy.missing.length + copy.extra.length === 0;
 }
 
-/** Each ID in `others` removes one occurrence from `ids`, so that a duplicate remains as a difference. */
+/**
+ * Returns `ids` without `others`. Each ID in `others` removes one occurrence from `ids`, so that a duplicate
+ * remains as a difference.
+ */
 function subtract(ids: readonly string[], others: readonly string[]): readonly string[] {
   const counts = new Map<string, number>();
   for (const id of others) counts.set(id, (counts.get(id) ?? 0) + 1);

@@ -3,8 +3,8 @@ import { randomInt } from 'node:crypto';
 
 export class IdSequence {
   /**
-   * Random, because an equal ID from an earlier run would hide a lost write. A billion more IDs
-   * still fit in a signed 32-bit column.
+   * The first ID. It is random, because an equal ID left by an earlier run would hide a lost write. It is
+   * small enough that a billion more IDs still fit in a signed 32-bit column.
    */
   readonly #first = randomInt(1, 1_000_000) * 1_000;
   #next = this.#first;

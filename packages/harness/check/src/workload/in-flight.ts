@@ -3,8 +3,9 @@
 import type { Operation } from '@corral/history-checker';
 
 /**
- * Returns the operations as they were known when the oldest request in flight was sent. A write that
- * had no response at that time is indeterminate. A violation among them remains one, whatever follows.
+ * Returns the operations as they were known when the oldest request in flight was sent. A write that had no
+ * response at that time gets an unknown outcome. If the result contains a violation, no later operation can
+ * make it valid.
  */
 export function settleOperations(
   operations: readonly Operation[],

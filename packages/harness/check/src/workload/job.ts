@@ -12,9 +12,12 @@ export type CompletedOperation = OperationResult & {
   readonly invokedAt: number;
 };
 
-/** The work of one client. */
+/** Generates and performs the operations of one client. */
 export interface Worker {
-  /** `clientNumber` is the client's current number in the history. Never rejects. */
+  /**
+   * Performs the client's next operation. `clientNumber` is the client's current number in the history. Never
+   * rejects.
+   */
   performNext(client: StoreClient, clientNumber: number): Promise<CompletedOperation>;
   /** Cleans up after the last operation. Never rejects. */
   finish?(client: StoreClient): Promise<void>;

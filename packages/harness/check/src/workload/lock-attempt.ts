@@ -7,7 +7,10 @@ export class LockAttemptTracker {
   readonly lockKey: LockKey;
   readonly session: Session;
   readonly #client: number;
-  /** If the client released the lock itself, the deletion of its key is no evidence that the lease expired. */
+  /**
+   * Whether the client released the lock itself. If so, the deletion of the lock key is no evidence that the
+   * lease expired.
+   */
   isReleased = false;
   #heldFrom: number | undefined;
   #lastWrite: number | undefined;
@@ -15,8 +18,8 @@ export class LockAttemptTracker {
   #goneAt: number | undefined;
   #seenAt: number;
   /**
-   * The session's renewal times at the moment the key disappeared. The session may go on for other
-   * lock attempts.
+   * A copy of the session's renewal times from the moment when the lock key disappeared. The session itself
+   * may keep renewing its lease for later lock attempts.
    */
   #finalRenewal: Pick<LockAttempt, 'renewedAt' | 'leftAt'> | undefined;
 
@@ -48,7 +51,7 @@ export class LockAttemptTracker {
     this.#lastWrite = revision;
   }
 
-  /** The lock key no longer existed at `revision`. `reportedAt` is when the client found out. */
+  /** Records that the lock key no longer existed at `revision`. `reportedAt` is when the client found out. */
   markGone(revision: number, reportedAt: number): void {
     if (this.isGone) return;
     const { lostAt = reportedAt, renewedAt, leftAt } = this.session;

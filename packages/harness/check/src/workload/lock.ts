@@ -21,11 +21,14 @@ import { LockAttemptTracker } from './lock-attempt.js';
 
 const lockCount = 2;
 const writesMax = 5;
-/** Writes that a client attempts after losing or releasing its lock. The store must reject them. */
+/**
+ * The maximum number of writes that a client attempts after losing or releasing its lock. The store must
+ * reject them.
+ */
 const lateWritesMax = 2;
 /**
- * To test lease expiry, each client picks a random delay of up to this long, and stops renewing its
- * lease when it next acquires a lock after that.
+ * To test lease expiry, clients abandon their leases from time to time. Each client picks a random delay of
+ * up to this long. When it first acquires a lock after that delay, it stops renewing its lease.
  */
 const renewalPeriodMsMax = 16_000;
 

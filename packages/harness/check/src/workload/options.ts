@@ -5,7 +5,7 @@ import type { ApiName } from '../store/store-apis.js';
 import type { KeyCount, OperationMix } from './task-generator.js';
 
 export type WorkloadOptions = {
-  /** Default: 4. */
+  /** The number of concurrent clients. Default: 4. */
   readonly clients?: number;
   /**
    * The number of keys that all clients share (default: 6), or one of these modes:
@@ -18,7 +18,10 @@ export type WorkloadOptions = {
   readonly watchers?: number;
   /** The TTL of the leases in `lock` mode. Default: 2, the shortest that etcd grants with its default election timeout. */
   readonly leaseTtlSeconds?: number | undefined;
-  /** Default: set 5, cas 2, get 3; with fresh keys: create 9, get 1. */
+  /**
+   * The relative frequency of each kind of operation. Default: set 5, cas 2, get 3; with fresh keys: create
+   * 9, get 1.
+   */
   readonly mix?: OperationMix;
   /** Operations per second, across all clients. Default: as fast as the store responds. */
   readonly rate?: number | undefined;
@@ -31,11 +34,14 @@ export type WorkloadOptions = {
   readonly through?: readonly string[];
   /** The directory in which each workload creates its own subdirectory. Default: /corral-check. */
   readonly directory?: string;
-  /** Default: the API that the cluster's store is configured for. */
+  /** The etcd API that the clients use. Default: the API that the cluster's store is configured for. */
   readonly api?: ApiName | undefined;
   /** The timeout for each request. Default: 3,000. */
   readonly timeoutMs?: number;
-  /** Replaces `timeoutMs` for all clients of a node in `through` except the first. */
+  /**
+   * A separate request timeout for use with `through`. The first client of each node uses `timeoutMs`, and
+   * the node's other clients use this timeout.
+   */
   readonly probeTimeoutMs?: number;
 };
 
@@ -55,6 +61,9 @@ export type WorkloadEnvironment = {
   readonly marks?: () => readonly TimelineEvent[];
   /** Resolves when `marks` includes everything that has happened so far. */
   readonly catchUp?: () => Promise<void>;
-  /** Identifies the cluster, by which concurrent tests recognize their own workloads. */
+  /**
+   * An object that identifies the cluster. Concurrent tests compare it with their own cluster to recognize
+   * their workloads.
+   */
   readonly cluster?: object;
 };

@@ -9,7 +9,10 @@ import type { KeyLocation } from './task-generator.js';
 import type { Job, CompletedOperation, Worker } from './job.js';
 import { performOperation } from './job.js';
 
-/** Marks the placeholder key that is recorded when an enqueue's real key is unknown. No real key starts with it. */
+/**
+ * The prefix of the placeholder key that is recorded when an enqueue's real key is unknown. No real key has
+ * this prefix.
+ */
 const unknownKeyPrefix = '?';
 
 export class QueueJob implements Job {

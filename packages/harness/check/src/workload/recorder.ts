@@ -109,8 +109,8 @@ export class Recorder {
 }
 
 /**
- * Compares the values as well as the indexes. If two members report different values for one index,
- * both must stay in the history.
+ * Returns whether two versions have the same indexes and the same value. The value matters, because if two
+ * members report different values for one index, both must stay in the history.
  */
 function isSameVersion(a: KeyVersion | undefined, b: KeyVersion | undefined): boolean {
   return (

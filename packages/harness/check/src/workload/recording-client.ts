@@ -25,9 +25,12 @@ export type RecordingClientOptions = {
 
 /** Sends requests through one node. Keys are plain names, without slashes. */
 export type NodeClient = {
-  /** Resolves when the write is acknowledged. Like an application, it repeats a failed request for up to 20 s. */
+  /**
+   * Writes `key`, and resolves when the write is acknowledged. Like an application, it retries a failed
+   * request for up to 20 s.
+   */
   put(key: string, value: string): Promise<void>;
-  /** A linearizable read, repeated like `put`. Rejects if the APIs return different values. */
+  /** Reads `key` linearizably, with the same retries as `put`. Rejects if the APIs return different values. */
   get(key: string): Promise<string | undefined>;
   /** Sends one write through each API, and returns whether any of them was acknowledged. */
   tryPut(key: string, value: string): Promise<boolean>;
@@ -37,7 +40,10 @@ export type NodeClient = {
   tryLocalGet(key: string): Promise<readonly (string | undefined)[]>;
 };
 
-/** Longer than the 7 s after which etcd gives up on a write that was sent to a lost leader. */
+/**
+ * How long `put` and `get` keep retrying. This is longer than the 7 s after which etcd gives up on a write
+ * that was sent to a lost leader.
+ */
 const responseTimeoutMs = 20_000;
 
 export class RecordingClient {
@@ -68,7 +74,10 @@ export class RecordingClient {
     );
   }
 
-  /** One history for each API, because each API counts its own indexes. */
+  /**
+   * The recorded histories. Each etcd API has a separate history, because v2 and v3 number their writes
+   * separately.
+   */
   get histories(): ReadonlyMap<ApiName, History> {
     const marks = listEventsSince(this.#startedAt, this.#options);
     return new Map(
@@ -76,15 +85,19 @@ export class RecordingClient {
     );
   }
 
-  /** Unlike `histories`, this can be checked at any time, because it ends before the requests in flight. */
+  /**
+   * Returns the history of `api` up to the oldest request in flight. Unlike `histories`, the result can be
+   * checked at any time.
+   */
   getSettledHistory(api: ApiName): History {
     const { operations = [], marks = [] } = this.histories.get(api) ?? {};
     return { operations: settleOperations(operations, this.#inFlight.values()), marks };
   }
 
   /**
-   * Connections stay open, so a request to a paused node waits in its socket if an earlier request
-   * with the same `timeoutMs` has opened one. `signal` makes `put` and `get` reject.
+   * Returns a client that sends its requests to `node`. Requests with the same node and `timeoutMs` reuse
+   * their connections. So if an earlier request has opened a connection, a request to a paused node waits in
+   * that node's socket. Aborting `signal` makes `put` and `get` reject.
    */
   via(
     node: string,

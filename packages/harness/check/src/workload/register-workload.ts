@@ -11,7 +11,10 @@ import type { RegisterWorkloadOptions, ResolvedClientOptions } from './service-o
 import { ServiceWorkload } from './service-workload.js';
 import type { ServiceEnvironment, ServiceRequest } from './service-workload.js';
 
-/** Each key is checked separately, so moving on to a new key keeps each search small. */
+/**
+ * The clients move on to a new key after this many acknowledged writes. Each key is checked separately, so
+ * this keeps each linearizability search small.
+ */
 const writesPerKey = 100;
 const readAction = { kind: 'get', quorum: true } as const;
 
@@ -70,7 +73,10 @@ export class RegisterWorkload extends ServiceWorkload {
     return { key, action: { kind: 'compareAndSwap', value: String(value), previous }, send };
   }
 
-  /** `withinMs` applies to each key, because their number grows with the run. */
+  /**
+   * Reads every key one last time. The limit `withinMs` applies to each key separately, because a longer run
+   * has more keys.
+   */
   protected async readFinalState(withinMs: number, signal: AbortSignal): Promise<void> {
     const { timeoutMs } = this.#options;
     let { nodes } = this.#options;
@@ -82,12 +88,16 @@ export class RegisterWorkload extends ServiceWorkload {
       const read = await retryCall(attempt, { nodes, timeoutMs, withinMs, signal });
       this.recordFinalRead({ ...read, key, action: readAction, returnedAt: systemClock.now() });
       this.#unreadKeys.delete(key);
-      // The next key starts with the node that has responded, so that a dead node costs only one timeout.
+      // For the next key, try the node that has just responded first, so that a dead node costs only one
+      // timeout.
       nodes = nodes?.toSorted((a, b) => Number(b === read.node) - Number(a === read.node));
     }
   }
 
-  /** The key is new to the service, because the checker assumes that each key starts out absent. */
+  /**
+   * Creates a register with a key that has never been used, because the checker assumes that each key starts
+   * out absent.
+   */
   #createRegister(): Register {
     const key = `k${this.#ids.next()}`;
     this.#unreadKeys.add(key);
@@ -97,7 +107,8 @@ export class RegisterWorkload extends ServiceWorkload {
   async #read(key: string, context: CallContext): Promise<Outcome> {
     const value: unknown = await this.#options.read(key, context);
     if (value === null) return toRejection('not-found');
-    // A missing `return`, or an error message in place of the value, must not count as a violation.
+    // Report anything but an integer as a usage error. A user's `read` function that lacks a `return`, or
+    // that returns an error message, must not cause a false violation.
     const isScalar =
       typeof value === 'number' || typeof value === 'string' || typeof value === 'bigint';
     const text = isScalar ? String(value).trim() : '';

@@ -29,7 +29,10 @@ export type CallResult<T> =
   | { readonly kind: 'ok'; readonly value: T }
   | { readonly kind: 'error' | 'no-effect' | 'timeout'; readonly failure: string };
 
-/** Rejects only with `ContractError`, and ignores a result that arrives after the timeout. */
+/**
+ * Calls one of the user's functions with a timeout, and returns its value or its failure. Rejects only with
+ * `ContractError`, and ignores a result that arrives after the timeout.
+ */
 export async function callService<T>(
   call: (context: CallContext) => T | Promise<T>,
   timeoutMs: number,
@@ -60,14 +63,15 @@ export async function callService<T>(
 
 function createContext(signal: AbortSignal, node: string | undefined): CallContext {
   if (node !== undefined) return { signal, node };
-  // The getter is not enumerable, so that a call can pass a copy of its context to `fetch`.
+  // Without a node, reading `context.node` throws a usage error. The getter is not enumerable, so that the
+  // user's code can still spread the context into the options of `fetch`.
   return Object.defineProperty({ signal } as CallContext, 'node', {
     get: () => reject('for a call to use its node, nodes must list the nodes of the service', node),
   });
 }
 
 type RetryOptions = {
-  /** The subject of the error message. Default: "the final read". */
+  /** How the timeout error names the call. Default: "the final read". */
   readonly what?: string;
   /** The attempts go to these nodes in turn. */
   readonly nodes?: readonly string[] | undefined;
@@ -89,7 +93,8 @@ export async function retryCall<T>(
     attempts += 1;
     const result = await callService(call, timeoutMs, signal, node);
     if (result.kind === 'ok') return result;
-    // A read on a dead connection needs a retry, but a read of many IDs needs more time.
+    // A timeout may mean a dead connection, which needs a retry, or a read of many IDs, which needs more
+    // time. Retrying with twice the timeout handles both.
     if (result.kind === 'timeout') timeoutMs *= 2;
     lastFailure = result.failure;
     return undefined;
@@ -106,7 +111,10 @@ export async function retryCall<T>(
   }
 }
 
-/** Converts the result of `read` to text, without blank lines. Throws `ClusterError` E_USAGE. */
+/**
+ * Converts the IDs from the user's `read` function to trimmed strings, and drops empty ones. Throws
+ * `ClusterError` E_USAGE if the result is not an iterable of IDs.
+ */
 export function parseIds(result: unknown): readonly string[] {
   if (typeof result !== 'object' || result === null || !(Symbol.iterator in result))
     reject('read must return an array or another iterable of IDs', result);
@@ -117,7 +125,10 @@ export function parseIds(result: unknown): readonly string[] {
   }).filter((id) => id !== '');
 }
 
-/** Includes the code and the cause, because a message such as "fetch failed" gives no reason. */
+/**
+ * Formats an error from the user's code. Includes the code and the cause, because a message such as "fetch
+ * failed" gives no reason.
+ */
 function describeError(error: unknown): string {
   const causes = error instanceof Error && error.cause !== undefined ? [error.cause] : [];
   const members: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
@@ -139,10 +150,14 @@ function formatValue(value: unknown): string {
   return inspect(value, { depth: 0, breakLength: Infinity, maxStringLength: 200 });
 }
 
-/** `fetch` and `cluster.exec` resolve on a failure too, which must not count as an acknowledgment. */
+/**
+ * Throws if `result` is an HTTP error response or the result of a failed command. `fetch` and `cluster.exec`
+ * resolve even on such a failure, which must not count as an acknowledged write.
+ */
 export function requireSuccess(result: unknown): void {
   const { ok, status, code, stdout, stderr } = (result ?? {}) as Readonly<Record<string, unknown>>;
-  // The responses of packages such as undici and node-fetch are not instances of `Response`.
+  // Recognize an HTTP response by its fields. The responses of packages such as undici and node-fetch are not
+  // instances of `Response`.
   if (ok === false && typeof status === 'number') throw new Error(`HTTP status ${status}`);
   if (typeof code !== 'number' || typeof stdout !== 'string' || typeof stderr !== 'string') return;
   if (code !== 0) throw new Error(`exit code ${code}: ${stderr.trim() || stdout.trim()}`);

@@ -18,18 +18,24 @@ export type ClientOptions = {
 type ReadIds = (context: CallContext) => Promise<Iterable<number | string | bigint>>;
 
 export type SetWorkloadOptions = ClientOptions & {
-  /** Stores `id`. Resolving acknowledges the write. If it throws or times out, the write is indeterminate. */
+  /**
+   * Stores `id` in the service. The write counts as acknowledged when the promise resolves. If the function
+   * throws or times out, the write's outcome is unknown.
+   */
   readonly add: (id: number, context: CallContext) => Promise<unknown>;
   /** Returns all stored IDs, including duplicates. It is retried if it throws or times out. */
   readonly read: ReadIds;
-  /** Returns the IDs in the node's own copy of the data. It needs `nodes`. */
+  /** Returns the IDs in the local copy of the data on `context.node`. This option requires the `nodes` option. */
   readonly readCopy?: ReadIds | undefined;
 };
 
 export type RegisterWorkloadOptions = ClientOptions & {
   /** Returns the key's value, or null if the key does not exist. */
   readonly read: (key: string, context: CallContext) => Promise<number | string | bigint | null>;
-  /** Resolving acknowledges the write. If it throws or times out, the write is indeterminate. */
+  /**
+   * Sets `key` to `value`. The write counts as acknowledged when the promise resolves. If the function throws
+   * or times out, the write's outcome is unknown.
+   */
   readonly write: (key: string, value: number, context: CallContext) => Promise<unknown>;
   /** Writes `value` if the key's value is `expected`, and returns whether it did. */
   readonly compareAndSwap?:
@@ -49,7 +55,10 @@ export function isForService(
   return 'add' in options || 'read' in options || 'write' in options;
 }
 
-/** Applies the defaults. Throws `ClusterError` E_USAGE, because test runners do not type-check. */
+/**
+ * Validates the options of a set workload, and applies the defaults. Throws `ClusterError` E_USAGE. Even the
+ * types are validated, because test runners do not check them.
+ */
 export function resolveSetOptions(
   options: SetWorkloadOptions,
 ): SetWorkloadOptions & ResolvedClientOptions {
@@ -64,7 +73,7 @@ export function resolveSetOptions(
   return { add, read, readCopy, ...resolveClientOptions(others, rule) };
 }
 
-/** Applies the defaults. Throws `ClusterError` E_USAGE. */
+/** Validates the options of a register workload, and applies the defaults. Throws `ClusterError` E_USAGE. */
 export function resolveRegisterOptions(
   options: RegisterWorkloadOptions,
 ): RegisterWorkloadOptions & ResolvedClientOptions {
@@ -78,7 +87,10 @@ export function resolveRegisterOptions(
   return { read, write, compareAndSwap, seed, ...resolveClientOptions(others, rule) };
 }
 
-/** `optionsRule` starts the message for an unknown option. */
+/**
+ * Validates the options that both workloads share, and applies the defaults. `optionsRule` is the start of
+ * the error message for an unknown option.
+ */
 function resolveClientOptions(options: ClientOptions, optionsRule: string): ResolvedClientOptions {
   const { nodes, clients = 4, timeoutMs = 3_000, rate, ...others } = options;
   if (nodes !== undefined && !isNameList(nodes))

@@ -13,9 +13,15 @@ import type { CallContext, ContractError } from './service-calls.js';
 import type { ResolvedClientOptions } from './service-options.js';
 import { announceStart } from './started-workloads.js';
 
-/** Longer than for etcd, because services commonly take 30 s to detect a failed primary. */
+/**
+ * The default time limit of `progress` and `stop`. It is longer than in an etcd workload, because services
+ * commonly take 30 s to detect a failed primary.
+ */
 const defaultWaitMs = 60_000;
-/** Keeps a call that does no I/O from starving the event loop and flooding the history. */
+/**
+ * The minimum pause between a client's calls. Without it, a call that does no I/O would starve the event loop
+ * and flood the history.
+ */
 const pauseMs = 1;
 const retryBackoff = { firstMs: 5, maxMs: 100 };
 const failuresMax = 100;
@@ -36,9 +42,12 @@ export abstract class ServiceWorkload {
   readonly #environment: ServiceEnvironment;
   readonly #recorder = new Recorder({ tracksLatest: false });
   readonly #halted = new AbortController();
-  /** Error messages, keyed by their text without the ID. */
+  /**
+   * The recent error messages. The map's key is the message without the request's ID, so that messages that
+   * differ only in the ID share an entry.
+   */
   readonly #failures = new Map<string, string>();
-  /** Aborting one ends the retries of that final read. */
+  /** One controller for each final read in progress. Aborting a controller ends the retries of its read. */
   readonly #activeReads = new Set<AbortController>();
   readonly #inFlight = new Set<Omit<Operation, 'returnedAt' | 'outcome'>>();
   #running: Promise<unknown> | undefined;
@@ -54,7 +63,10 @@ export abstract class ServiceWorkload {
 
   protected abstract nextRequest(): ServiceRequest;
 
-  /** Completes the history after the clients have stopped. It may be called more than once. */
+  /**
+   * Makes the final reads that complete the history, after the clients have stopped. It may be called more
+   * than once.
+   */
   protected abstract readFinalState(withinMs: number, signal: AbortSignal): Promise<void>;
 
   get counts(): OperationCounts {
@@ -77,7 +89,7 @@ export abstract class ServiceWorkload {
     };
   }
 
-  /** Unlike `history`, this includes the calls in flight, as indeterminate ones. */
+  /** Like `history`, but also includes the calls in flight, as operations with an unknown outcome. */
   get settledHistory(): History {
     const returnedAt = Math.min(systemClock.now(), this.#haltedAt);
     const inFlight = [...this.#inFlight].map((request) => ({
@@ -209,7 +221,8 @@ export abstract class ServiceWorkload {
       this.#recorder.add({ ...request, returnedAt: now, outcome: result.value });
       return true;
     }
-    // The wait counts toward a write gap, but only while the other clients were writing too.
+    // Cap the end time at the moment of the halt. The duration of a failed call counts as time without an
+    // acknowledged write, which is only meaningful while the other clients are still writing.
     const returnedAt = Math.min(now, this.#haltedAt);
     const hadNoEffect = result.kind === 'no-effect' || action.kind === 'get';
     const outcome = hadNoEffect ? notTakenOutcome : unknownOutcome;

@@ -4,7 +4,7 @@ import { systemClock } from '@corral/kit';
 
 export class Session {
   readonly id: bigint;
-  /** In milliseconds. */
+  /** The lease's TTL in milliseconds. */
   readonly ttl: number;
   /** When the last successful renewal was sent. */
   renewedAt: number;

@@ -1,5 +1,6 @@
-// Announces each workload that starts, so that a test runner can save its history if the test fails.
-// A diagnostics channel also connects two copies of Corral's modules in one process.
+// Announces each workload that starts, so that a test runner can save its history if the test fails. The
+// announcements use a diagnostics channel, which works even if a process has loaded two copies of Corral's
+// modules.
 import { channel, subscribe } from 'node:diagnostics_channel';
 import type { History } from '@corral/history-checker';
 import type { WorkloadEnvironment } from './options.js';

@@ -29,7 +29,10 @@ export type KeyCount = number | 'fresh';
 
 export type Task = { readonly key: string; readonly action: Action };
 
-/** Each directory is listed in a single request when the workload ends. */
+/**
+ * The maximum number of `fresh` keys in one directory. Each directory is listed in a single request when the
+ * workload ends.
+ */
 const keysPerDirMax = 1_000;
 
 export type KeyLocation = { readonly dir: string; readonly key: string };

@@ -49,7 +49,8 @@ export class WatcherGroup {
     );
     this.#watchers.push(replayWatcher);
     for (const watcher of this.#watchers) watcher.start();
-    // A v2 watcher needs one request for each change, so on a busy machine it may be far behind.
+    // Keep waiting as long as the slowest watcher makes progress. A v2 watcher needs one request for each
+    // change, so on a busy machine it may be far behind.
     const slowest = (): number =>
       Math.min(...this.#watchers.map(({ lastRevision }) => lastRevision));
     const pollOptions = {
@@ -112,7 +113,7 @@ class ResumingWatcher {
     };
   }
 
-  /** Resumes where the watcher stopped, if it has run before. */
+  /** Starts watching. A watcher that has run before resumes where it stopped. */
   start(): void {
     if (this.#watchLoop !== undefined) return;
     this.#stopped = new AbortController();

@@ -30,7 +30,7 @@ import type { OperationCounts } from './recorder.js';
 import { announceStart } from './started-workloads.js';
 import { WatcherGroup } from './watchers.js';
 
-/** For reading the revision at which the watchers start. */
+/** The timeout of the read that finds the revision at which the watchers start. */
 const readTimeoutMs = 10_000;
 
 const retryBackoff = { firstMs: 5, maxMs: 50 };
@@ -48,7 +48,7 @@ export class Workload {
   readonly #recorder: Recorder;
   readonly #clients: StoreClient[] = [];
   readonly #halted = new AbortController();
-  /** When each client that is waiting for a response started its request. */
+  /** For each client with a request in flight, the time at which that request started. */
   readonly #inFlightSince = new Map<Worker, number>();
   readonly #prng: Prng;
   #nodeNamesByUrl: ReadonlyMap<string, string> = new Map();
@@ -97,7 +97,10 @@ export class Workload {
     };
   }
 
-  /** Unlike `history`, this can be checked while the clients run, because it ends before their requests in flight. */
+  /**
+   * The history up to the oldest request in flight. Unlike `history`, it can be checked while the clients
+   * run.
+   */
   get settledHistory(): History {
     const operations = this.#job.finalize(this.#recorder.operations);
     return {
@@ -170,9 +173,10 @@ export class Workload {
 
   /**
    * Halts the clients, reads every key once more, and returns the complete history. Rejects with
-   * `ClusterError` E_TIMEOUT if the keys cannot be read within `withinMs`, so heal the cluster
-   * first. The operations recorded so far remain in `history`. `signal` ends the reads like a
-   * timeout, and the wait for watchers and leases without counting against them.
+   * `ClusterError` E_TIMEOUT if the keys cannot be read within `withinMs`, so heal the cluster first. The
+   * operations recorded so far remain in `history`. Aborting `signal` during the reads acts like a timeout.
+   * Aborting it later ends the wait for watchers to catch up and leases to expire, which does not count as a
+   * violation.
    */
   async stop(withinMs = 15_000, signal?: AbortSignal): Promise<WorkloadHistory> {
     await this.halt();
@@ -305,7 +309,7 @@ export class Workload {
     this.#recorder.add(operation, failure);
   }
 
-  /** Returns false if the workload has been halted. */
+  /** Sleeps until the time `dueAt`. Returns false if the workload has been halted. */
   async #sleepUntil(dueAt: number): Promise<boolean> {
     const { signal } = this.#halted;
     const waitMs = dueAt - systemClock.now();

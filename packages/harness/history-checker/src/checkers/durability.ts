@@ -1,5 +1,5 @@
-// Checks that the last linearizable read of each key reflects the writes that were acknowledged
-// before that read. Nothing is known about the other writes, so they are counted separately.
+// Checks that the last linearizable read of each key reflects the writes that were acknowledged before that
+// read. Writes that no read followed cannot be verified, so they are counted separately.
 import type { History, KeyVersion, Operation } from '../history/history.js';
 import { findLostWrites } from '../history/writes.js';
 
@@ -15,7 +15,8 @@ export function checkDurability(history: History): Durability {
   for (const [key, { outcome }] of finalReads) {
     if (outcome.kind === 'ok' && outcome.node !== undefined) finalVersions.set(key, outcome.node);
   }
-  // A write that overlaps the final read may explain its response, but a later one cannot.
+  // Ignore the operations that started after their key's final read returned. A write that overlaps that read
+  // may explain its response, but a later write cannot.
   const operations = history.operations.filter(
     ({ key, invokedAt }) => invokedAt <= (finalReads.get(key)?.returnedAt ?? Infinity),
   );

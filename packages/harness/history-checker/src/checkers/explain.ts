@@ -55,8 +55,8 @@ export function explainViolation(
   }
   const buildProblemInContext = (subset: readonly Operation[]): SearchProblem | undefined =>
     asProblem(buildSearchProblem(invoked, { ...options, checkedOperations: new Set(subset) }));
-  // Leave out operations that returned after the blocked one. Their responses may depend on later
-  // operations, which are not included.
+  // Leave out the operations that returned after the operation at which the search got stuck. Their responses
+  // may depend on later operations, which are not included.
   const candidates = invoked.filter((operation) => {
     const { outcome, returnedAt = blockedEnd } = operation;
     return outcome.kind === 'unknown' || returnedAt <= blockedEnd || isObservedWrite(operation);

@@ -56,7 +56,10 @@ export function checkNonQuorumRead(
   );
 }
 
-/** Without an index, the age of a value is unknown. The value must still have been written before the read returned. */
+/**
+ * Checks a read whose response has no index. The age of its value is then unknown, so this only verifies that
+ * some client had started to write the value before the read returned, or that it is the initial value.
+ */
 function checkUnindexedValue(
   read: Operation,
   value: string,

@@ -101,7 +101,8 @@ class SearchProblemBuilder {
     const { initial } = this.#options;
     const versions = [...this.#versions.values()];
     if (!isSorted(versions)) versions.sort((a, b) => a.index - b.index);
-    // The oldest version must be the initial one, which is the only version without an observer.
+    // If the key has an initial version, it must be the oldest. The initial version is the only one without
+    // an `observer`, so an oldest version with an observer is a contradiction.
     const oldest = initial && versions.shift();
     if (oldest?.observer !== undefined) {
       const reason = `index ${oldest.index} was seen, but the key's initial version is newer`;
@@ -410,7 +411,8 @@ function createSubsetProblem(
   for (const version of versions) {
     const { writer, index, createdIndex } = version;
     version.isUnchecked = writer === undefined;
-    // The subset may lack the deletion after which a put created the key again.
+    // Treat a put that created the key as an unconditional creation, because the subset may lack the deletion
+    // that came before the put.
     if (writer?.effect === 'put' && createdIndex === index) writer.effect = 'renew';
   }
   return {

@@ -297,7 +297,8 @@ class Search {
       canApply(step, nextState, nextVersionIndex) &&
       !canApply(step, state, nextVersionIndex);
     if (isEnabled(version?.writer)) return true;
-    // A put is possible in every state, but it gets a new createdIndex only after a deletion.
+    // A deletion can also enable a put that created the key. `isEnabled` misses this case, because a put is
+    // possible in every state, but it gets a new createdIndex only after a deletion.
     if (state.present && !nextState.present && mayBeCreatedByPut(version)) return true;
     for (let step = this.#head.next; step !== undefined; step = step.next) {
       if (step.start > this.#earliestEnd) break;

@@ -8,15 +8,16 @@ const idLengthMax = 40;
 const failureLengthMax = 200;
 
 export type SetVerdict = {
-  /** `unknown` means that the history proves neither of the others. */
+  /** `unknown` means that the history proves neither that the set is complete nor that there is a violation. */
   readonly kind: 'complete' | 'violation' | 'unknown';
   /** The findings, on one line. */
   readonly reason: string;
   /** The acknowledged adds that the final read did not return, in the order of their responses. */
   readonly lost: readonly Operation[];
   /**
-   * Present for a violation, in the order of this union. An `unexpected` ID was never added, or its
-   * add was rejected. `diverged` means that a node's copy differs from the final read.
+   * The kinds of violation that were found, in the order listed here. Present only for a violation. An
+   * `unexpected` ID was never added, or its add was rejected. `diverged` means that a node's copy differs
+   * from the final read.
    */
   readonly anomalies?: readonly ('lost' | 'duplicated' | 'unexpected' | 'diverged')[];
 };
@@ -40,7 +41,8 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
   for (const id of set.finalRead) (readIds.has(id) ? repeatedIds : readIds).add(id);
   const addedIds = new Set(adds.map(({ key }) => key));
   const invented = [...readIds].filter((id) => !addedIds.has(id));
-  // A read of the wrong column, or of an error message, must not count as proof of lost writes.
+  // If the read returned only unknown IDs, it may have returned the wrong column or an error message. That
+  // must not count as proof of lost writes.
   if (invented.length > 0 && invented.length === readIds.size) {
     return undecided(
       `none of the ${acknowledged.length} acknowledged IDs was read, and ${describeInvented(invented)}`,
@@ -127,7 +129,10 @@ function describeLost(
   );
 }
 
-/** Relates `time` to the nearest fault, or to the latest of several active ones. */
+/**
+ * Describes `time` relative to the nearest fault, as in `0.50 s before "kill n1"`. If several faults are
+ * active at that time, it uses the fault that started last.
+ */
 function describeTime(time: number, faults: readonly TimelineEvent[]): string {
   const distance = ({ at, until = at }: TimelineEvent): number =>
     Math.max(0, at - time, time - until);

@@ -22,7 +22,10 @@ export type WatchOptions = {
   readonly transactions?: boolean;
 };
 
-/** `knownChanges` are changes that certainly happened, according to acknowledged writes or the members' logs. */
+/**
+ * Checks that each watcher saw every change once and in order. `knownChanges` are changes that certainly
+ * happened, according to acknowledged writes or the members' logs.
+ */
 export function checkWatch(
   watchers: readonly Watcher[],
   knownChanges: readonly Change[] = [],

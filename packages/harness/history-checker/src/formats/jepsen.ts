@@ -17,7 +17,7 @@ type JepsenEvent = {
   readonly value: string;
 };
 
-/** Line numbers serve as timestamps, so only the order of the lines matters. */
+/** Parses a Jepsen history. Line numbers serve as timestamps, so only the order of the lines matters. */
 export function readJepsen(lines: Iterable<string>): History {
   const operations: Operation[] = [];
   const pendingByProcess = new Map<string, number>();
@@ -83,7 +83,10 @@ export function* writeJepsen(history: History): Generator<string> {
   }
 }
 
-/** Returns undefined for lines that are not client operations, such as other log output and nemesis events. */
+/**
+ * Parses one line of a Jepsen history. Returns undefined for lines that are not client operations, such as
+ * other log output and nemesis events.
+ */
 function parseEvent(line: string): JepsenEvent | undefined {
   const logMatch = /^\ufeff?INFO\s+jepsen\.util\s+-\s+(\d+)\s+:(\w+)\s+:(\w+)\s+(.*?)\s*$/.exec(
     line,

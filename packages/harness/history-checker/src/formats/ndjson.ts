@@ -1,7 +1,7 @@
-// Reads and writes histories as newline-delimited JSON. The first line is metadata. It is followed,
-// in time order, by two lines per operation (invocation and completion) and one per cluster event.
-// Lock holds, watch events and a set's copies and final read come last, and are absent in older
-// files. Times are integer nanoseconds.
+// Reads and writes histories as newline-delimited JSON. The first line is metadata. It is followed, in time
+// order, by two lines per operation (invocation and completion) and one per cluster event. The last lines,
+// which older files lack, hold the lock attempts, the watch events and the final state of a set workload.
+// Times are integer nanoseconds.
 import type {
   Action,
   Change,
@@ -34,7 +34,10 @@ export class HistoryFormatError extends Error {
 
 const formatId = 'corral-history/1';
 
-/** Readers limit a line to 16 MiB, and JSON needs up to six bytes for a character. */
+/**
+ * The maximum number of characters of IDs or error text on one line. Readers limit a line to 16 MiB, and JSON
+ * needs up to six bytes for a character.
+ */
 const lineCharactersMax = 2_000_000;
 
 /** Yields the lines of a history file, without line endings. */
@@ -203,7 +206,10 @@ export class HistoryReader {
     return { kind: 'ok', node, previous, ...(index === undefined ? {} : { index }) };
   }
 
-  /** An omitted index becomes 0, which the checkers treat as not reported. */
+  /**
+   * Parses a key's version from a response. An omitted index becomes 0, which the checkers treat as not
+   * reported.
+   */
   #readVersion(json: unknown, writtenValue?: string): KeyVersion | undefined {
     if (json === undefined || json === null) return undefined;
     if (typeof json !== 'object') this.#fail('"node" and "previous" must be objects');
@@ -357,7 +363,10 @@ function* holdAndWatcherLines(
   }
 }
 
-/** The `set` line comes last, so that a truncated file cannot pass for a shorter final read. */
+/**
+ * Yields the lines for the final state of a set workload: the nodes' copies, then the final read. The `set`
+ * line comes last, so that a truncated file is not mistaken for a final read with fewer IDs.
+ */
 function* setLines({ finalRead, copies = [] }: NonNullable<History['set']>): Generator<string> {
   for (const part of copies.flatMap(splitCopy)) yield JSON.stringify({ kind: 'copy', ...part });
   const parts = splitIds(finalRead ?? []);

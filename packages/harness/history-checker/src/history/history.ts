@@ -14,7 +14,7 @@ export type KeyVersion = {
 /** The operation that a client requested on one key. A compare must have a `prevValue`, a `prevIndex` or both. */
 export type Action =
   /**
-   * Without `quorum`, the response may be stale, but never older than what the same member has
+   * A read. Without `quorum`, the response may be stale, but never older than what the same member has
    * already returned to this client.
    */
   | { readonly kind: 'get'; readonly quorum: boolean }
@@ -79,9 +79,9 @@ export type Operation = {
   readonly node?: string;
   readonly key: string;
   readonly action: Action;
-  /** In milliseconds on a single monotonic clock. May be fractional. */
+  /** When the request was sent, in milliseconds on a single monotonic clock. May be fractional. */
   readonly invokedAt: number;
-  /** Undefined if no response arrived. */
+  /** When the response arrived, or undefined if there was no response. */
   readonly returnedAt: number | undefined;
   readonly outcome: Outcome;
 };
@@ -93,7 +93,10 @@ export type TimelineEvent = {
   readonly until?: number;
   readonly kind: 'fault' | 'election' | 'membership' | 'note';
   readonly text: string;
-  /** For a fault, the nodes that it hit. For a note, the nodes on which the service's unit runs again. */
+  /**
+   * For a fault, the nodes that it affected. For a note, the nodes on which the systemd unit of the tested
+   * service is running again.
+   */
   readonly nodes?: readonly string[];
 };
 
@@ -131,7 +134,7 @@ export type LockAttempt = {
 export type Change = {
   readonly index: number;
   readonly key: string;
-  /** Undefined if the key was deleted or expired. */
+  /** The key's new value. Undefined if the key was deleted or expired. */
   readonly value: string | undefined;
 };
 
@@ -167,8 +170,9 @@ export type IndexCleared = {
 };
 
 /**
- * How one node's own copy of a set still differed from the final read after it had time to catch
- * up, or why the copy could not be read. Both lists are empty if the copy equals the final read.
+ * The result of comparing one node's own copy of a set with the final read, after the node had time to catch
+ * up. `missing` and `extra` are both empty if the two are equal. `failure` says why the copy could not be
+ * read.
  */
 export type NodeCopy =
   | {
@@ -181,15 +185,15 @@ export type NodeCopy =
 export type History = {
   readonly operations: readonly Operation[];
   readonly marks: readonly TimelineEvent[];
-  /** Present if the clients took locks. */
+  /** The clients' attempts to take locks. Present only if the workload uses locks. */
   readonly holds?: readonly LockAttempt[];
-  /** Present if the clients used watches. */
+  /** The watchers and the events that they received. Present only if the workload uses watches. */
   readonly watchers?: readonly Watcher[];
   /**
-   * Present if the clients added IDs to a set. Each operation is then a `create` whose key is the
-   * ID, and an indeterminate one returns when its client gave up. `finalRead` has the IDs that were
-   * read after the last operation, if that read succeeded. `copies` has one entry for each node
-   * whose own copy was requested too.
+   * The final state of a set workload, in which the clients add IDs to a set. Each operation is then a
+   * `create` whose key is the ID. If its outcome is unknown, its `returnedAt` is when the client gave up.
+   * `finalRead` has the IDs that were read after the last operation, if that read succeeded. `copies` has one
+   * entry for each node whose own copy was requested too.
    */
   readonly set?: { readonly finalRead?: readonly string[]; readonly copies?: readonly NodeCopy[] };
 };

@@ -3,20 +3,26 @@ import type { History, Operation, TimelineEvent } from './history.js';
 
 /** The time from the end of a node's faults until the service was back on that node. */
 export type Recovery = {
-  /** Of several overlapping faults, this is the one that ended last. */
+  /** The fault that the node recovered from. If several faults overlapped, it is the fault that ended last. */
   readonly fault: TimelineEvent;
   readonly from: number;
-  /** Without evidence, this is the start of the node's next fault, or Infinity. */
+  /**
+   * When the service was back. If `evidence` is `none`, this is the start of the node's next fault, or
+   * Infinity.
+   */
   readonly to: number;
-  /** `response` means that the node served a request, and `unit` only that the service's unit ran. */
+  /**
+   * What shows that the service was back. `response` means that the node served a request, and `unit` only
+   * that the service's unit ran.
+   */
   readonly evidence: 'response' | 'unit' | 'none';
 };
 
 export type NodeActivity = {
-  /** Empty for the operations that name no node. */
+  /** The node's name. Operations without a node are grouped under the empty string. */
   readonly node: string;
   readonly operations: readonly Operation[];
-  /** Sorted by start time. */
+  /** The faults that affected the node, sorted by start time. */
   readonly faults: readonly TimelineEvent[];
   readonly recoveries: readonly Recovery[];
 };
@@ -24,7 +30,7 @@ export type NodeActivity = {
 type NodeRecords = { operations: Operation[]; faults: TimelineEvent[]; notes: TimelineEvent[] };
 type Period = { readonly from: number; readonly to: number };
 
-/** Returns the nodes in the natural order of their names. */
+/** Returns each node's operations, faults and recoveries. The nodes are sorted by name, with n2 before n10. */
 export function listNodeActivity(history: History): readonly NodeActivity[] {
   const recordsByNode = new Map<string, NodeRecords>();
   const getRecords = (node: string): NodeRecords => {
@@ -86,7 +92,10 @@ function listFaultFreePeriods(
   });
 }
 
-/** For each of the sorted `gaps`, finds the earliest end of an observation that lies wholly within it. */
+/**
+ * Maps each of `gaps`, which must be sorted, to the earliest end time among the observations that lie
+ * entirely inside that gap. A gap without such an observation has no entry.
+ */
 function findFirstEnds(
   gaps: readonly Period[],
   observations: readonly Period[],

@@ -37,7 +37,10 @@ export function findLostWrites(
   });
 }
 
-/** A write with an unknown outcome is never certainly before another, because it may take effect at any later time. */
+/**
+ * Returns whether the write `first` must have taken effect before `second`. A write with an unknown outcome
+ * is never certainly before another, because it may take effect at any later time.
+ */
 function isCertainlyBefore(first: Operation, second: Operation): boolean {
   if (first.outcome.kind !== 'ok') return false;
   const firstIndex = writtenIndex(first);
@@ -45,7 +48,10 @@ function isCertainlyBefore(first: Operation, second: Operation): boolean {
   return (first.returnedAt ?? Infinity) < second.invokedAt;
 }
 
-/** Returns undefined for a delete. The value comes from the request, because a response may omit it. */
+/**
+ * Returns the value that an operation writes, or undefined for a delete. The value comes from the request,
+ * because a response may omit it.
+ */
 function writtenValue({ action }: Operation): string | undefined {
   return 'value' in action ? action.value : undefined;
 }

@@ -17,7 +17,10 @@ const nodeLabelRowsMax = 2;
 const servedHeightMax = 22;
 const failedHeightMax = 10;
 const histogramHeight = servedHeightMax + failedHeightMax + 4;
-/** Anomalies that are at most this many buckets apart share a label, so that every count fits. */
+/**
+ * Anomalies that are at most this many histogram buckets apart share one label, so that each label has room
+ * for its count.
+ */
 const anomalyGroupBuckets = 24;
 
 export type TimeRange = { readonly from: number; readonly to: number };
@@ -32,12 +35,12 @@ export type Chart = {
   readonly origin: number;
   readonly range: TimeRange;
   readonly anomalies: readonly Anomaly[];
-  /** Sorted by start time. */
+  /** The events that concern the whole cluster, sorted by start time. */
   readonly clusterEvents: readonly TimelineEvent[];
   readonly nodes: readonly NodeActivity[];
 };
 
-/** `body` is relative to the top of the lane. */
+/** One horizontal strip of the timeline. `body` is SVG whose coordinates are relative to the top of the lane. */
 type Lane = { readonly name: string; readonly height: number; readonly body: string };
 type Histogram = Readonly<Record<'served' | 'failed' | 'anomalous', readonly number[]>>;
 
@@ -111,7 +114,10 @@ function countByBucket(
   return counts;
 }
 
-/** The bars have a fixed height, so that a single anomaly is as visible as a thousand. */
+/**
+ * Draws the lane that marks lost writes or a violation. The bars have a fixed height, so that a single
+ * anomaly is as visible as a thousand.
+ */
 function drawAnomalyLane({ name, operations }: Anomaly, range: TimeRange): Lane {
   const counts = countByBucket(operations, range);
   const groups: { first: number; last: number; total: number }[] = [];
@@ -219,13 +225,16 @@ function placeLane({ name, height, body }: Lane, top: number): string {
   );
 }
 
-/** Keeps the end of a long name, because the names of nodes usually differ in a number or a port. */
+/**
+ * Shortens a lane's name to fit the left margin. Keeps the end of a long name, because the names of nodes
+ * usually differ in a number or a port.
+ */
 function fitName(name: string): string {
   const lengthMax = Math.floor((leftMargin - 8) / characterWidth);
   return name.length <= lengthMax ? name : `…${name.slice(1 - lengthMax)}`;
 }
 
-/** Draws at most twelve intervals of a round length. */
+/** Draws the ticks of the time axis. They divide it into at most twelve intervals of a round length. */
 function drawTicks({ origin, range }: Chart, bottom: number): readonly string[] {
   const stepMin = (range.to - range.from) / 12;
   const magnitude = 10 ** Math.floor(Math.log10(stepMin));
@@ -242,7 +251,7 @@ function drawTicks({ origin, range }: Chart, bottom: number): readonly string[] 
     });
 }
 
-/** Returns the data of a path. A negative height points upward. */
+/** Returns SVG path data with one bar for each nonzero count. A bar with a negative height points upward. */
 function drawBars(
   counts: readonly number[],
   baseline: number,
@@ -258,14 +267,17 @@ function drawBars(
     .join('');
 }
 
-/** Returns '' for a period outside `range`. */
+/** Draws a rectangle that spans a period of time. Returns '' for a period outside `range`. */
 function drawRect({ from, to }: TimeRange, range: TimeRange, y: number, height: number): string {
   if (to < range.from || from > range.to) return '';
   const x = toX(from, range);
   return `<rect x="${round(x)}" y="${y}" width="${round(Math.max(2, toX(to, range) - x))}" height="${height}"/>`;
 }
 
-/** `textLength` holds the label to the width that the layout assumed, whatever the font or the script. */
+/**
+ * Draws a text label. The `textLength` attribute forces it to the width that the layout assumed, in any font
+ * or alphabet.
+ */
 function drawLabel(text: string, x: number, y: number, className = 'label'): string {
   if (text === '') return '';
   return (

@@ -2,7 +2,10 @@
 import { escapeHtml } from './escape.js';
 import { style } from './style.js';
 
-/** `title` is plain text, `body` is HTML, and `extraCss` is appended to the shared style sheet. */
+/**
+ * Returns a complete HTML document. `title` is plain text, `body` is HTML, and `extraCss` is appended to the
+ * shared style sheet.
+ */
 export function htmlPage(title: string, body: readonly string[], extraCss = ''): string {
   return [
     '<!doctype html>',

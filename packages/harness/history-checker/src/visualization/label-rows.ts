@@ -6,12 +6,16 @@ const labelLengthMin = 3;
 /** Beyond this many rows, bars are drawn on top of each other, which bounds the height of a lane. */
 const rowsMax = 10;
 
-/** `from` and `to` are x coordinates. The label starts at `from`, and may be longer than the bar. */
+/**
+ * A labeled bar. `from` and `to` are x coordinates. The label starts at `from`, and may be longer than the
+ * bar.
+ */
 type Bar = { readonly from: number; readonly to: number; readonly label: string };
 
 /**
- * `bars` must be sorted by `from`. Up to `labelRowsMax` rows are used to keep labels whole, and more
- * only for bars that overlap. No label extends beyond `rightEdge`.
+ * Distributes `bars`, which must be sorted by `from`, over rows. Up to `labelRowsMax` rows are used to avoid
+ * shortening labels. Further rows are added only if the bars themselves would overlap. No label extends
+ * beyond `rightEdge`.
  */
 export function arrangeInRows<T extends Bar>(
   bars: readonly T[],
@@ -35,17 +39,17 @@ export function arrangeInRows<T extends Bar>(
   );
 }
 
-/** Returns '' if too little of the label fits to be recognized. */
+/** Shortens `label` to fit in `width`. Returns '' if too little of the label fits to be recognized. */
 function fitLabel(label: string, width: number): string {
   const lengthMax = Math.floor(width / characterWidth);
   if (label.length <= lengthMax) return label;
   if (lengthMax <= labelLengthMin) return '';
-  // A number is dropped whole, because a part of "w12" would name another node.
+  // Never cut in the middle of a number, because "w12" shortened to "w1" would name another node.
   const start = label.slice(0, lengthMax).replace(/\d+$|.$/su, '');
   return `${start.trimEnd()}…`;
 }
 
-/** `lastBars` has the last bar of each row. */
+/** Returns the index of the row for a bar that starts at `x`. `lastBars` has the last bar of each row. */
 function chooseRow(lastBars: readonly Bar[], x: number, labelRowsMax: number): number {
   const ended = lastBars.filter(({ to }) => to <= x);
   const clear = ended.find(

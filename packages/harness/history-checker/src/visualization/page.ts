@@ -37,7 +37,7 @@ export function renderHistory(
 }
 
 function renderRegisters(verdict: Verdict, history: History): [string, readonly string[]] {
-  // Any store passes if it responds to nothing, so such a history gets no check mark.
+  // A history in which the store served no request is trivially linearizable, so show it as undecided.
   const [title, body] = history.operations.some(isServed)
     ? renderVerdict(verdict, history)
     : renderUndecided('The store evaluated no request.');

@@ -6,10 +6,16 @@ import { describeRecovery, drawTimeline, formatSeconds } from './draw-timeline.j
 import type { Anomaly, Chart, TimeRange } from './draw-timeline.js';
 import { escapeHtml } from './escape.js';
 
-/** The fault that loses a write may precede it, like a partition, or follow it, like a power loss. */
+/**
+ * How much time the close-up shows before and after the first anomaly. Both sides matter, because the fault
+ * that loses a write may come before the write (a partition) or after it (a power loss).
+ */
 const closeUpMarginMs = 20_000;
 
-/** Returns '' if the history spans no time. Times are relative to the first request. */
+/**
+ * Renders the timeline section as HTML. Returns '' if the history spans no time. Times are relative to the
+ * first request.
+ */
 export function renderTimeline(history: History, anomalies: readonly Anomaly[]): string {
   const marks = history.marks.toSorted((a, b) => a.at - b.at);
   const range = findTimeRange(history);

@@ -16,7 +16,10 @@ export function createNetwork(
   return docker.createNetwork(splitQueryAndBody({}, body));
 }
 
-/** Uses a form of dockerode's options that its type declarations lack. */
+/**
+ * Builds options that tell dockerode which fields go in the URL's query and which in the request body.
+ * dockerode supports this form, but its type declarations lack it.
+ */
 function splitQueryAndBody<T extends object>(
   query: Readonly<Record<string, string>>,
   body: Partial<T>,

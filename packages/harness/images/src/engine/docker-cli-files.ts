@@ -14,7 +14,10 @@ export function dockerConfigDir(
   return environment['DOCKER_CONFIG'] || join(home, '.docker');
 }
 
-/** Throws ClusterError E_NO_DOCKER if the file is too large. File system errors pass through. */
+/**
+ * Reads one of the Docker CLI's files as text. Throws ClusterError E_NO_DOCKER if the file is too large. File
+ * system errors pass through.
+ */
 export function readDockerCliFile(file: string): string {
   try {
     return readLimitedSync(file, fileBytesMax).toString('utf8');

@@ -26,7 +26,10 @@ export type EngineSettings = Readonly<Record<string, string>>;
 const supportedAddressPattern = /^(unix:\/\/\/|tcp:\/\/[^/]|http:\/\/[^/])/;
 const supportedSchemesMessage = 'only unix:// and tcp:// are supported';
 
-/** Throws ClusterError E_NO_DOCKER if the selected host or context is unusable. */
+/**
+ * Returns the addresses at which to look for a Docker daemon, in the order to try them. Throws ClusterError
+ * E_NO_DOCKER if the selected host or context is unusable.
+ */
 export function candidateEndpoints(
   environment: Environment,
   home: string = homeDirectory(),
@@ -54,7 +57,10 @@ export function candidateEndpoints(
   return sockets.map((socket) => ({ ...socket, settings }));
 }
 
-/** These products need an administrator's permission to provide /var/run/docker.sock. */
+/**
+ * Returns the per-user sockets of Docker Desktop, Colima and OrbStack. These products need an administrator's
+ * permission to provide /var/run/docker.sock.
+ */
 function vmSockets(environment: Environment, home: string): readonly EngineEndpoint[] {
   const dirs = {
     'Docker Desktop': join(home, '.docker', 'run'),
@@ -67,7 +73,10 @@ function vmSockets(environment: Environment, home: string): readonly EngineEndpo
   }));
 }
 
-/** Returns `undefined` if there are no settings. TLS settings apply only to TCP addresses. */
+/**
+ * Reads the TLS and API version settings from the environment. Returns `undefined` if there are no settings.
+ * TLS settings apply only to TCP addresses.
+ */
 function readSettings(
   environment: Environment,
   address: string,
@@ -143,13 +152,16 @@ function readContextEndpoint(file: string, reject: (reason: string) => never): C
   }
 }
 
-/** Like Docker, ignores a config.json that cannot be read or parsed. */
+/**
+ * Returns the name of the context that config.json selects. Like Docker, ignores a config.json that cannot be
+ * read or parsed.
+ */
 function readCurrentContext(configDir: string): string | undefined {
   try {
     const text = readDockerCliFile(join(configDir, 'config.json'));
     return (JSON.parse(text) as { readonly currentContext?: string }).currentContext;
   } catch (error) {
-    // An oversized file is an error, though. It may be valid and select a different daemon.
+    // Do not ignore a file that is too large to read, because it may be valid and select a different daemon.
     if (error instanceof ClusterError) throw error;
     return undefined;
   }

@@ -15,7 +15,10 @@ export type EngineInfo = {
   readonly SecurityOptions?: readonly string[] | null;
 };
 
-/** The daemon runs several programs for each `docker info`, and the fields do not change while it runs. */
+/**
+ * Caches `docker info` for each client. The daemon runs several programs for each such request, and the
+ * fields do not change while the daemon runs.
+ */
 const infoCache = new WeakMap<Engine['docker'], EngineInfo>();
 
 export async function readEngineInfo({ docker }: Pick<Engine, 'docker'>): Promise<EngineInfo> {
@@ -25,8 +28,8 @@ export async function readEngineInfo({ docker }: Pick<Engine, 'docker'>): Promis
 }
 
 /**
- * Whether the daemon runs in a virtual machine, with its own file system and networks. On WSL2, the
- * desktop products share the host's kernel, so only their name identifies them.
+ * Whether the daemon runs in a virtual machine, with its own file system and networks. On WSL2, Docker
+ * Desktop and Rancher Desktop have the same kernel as the host, so they can only be recognized by name.
  */
 export function runsInVm(info: EngineInfo): boolean {
   const { OperatingSystem: system = '', KernelVersion: kernel = release() } = info;
@@ -34,12 +37,15 @@ export function runsInVm(info: EngineInfo): boolean {
   return parseKernelSeries(kernel) !== parseKernelSeries(release());
 }
 
-/** A rootless daemon shares the host's file system, but has a network namespace of its own. */
+/**
+ * Whether the daemon runs in rootless mode. A rootless daemon shares the host's file system, but has a
+ * network namespace of its own.
+ */
 export function isRootless({ SecurityOptions: options }: EngineInfo): boolean {
   return options?.includes('name=rootless') === true;
 }
 
-/** Returns MAJOR.MINOR, because Docker may reformat the rest of the version. */
+/** Returns the MAJOR.MINOR part of a kernel version. The rest is dropped, because Docker may reformat it. */
 function parseKernelSeries(version: string): string | undefined {
   return /^\d+\.\d+/.exec(version)?.[0];
 }

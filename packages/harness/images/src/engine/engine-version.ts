@@ -5,7 +5,7 @@ import type Docker from 'dockerode';
 export type EngineVersions = {
   readonly version: string;
   readonly apiVersion: string;
-  /** Podman serves the Docker API, but handles some requests differently. */
+  /** Whether the daemon is Podman, which serves the Docker API but handles some requests differently. */
   readonly isPodman: boolean;
 };
 
@@ -18,8 +18,9 @@ type Modem = {
 };
 
 /**
- * Docker reports both versions in the headers of `/_ping`. `/version` is slower, because the daemon
- * runs other programs to serve it, so it is only the fallback for other engines.
+ * Returns the daemon's release and API versions. Docker reports both versions in the headers of `/_ping`.
+ * `/version` is slower, because the daemon runs other programs to serve it, so it is only the fallback for
+ * other engines.
  */
 export async function queryVersions(docker: Docker): Promise<EngineVersions> {
   const { server, 'api-version': apiVersion } = await fetchPingHeaders(docker.modem as Modem);
@@ -33,7 +34,10 @@ export async function queryVersions(docker: Docker): Promise<EngineVersions> {
   return { version: versionInfo.Version, apiVersion: versionInfo.ApiVersion, isPodman };
 }
 
-/** The minimum varies by release and can be configured, and only `/version` reports it. */
+/**
+ * Returns the oldest API version that the daemon accepts. The minimum varies by release and can be
+ * configured, and only `/version` reports it.
+ */
 export async function queryMinApiVersion(docker: Docker): Promise<string | undefined> {
   return (await docker.version()).MinAPIVersion;
 }

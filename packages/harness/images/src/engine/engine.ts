@@ -21,7 +21,7 @@ import type { EngineEndpoint, EngineSettings } from './endpoints.js';
 
 export type Engine = {
   readonly docker: Docker;
-  /** For example, unix:///var/run/docker.sock or tcp://HOST:PORT. */
+  /** The daemon's address, such as unix:///var/run/docker.sock or tcp://HOST:PORT. */
   readonly address: string;
   /** The TLS and API version settings needed to reconnect to `address`, or `undefined` if there are none. */
   readonly settings?: EngineSettings | undefined;
@@ -39,7 +39,10 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 type FailedAttempt = EngineEndpoint & { readonly error: Error };
 
-/** The first version with private cgroup namespaces (Docker 20.10). */
+/**
+ * The oldest Docker API version that Corral supports. It is the first with private cgroup namespaces (Docker
+ * 20.10).
+ */
 const apiVersionMin = '1.41';
 const connectTimeoutMs = 5_000;
 
@@ -136,8 +139,8 @@ function checkMinVersion(address: string, { version, apiVersion }: EngineVersion
 }
 
 /**
- * With an unsupported DOCKER_API_VERSION, the daemon would reject every later request with a
- * message that does not mention the variable.
+ * Throws ClusterError E_DOCKER_OLD if DOCKER_API_VERSION is invalid or unsupported. Without this check, the
+ * daemon would reject every later request with a message that does not mention the variable.
  */
 function checkRequestedApiVersion(
   requested: string,
@@ -168,7 +171,10 @@ function isLocalAddress(address: string): boolean {
   return /^(127\.\d+\.\d+\.\d+|localhost|\[::1\])$/.test(new URL(address).hostname);
 }
 
-/** Sets unused options to '', because dockerode fills in missing ones from DOCKER_HOST. */
+/**
+ * Returns dockerode's options for connecting to `address`. Sets unused options to '', because dockerode fills
+ * in missing ones from DOCKER_HOST.
+ */
 function connectionOptions(address: string, settings: EngineSettings = {}): Docker.DockerOptions {
   const defaults = { protocol: 'http', ca: '', cert: '', key: '', pathPrefix: '' } as const;
   if (address.startsWith('unix://')) {

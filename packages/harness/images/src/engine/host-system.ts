@@ -1,5 +1,5 @@
-// What the host's operating system implies, whichever Docker daemon it uses. engine-info.ts has what
-// depends on the daemon.
+// Facts and advice that depend only on the host's operating system. See engine-info.ts for the facts that
+// depend on the Docker daemon.
 import type { Remedy } from '@corral/kit';
 import { advise } from '@corral/kit/internal';
 
@@ -7,7 +7,10 @@ export function isLinuxHost(): boolean {
   return process.platform === 'linux';
 }
 
-/** Linux containers need a Linux kernel, so other systems run the daemon in a virtual machine. */
+/**
+ * Whether this host must run the Docker daemon in a virtual machine. Every system but Linux must, because
+ * Linux containers need a Linux kernel.
+ */
 export function needsVm(): boolean {
   return !isLinuxHost();
 }

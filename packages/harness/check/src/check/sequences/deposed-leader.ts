@@ -1,5 +1,5 @@
-// A leader that was replaced while it was paused still believes that it leads. It must confirm its
-// leadership before it serves a linearizable read (Raft thesis, section 6.4).
+// Tests reads from a deposed leader. A leader that was replaced while it was paused still believes that it
+// leads. It must confirm its leadership before it serves a linearizable read (Raft thesis, section 6.4).
 import {
   findRaftRole,
   findStaleRead,

@@ -1,5 +1,5 @@
-// A leader without a quorum appends entries that it can never commit. It must not acknowledge them,
-// must step down, and must replace them with the entries of later leaders.
+// Tests writes to an isolated leader. A leader without a quorum appends entries that it can never commit. It
+// must not acknowledge them, must step down, and must replace them with the entries of later leaders.
 import { hasErrorCode, systemClock } from '@corral/kit';
 import { linksBetween } from '../../faults.js';
 import {
@@ -12,13 +12,17 @@ import {
 } from './sequence.js';
 import type { SequenceClient, SequenceCluster, SequenceResult } from './sequence.js';
 
-/** A leader steps down within two election timeouts. The rest is a margin for a busy machine. */
+/**
+ * The minimum time to wait for an isolated leader to step down. A leader does so within two election
+ * timeouts, and the remaining time is a margin for a busy machine.
+ */
 const stepDownMsMin = 10_000;
 const stepDownElections = 5;
 
 /**
- * Isolates the leader, and sends it a write of `key`. After the others have elected a leader and
- * moved on, it rejoins in that leader's place, so that a third leader has to repair its log.
+ * Isolates the leader, and sends it a write of `key`. The other members elect a second leader and commit a
+ * write. The old leader then rejoins and the second leader is isolated, so that a third leader has to repair
+ * the old leader's log.
  */
 export async function writeToIsolatedLeader(
   cluster: SequenceCluster,
@@ -33,7 +37,7 @@ export async function writeToIsolatedLeader(
   const isolatedAt = systemClock.now();
   const rejoin = await isolate(cluster, leader);
   const write = oldLeader.tryPut(key, 'uncommitted');
-  // The member has received the write by the time it responds to this later request.
+  // Send a read after the write. If the old leader responds to the read, it has also received the write.
   const hasResponded = (await oldLeader.tryLocalGet(committedKey)).length > 0;
   const role = findRaftRole(await cluster.status({ units: false }), leader);
   if (await write)
@@ -42,7 +46,8 @@ export async function writeToIsolatedLeader(
     return { kind: 'not-covered', reason: `${leader} stepped down before it received the write` };
 
   const { name: second } = await cluster.waitFor.leader({ not: leader, ...sequenceWait });
-  // The cluster's election timeout is unknown here, but the election took at least one.
+  // Scale the time limit by the duration of the election that just happened. The cluster's election timeout
+  // is unknown here, but an election takes at least that long.
   const within = Math.max(stepDownMsMin, stepDownElections * (systemClock.now() - isolatedAt));
   await client.via(second).put(committedKey, 'new');
   if (await keepsLeading(cluster, leader, Math.round(within))) {
@@ -53,7 +58,8 @@ export async function writeToIsolatedLeader(
     };
   }
 
-  // In this order, a majority is connected at all times.
+  // Reconnect the old leader and isolate the second leader. The order of these steps keeps a majority
+  // connected at all times.
   await inject(cluster, { kind: 'cut', links: linksBetween([leader], [second]) });
   await rejoin();
   await isolate(cluster, second);
@@ -62,7 +68,10 @@ export async function writeToIsolatedLeader(
   return findStaleRead(`the former leader ${leader}`, [value], 'new') ?? { kind: 'passed' };
 }
 
-/** Rejects if the member does not report its role. */
+/**
+ * Returns true if `node` is still the leader after `within` milliseconds, and false as soon as it steps down.
+ * Rejects if the member does not report its role.
+ */
 async function keepsLeading(
   cluster: SequenceCluster,
   node: string,

@@ -1,12 +1,13 @@
-// A follower must apply everything that the leader has committed before it serves a linearizable
-// read (Raft thesis, section 6.4).
+// Tests reads from a lagging follower. A follower must apply everything that the leader has committed before
+// it serves a linearizable read (Raft thesis, section 6.4).
 import { linksBetween } from '../../faults.js';
 import { findStaleRead, inject, sequenceWait, uniqueKey } from './sequence.js';
 import type { SequenceClient, SequenceCluster, SequenceResult } from './sequence.js';
 
 /**
- * The fault of each round. A one-way cut delays the leader's entries, but lets the follower's requests
- * through. `refuse` drops the entries, so the read races with the catch-up, and may miss a bug once.
+ * The fault that makes the follower lag, for each round. A one-way cut delays the leader's entries, but lets
+ * the follower's requests through. `refuse` drops the entries, so the read races with the follower's
+ * catch-up. A single such round may miss a bug, so there are two.
  */
 const faultKinds = ['cut', 'refuse', 'refuse'] as const;
 

@@ -1,12 +1,15 @@
-// A worker's proxy that loses the response to a write cannot know whether the write was applied. If
-// it sends the write again, it may undo a later write of another client.
+// Tests that a worker's proxy does not apply a write twice. A proxy that loses the response to a write cannot
+// know whether the write was applied. If it retries the write, it may undo a later write of another client.
 import { PollTimeoutError, poll, systemClock } from '@corral/kit';
 import { isCentral } from '../../cluster-view.js';
 import { linksBetween } from '../../faults.js';
 import { inject, sequenceWait, uniqueKey } from './sequence.js';
 import type { SequenceClient, SequenceCluster, SequenceResult } from './sequence.js';
 
-/** The proxy cannot connect during the fault, so it needs idle connections to every member. */
+/**
+ * The number of reads per member that are sent before the fault, to leave the worker's proxy with idle
+ * connections to every member. The proxy cannot open new connections during the fault.
+ */
 const warmUpReadsPerMember = 4;
 const applyTimeoutMs = 3_000;
 
@@ -52,7 +55,7 @@ export async function loseResponseToWorker(
     : { kind: 'passed' };
 }
 
-/** Returns whether every API returned `expected` in time. */
+/** Polls `read` until it returns `expected` for every API. Returns false after `applyTimeoutMs`. */
 async function waitForValue(
   read: () => Promise<readonly (string | undefined)[]>,
   expected: string,

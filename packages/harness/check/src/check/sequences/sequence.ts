@@ -1,5 +1,6 @@
-// What all aimed sequences share. A sequence steers a healthy cluster into one situation that random
-// faults rarely reach, without giving up quorum, and checks the guarantee that matters there.
+// The types and helpers of the scripted fault sequences in this directory. A sequence steers a healthy
+// cluster into one situation that random faults rarely reach, without giving up quorum. It then checks the
+// guarantee that is at risk in that situation.
 import { randomBytes } from 'node:crypto';
 import { withArgumentCheck } from '../../arguments/ignored-arguments.js';
 import type { ClusterView } from '../../cluster-view.js';
@@ -10,7 +11,10 @@ import type { RecordingClient } from '../../workload/recording-client.js';
 import { withoutWarnings } from '../../inject-options.js';
 import type { InjectOptions } from '../../inject-options.js';
 
-/** The part of a cluster's interface that a sequence needs. It must have at least three voting members. */
+/**
+ * The part of a cluster's interface that a sequence needs. The cluster must have at least three voting
+ * members.
+ */
 export interface SequenceCluster {
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy' | 'leader' | 'roles' | 'until'>;
   status(options: { readonly units: false }): Promise<ClusterView>;
@@ -23,24 +27,33 @@ export type SequenceClient = Pick<RecordingClient, 'histories' | 'via'>;
 export type SequenceResult =
   | { readonly kind: 'passed' }
   | { readonly kind: 'violation'; readonly reason: string }
-  /** The situation did not arise, for example because of an unplanned election. Nothing was proven. */
+  /**
+   * The sequence did not reach the situation that it tests, for example because of an unplanned election.
+   * Nothing was proven.
+   */
   | { readonly kind: 'not-covered'; readonly reason: string };
 
-/** May leave faults active. Rejects if the cluster stops making progress. */
+/**
+ * A script of faults and requests that tests one guarantee. It may leave faults active, and it rejects if the
+ * cluster stops making progress.
+ */
 export type Sequence = (
   cluster: SequenceCluster,
   client: SequenceClient,
 ) => Promise<SequenceResult>;
 
-/** Enough for an election or a restart on a busy machine. */
+/** The time limit for each wait in a sequence. It is enough for an election or a restart on a busy machine. */
 export const sequenceWait = { within: 60_000 } as const;
 
-/** Longer than any sequence. It matters only if this process dies before it heals a fault. */
+/**
+ * The time after which a sequence's faults heal by themselves. It is longer than any sequence, so it matters
+ * only if this process dies before it heals a fault.
+ */
 const autoHealMs = 180_000;
 
 /**
- * Runs a sequence on a healthy cluster, and heals its faults. It starts over, up to `attempts` times
- * in total, while the situation does not arise and `signal` has not aborted. A violation is never retried.
+ * Runs a sequence on a healthy cluster, and heals its faults. If the result is `not-covered` and `signal` has
+ * not aborted, the sequence is retried, up to `attempts` runs in total. A violation is never retried.
  */
 export const runSequence = withArgumentCheck(
   'runSequence',
@@ -63,7 +76,7 @@ async function attemptSequence(
   return attemptSequence(sequence, cluster, client, { attempts: attempts - 1, signal });
 }
 
-/** Returns the same cluster and client, except that `signal` makes their waits reject. */
+/** Returns wrappers of `cluster` and `client` whose waiting methods reject when `signal` aborts. */
 export function abortWaitsOn(
   signal: AbortSignal,
   cluster: SequenceCluster,
@@ -92,12 +105,12 @@ export function abortWaitsOn(
   ];
 }
 
-/** Returns a function that heals the fault. */
+/** Injects `fault`, and returns a function that heals it. */
 export async function inject(
   cluster: SequenceCluster,
   fault: FaultSpec,
 ): Promise<() => Promise<unknown>> {
-  // A reset is over at once, and the library warns if it is given a duration.
+  // A `reset` fault is instantaneous, and `inject` prints a warning if such a fault is given a duration.
   const forMs = fault.kind === 'reset' ? 0 : autoHealMs;
   const record = await cluster.inject(fault, withoutWarnings(forMs));
   return async () => record && cluster.heal({ id: record.id });
@@ -119,7 +132,10 @@ export function findRaftRole({ nodes }: ClusterView, node: string): string | und
   return nodes.find(({ name }) => name === node)?.raft?.role;
 }
 
-/** Each run of a sequence has its own keys, because a write of an earlier run may still take effect. */
+/**
+ * Appends a random suffix to `name`. Each run of a sequence has its own keys, because a write of an earlier
+ * run may still take effect.
+ */
 export function uniqueKey(name: string): string {
   return `${name}-${randomBytes(2).toString('hex')}`;
 }
