@@ -97,11 +97,11 @@ function labelCommands(label: string, nodes: readonly ExportedNode[]): readonly 
 
 function warningLines(cluster: ExportedCluster): readonly string[] {
   const { store } = cluster;
-  const openMembers = membersOf(cluster).filter(
+  const membersWithoutClientAuth = membersOf(cluster).filter(
     ({ clientTls }) => clientTls?.checksClients !== true,
   );
   return [
-    ...[...new Set(openMembers.map(clientPort))].flatMap((port) => [
+    ...[...new Set(membersWithoutClientAuth.map(clientPort))].flatMap((port) => [
       '',
       `Port ${port} is open to anyone who can reach the machines: Docker bypasses firewalls such as ufw.`,
     ]),

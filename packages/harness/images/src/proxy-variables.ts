@@ -24,5 +24,5 @@ export function hideProxyCredentials(
   // Replace the longest secrets first, because one secret may contain another.
   return secrets
     .toSorted((a, b) => b.length - a.length)
-    .reduce((rest, secret) => rest.replaceAll(secret, secret.endsWith('@') ? '***@' : '***'), text);
+    .reduce((redactedText, secret) => redactedText.replaceAll(secret, secret.endsWith('@') ? '***@' : '***'), text);
 }

@@ -67,8 +67,8 @@ export async function runDefaultCheck(
   const specs = apis.flatMap((api) => listWorkloads(api, options));
   const clientCount = specs.reduce((sum, { clients }) => sum + clients, 0);
   const running = specs.map((spec) => {
-    const share = (rate * spec.clients) / clientCount;
-    const workload = cluster.workload({ ...spec, seed, rate: share, probeTimeoutMs });
+    const workloadRate = (rate * spec.clients) / clientCount;
+    const workload = cluster.workload({ ...spec, seed, rate: workloadRate, probeTimeoutMs });
     return { api: spec.api, workload };
   });
   const ttlDirectory = `${client.directory}-ttl`;

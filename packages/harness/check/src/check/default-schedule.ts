@@ -49,7 +49,7 @@ export class DefaultSchedule {
   readonly #signal: AbortSignal | undefined;
   readonly #violated = new AbortController();
   /** For each sequence that has neither passed nor found a violation, the reason to report it as not covered. */
-  readonly #gaps = new Map<string, string>();
+  readonly #notCoveredReasons = new Map<string, string>();
 
   #hasLostQuorum = false;
 
@@ -63,9 +63,9 @@ export class DefaultSchedule {
     this.#signal = options.signal;
     const { timeMs, faults, central, faultyNodesMax, canRunSequences, workers } = options;
     const sequences = canRunSequences ? listSequences(workers[0]) : [];
-    for (const [name] of sequences) this.#gaps.set(name, 'did not run');
-    const fitting = sequences.slice(0, Math.max(1, Math.floor(timeMs / sequenceMs)));
-    const timeLeftMs = timeMs - fitting.length * sequenceMs;
+    for (const [name] of sequences) this.#notCoveredReasons.set(name, 'did not run');
+    const scheduledSequences = sequences.slice(0, Math.max(1, Math.floor(timeMs / sequenceMs)));
+    const timeLeftMs = timeMs - scheduledSequences.length * sequenceMs;
     const initialKinds = canRunSequences ? faults.filter((kind) => crashKinds.has(kind)) : faults;
     // To lose quorum, target the smallest number of nodes that leaves the others without a majority.
     const victims = Array.from({ length: Math.ceil(central / 2) }, (_, i) => i);
@@ -76,7 +76,7 @@ export class DefaultSchedule {
     const plan = createNemesisPlan(cluster, options, faultyNodesMax, central);
     this.plan = {
       ...plan,
-      steps: fitting.map(([name, sequence]) => ({
+      steps: scheduledSequences.map(([name, sequence]) => ({
         name,
         run: (violated) => this.#run(name, sequence, violated),
       })),
@@ -98,19 +98,19 @@ export class DefaultSchedule {
   }
 
   get notCovered(): readonly string[] {
-    const sequences = [...this.#gaps].map(([name, reason]) => `${name} (${reason})`);
+    const sequences = [...this.#notCoveredReasons].map(([name, reason]) => `${name} (${reason})`);
     return this.#hasLostQuorum ? sequences : [...sequences, 'loss of quorum'];
   }
 
   async #run(name: string, sequence: Sequence, violated: AbortSignal): Promise<string> {
     const [cluster, client] = abortWaitsOn(violated, this.#cluster, this.#client);
-    this.#gaps.set(name, 'did not finish');
+    this.#notCoveredReasons.set(name, 'did not finish');
     const result = await runSequence(sequence, cluster, client, {
       attempts,
       signal: this.#signal,
     });
-    if (result.kind === 'not-covered') this.#gaps.set(name, result.reason);
-    else this.#gaps.delete(name);
+    if (result.kind === 'not-covered') this.#notCoveredReasons.set(name, result.reason);
+    else this.#notCoveredReasons.delete(name);
     if (result.kind === 'violation') {
       this.violations.push(result.reason);
       this.#violated.abort();

@@ -107,8 +107,8 @@ export function toFaultSpecs(
   if (!isNodeKind(kind)) return [{ kind, links, ...values } as Fault];
   // Older daemons do not accept a list of nodes in one fault, so inject a separate fault for each node. Disk,
   // clock and power faults do use a list, because every daemon that knows these kinds also accepts lists.
-  const lists = needsMachineControl(kind) ? [targetNames.join(',')] : targetNames;
-  return lists.map((node) => ({ kind, node, ...values }) as Fault);
+  const nodeLists = needsMachineControl(kind) ? [targetNames.join(',')] : targetNames;
+  return nodeLists.map((node) => ({ kind, node, ...values }) as Fault);
 }
 
 type Partition = readonly [targets: readonly string[], others: readonly string[]];

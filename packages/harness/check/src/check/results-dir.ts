@@ -38,13 +38,13 @@ const linesPerWrite = 5_000;
 export function assertEmptyDir(dir: string): void {
   let names: readonly string[];
   try {
-    const missing = findTopmostMissingDir(resolve(dir));
+    const topmostMissingDir = findTopmostMissingDir(resolve(dir));
     // Create the first missing directory without `recursive`, so that this fails fast. Node's
     // recursive mkdir hangs under paths such as /proc.
-    if (missing !== undefined) mkdirSync(missing);
+    if (topmostMissingDir !== undefined) mkdirSync(topmostMissingDir);
     mkdirSync(dir, { recursive: true });
     names = readdirSync(dir);
-    if (missing !== undefined) removeEmptyDirs(resolve(dir), missing);
+    if (topmostMissingDir !== undefined) removeEmptyDirs(resolve(dir), topmostMissingDir);
   } catch (error) {
     throw new ClusterError(
       'E_CONFIG',

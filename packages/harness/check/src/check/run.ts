@@ -95,11 +95,11 @@ export async function runClients(
   { workloads: running, apis, startTimeoutMs, otherHistories, finish, ...others }: CheckClients,
 ): Promise<Omit<CheckRun, 'history' | 'directory'>> {
   const { clients, hasCrashed } = options;
-  const forEach = async (action: (workload: Workload) => Promise<unknown>): Promise<void> => {
+  const forEachWorkload = async (action: (workload: Workload) => Promise<unknown>): Promise<void> => {
     await Promise.all(running.map(action));
   };
-  await using _ = { [Symbol.asyncDispose]: () => forEach((workload) => workload.halt()) };
-  await forEach((workload) => workload.start(startTimeoutMs));
+  await using _ = { [Symbol.asyncDispose]: () => forEachWorkload((workload) => workload.halt()) };
+  await forEachWorkload((workload) => workload.start(startTimeoutMs));
   await using monitor = new ViolationMonitor({ workloads: running, otherHistories, hasCrashed });
   const diverged = new AbortController();
   const violated = AbortSignal.any([monitor.signal, diverged.signal, others.violated ?? []].flat());
@@ -125,11 +125,11 @@ export async function runClients(
   // output.
   if (failure === undefined && !violated.aborted) {
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
-    await forEach((workload) => workload.progress(clients, recoveryTimeoutMs, violated)).catch(
+    await forEachWorkload((workload) => workload.progress(clients, recoveryTimeoutMs, violated)).catch(
       recordFailedWait,
     );
   }
-  await forEach((workload) => workload.halt());
+  await forEachWorkload((workload) => workload.halt());
   // Compare the members' data before the final reads, during which the watchers would wait in vain for a
   // diverged member. Skip the comparison after a timeout, so that at most one wait takes the full recovery
   // timeout.
@@ -146,10 +146,10 @@ export async function runClients(
   }
   const ms = Math.round(systemClock.now() - healedAt);
   const withinMs = isBroken ? finalReadsTimeoutMs : recoveryTimeoutMs;
-  const giveUp = delayAbort(violated, finalReadsAfterViolationMs);
+  const finalReadsSignal = delayAbort(violated, finalReadsAfterViolationMs);
   await Promise.all([
-    forEach((workload) => workload.stop(withinMs, giveUp).catch(recordFailedWait)),
-    finish?.(withinMs, giveUp).catch(recordFailedWait),
+    forEachWorkload((workload) => workload.stop(withinMs, finalReadsSignal).catch(recordFailedWait)),
+    finish?.(withinMs, finalReadsSignal).catch(recordFailedWait),
   ]);
   // If the monitor ended the check early for a violation that it cannot confirm, the check is incomplete and
   // must not pass.

@@ -25,14 +25,14 @@ const sharedWorkloads = new Map<StartedWorkload, string | undefined>();
 
 onWorkloadStart((started) => {
   const owner = [...runningTests.values()].find((test) => test.hasClaimed(started.cluster));
-  for (const test of owner === undefined ? findUsers(started) : [owner]) test.add(started);
+  for (const test of owner === undefined ? findCandidateTests(started) : [owner]) test.add(started);
   for (const other of sharedWorkloads.keys())
     if (other.workload.isHalted) sharedWorkloads.delete(other);
   if (owner === undefined) sharedWorkloads.set(started, expect.getState().testPath);
 });
 
 /** Returns the tests that may have started a workload on a cluster that no test has claimed. */
-function findUsers({ cluster }: StartedWorkload): readonly TestWorkloads[] {
+function findCandidateTests({ cluster }: StartedWorkload): readonly TestWorkloads[] {
   const current = TestRunner.getCurrentTest<RunnerTestCase | undefined>();
   if (current !== undefined && current.concurrent !== true) return [trackWorkloads(current)];
   // When tests run concurrently, vitest's "current test" is only the test that started last. So return every
@@ -83,7 +83,7 @@ export class TestWorkloads {
   readonly #task: RunnerTestCase;
   /** The number of errors from earlier attempts of the test. vitest keeps them in the task after a retry. */
   readonly #earlierErrorCount: number;
-  readonly #unsaved = new Map<Workload, StartedWorkload>();
+  readonly #unsavedWorkloads = new Map<Workload, StartedWorkload>();
 
   constructor(task: RunnerTestCase) {
     this.#task = task;
@@ -109,16 +109,16 @@ export class TestWorkloads {
   }
 
   hasRecorded({ operations }: History): boolean {
-    return [...this.#unsaved.keys()].some(({ history }) => history.operations === operations);
+    return [...this.#unsavedWorkloads.keys()].some(({ history }) => history.operations === operations);
   }
 
   add(started: StartedWorkload): void {
-    this.#unsaved.set(started.workload, started);
+    this.#unsavedWorkloads.set(started.workload, started);
   }
 
   /** Stops tracking `workloads`, because the caller has already saved their histories. */
   forget(workloads: readonly Workload[]): void {
-    for (const workload of workloads) this.#unsaved.delete(workload);
+    for (const workload of workloads) this.#unsavedWorkloads.delete(workload);
   }
 
   /**
@@ -133,8 +133,8 @@ export class TestWorkloads {
     const [firstError] = errors;
     if (firstError === undefined) return;
     const results = openTestResults(this.#task);
-    const workloads = [...this.#unsaved.values()];
-    this.#unsaved.clear();
+    const workloads = [...this.#unsavedWorkloads.values()];
+    this.#unsavedWorkloads.clear();
     await Promise.all(workloads.map((started) => this.#settle(started)));
     // Look for an error that has no report yet. A failed matcher saves a report itself, but that report does
     // not show the test's other errors.

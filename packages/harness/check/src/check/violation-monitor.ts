@@ -22,12 +22,12 @@ const intervalMs = 1_000;
  * long search would distort their timing.
  */
 const operationsMax = 20_000;
-const quickSearch = { stepsMax: 200_000 };
+const quickSearchOptions = { stepsMax: 200_000 };
 /**
  * How long a step of the check must last before the monitor looks for crashed members. Looking is expensive,
  * because it reads the members' logs.
  */
-const crashIntervalMs = 5_000;
+const crashSearchIntervalMs = 5_000;
 /**
  * A fake fault that lasts forever, so that `checkLocks` accepts every late expiry of a lease. Late expiries
  * can only be judged from the complete history, which has all faults and elections.
@@ -36,12 +36,12 @@ const endlessFault = { at: -Infinity, until: Infinity, kind: 'fault', text: '' }
 
 export class ViolationMonitor {
   readonly #sources: ViolationSources;
-  readonly #found = new AbortController();
+  readonly #violationFound = new AbortController();
   readonly #timer: Timer;
   /** Set once a violation has been found. Calling it checks again whether that violation exists. */
   #confirm: (() => boolean | Promise<boolean>) | undefined;
   #crashSearch: Promise<void> | undefined;
-  #crashSearchDueAt = systemClock.now() + crashIntervalMs;
+  #crashSearchDueAt = systemClock.now() + crashSearchIntervalMs;
 
   constructor(sources: ViolationSources) {
     this.#sources = sources;
@@ -50,11 +50,11 @@ export class ViolationMonitor {
 
   /** A signal that aborts when the monitor finds a violation. */
   get signal(): AbortSignal {
-    return this.#found.signal;
+    return this.#violationFound.signal;
   }
 
   onStep(): void {
-    this.#crashSearchDueAt = systemClock.now() + crashIntervalMs;
+    this.#crashSearchDueAt = systemClock.now() + crashSearchIntervalMs;
   }
 
   /** Stops the monitor. Returns true if it reported a violation earlier that a second look does not confirm. */
@@ -74,7 +74,7 @@ export class ViolationMonitor {
       .filter(({ counts }) => counts.operations <= operationsMax)
       .map((workload) => () => workload.settledHistory);
     for (const getHistory of [...otherHistories, ...shortHistories]) {
-      if (!this.#hasViolation(getHistory(), quickSearch)) continue;
+      if (!this.#hasViolation(getHistory(), quickSearchOptions)) continue;
       this.#report(() => this.#hasViolation(getHistory()));
       return;
     }
@@ -101,6 +101,6 @@ export class ViolationMonitor {
   #report(confirm: () => boolean | Promise<boolean>): void {
     this.#timer.cancel();
     this.#confirm ??= confirm;
-    this.#found.abort();
+    this.#violationFound.abort();
   }
 }

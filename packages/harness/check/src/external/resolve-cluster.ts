@@ -36,9 +36,9 @@ export function resolveCluster(
   const identities = endpoints.map(({ url, apis }) => ({ url, ...(apis[api] as MemberIdentity) }));
   const [first, ...others] = identities;
   if (first === undefined) throw createConfigError('no endpoints were given', []);
-  const foreign = others.find(({ clusterId }) => clusterId !== first.clusterId);
-  if (foreign !== undefined) {
-    const [firstLabel, secondLabel] = [first, foreign].map(
+  const otherClusterEndpoint = others.find(({ clusterId }) => clusterId !== first.clusterId);
+  if (otherClusterEndpoint !== undefined) {
+    const [firstLabel, secondLabel] = [first, otherClusterEndpoint].map(
       ({ url, clusterId }) => `${url} (cluster ${clusterId})`,
     );
     throw createConfigError(

@@ -48,7 +48,7 @@ export async function readFinalSet(options: FinalReadOptions): Promise<History['
     signal.throwIfAborted();
     const limitMs = Math.max(
       lacksIds ? Math.min(confirmationMs, withinMs) : 0,
-      copies?.every(isEqual) === false ? withinMs : 0,
+      copies?.every(matchesFinalRead) === false ? withinMs : 0,
     );
     if (elapsedMs >= limitMs) return { finalRead, ...(copies && { copies }) };
     await systemClock.sleep(Math.min(delays.next(), limitMs - elapsedMs), { signal });
@@ -73,7 +73,7 @@ function createCopyReader(
   };
 }
 
-function isEqual(copy: NodeCopy): boolean {
+function matchesFinalRead(copy: NodeCopy): boolean {
   return 'missing' in copy && copy.missing.length + copy.extra.length === 0;
 }
 

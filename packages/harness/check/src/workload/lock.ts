@@ -30,7 +30,7 @@ const lateWritesMax = 2;
  * To test lease expiry, clients abandon their leases from time to time. Each client picks a random delay of
  * up to this long. When it first acquires a lock after that delay, it stops renewing its lease.
  */
-const renewalPeriodMsMax = 16_000;
+const abandonLeaseAfterMsMax = 16_000;
 
 export class LockJob implements Job {
   readonly #directory: string;
@@ -247,6 +247,6 @@ class LockClient implements Worker {
   }
 
   #pickStopTime(): number {
-    return systemClock.now() + renewalPeriodMsMax * this.#prng.next();
+    return systemClock.now() + abandonLeaseAfterMsMax * this.#prng.next();
   }
 }

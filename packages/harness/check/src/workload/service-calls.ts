@@ -131,8 +131,8 @@ export function parseIds(result: unknown): readonly string[] {
  */
 function describeError(error: unknown): string {
   const causes = error instanceof Error && error.cause !== undefined ? [error.cause] : [];
-  const members: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
-  return [error, ...causes, ...members]
+  const innerErrors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
+  return [error, ...causes, ...innerErrors]
     .map((part) => {
       if (!(part instanceof Error)) return typeof part === 'string' ? part : formatValue(part);
       const [message, code = ''] = [errorMessage(part).trim(), systemErrorCode(part)];

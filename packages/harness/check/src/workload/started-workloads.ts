@@ -14,15 +14,15 @@ export type StartedWorkload = Pick<WorkloadEnvironment, 'cluster' | 'catchUp'> &
   };
 };
 
-const starts = channel('corral:workload:start');
+const startChannel = channel('corral:workload:start');
 
 export function announceStart(
   workload: StartedWorkload['workload'],
   environment: Omit<StartedWorkload, 'workload'>,
 ): void {
-  starts.publish({ ...environment, workload } satisfies StartedWorkload);
+  startChannel.publish({ ...environment, workload } satisfies StartedWorkload);
 }
 
 export function onWorkloadStart(listener: (started: StartedWorkload) => void): void {
-  subscribe(starts.name, (message) => listener(message as StartedWorkload));
+  subscribe(startChannel.name, (message) => listener(message as StartedWorkload));
 }

@@ -51,7 +51,7 @@ export class WatcherGroup {
     for (const watcher of this.#watchers) watcher.start();
     // Keep waiting as long as the slowest watcher makes progress. A v2 watcher needs one request for each
     // change, so on a busy machine it may be far behind.
-    const slowest = (): number =>
+    const lowestRevision = (): number =>
       Math.min(...this.#watchers.map(({ lastRevision }) => lastRevision));
     const pollOptions = {
       clock: systemClock,
@@ -59,9 +59,9 @@ export class WatcherGroup {
       timeoutMs: withinMs,
       signal,
     };
-    for (let previous = -Infinity; slowest() > previous && slowest() < revision;) {
-      previous = slowest();
-      await poll(() => slowest() > previous || undefined, pollOptions).catch(() => undefined);
+    for (let previous = -Infinity; lowestRevision() > previous && lowestRevision() < revision;) {
+      previous = lowestRevision();
+      await poll(() => lowestRevision() > previous || undefined, pollOptions).catch(() => undefined);
     }
     await this.stop();
     if (signal?.aborted === true) return;

@@ -41,10 +41,10 @@ export function explainViolation(
   // after the blocked operation returned.
   const isObservedWrite = (operation: Operation): boolean =>
     index > 0 && writtenIndex(operation) === index;
-  const invoked = operations.filter((operation) => {
+  const invokedOperations = operations.filter((operation) => {
     return operation.invokedAt <= blockedEnd || isObservedWrite(operation);
   });
-  const remaining = invoked.filter((operation) => !linearized.has(operation));
+  const remaining = invokedOperations.filter((operation) => !linearized.has(operation));
   const buildIsolatedProblem = (subset: readonly Operation[]): SearchProblem | undefined =>
     asProblem(buildSearchProblem(sortByInvocation(subset), { isSubset: true }));
   for (let size = 16; ; size *= 16) {
@@ -54,10 +54,10 @@ export function explainViolation(
     if (size > order.length) break;
   }
   const buildProblemInContext = (subset: readonly Operation[]): SearchProblem | undefined =>
-    asProblem(buildSearchProblem(invoked, { ...options, checkedOperations: new Set(subset) }));
+    asProblem(buildSearchProblem(invokedOperations, { ...options, checkedOperations: new Set(subset) }));
   // Leave out the operations that returned after the operation at which the search got stuck. Their responses
   // may depend on later operations, which are not included.
-  const candidates = invoked.filter((operation) => {
+  const candidates = invokedOperations.filter((operation) => {
     const { outcome, returnedAt = blockedEnd } = operation;
     return outcome.kind === 'unknown' || returnedAt <= blockedEnd || isObservedWrite(operation);
   });

@@ -55,7 +55,7 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
   const rejected = [...readIds].filter((id) => addedIds.has(id) && !possibleIds.has(id));
   const lost = acknowledged
     .filter(({ key }) => !readIds.has(key))
-    .sort((a, b) => responseTime(a) - responseTime(b));
+    .sort((a, b) => respondedAt(a) - respondedAt(b));
   const { copies = [] } = set;
   const differences = copies.flatMap(describeDifference);
   const anomalies = (
@@ -87,7 +87,7 @@ function undecided(reason: string): SetVerdict {
   return { kind: 'unknown', reason, lost: [] };
 }
 
-function responseTime({ invokedAt, returnedAt = invokedAt }: Operation): number {
+function respondedAt({ invokedAt, returnedAt = invokedAt }: Operation): number {
   return returnedAt;
 }
 
@@ -120,7 +120,7 @@ function describeLost(
 ): string {
   const faults = marks.filter(({ kind }) => kind === 'fault');
   const [first, last] = [...lost.slice(0, 1), ...lost.slice(-1)].map((operation) =>
-    describeTime(responseTime(operation), faults),
+    describeTime(respondedAt(operation), faults),
   );
   const period = first === last ? first : `from ${first} to ${last}`;
   return (

@@ -66,14 +66,14 @@ export function buildDiagram(violation: Violation, history: History): Diagram {
       return invokedAt <= end && returnedAt >= impossible.invokedAt;
     })
     .slice(-4);
-  const visible = [...new Set([...conflictingOperations, ...tail, impossible, ...concurrent])];
+  const visibleOperations = [...new Set([...conflictingOperations, ...tail, impossible, ...concurrent])];
   const layout = computeLayout(
-    visible,
-    order.filter((operation) => visible.includes(operation)),
+    visibleOperations,
+    order.filter((operation) => visibleOperations.includes(operation)),
   );
   const width = layout.width + 24;
-  const clients = [...new Set(visible.map(({ client }) => client))].sort((a, b) => a - b);
-  const bars = visible.map((operation): OperationBar => {
+  const clients = [...new Set(visibleOperations.map(({ client }) => client))].sort((a, b) => a - b);
+  const bars = visibleOperations.map((operation): OperationBar => {
     return {
       operation,
       lane: clients.indexOf(operation.client),
@@ -101,7 +101,7 @@ export function buildDiagram(violation: Violation, history: History): Diagram {
     bands: buildEventBands(history.marks, layout.times, width),
     ticks: selectTicks(layout.times),
     width,
-    omittedCount: order.filter((operation) => !visible.includes(operation)).length,
+    omittedCount: order.filter((operation) => !visibleOperations.includes(operation)).length,
   };
 }
 
@@ -118,10 +118,10 @@ type Layout = {
  * Assigns an x coordinate to each invocation, linearization point and return, keeping the events
  * apart and each bar wide enough for its label.
  */
-function computeLayout(visible: readonly Operation[], order: readonly Operation[]): Layout {
+function computeLayout(visibleOperations: readonly Operation[], order: readonly Operation[]): Layout {
   // `rank` orders events at the same time: 0 is an invocation, 1 a linearization point and 2 a return.
   const events: { time: number; rank: number; operation: Operation }[] = [];
-  for (const operation of visible) {
+  for (const operation of visibleOperations) {
     events.push({ time: operation.invokedAt, rank: 0, operation });
     const { returnedAt, outcome } = operation;
     if (returnedAt === undefined || outcome.kind === 'unknown') continue;

@@ -51,12 +51,12 @@ function fitLabel(label: string, width: number): string {
 
 /** Returns the index of the row for a bar that starts at `x`. `lastBars` has the last bar of each row. */
 function chooseRow(lastBars: readonly Bar[], x: number, labelRowsMax: number): number {
-  const ended = lastBars.filter(({ to }) => to <= x);
-  const clear = ended.find(
+  const endedBars = lastBars.filter(({ to }) => to <= x);
+  const barWithRoom = endedBars.find(
     ({ from, label }) => from + label.length * characterWidth + labelGap < x,
   );
-  if (clear !== undefined) return lastBars.indexOf(clear);
+  if (barWithRoom !== undefined) return lastBars.indexOf(barWithRoom);
   if (lastBars.length < labelRowsMax) return lastBars.length;
-  const [oldest] = ended.sort((a, b) => a.from - b.from);
+  const [oldest] = endedBars.sort((a, b) => a.from - b.from);
   return oldest === undefined ? Math.min(lastBars.length, rowsMax - 1) : lastBars.indexOf(oldest);
 }
