@@ -14,18 +14,19 @@ import type { AccessOptions, NodeAccess } from './access/access.js';
 import { DockerAccess } from './docker/access.js';
 import { ProcessAccess } from './process/access.js';
 
-/** `why` is a short reason for the choice. */
+/** The result of `chooseRuntime`. `why` is a short reason for the choice. */
 export type ChosenRuntime = { readonly runtime: RuntimeKind; readonly why: string };
 
-/** The runtime of a spec that names none. */
+/** Returns the runtime to use if the cluster spec does not name one. */
 export function defaultRuntime(): RuntimeKind {
   return process.platform === 'linux' ? 'process' : 'docker';
 }
 
 /**
- * Prefers containers if all their requirements are met. Does not build or pull an image. Systems
- * other than Linux always get containers, and the boot reports a missing requirement. With
- * `mayUpdateImage`, the image of an earlier build is enough, because the boot only replaces its programs.
+ * Chooses the runtime of a new cluster, and prefers containers if all their requirements are met. Does not
+ * build or pull an image. Systems other than Linux always get containers, and the boot then reports any
+ * missing requirement. With `mayUpdateImage`, the node image of an earlier Corral build is enough, because
+ * the boot only has to replace the programs in that image.
  */
 export async function chooseRuntime(
   environment: Environment,
@@ -73,15 +74,18 @@ export async function chooseRuntime(
     : { runtime: 'docker', why: `found ${image}; use --runtime process for process nodes` };
 }
 
-/** On Linux, leaves the runtime unset, so that suggested commands do not name it either. */
+/**
+ * Fills in the default runtime if the spec names none. On Linux the runtime stays unset, so that the commands
+ * that Corral suggests do not name a runtime either.
+ */
 export function withDefaultRuntime(spec: ClusterSpec): ClusterSpec {
   const runtime = spec.runtime ?? defaultRuntime();
   return runtime === 'process' ? spec : { ...spec, runtime };
 }
 
 /**
- * `environment` selects the Docker daemon of a new cluster. An existing cluster uses the daemon
- * that is recorded in its plan.
+ * Creates the provider for the cluster's runtime. `environment` selects the Docker daemon of a new cluster.
+ * An existing cluster uses the daemon that is recorded in its plan.
  */
 export function createProvider(
   cluster: Pick<ClusterSpec | ClusterPlan, 'runtime'> &

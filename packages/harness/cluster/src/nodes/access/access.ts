@@ -97,7 +97,7 @@ export type SshTarget = {
   readonly alias: string;
 };
 
-/** `environment` holds the caller's environment variables. */
+/** The options for opening access to one node. `environment` holds the caller's environment variables. */
 export type AccessOptions = {
   readonly state: ClusterState;
   readonly plan: ClusterPlan;

@@ -19,7 +19,10 @@ import { inspectArchive } from './tar-transform.js';
  */
 const fileChangedExitCode = 1;
 
-/** Symlinks are resolved as they would be on the node, so no path escapes `root`. */
+/**
+ * Gives access to the files below the host directory `root`. Symlinks are resolved as they would be on the
+ * node, so no path escapes `root`.
+ */
 export function createFileAccess(root: string, prefix: string): FileAccess {
   const resolvePath = (path: string, followLast: boolean): string =>
     resolveInRoot(root, path, { followLast });
@@ -47,7 +50,7 @@ export const tarPackCommand = (dir: string, name: string): readonly string[] => 
   '--',
   name,
 ];
-/** Preserves the metadata of existing directories. */
+/** Returns the GNU tar command that extracts stdin into `dir`. Existing directories keep their metadata. */
 export const tarUnpackCommand = (dir: string): readonly string[] => [
   'tar',
   '-C',
@@ -59,8 +62,9 @@ export const tarUnpackCommand = (dir: string): readonly string[] => [
 ];
 
 /**
- * bsdtar, the tar of macOS, would add extended attributes and a `._NAME` entry for each file that
- * has some. It reads a name such as `@FILE` or `-C` as an instruction, even after `--`.
+ * The equivalent of `tarPackCommand` for bsdtar, the tar of macOS. Without the two `--no-` flags, bsdtar
+ * would archive extended attributes, and add a `._NAME` entry for each file that has them. A name such as
+ * `@FILE` or `-C` gets the prefix `./`, because bsdtar reads it as an instruction even after `--`.
  */
 const bsdPackCommand = (dir: string, name: string): readonly string[] => [
   'tar',
@@ -72,7 +76,10 @@ const bsdPackCommand = (dir: string, name: string): readonly string[] => [
   '-',
   name.replace(/^[@-]/, './$&'),
 ];
-/** bsdtar lacks `--no-overwrite-dir`. It keeps the modes of existing directories only if it applies the umask. */
+/**
+ * The equivalent of `tarUnpackCommand` for bsdtar, which lacks `--no-overwrite-dir`. bsdtar keeps the modes
+ * of existing directories only with `--no-same-permissions`, which makes it apply the umask.
+ */
 const bsdUnpackCommand = (dir: string): readonly string[] => [
   'tar',
   '-C',
@@ -83,14 +90,14 @@ const bsdUnpackCommand = (dir: string): readonly string[] => [
   '-',
 ];
 
-/** Queries the program, because a Mac may have GNU tar first on its PATH. */
+/** Whether the host's `tar` is bsdtar. Checks `tar --version`, because a Mac may have GNU tar first on its PATH. */
 function isBsdTar(): boolean {
   if (process.platform === 'linux') return false;
   const { status, stdout } = spawnSync('tar', ['--version'], { encoding: 'utf8' });
   return status === 0 && stdout.startsWith('bsdtar');
 }
 
-/** Returns undefined if tar succeeded. */
+/** Converts tar's exit code and stderr to an error. Returns undefined if tar succeeded. */
 export function toTarError(
   exitCode: number,
   stderr: string,

@@ -85,7 +85,7 @@ export function runOnHost(
 export function closeOutputsWhenDrained(child: ChildProcess): void {
   const outputs = [child.stdout, child.stderr].filter((output) => output !== null);
   const closeIfDrained = (): void => {
-    // An output that has ended stays paused.
+    // Skip the outputs that have ended. They stay paused, so they would seem to have unread data.
     const openOutputs = outputs.filter((output) => !output.readableEnded);
     if (openOutputs.some((output) => output.isPaused() || output.readableLength > 0))
       scheduleCheck();
@@ -100,7 +100,10 @@ export function closeOutputsWhenDrained(child: ChildProcess): void {
   scheduleCheck();
 }
 
-/** `location` is "on n1" or "on this machine". */
+/**
+ * Converts a failure to spawn `file` to a ClusterError. `location` is a phrase such as "on n1" or "on this
+ * machine".
+ */
 export function toSpawnError(
   file: string,
   location: string,
@@ -151,7 +154,10 @@ function forwardOutput(output: Readable, sink: Writable): void {
   output.pipe(sink, { end: false });
 }
 
-/** A child can inherit a stream that has a file descriptor: a file, pipe or terminal of this process. */
+/**
+ * Returns the `stdio` option of `spawn` for a stream. The child inherits a stream that has a file descriptor
+ * (a file, pipe or terminal of this process). Any other stream is piped.
+ */
 function toStdioOption(stream: Readable | Writable): number | 'pipe' {
   const { fd } = stream as { readonly fd?: unknown };
   return typeof fd === 'number' && fd >= 0 ? fd : 'pipe';

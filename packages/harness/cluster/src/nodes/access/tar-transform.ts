@@ -6,7 +6,7 @@ import { ClusterError, errorMessage } from '@corral/kit';
 import { extract, pack } from '@corral/images/tar';
 import type { Header } from '@corral/images/tar';
 
-/** Errors of the input stream are propagated. */
+/** Returns a copy of the archive with `change` applied to each header. If `archive` fails, the copy fails too. */
 export function mapArchive(archive: Readable, change: (header: Header) => Header): Readable {
   const reader = extract();
   const writer = pack();

@@ -1,4 +1,5 @@
-// One run of a bare node's etcd. The process is killed when the daemon exits, even if it is paused.
+// Runs the etcd process of a bare node, from one start to its exit. The process is killed when the daemon
+// exits, even if the process is paused.
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
@@ -55,7 +56,7 @@ export class MemberProcess {
     this.started = Promise.race([serving, this.exited]);
   }
 
-  /** Undefined while the process runs. */
+  /** How the process ended, such as "exit code 1". Undefined while the process runs. */
   get exitReason(): string | undefined {
     return this.#exitReason;
   }
@@ -68,7 +69,10 @@ export class MemberProcess {
     this.#child.kill(signal);
   }
 
-  /** A real etcd reports its readiness only to systemd. */
+  /**
+   * Polls the member until it responds or exits. Real etcd needs this, because it reports readiness only to
+   * systemd.
+   */
   async #waitForResponse({ node, clock }: BareNodeOptions): Promise<void> {
     const [url = ''] = nodeUrls(node).client;
     while (this.#exitReason === undefined && !(await isResponding(url)))

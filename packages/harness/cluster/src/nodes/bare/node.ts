@@ -186,7 +186,8 @@ export class BareNode implements NodeHandle {
     this.#restartTimer = clock.setTimer(restartDelayMs, () => {
       this.restartUnit(storeUnit).catch((error: unknown) => {
         logger.warn(errorMessage(error), { node: this.plan.name });
-        // The node may be paused, or another program may hold one of its ports.
+        // Try again later. The restart can fail because the node is paused, or because another program holds
+        // one of its ports.
         const isOn = this.#state === 'running' || this.#state === 'paused';
         if (isOn && this.#member?.pid === undefined) this.#scheduleRestart();
       });

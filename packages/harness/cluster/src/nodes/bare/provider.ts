@@ -1,5 +1,6 @@
-// Plans a bare cluster. The process that creates the cluster reserves its block of ports until it
-// exits, so that no other cluster takes the ports of a member or a daemon that is down.
+// Plans a bare cluster, whose nodes are only etcd processes. The process that creates the cluster keeps a
+// block of ports reserved until it exits, so that no other cluster takes the ports of a member or a daemon
+// that is down.
 import { ClusterError, reservePortBlock, systemClock } from '@corral/kit';
 import { bareDiscoveryPort, bareHost, listBarePorts } from '../../model/plan/bare-ports.js';
 import type { ClusterSpec } from '../../model/plan/cluster-plan.js';
@@ -13,7 +14,7 @@ import { findEtcd } from '../host/real-etcd.js';
 import { ProcessProvider } from '../process/provider.js';
 import { linuxRemedies } from '../../model/plan/bare-limits.js';
 
-/** The fault proxies reserve their blocks in the same range. */
+/** The start of the range in which port blocks are reserved. The fault proxies use the same range. */
 const firstPort = 10_000;
 const attemptsMax = 20;
 /** A bare cluster has no address range, so it gets a number that no other cluster can have. */
@@ -50,7 +51,11 @@ export class BareProvider extends ProcessProvider {
   }
 }
 
-/** Prefers the block of a removed cluster, because a search may replace its cluster after every run. */
+/**
+ * Claims a block of free ports for a cluster. The claim lasts as long as `isInUse` returns true. The block of
+ * a removed cluster is reused if possible, because a fault search may replace its cluster after every test
+ * run.
+ */
 async function claimPortBlock(isInUse: () => boolean): Promise<number> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const [unused] = [...reservedBlocks].find(([, isClaimed]) => !isClaimed()) ?? [];

@@ -65,7 +65,7 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     ]);
   }
 
-  /** The proxy refuses connections while `isUp` is false. */
+  /** Tells the node's proxy whether the node is up. The proxy refuses connections while `isUp` is false. */
   setServing(node: string, isUp: boolean): Promise<void> {
     return this.#updateState(node, { isUp });
   }
@@ -97,7 +97,10 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
     return !isNodeName && (from === clientEndpoint || to === clientEndpoint);
   }
 
-  /** Applies to one direction only. A node without etcd has no proxy, and keeps the rule until it gets one. */
+  /**
+   * Sets the rule for one direction of the link between clients and a node. A node without etcd has no proxy,
+   * so its rule is stored until the node gets a proxy.
+   */
   setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     const node = nodeOnLink(link);
     return this.#updateState(node, link.from === clientEndpoint ? { there: rule } : { back: rule });

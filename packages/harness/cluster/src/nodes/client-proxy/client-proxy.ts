@@ -92,7 +92,10 @@ export class ClientProxy {
     for (const connection of this.#connections) connection.reset();
   }
 
-  /** Uses a bare TCP connect, because the protocol on the connection may be encrypted. */
+  /**
+   * Tests whether a client can connect to this proxy. Only opens a TCP connection and sends no request,
+   * because the connection may require encryption.
+   */
   probe(): Promise<LinkProbe> {
     const { host, targets } = this.plan;
     return new Promise((resolve) => {
@@ -138,7 +141,7 @@ export class ClientProxy {
   }
 }
 
-/** The daemon identifies a member by this URL. */
+/** Returns the URL by which the daemon identifies the member at this address. */
 function toUrl({ host, port }: Address): string {
   return `http://${host}:${port}`;
 }
@@ -156,6 +159,6 @@ async function listen(
   // Ignore accept errors, such as running out of file descriptors. A later connection may still
   // succeed.
   server.on('error', () => undefined);
-  // Existing connections stay open.
+  // Closing the listener leaves the existing connections open.
   return () => void server.close();
 }

@@ -10,7 +10,10 @@ import type { ClientProxyPlan } from './client-proxy.js';
 
 type ClusterInfo = Pick<ClusterPlan, 'runtime' | 'number'>;
 
-/** Returns undefined if the host cannot reach an etcd member on the node. */
+/**
+ * Plans the address and the ports of the node's client proxy. Returns undefined if the host cannot reach an
+ * etcd member on the node.
+ */
 export function planClientProxy(cluster: ClusterInfo, node: NodePlan): ClientProxyPlan | undefined {
   if (node.openDoor !== undefined) {
     const to = { host: node.address, port: portBehindPublicPort };
@@ -40,8 +43,9 @@ export function clientProxyUrls(cluster: ClusterInfo, node: NodePlan): readonly 
 }
 
 /**
- * Returns where the host reaches a port of the node's container. Published ports are fixed when the container is
- * created, so a port that an operator has added needs a route to the container's own address.
+ * Returns the address at which the host reaches `port` of the node's container, or undefined if there is
+ * none. Published ports are fixed when the container is created. A port that the user configured later is
+ * therefore reachable only if the host has a route to the container's own address.
  */
 export function findContainerPort(
   { published, observedSettings, proxyPorts, address }: NodePlan,

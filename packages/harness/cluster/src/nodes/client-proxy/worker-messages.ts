@@ -23,7 +23,7 @@ export type ProxyCommand =
   /** The response to the `KillRequest` whose ID is `wish`. */
   | { readonly kind: 'killed'; readonly wish: number; readonly error?: string | undefined };
 
-/** `order` is the command to run, and `id` is echoed in the response. */
+/** A message from the daemon to the worker. `order` is the command to run, and `id` is echoed in the response. */
 export type WorkerRequest = { readonly id: number; readonly order: ProxyCommand };
 
 export type WorkerResponse = {

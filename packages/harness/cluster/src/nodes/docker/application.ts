@@ -26,7 +26,11 @@ import { getUserData } from '../../model/plan/cloud-config.js';
 type Node = { readonly plan: NodePlan; exec(args: readonly string[]): Promise<ExecResult> };
 type Unit = ReadonlyMap<string, string>;
 
-/** fleetd is paused, because stopping it would move its units. The timer resumes it if the daemon dies. */
+/**
+ * A script that pauses fleetd, and prints the properties of the node's units. fleetd is paused and not
+ * stopped, because stopping it would move its units to other nodes. A timer resumes fleetd after two minutes,
+ * in case the cluster's daemon dies.
+ */
 const listScript = `if systemctl --quiet is-active fleet.service; then
   systemd-run --quiet --collect --unit=corral-resume-fleet --on-active=120 systemctl kill --signal=CONT fleet.service
   systemctl kill --signal=STOP fleet.service
@@ -35,8 +39,9 @@ systemctl show --property=Id,ActiveState,Job,MainPID,FragmentPath,Transient,Trig
   '*.service' '*.socket' '*.timer' '*.path' $(ls /etc/systemd/system/multi-user.target.wants)`;
 
 /**
- * Units get only a second, because their data is discarded. Dependencies are ignored, because etcd or
- * Docker may require one of them. Prints the containers that Docker itself would start at a boot.
+ * A script that stops the units in its arguments, and kills the node's containers. It prints the IDs of the
+ * containers that Docker itself would start at a boot. Units get only a second to stop, because their data is
+ * discarded anyway. Dependencies are ignored, because etcd or Docker may require one of the units.
  */
 const stopScript = `stop='systemctl stop --job-mode=ignore-dependencies'
 kill_containers() {
@@ -55,7 +60,10 @@ systemctl reset-failed -- "$@"
 kill_containers
 exit 0`;
 
-/** Resumes fleetd, and applies the cloud-config. Takes `inPlaceProgram` and the files for that program. */
+/**
+ * A script that resumes fleetd, and applies the cloud-config again. Its arguments are the source of
+ * `inPlaceProgram`, and then the path and the owner of each file in `write_files`.
+ */
 const configureScript = String.raw`systemctl kill --signal=CONT fleet.service
 systemctl stop corral-resume-fleet.timer
 cloudinit='user-cloudinit@var-lib-coreos\x2dinstall-user_data.service'
@@ -74,8 +82,10 @@ systemctl restart --job-mode=ignore-dependencies "$cloudinit"
 rm /run/corral-resetting`;
 
 /**
- * Starts the containers in the first argument, and the units in the others. As at a boot, a failed start
- * only shows in the status. fleet's registry is read only for a unit that had finished, or that a test had stopped.
+ * A script that starts the containers in its first argument, and the units in its other arguments. As at a
+ * boot, a failed start is not an error, and shows only in the status. The script also starts the node's other
+ * fleet units (which had finished, or which a test had stopped) if their desired state is `launched`. It
+ * reads fleet's registry only if such a unit exists.
  */
 const startScript = String.raw`containers=$1
 shift
@@ -108,7 +118,8 @@ export class ContainerApplication implements ApplicationControl {
     const units = parseProperties(await this.#run('list the units', listScript)).filter(
       needsRestart,
     );
-    // systemd forgets a unit from `systemd-run` when it stops.
+    // Record the units to start again. Transient units (from `systemd-run`) are left out, because systemd
+    // forgets them when they stop.
     this.#stoppedUnits = [
       ...new Set(units.filter((unit) => unit.get('Transient') !== 'yes').map(getName)),
     ];
@@ -118,7 +129,8 @@ export class ContainerApplication implements ApplicationControl {
         ? []
         : parseNamedRuns(await this.#run('read the units', startCommandsScript, services));
     this.#stoppedContainers = await this.#run('stop the units', stopScript, units.map(getName));
-    // A stopped container would keep its unit from using the same name again.
+    // Remove the units' named containers. A stopped container keeps its name, so its unit could not create a
+    // new container with that name.
     const names = runs.flatMap((run) => run.names);
     if (names.length === 0) return;
     const ids = selectContainerIds(
@@ -130,7 +142,7 @@ export class ContainerApplication implements ApplicationControl {
   }
 
   async emptyDisks(): Promise<readonly SparedData[]> {
-    // The units may have changed the mounts while they stopped.
+    // Plan again, because the units may have changed the mounts while they stopped.
     const plans = await this.#planDisks('after-stop');
     for (const [index, { path, spared, untouched, kept }] of plans.entries()) {
       if (spared.some((data) => data.path === path)) continue;
@@ -151,7 +163,8 @@ export class ContainerApplication implements ApplicationControl {
   async start(): Promise<void> {
     const userData = getUserData(this.#node.plan);
     const configured = userData.kind === 'cloud-config' ? userData.config.units : [];
-    // A oneshot unit would run twice if it were started here too.
+    // Skip the units for which the cloud-config has a command, because the cloud-config is applied below. A
+    // oneshot unit would otherwise run twice.
     const units = this.#stoppedUnits.filter(
       (unit) => !configured.some(({ name, command }) => name === unit && command !== ''),
     );
@@ -200,7 +213,10 @@ export class ContainerApplication implements ApplicationControl {
   }
 }
 
-/** The values of a repeated property, such as `ExecStart`, are joined. */
+/**
+ * Parses the output of `systemctl show` into one map of properties per unit. The values of a repeated
+ * property, such as `ExecStart`, are joined.
+ */
 function parseProperties(text: string): readonly Unit[] {
   return text.split('\n\n').map((block) => {
     const unit = new Map<string, string>();
@@ -210,7 +226,10 @@ function parseProperties(text: string): readonly Unit[] {
   });
 }
 
-/** An active unit in /usr without a process is a finished step of the node's own boot. */
+/**
+ * Whether a reset must stop the unit and start it again. An active unit from /usr/lib or /lib that has no
+ * process is skipped, because it is a finished step of the node's own boot.
+ */
 function needsRestart(unit: Unit): boolean {
   const state = unit.get('ActiveState');
   if (state === 'inactive' && unit.get('Job') === '' && unit.get('UnitFileState') !== 'enabled')

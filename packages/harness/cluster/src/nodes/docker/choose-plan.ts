@@ -22,7 +22,10 @@ import { readEngineCapacity } from './engine/capacity.js';
 
 const freeBytesMin = 512 * 1024 * 1024;
 
-/** `plans` are the other clusters in `home`, whose ports stay reserved even while they are stopped. */
+/**
+ * Plans a new container cluster. `plans` are the other clusters in `home`, whose ports stay reserved even
+ * while they are stopped.
+ */
 export async function chooseDockerPlan(
   engine: Engine,
   home: string,
@@ -60,7 +63,8 @@ export async function chooseDockerPlan(
   const fullPlan = { ...plan, nodes, ...engineFields(engine), ...location };
   const diskWarnings = checkDisks(fullPlan, {
     kernelVersion: info.KernelVersion,
-    // A virtual machine's disk cannot be queried, but it cannot outgrow the host's.
+    // The free space of a virtual machine's disk cannot be queried. Use the host's free space, which limits
+    // how far that disk can grow.
     freeBytes: readFreeBytes(runsInVm(info) ? homedir() : info.DockerRootDir),
   });
   return {

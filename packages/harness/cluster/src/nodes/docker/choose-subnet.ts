@@ -21,7 +21,10 @@ export type SubnetInputs = {
   readonly numbers: readonly number[];
   readonly engineNetworks: readonly EngineNetwork[];
   readonly hostNetworks: readonly HostNetwork[];
-  /** These clusters keep their subnets even without a network, as after `docker network prune`. */
+  /**
+   * The plans of the other clusters. Their subnets stay reserved even if their networks are gone, as after
+   * `docker network prune`.
+   */
   readonly otherPlans: readonly Pick<ClusterPlan, 'name' | 'runtime' | 'number' | 'subnet'>[];
 };
 
@@ -36,8 +39,8 @@ type Candidate = { readonly number: number; readonly range: Subnet };
 type UsedRange = { readonly range: Subnet; readonly description: string };
 
 /**
- * The ranges to try if the default one is taken. Docker assigns the first two late, on the host and
- * inside the nodes, and home routers rarely use them.
+ * The address ranges to try if the default range is taken. The first two rarely conflict: Docker uses them
+ * only after many other ranges, both on the host and inside the nodes, and home routers rarely use them.
  */
 const fallbackRanges = parseSubnets([
   '172.29.0.0/16',
@@ -46,7 +49,10 @@ const fallbackRanges = parseSubnets([
   '192.168.0.0/16',
 ]);
 
-/** Throws ClusterError E_CONFIG if the requested range is unusable, or E_FAILED if nothing is free. */
+/**
+ * Chooses the cluster's number and subnet. Throws ClusterError E_CONFIG if the requested range is unusable,
+ * or E_FAILED if nothing is free.
+ */
 export function chooseSubnet(spec: SubnetRequest, inputs: SubnetInputs): ChosenSubnet {
   const otherNetworks = inputs.engineNetworks.filter(({ isReplaced }) => !isReplaced);
   const usedNumbers = new Set(otherNetworks.map(({ clusterNumber }) => clusterNumber));
@@ -97,12 +103,15 @@ export function chooseSubnet(spec: SubnetRequest, inputs: SubnetInputs): ChosenS
 }
 
 function isBridgeOf({ device, range }: HostNetwork, { bridge, ranges }: EngineNetwork): boolean {
-  // Podman and OrbStack do not report the names of their bridges.
+  // Podman and OrbStack do not report the names of their bridges, so match their usual device names.
   const isBridge = device === bridge || /^((cni-)?podman|bridge)\d+$/.test(device);
   return isBridge && ranges.some((outer) => isWithin(range, outer));
 }
 
-/** A file that the user may not have read must not divert the host's traffic to its nodes. */
+/**
+ * Throws if the range `text` overlaps a network of the host. This applies to a range from a file that Corral
+ * found by itself. The user may not have read that file, so it must not divert the host's traffic to nodes.
+ */
 function checkConfinedRange(text: string, hostNetworks: readonly HostNetwork[]): void {
   const range = parseSubnetOption(text);
   const hidden = hostNetworks.find((network) => overlap(network.range, range));
@@ -125,7 +134,10 @@ function listReservedRanges({ otherPlans }: SubnetInputs): readonly UsedRange[] 
     );
 }
 
-/** Finds the flannel networks that the cloud-configs write to etcd. The nodes route those to their containers. */
+/**
+ * Finds the flannel networks that the cloud-configs write to etcd. The cluster's subnet must avoid these
+ * ranges, because the nodes route them to their own containers.
+ */
 function listFlannelRanges({ cloudConfigs }: SubnetRequest): readonly UsedRange[] {
   return Object.values(cloudConfigs).flatMap((config) =>
     parseSubnets(config?.text.match(/(?<="Network\\?"\s*:\s*\\?")[\d./]+/g) ?? []).map((range) => ({
@@ -150,7 +162,10 @@ function listCandidates(
   ];
 }
 
-/** The order depends on the cluster's number, so that concurrent boots prefer different subnets. */
+/**
+ * Splits a range into subnets of a cluster's size. Their order depends on the cluster's number, so that
+ * concurrent boots prefer different subnets.
+ */
 function splitRange({ first, length }: Subnet, number: number): readonly Candidate[] {
   const size = subnetSize(clusterPrefixLength);
   const count = subnetSize(length) / size;
@@ -161,8 +176,9 @@ function splitRange({ first, length }: Subnet, number: number): readonly Candida
 }
 
 /**
- * Returns the first candidate that overlaps no network. Failing that, returns one in the widest
- * network, whose addresses are the least likely to be in use.
+ * Returns the first candidate that overlaps no network of the host. If every candidate overlaps one, returns
+ * a candidate in the widest host network, whose addresses are the least likely to be in use. `hidden` is then
+ * that network.
  */
 function selectLeastOverlap(
   candidates: readonly Candidate[],
@@ -179,7 +195,10 @@ function selectLeastOverlap(
   return best;
 }
 
-/** `blockers` is empty if there was no candidate, because every cluster number is taken. */
+/**
+ * Builds the error for a cluster without a free subnet. `blockers` describes the networks that the candidate
+ * subnets overlap. It is empty if there was no candidate, because every cluster number is taken.
+ */
 function noSubnetError({ subnet }: SubnetRequest, blockers: readonly string[]): ClusterError {
   const examples = [...new Set(blockers)].slice(0, 3).join(' and ');
   if (subnet !== undefined && blockers.length > 0)

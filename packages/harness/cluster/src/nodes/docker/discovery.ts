@@ -42,7 +42,10 @@ export type DockerDiscoveryOptions = {
 };
 
 const httpPort = 80;
-/** A container's environment is fixed, so the options are in a file beside the development code. */
+/**
+ * The shell file that exports the discovery service's options. It is in the directory for development code. A
+ * file is needed because a container's environment cannot change after its creation.
+ */
 const optionsFile = 'options.sh';
 const optionsPath = `${mountPoints.dev}/${optionsFile}`;
 const entryScript = `. /usr/lib/corral/take-given; [ ! -e ${optionsPath} ] || . ${optionsPath}; exec "$0" "$@"`;
@@ -90,7 +93,7 @@ export class DockerDiscovery {
     writeFileSync(join(this.devDir, optionsFile), lines.join(''));
   }
 
-  /** The nodes trust this CA. Does not wait until the container has been created. */
+  /** Returns the certificate of the CA that the nodes trust. Does not wait until the container has been created. */
   async getCaCert(): Promise<string> {
     return (await this.#ensureCreation()).caCert;
   }
@@ -197,8 +200,9 @@ export class DockerDiscovery {
   }
 
   /**
-   * The node of an earlier release has no DNS forwarder, so only its /etc/hosts keeps it from the public
-   * service. Errors are ignored, because a node may be going down.
+   * Adds the discovery host name to /etc/hosts on running nodes from an earlier release. Such nodes have no
+   * DNS forwarder, so they would otherwise reach the real public service while the discovery container is
+   * down. Errors are ignored, because a node may be shutting down.
    */
   async #pinNameOnOldNodes(): Promise<void> {
     const { engine, key, plan } = this.#options;

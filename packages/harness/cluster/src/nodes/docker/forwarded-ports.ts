@@ -14,7 +14,10 @@ import { sshPort } from './published-ports.js';
 const openTimeoutMs = 30_000;
 const closeTimeoutMs = 15_000;
 
-/** Call this after the node's container has started. */
+/**
+ * Waits until the host accepts connections to the node's published ports. Call this after the node's
+ * container has started.
+ */
 export async function waitForForwardedPorts(
   node: NodePlan,
   clock: Clock,
@@ -28,7 +31,10 @@ export async function waitForForwardedPorts(
   await poll(check, { clock, what, timeoutMs: openTimeoutMs, intervalMs: 50 });
 }
 
-/** Call this before a stopped container starts. Throws ClusterError E_PORT_TAKEN. */
+/**
+ * Waits until `ports` are free on the host. Call this before a stopped container starts. Throws ClusterError
+ * E_PORT_TAKEN if a port stays in use.
+ */
 export async function waitForFreePorts(
   name: string,
   ports: readonly number[],

@@ -37,9 +37,9 @@ export type ContainerMachineOptions = MachineOptions & {
     'paths' | 'apply' | 'refill' | 'canLimit' | 'needsReboot' | 'findCorruptionObstacle'
   >;
   readonly getNode: () => NodePlan;
-  /** Returns undefined if no disk was mounted. */
+  /** Kills the node and discards the unsynced data on its disks. Returns undefined if no disk was mounted. */
   readonly cutPower: () => Promise<UnsyncedBytes | undefined>;
-  /** Returns undefined if the node was already down. */
+  /** Kills the node and damages a file on its disks. Returns undefined if the node was already down. */
   readonly corrupt: (
     request: CorruptionRequest,
   ) => Promise<DamagedFile | CorruptionObstacle | undefined>;
@@ -51,10 +51,16 @@ export type ContainerMachineOptions = MachineOptions & {
   readonly run: (script: string) => Promise<ExecResult>;
 };
 
-/** If this file has a seed, `node-init` in docker/node applies the undo records and exits. */
+/**
+ * The file that requests a simulated power loss. If it contains a seed when the container starts, `node-init`
+ * in docker/node undoes etcd's unsynced changes and exits, instead of booting the node.
+ */
 const seedPath = `${machineDir}/power-loss-seed`;
 const resultPath = `${machineDir}/power-loss-result`;
-/** Prints the ID of the confirmed rule, or `down`. systemd does not respond early in the boot. */
+/**
+ * A script that signals etcd to confirm its fault rule, and prints the ID of the last confirmed rule. It
+ * prints `down` if etcd is not running, or if systemd does not respond, as happens early in the boot.
+ */
 const confirmationScript = `pid=$(systemctl show --property=MainPID --value ${storeUnit})
 if [ "\${pid:-0}" = 0 ]; then echo down; exit; fi
 kill -s ${confirmationSignal.slice('SIG'.length)} "$pid"
@@ -71,7 +77,10 @@ export class ContainerMachine extends Machine {
     this.#options = options;
   }
 
-  /** Defined while the container runs only to apply the undo records. Never rejects. */
+  /**
+   * The power loss that is being simulated, if any. During that time the container runs only to undo etcd's
+   * unsynced changes. The promise never rejects.
+   */
   get powerLoss(): Promise<unknown> | undefined {
     return this.#powerLoss;
   }
@@ -101,7 +110,10 @@ export class ContainerMachine extends Machine {
     return `slowing the disks of ${node.name} needs the cgroup I/O controller (io or blkio), which this engine does not give to containers`;
   }
 
-  /** The kernel wrote everything back when a node that is already down unmounted its disks. */
+  /**
+   * Kills the node, and returns the unsynced bytes of each disk. They are 0 if the node was already down,
+   * because the kernel wrote everything back when the disks were unmounted.
+   */
   async cutPower(): Promise<UnsyncedBytes> {
     const { cutPower, disks } = this.#options;
     return (await cutPower()) ?? new Map(disks.paths.map((path) => [path, observed(0)]));
@@ -124,8 +136,9 @@ export class ContainerMachine extends Machine {
   }
 
   /**
-   * Uploads one at a time, so that the latest rule is the last to arrive. `otherFiles` go into the
-   * same archive, because each upload makes Docker mount the container and start a program.
+   * Uploads the current fault rule to the container, and applies it to the disks. Uploads run one at a time,
+   * so that the latest rule arrives last. `otherFiles` go into the same archive, because each upload makes
+   * Docker mount the container and start a program.
    */
   writeRule(otherFiles: readonly ArchiveFile[] = []): Promise<void> {
     const upload = this.#lastUpload.then(async () => {
@@ -163,7 +176,10 @@ export class ContainerMachine extends Machine {
     return result;
   }
 
-  /** The Docker API cannot change part of a file or delete one, so the container has to do it. */
+  /**
+   * Starts the stopped container just to undo etcd's unsynced changes. This must happen inside the container,
+   * because the Docker API can neither change part of a file nor delete a file.
+   */
   async #runPowerLoss(seed: number): Promise<PowerLossResult> {
     const info = await this.#options.inspect();
     if (info === undefined || info.State.Status === 'created')
@@ -201,7 +217,10 @@ export class ContainerMachine extends Machine {
     );
   }
 
-  /** Returns an empty string if the node is killed or paused in the meantime. */
+  /**
+   * Runs a script on the node, and returns its output. Returns an empty string if the script fails or times
+   * out, as when the node is killed or paused in the meantime.
+   */
   async #query(script: string): Promise<string> {
     const { clock, run } = this.#options;
     let output = '';

@@ -83,7 +83,11 @@ type Boot = {
 
 const exitTimeoutMs = 10_000;
 const logTimeoutMs = 5_000;
-/** In a larger cluster, the first status would be slow if it had to open every node's session. */
+/**
+ * Up to this many nodes, a node's shell for unit queries is opened on first use. In a larger cluster it is
+ * opened at the end of the boot, because the first status query would be slow if it had to open one on every
+ * node.
+ */
 const lazySessionsMax = 10;
 
 export class DockerNode implements NodeHandle {
@@ -171,7 +175,10 @@ export class DockerNode implements NodeHandle {
     return this.#starts.join((throwIfCanceled) => this.#startNow(throwIfCanceled, isHealing));
   }
 
-  /** Docker does not guarantee to restart containers with the `on-failure` policy after its daemon restarts. */
+  /**
+   * Starts the node if its restart policy should have restarted it, but did not. Docker does not guarantee to
+   * restart containers with the `on-failure` policy after its daemon restarts.
+   */
   async restartIfLeftDown(): Promise<void> {
     const info = await this.#inspectContainer();
     if (info !== undefined && isLeftDown(info) && !this.#isStopRequested)
@@ -209,7 +216,8 @@ export class DockerNode implements NodeHandle {
     if (state !== 'running') throw notPausableError(this, state);
     const pause = (): Promise<void> => this.#disks.withoutLimit(() => this.#container.pause());
     await this.stateCache.bypassDuring(pause).catch(async (error: unknown) => {
-      // The step that failed may have come after the pause, which no fault would then heal.
+      // On a node with disks, the error may have occurred after the container was paused. Unpause it here,
+      // because there will be no fault whose healing does so.
       if (this.#disks.paths.length > 0) await this.#container.unpause().catch(() => undefined);
       throw this.#wrapError('paused', error);
     });
@@ -236,16 +244,23 @@ export class DockerNode implements NodeHandle {
     );
   }
 
-  /** Also replaces the rule that a previous daemon has left on the node. */
+  /**
+   * Uploads the current disk and clock faults to the node, replacing any that a previous daemon has left
+   * there. Kills and restarts the node if its disks need a reboot to recover.
+   */
   async syncMachineRule(): Promise<void> {
     await this.#runIfPresent('given its disk and clock faults', () => this.machine.writeRule());
     if (!(await this.#disks.needsReboot())) return;
     await this.kill();
-    // The boot may wait for a quorum. The status reports it if it fails.
+    // Do not wait for the boot, which may itself wait for a quorum. If the boot fails, the status reports
+    // that.
     this.start({ isHealing: true }).catch(() => undefined);
   }
 
-  /** A node that is not running applies the routes when it boots or resumes. See member-routes.ts. */
+  /**
+   * Updates the node's routes to the members' advertised client URLs. A node that is not running applies the
+   * routes when it boots or resumes. See member-routes.ts.
+   */
   async updateMemberRoutes(): Promise<void> {
     const { plan, nodes } = this.#options;
     if (!hasIsolatedNetwork(plan)) return;
@@ -259,7 +274,7 @@ export class DockerNode implements NodeHandle {
     if (code !== 0) throw this.#wrapError(action, new Error(stderr.trim()));
   }
 
-  /** A node that is not running reads the records when it boots or resumes. */
+  /** Updates the node's DNS records. A node that is not running reads the records when it boots or resumes. */
   async updateDnsRecords(): Promise<void> {
     await this.#waitForContainer();
     if ((await this.#inspectContainer()) === undefined) return;
@@ -283,7 +298,10 @@ export class DockerNode implements NodeHandle {
     throw await unitFailedError(this, unit, `failed to start (${result.stderr.trim()})`);
   }
 
-  /** Waits for a container that is being created, but not for one that is starting. */
+  /**
+   * Cancels any start in progress. Waits for a container that is being created, but not for one that is
+   * starting.
+   */
   async abortStart(): Promise<void> {
     this.#markStopRequested();
     await this.#creation.catch(() => undefined);
@@ -371,12 +389,16 @@ export class DockerNode implements NodeHandle {
     return this.exec(['sh', '-c', script]);
   }
 
-  /** Returns undefined if the node is not running, or is killed, restarted or paused in the meantime. */
+  /**
+   * Runs a shell script in the node. Returns undefined if the node is not running, or is killed, restarted or
+   * paused in the meantime.
+   */
   async runIfUp(script: string): Promise<ExecResult | undefined> {
     const startTime = await this.#readStartTime();
     if (startTime === undefined) return undefined;
     const result = this.run(script);
-    // From 126 on, the script could not be started or was killed.
+    // An exit code of 126 or more means that the script could not be started or was killed. In that case,
+    // check below whether the node went down.
     if (
       await result.then(
         ({ code }) => code >= 0 && code < 126,
@@ -389,7 +411,10 @@ export class DockerNode implements NodeHandle {
     return (await this.#readStartTime()) === startTime ? result : undefined;
   }
 
-  /** Identifies the current boot. Returns undefined if the node is not running. */
+  /**
+   * Returns the container's start time, which identifies the current boot, or undefined if the node is not
+   * running.
+   */
   async #readStartTime(): Promise<string | undefined> {
     const info = await this.#inspectContainer();
     if (info === undefined || this.machine.powerLoss !== undefined) return undefined;
@@ -430,7 +455,8 @@ export class DockerNode implements NodeHandle {
     if (!info.State.Running) return cleanStop;
     if (info.State.Paused) {
       await this.#runIfPresent('continued', () => this.#container.unpause());
-      // Its units must not shut down behind a link fault that was healed during the pause.
+      // Apply the current link rules first. Otherwise a link fault that was healed during the pause would
+      // still affect the units while they shut down.
       await this.#options.onResumed(this.plan).catch(() => undefined);
     }
     await this.unitFaults.resumeAll().catch(() => undefined);
@@ -485,7 +511,7 @@ export class DockerNode implements NodeHandle {
         .finally(() => (this.isLoadingImages = false))
         .catch((error: unknown) => {
           if (isFirst) throw error;
-          // A missing image must not keep the user from the node's data.
+          // After the first boot, only warn. A missing image must not prevent access to the node's data.
           this.#imageWarnings = [errorMessage(error)];
         })
         .finally(throwIfCanceled);
@@ -581,7 +607,10 @@ export class DockerNode implements NodeHandle {
     await this.machine.powerLoss;
   }
 
-  /** The policy `no` keeps a deliberately stopped node down, even if the Docker daemon restarts. */
+  /**
+   * Sets the container's restart policy. The policy `no` keeps a deliberately stopped node down, even if the
+   * Docker daemon restarts.
+   */
   async #setRestartPolicy(policy: 'no' | 'on-failure'): Promise<void> {
     await this.#runIfPresent('given a restart policy', () =>
       this.#container.update({ RestartPolicy: { Name: policy } }),
@@ -613,8 +642,8 @@ export class DockerNode implements NodeHandle {
     const info = await this.#inspectContainer();
     if (info === undefined)
       return { state: 'stopped', container: null, ...(!this.#options.isNew() && { isGone: true }) };
-    // Prefer the label, because an upgrade compares this name with the one that it was given, and
-    // Podman adds a registry to `Image`.
+    // Prefer the image name in the label. An upgrade compares this name with the requested image's name, and
+    // Podman adds a registry to the name in `Image`.
     const image = info.Config.Labels[pinnedImageLabel] ?? shortenImageReference(info.Config.Image);
     // The tags of Corral's images are content hashes.
     const code = /:([0-9a-f]{12})$/.exec(image)?.[1];
@@ -665,14 +694,20 @@ export class DockerNode implements NodeHandle {
     });
   }
 
-  /** Docker can report an exit late. Also resolves if none comes. */
+  /**
+   * Waits up to `exitTimeoutMs` for the container to exit, because Docker can report an exit late. A timeout
+   * is not an error.
+   */
   #waitForExit(): Promise<void> {
     return waitAtMost(this.#options.clock, exitTimeoutMs, (abortSignal) =>
       this.#container.wait({ abortSignal }),
     );
   }
 
-  /** `report` is the output of `/usr/lib/corral/units`. */
+  /**
+   * Updates the node's plan with the settings that its etcd is really running with. `report` is the output of
+   * `/usr/lib/corral/units`.
+   */
   async #recordStore(report: string): Promise<void> {
     const store = parseStoreProcess(report);
     if (store === undefined) return;
@@ -689,7 +724,10 @@ export class DockerNode implements NodeHandle {
   }
 }
 
-/** Corral does not recreate a missing container, because a Raft member that has lost its log could vote twice. */
+/**
+ * Builds the error for a node whose container was removed. Corral does not recreate a missing container,
+ * because a Raft member that has lost its log could vote twice.
+ */
 function containerGoneError(node: NodePlan, plan: ClusterPlan): ClusterError {
   const { name } = node;
   return new ClusterError(

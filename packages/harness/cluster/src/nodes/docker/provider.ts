@@ -62,8 +62,9 @@ export class DockerProvider implements ClusterProvider {
     }
     const { explainUnreachableNodes, requireReachableNodes } =
       await import('./engine/reachability.js');
-    // `prepare` rejects a boot, but too late to save a replaced cluster. For a new cluster, this
-    // method only warns, so that a dry run still shows its plan.
+    // `prepare` also fails if the nodes would be unreachable, but by then a cluster that is being replaced is
+    // already gone. So fail here if the cluster exists. For a new cluster, only warn, so that a dry run still
+    // shows its plan.
     if (!lacksStateDir) await requireReachableNodes(engine, "use Corral on Docker's host");
     const obstacle = await explainUnreachableNodes(engine);
     const networkWarnings =
@@ -141,7 +142,10 @@ export class DockerProvider implements ClusterProvider {
     return hasRunningNode(await this.#connect(), toClusterKey(state));
   }
 
-  /** Without `remove`, the stopped containers stay, because they hold the data. */
+  /**
+   * With `remove`, deletes the cluster's Docker resources. Otherwise the stopped containers stay, because
+   * they hold the data.
+   */
   async sweep(state: ClusterState, { remove }: { readonly remove: boolean }): Promise<void> {
     if (!remove) return;
     const { destroyCluster } = await import('./engine/cluster-resources.js');

@@ -19,8 +19,8 @@ export function sshPort(node: NodePlan): number {
 }
 
 /**
- * Returns undefined unless the cloud-config starts `sshd.service`, because socket activation
- * ignores the port in `sshd_config`.
+ * Returns the port from the cloud-config's `sshd_config`. Returns undefined unless the cloud-config starts
+ * `sshd.service`, because socket activation ignores the port in `sshd_config`.
  */
 function sshdConfigPort(node: NodePlan): number | undefined {
   const userData = getUserData(node);

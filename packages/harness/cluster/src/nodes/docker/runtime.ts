@@ -1,5 +1,5 @@
-// The runtime that runs nodes as Docker containers. Of its state, only the link rules cannot be
-// read back from the Docker daemon.
+// The runtime that runs nodes as Docker containers. All its state can be read back from the Docker daemon,
+// except for the link rules.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -78,7 +78,7 @@ export class DockerRuntime implements NodeRuntime {
   readonly #nodes = new Map<string, DockerNode>();
   readonly #tunnels = new Map<string, PortTunnel>();
   readonly #creatableNodes: Set<string>;
-  /** By node name, for added nodes. */
+  /** The image that each newly added node is pinned to, by node name. */
   readonly #pinnedImages = new Map<string, string | undefined>();
   #events: { close(): void } | undefined;
   #plan: ClusterPlan;
@@ -110,7 +110,7 @@ export class DockerRuntime implements NodeRuntime {
       },
       setOptions: (serviceOptions) => this.#discovery.setOptions(serviceOptions),
       prepare: async () => {
-        // The provider has already checked this for a new cluster.
+        // For a new cluster, the provider has already checked that the nodes are reachable.
         if (!options.isNew)
           await requireReachableNodes(options.engine, "use Corral on Docker's host");
       },
@@ -187,8 +187,8 @@ export class DockerRuntime implements NodeRuntime {
     await this.#nodes.get(name)?.remove();
     this.#nodes.delete(name);
     this.#tunnels.delete(name);
-    // Otherwise a later node with the same name would run the development code that was installed
-    // on this one.
+    // Remove the node's directory. Otherwise a later node with the same name would run the development code
+    // that was installed on this one.
     rmSync(join(this.#options.clusterDir, 'nodes', name), { recursive: true, force: true });
   }
 
@@ -285,7 +285,10 @@ export class DockerRuntime implements NodeRuntime {
     else await this.discovery.stop();
   }
 
-  /** A broken node must not prevent adding or removing another. It gets the records at its next start. */
+  /**
+   * Updates the DNS records on all nodes. Failures are only logged, because one broken node must not prevent
+   * adding or removing another. The broken node gets the records at its next start.
+   */
   async #updateDnsRecords(): Promise<void> {
     await Promise.all(
       this.#plan.nodes.map(async ({ name: node }) =>
@@ -350,7 +353,7 @@ export class DockerRuntime implements NodeRuntime {
     };
     const onReconnect = (): void => {
       for (const [node, handle] of this.#nodes) {
-        // The node may be replaced or removed before its turn.
+        // Look the node up again, because it may be replaced or removed while its restart is queued.
         const restart = async (): Promise<void> => this.#nodes.get(node)?.restartIfLeftDown();
         this.#pace(handle.plan, restart).catch((error: unknown) => {
           logger.warn('cannot restart a node that stopped with the Docker daemon', {

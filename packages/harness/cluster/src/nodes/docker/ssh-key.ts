@@ -28,7 +28,7 @@ export function ensureSshKey(clusterDir: string): {
   return { publicKey, isNew: true };
 }
 
-/** The private key has no passphrase. */
+/** Generates an Ed25519 key pair in OpenSSH's format. The private key has no passphrase. */
 export function generateSshKey(comment: string): {
   readonly privateText: string;
   readonly publicKey: string;

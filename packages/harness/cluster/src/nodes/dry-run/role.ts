@@ -33,7 +33,10 @@ export type RoleDryRun = {
   readonly refusal?: ClusterError;
 };
 
-/** Matches the default of `corral up`. A role's file that sets a hostname is checked with one central node instead. */
+/**
+ * The number of central nodes in the dry run, which is the default of `corral up`. If the cloud-config for a
+ * role sets a hostname, the dry run uses one central node instead.
+ */
 const defaultCentralCount = 3;
 const placeholderInputs = { number: 2, discoveryPort: 1, token: 'forecast-1', createdAt: '' };
 
@@ -47,7 +50,8 @@ export function dryRunRole(
   const countNodes = (role: Role, countMin: number): number => {
     const nodeFiles = listNodeFiles(cloudConfigs, role);
     const indexes = nodeFiles.map(([slot]) => slotIndex(slot));
-    // Leave a node for the role's file.
+    // If the cloud-config is for this role, plan at least one node that has no file of its own, and so uses
+    // it.
     return Math.max(countMin, ...indexes, target === role ? nodeFiles.length + 1 : 0);
   };
   const isSingleMachine = target === targetRole(target) && setsHostname(file);

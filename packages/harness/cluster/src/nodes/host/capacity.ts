@@ -5,7 +5,10 @@ import { tryOrUndefined } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Capacity } from '../../model/runtime/capacity.js';
 
-/** `read` returns an empty string for a missing file. */
+/**
+ * Returns the host's resources, capped by this process's cgroup limits. `read` must return an empty string
+ * for a missing file.
+ */
 export function readHostCapacity(read = readKernelFile): Capacity {
   const cgroups = read('/proc/self/cgroup');
   const quotas = [
@@ -19,7 +22,7 @@ export function readHostCapacity(read = readKernelFile): Capacity {
     ...listCgroupDirs(cgroups, '').map((dir) => read(`${dir}/memory.max`)),
     ...listCgroupDirs(cgroups, 'memory').map((dir) => read(`${dir}/memory.limit_in_bytes`)),
   ].map(Number);
-  // Node raises its soft limit to the hard one.
+  // Read the hard limit on open files, because Node raises its soft limit to the hard limit.
   const openFiles = /^Max open files +\S+ +(\d+)/m.exec(read('/proc/self/limits'))?.[1];
   return {
     cores: Math.min(availableParallelism(), ...quotas.filter((quota) => quota > 0)),
@@ -38,7 +41,10 @@ export function readSysctl(name: string): number | undefined {
   return text === '' ? undefined : Number(text);
 }
 
-/** Includes the ancestors, whose limits apply too. The `controller` of cgroup v2 is empty. See cgroups(7). */
+/**
+ * Returns the directories of this process's cgroup and of its ancestors, whose limits apply too. `cgroups` is
+ * the text of /proc/self/cgroup. For cgroup v2, pass an empty `controller`. See cgroups(7).
+ */
 function listCgroupDirs(cgroups: string, controller: string): readonly string[] {
   const entries = cgroups.split('\n').map((line) => line.split(':'));
   const path = entries.find(([, names]) => names?.split(',').includes(controller) === true)?.[2];

@@ -10,11 +10,14 @@ import type { Subnet } from '@corral/flannel/internal/subnet';
 export type HostNetwork = {
   readonly range: Subnet;
   readonly device: string;
-  /** The host's own address in the range. A route has none. */
+  /** The host's own address in the range. Undefined if the range comes from a route, and not from an interface. */
   readonly address?: number | undefined;
 };
 
-/** A VPN that takes all traffic overrides the default route with a few very wide routes, such as 0.0.0.0/1. */
+/**
+ * Routes with a shorter prefix are ignored, like the default route. A VPN that takes all traffic overrides
+ * the default route with a few such wide routes, for example 0.0.0.0/1.
+ */
 const specificPrefixLengthMin = 8;
 
 export async function listHostNetworks(): Promise<readonly HostNetwork[]> {
@@ -24,7 +27,7 @@ export async function listHostNetworks(): Promise<readonly HostNetwork[]> {
       return range === undefined ? [] : [{ range, device, address: parseAddress(address) }];
     }),
   );
-  // A sandbox may hide the routes, which must not prevent a boot.
+  // Ignore a failure to read the routes. A sandbox may hide them, and that must not prevent a boot.
   return [...interfaces, ...(await readRoutes().catch(() => []))];
 }
 

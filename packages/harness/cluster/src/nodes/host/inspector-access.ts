@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { inspectorPort } from '../../model/installation/inspector-code.js';
 import type { InspectorAccess } from '../../model/runtime/runtime.js';
 
-/** `host` is a loopback address that no other inspector uses. */
+/** Gives access to the inspector at `host`, which must be a loopback address that no other inspector uses. */
 export function hostInspectorAccess(host: string): InspectorAccess {
   return {
     host,

@@ -12,7 +12,7 @@ import { advise } from '@corral/kit/internal';
 import { findListenerOwner } from './socket-owner.js';
 import type { SocketOwner } from './socket-owner.js';
 
-/** Throws ClusterError E_PORT_TAKEN. */
+/** Listens on a localhost port from `--port`. Throws ClusterError E_PORT_TAKEN if that fails. */
 export function bindLocalPort(port: number): Promise<Listener> {
   return bind(port, localPortError);
 }
@@ -32,7 +32,10 @@ export async function requireLocalPorts(ports: readonly number[] = []): Promise<
   for (const port of ports) (await bindLocalPort(port)).close();
 }
 
-/** The error names the process on the port, if it can be found. */
+/**
+ * Builds the error for a `--port` that cannot be bound. It names the process that uses the port, if that can
+ * be found.
+ */
 export function localPortError(port: number, cause: unknown): ClusterError {
   if (systemErrorCode(cause) !== 'EADDRINUSE') {
     return new ClusterError('E_PORT_TAKEN', `cannot use port ${port}: ${errorMessage(cause)}`, {

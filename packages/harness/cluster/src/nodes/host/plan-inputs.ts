@@ -13,7 +13,10 @@ export function newToken(name: string): string {
   return `${name}-${Math.floor(systemClock.wallTime()).toString(36)}`;
 }
 
-/** `usedPorts` holds the ports of the other clusters in the same CORRAL_HOME. */
+/**
+ * Chooses a new cluster's discovery port and token. `usedPorts` holds the ports of the other clusters in the
+ * same CORRAL_HOME.
+ */
 export async function choosePlanInputs(
   firstPort: number,
   name: string,
@@ -37,15 +40,16 @@ const portMax = 31_999;
 const portCount = portMax - portMin + 1;
 const portsPerContainerCluster = 48;
 
-/** Returns the port at which a process cluster's search for a free one starts. */
+/** Returns the first port to try when a process cluster needs a free port. */
 export function firstProcessPort(home: string, name: string): number {
   const hash = createHash('sha256').update(`${home}/${name}/discovery`).digest().readUInt32BE(0);
   return portMin + (hash % portCount);
 }
 
 /**
- * Returns the start of a container cluster's own block of ports. The ports of a stopped cluster look
- * free to other users and homes, but its number stays unique on the engine, as long as its network exists.
+ * Returns the first port of a container cluster's block of ports. The block is derived from the cluster's
+ * number, which is unique on the engine as long as the cluster's network exists. Probing alone would not be
+ * enough, because a stopped cluster's ports look free to other users and other Corral homes.
  */
 export function firstContainerPort(clusterNumber: number): number {
   return portMin + (clusterNumber - 1) * portsPerContainerCluster;

@@ -91,7 +91,7 @@ export async function isPortFree(host: string, port: number): Promise<boolean> {
   return (await tryListen(host, port)) === undefined;
 }
 
-/** Throws ClusterError E_PORT_TAKEN. */
+/** Throws ClusterError E_PORT_TAKEN if the discovery service cannot listen at this address. */
 export async function requireDiscoveryPort(host: string, port: number): Promise<void> {
   const failure = await findListenFailure(host, port);
   if (failure === undefined) return;
@@ -148,8 +148,8 @@ async function requireNodePort(host: string, port: number, messageSuffix: string
 type ListenFailure = { readonly error: Error; readonly owner: SocketOwner | undefined };
 
 /**
- * Retries on EADDRINUSE, because another Corral command may be binding the port briefly while it
- * looks for free ones.
+ * Returns why the address cannot be bound, or undefined if it is free. Retries on EADDRINUSE, because another
+ * Corral command may be binding the port briefly while it looks for free ones.
  */
 async function findListenFailure(host: string, port: number): Promise<ListenFailure | undefined> {
   for (let attempt = 1; ; attempt += 1) {

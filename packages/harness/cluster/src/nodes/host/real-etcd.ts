@@ -72,7 +72,7 @@ export function describeEtcd({ file, version }: RealEtcd): string {
   return `etcd ${version} (${file})`;
 }
 
-/** Returns a string with the reason if the binary is unsuitable. */
+/** Runs an etcd binary to read its version. Returns a string with the reason if the binary is unsuitable. */
 async function inspectEtcd(file: string): Promise<RealEtcd | string> {
   let output: string;
   try {
@@ -92,7 +92,10 @@ async function inspectEtcd(file: string): Promise<RealEtcd | string> {
   return isRecentEnough ? { file, version } : `is ${version}`;
 }
 
-/** Each file appears once, even if PATH directories are symlinks to each other. */
+/**
+ * Lists the executables with this name in the directories of `path`. Each file appears once, even if PATH
+ * directories are symlinks to each other.
+ */
 function findOnPath(path: string, name: string): readonly string[] {
   const filesByRealPath = new Map<string, string>();
   for (const dir of path.split(':').filter(isAbsolute)) {

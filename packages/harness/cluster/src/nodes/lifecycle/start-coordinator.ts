@@ -5,8 +5,8 @@ import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { startNodeRemedy } from '../../model/status/boot-errors.js';
 
 /**
- * Must call `throwIfCanceled` after each await, which throws ClusterError E_FAILED if the node was
- * stopped in the meantime.
+ * A function that starts the node. After each await it must call `throwIfCanceled`, which throws ClusterError
+ * E_FAILED if the node was stopped in the meantime.
  */
 export type StartFunction = (throwIfCanceled: () => void) => Promise<void>;
 
@@ -70,7 +70,10 @@ export class StartCoordinator {
   }
 }
 
-/** An attempt is superseded when, for example, a unit reboots the node during its boot. */
+/**
+ * Waits for a start attempt, and for any attempt that supersedes it. An attempt is superseded when, for
+ * example, a unit reboots the node during its boot.
+ */
 async function waitForLastAttempt(attempt: StartAttempt): Promise<void> {
   await attempt.done.catch(() => undefined);
   return attempt.next === undefined ? attempt.done : waitForLastAttempt(attempt.next);

@@ -15,17 +15,23 @@ export type HostMachineOptions = MachineOptions & {
   readonly root: string;
   readonly getState: () => NodeState;
   readonly getStorePid: () => number | undefined;
-  /** Omitted if the node can only run Corral's etcd2. */
+  /** Returns the command line of the node's running etcd. Omitted if the node can only run Corral's etcd2. */
   readonly readStoreArgs?: () => readonly string[] | undefined;
 };
 
-/** The directory of the rule and the scripts. A node's sandbox has it in its runtime directory, read-only. */
+/**
+ * The name of the directory that holds the fault rule file and the preload scripts. In a node's sandbox, it
+ * is a read-only subdirectory of /run/corral.
+ */
 export const machineDirName = 'machine';
 
 export class HostMachine extends Machine {
   readonly #options: HostMachineOptions;
   readonly #dir: string;
-  /** Outside the node's root, so that its units cannot forge records. */
+  /**
+   * The directory for the undo records of unsynced changes. It is outside the node's root, so that units
+   * cannot forge records.
+   */
   readonly #undoDir: string;
   #isInstalled = false;
 
@@ -41,7 +47,10 @@ export class HostMachine extends Machine {
     return ['--require', join(this.#dir, machineScripts.store)];
   }
 
-  /** Call this before the node boots. The first call replaces the rule of a previous daemon. */
+  /**
+   * Installs the preload scripts and the fault rule file. Call this before the node boots. The first call
+   * replaces any rule that a previous daemon has left.
+   */
   install(): void {
     if (this.#options.plan.etcd !== undefined) return;
     this.#createUndoDir();
@@ -79,7 +88,8 @@ export class HostMachine extends Machine {
   }
 
   protected undoUnsyncedChanges(seed: number): Promise<PowerLossResult> {
-    // After a boot, a missing directory means that nothing was recorded.
+    // Create the undo directory only if this daemon has not booted the node yet. After a boot, a missing
+    // directory means that no changes were recorded, which must be reported as an error.
     if (!this.#isInstalled) this.#createUndoDir();
     return Promise.resolve(undoUnsyncedChanges(this.#locateDisk(), seededPrng(seed)));
   }

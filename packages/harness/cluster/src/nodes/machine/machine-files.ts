@@ -4,24 +4,33 @@ import { readFileSync } from 'node:fs';
 import { findInstallation } from '../../model/installation/installation.js';
 import type { DiskLocation } from './preload/power-loss.js';
 
-/** docker/node/usr/lib/corral has the same names. */
+/** The file names of the fault scripts. The scripts in docker/node/usr/lib/corral use the same names. */
 export const machineScripts = {
-  /** Preloaded by etcd2. */
+  /** The script that etcd2 preloads, for disk and clock faults. */
   store: 'disk-and-clock.cjs',
-  /** Preloaded by `clockPrograms`. */
+  /** The script that the programs in `clockPrograms` preload, for clock faults only. */
   clock: 'clock.cjs',
-  /** Takes a seed, and prints a `PowerLossResult` or an error message. */
+  /**
+   * The script that simulates a power loss. It takes a seed, and prints a `PowerLossResult` or an error
+   * message.
+   */
   powerLoss: 'power-loss.cjs',
 };
 
-/** Corral's long-running programs on a node. */
+/** The programs that clock faults affect: Corral's long-running programs on a node. */
 export const clockPrograms: readonly string[] = ['etcd2', 'fleetd', 'flanneld', 'locksmithd'];
 
 const bundleName = 'faults.cjs';
-/** Read only once, so that a rebuild cannot give the nodes a record format that their daemon does not know. */
+/**
+ * The cached text of the bundle. It is read only once, so that a rebuild of Corral cannot make the nodes
+ * write undo records in a format that their running daemon does not know.
+ */
 let bundle: string | undefined;
 
-/** Returns the text of each file by name. They belong in the directory of the rule. */
+/**
+ * Returns the texts of the bundle and the scripts, by file name. Write them to the directory that holds the
+ * rule file.
+ */
 export function renderMachineFiles(disk: DiskLocation): Readonly<Record<string, string>> {
   bundle ??= readFileSync(findInstallation().machineFaults, 'utf8');
   const [faults, location] = [`require('./${bundleName}')`, JSON.stringify(disk)];

@@ -1,5 +1,6 @@
-// The part of `MachineFaultControl` that all runtimes share: which nodes support the faults, and how
-// a rule is confirmed.
+// The part of `MachineFaultControl` that all runtimes share. It decides which nodes support disk, power and
+// clock faults. It also sets a node's rule (its active faults), and waits until the node's etcd confirms that
+// rule.
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { basename } from 'node:path';
@@ -32,14 +33,20 @@ export abstract class Machine implements MachineFaultControl {
   #rule: IdentifiedRule = healthyMachineRule;
   /** The command line of the store when it last ran. */
   #storeArgs: readonly string[] | undefined;
-  /** Rules are set one at a time, because each replaces the confirmation of the previous one. */
+  /**
+   * The latest `setRule` call. Calls run one at a time, because confirming a rule overwrites the previous
+   * confirmation.
+   */
   #lastUpdate: Promise<unknown> = Promise.resolve();
 
   constructor(options: MachineOptions) {
     this.#options = options;
   }
 
-  /** Call this with the command line of each store process, to know about it while the node is down. */
+  /**
+   * Remembers the command line of the store process, for use while the node is down. Call this for each new
+   * store process.
+   */
   recordStore(args: readonly string[]): void {
     this.#storeArgs = args;
   }
@@ -91,11 +98,17 @@ export abstract class Machine implements MachineFaultControl {
     return JSON.stringify(this.#rule);
   }
 
-  /** Makes `ruleText` visible to the node, whatever its state. */
+  /** Writes `ruleText` to the node's rule file, whether the node is running, paused or down. */
   protected abstract writeRule(): Promise<void>;
-  /** Also returns true if the store is down or paused, because it reads the rule before it continues. */
+  /**
+   * Whether the store has confirmed that it applies this rule. Also true if the store is down or paused,
+   * because it reads the rule before it continues.
+   */
   protected abstract isConfirmed(ruleId: string): Promise<boolean>;
-  /** Returns undefined if the store's unit is not running, and an empty list if it runs no etcd. */
+  /**
+   * Returns the command line of the node's etcd. Returns undefined if the store's unit is not running, and an
+   * empty list if it runs no etcd.
+   */
   protected abstract readStoreArgs(): Promise<readonly string[] | undefined>;
   protected abstract isPoweredOn(): Promise<boolean>;
   protected abstract undoUnsyncedChanges(seed: number): Promise<PowerLossResult>;
@@ -105,11 +118,12 @@ export abstract class Machine implements MachineFaultControl {
     const id = randomUUID();
     this.#rule = { ...rule, id };
     await this.writeRule();
-    // After this time, no program on the node uses the previous rule.
+    // Wait until the previous rule has expired from the cache of every program on the node.
     await clock.sleep(ruleAgeMaxMs + 1);
     const deadline = clock.now() + confirmationTimeoutMs;
     while (!(await this.isConfirmed(id))) {
-      // A fault that could not be confirmed must still be healable.
+      // Healing succeeds even without a confirmation. Otherwise a fault that was never confirmed could not be
+      // healed.
       if (clock.now() > deadline && isDeepStrictEqual(rule, healthyMachineRule)) return;
       if (clock.now() > deadline)
         throw new Error(`${storeUnit} did not confirm them in ${confirmationTimeoutMs / 1000} s`);
@@ -121,7 +135,7 @@ export abstract class Machine implements MachineFaultControl {
     const { name } = this.#options.node;
     return new ClusterError('E_FAILED', `${action} ${name}: ${errorMessage(cause)}`, {
       cause,
-      // The key `node` would mark a failed start.
+      // Use the key `machine`, because an error with the key `node` is treated as a failed start.
       details: { machine: name },
     });
   }

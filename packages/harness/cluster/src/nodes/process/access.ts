@@ -73,7 +73,8 @@ export class ProcessAccess implements NodeAccess {
       ...files,
       kindOf: (path, kindOptions) => {
         rejectCopyInMount(this.#root, path, this.#mounts);
-        // A node that has only run Corral's own programs has not needed directories such as /tmp yet.
+        // Create the standard directories, such as /tmp. A node that has only run Corral's own programs lacks
+        // them.
         if (options.plan.portBlock === undefined && existsSync(this.#root))
           ensureNodeDirs(this.#root);
         return files.kindOf(path, kindOptions);
@@ -196,7 +197,8 @@ export class ProcessAccess implements NodeAccess {
   ): Promise<NamespaceProcess | { readonly reason: string }> {
     const { node, plan, state } = this.#options;
     const nodeDir = dirname(this.#root);
-    // Otherwise the sandbox would fail, and the command would run with the host's files.
+    // Report a missing mount source now. Otherwise creating the sandbox would fail, and the command would run
+    // with the host's files.
     for (const mount of this.#mounts) requireSource(mount);
     if (!isVisibleInSession(program, nodeDir, user, this.#mounts)) {
       return { reason: `${program} exists only on the host` };
@@ -218,8 +220,8 @@ export class ProcessAccess implements NodeAccess {
   }
 
   /**
-   * These variables make Corral's programs connect to other nodes through this node's links, so
-   * that link faults affect them too.
+   * Returns the node's environment variables for a user's command. They make Corral's programs connect to
+   * other nodes through this node's links, so that link faults affect these programs too.
    */
   #nodeEnvironment(): Environment {
     const { plan, state, node } = this.#options;
@@ -235,7 +237,7 @@ export class ProcessAccess implements NodeAccess {
       ...unitEnv,
       [controlSocketEnvVar]: controlSocketPath(this.#root),
       CORRAL_NAME: plan.name,
-      // An inherited marker would attribute the name to `corral env`.
+      // Unset this marker. If it were inherited, CORRAL_NAME would seem to have been set by `corral env`.
       CORRAL_ENV_NAME: undefined,
       CORRAL_NODE_NAME: node.name,
     };
@@ -247,7 +249,10 @@ export class ProcessAccess implements NodeAccess {
     return dir;
   }
 
-  /** Sets the prompt after loading ~/.bashrc, so that the user's settings cannot override it. */
+  /**
+   * Writes the rc file for a bash on the node, and returns its path. The file sets the prompt after loading
+   * ~/.bashrc, so that the user's settings cannot override the prompt.
+   */
   #writeBashrc(): string {
     const path = join(this.#ensureShellDir(), 'bashrc');
     writeFileSync(

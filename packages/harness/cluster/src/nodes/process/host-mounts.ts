@@ -7,7 +7,7 @@ import type { ClusterPlan, MountRule, PlanWarning } from '../../model/plan/clust
 import { findNamespaceLimits } from './sandbox/namespaces.js';
 import { isInsideReplacedDir } from './sandbox/session-sandbox.js';
 
-/** Throws ClusterError E_CONFIG. */
+/** Throws ClusterError E_CONFIG if there are mounts, but the host does not allow the namespaces that they need. */
 export async function requireMountNamespaces([mount]: readonly MountRule[] = []): Promise<void> {
   if (mount === undefined) return;
   const limits = await findNamespaceLimits();
@@ -15,7 +15,10 @@ export async function requireMountNamespaces([mount]: readonly MountRule[] = [])
     throw mountError(mount, limits.reason, 'use container nodes: --runtime docker');
 }
 
-/** A user's command keeps the host's root directory, where Corral cannot create a mount point. */
+/**
+ * Warns about mounts that `corral exec` and `corral shell` cannot show at their usual path. Their commands
+ * keep the host's root directory, in which Corral cannot create a mount point.
+ */
 export function sessionMountWarnings({ mount = [] }: ClusterPlan): readonly PlanWarning[] {
   return [...new Set(mount.map(({ path }) => path))]
     .filter((path) => !isInsideReplacedDir(path))
@@ -26,7 +29,10 @@ export function sessionMountWarnings({ mount = [] }: ClusterPlan): readonly Plan
     }));
 }
 
-/** Files are copied on the host, which sees an empty mount point. Throws ClusterError E_FAILED. */
+/**
+ * Throws ClusterError E_FAILED if `path` is in one of the mounts. `corral cp` runs on the host, where it
+ * would see only the empty mount point.
+ */
 export function rejectCopyInMount(root: string, path: string, mounts: readonly MountRule[]): void {
   if (mounts.length === 0) return;
   const hostPath = resolveInRoot(root, path, { mounts });

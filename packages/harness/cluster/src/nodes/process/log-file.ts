@@ -3,14 +3,17 @@ import { systemClock } from '@corral/kit';
 import { RotatedLog } from '@corral/kit/internal';
 
 export interface LogFile extends Pick<RotatedLog, 'start' | 'currentStart' | 'end' | 'inode'> {
-  /** Returns the number of bytes read, which is 0 if the data has moved since the log was opened. */
+  /**
+   * Reads from the log into `buffer`. Returns the number of bytes read, or 0 if a rotation has moved the data
+   * since the log was opened.
+   */
   read(buffer: Buffer, length: number, offset: number): Promise<number>;
   close(): void;
 }
 
 const rotationPollMs = 5;
 
-/** Waits for a rotation in progress. Returns undefined if the log does not exist. */
+/** Opens a log, after waiting for any rotation in progress. Returns undefined if the log does not exist. */
 export async function openLogFile(path: string): Promise<LogFile | undefined> {
   for (;;) {
     const log = RotatedLog.open(path);
@@ -23,7 +26,8 @@ export async function openLogFile(path: string): Promise<LogFile | undefined> {
 
 function toLogFile(log: RotatedLog): LogFile {
   const { start, currentStart, end, inode } = log;
-  // A tail is read twice, first to find its start. A flooded log is often rotated in between.
+  // Cache the last read. The end of a log is read twice, first to find where the requested lines start, and a
+  // log that grows quickly is often rotated between the two reads.
   let lastRead = { offset: 0, data: Buffer.alloc(0) };
   return {
     start,

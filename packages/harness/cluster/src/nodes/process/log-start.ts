@@ -14,7 +14,10 @@ import type { LogFile } from './log-file.js';
  */
 export type LogStart = { readonly offset: number; readonly time: string };
 
-/** If lines were dropped, this is before the file's `start`, so that the reader reports them. */
+/**
+ * The very beginning of a log. If rotation has dropped old lines, this offset is before the file's `start`,
+ * which makes the reader report the dropped data.
+ */
 const logStart: LogStart = { offset: 0, time: '' };
 
 type HistoryOptions = Pick<LogQuery, 'since' | 'last'>;

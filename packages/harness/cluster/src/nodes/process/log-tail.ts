@@ -18,8 +18,8 @@ export class LogTail implements LogSource {
   #history: Pick<LogQuery, 'since' | 'last'> | undefined;
   #offset = 0;
   /**
-   * The log's end when the current series of `next` calls began. There, `next` returns an empty
-   * batch, and leaves appended data for the following calls.
+   * The log's end offset when the current series of `next` calls began. On reaching this offset, `next`
+   * returns an empty batch, and leaves any newer data for the following calls.
    */
   #snapshotEnd: number | undefined;
   #inode: number | undefined;
@@ -46,7 +46,8 @@ export class LogTail implements LogSource {
     const history = this.#history ?? {};
     this.#history = undefined;
     for (;;) {
-      // A log that cannot be opened must not end the stream of the others. The next call tries again.
+      // Ignore a failure to open this log, so that the caller keeps streaming its other logs. The next call
+      // tries again.
       const file = await this.#open(this.#path).catch(() => undefined);
       if (file === undefined) return [];
       try {
@@ -73,7 +74,10 @@ export class LogTail implements LogSource {
     this.#splitter = new LineSplitter();
   }
 
-  /** A truncated or replaced file is read from its start. */
+  /**
+   * Sets the read position if the file is new or has shrunk. A truncated or replaced file is read from its
+   * start.
+   */
   async #seek(file: LogFile, history: Pick<LogQuery, 'since' | 'last'>): Promise<void> {
     const isSameFile = file.inode === this.#inode;
     if (isSameFile && file.end >= this.#offset) return;
@@ -86,7 +90,10 @@ export class LogTail implements LogSource {
     ({ offset: this.#offset, time: this.#time } = start);
   }
 
-  /** Returns undefined if the file has changed under the reader, and must be opened again. */
+  /**
+   * Reads the next batch of lines. Returns undefined if the file changed during the read, and must be opened
+   * again.
+   */
   async #readBatch(file: LogFile): Promise<readonly string[] | undefined> {
     const end = Math.min((this.#snapshotEnd ??= file.end), file.end);
     if (this.#offset < Math.min(file.start, end)) {

@@ -193,7 +193,7 @@ export class ProcessNode implements NodeHandle {
     });
   }
 
-  /** Concurrent callers wait for the same shutdown. */
+  /** Shuts the node down. Concurrent callers wait for the same shutdown. */
   #shutDown(): Promise<NodeStopResult> {
     this.#resume();
     // A running node stays `running` until its last process has exited.
@@ -365,7 +365,8 @@ export class ProcessNode implements NodeHandle {
 
   #recordStore(store: StoreProcess): void {
     this.machine.recordStore(store.args);
-    // Corral's etcd runs on the host, and gets the host's paths.
+    // Corral's etcd runs on the host, so its settings contain host paths. Translate them back to paths on the
+    // node.
     const toNodePath = (path: string): string =>
       path.startsWith(`${this.#root}/`) ? path.slice(this.#root.length) : path;
     const observed = withObservedStore(this.plan, store, { hasOwnLoopback: false, toNodePath });
@@ -374,15 +375,18 @@ export class ProcessNode implements NodeHandle {
     this.#planUpdate = this.#options.onStoreChange(observed);
   }
 
-  /** Returns the variables that still have their planned value. That value is meant for the host, and is not mapped. */
+  /**
+   * Returns the variables in `environment` that still have the value from the node's plan. Such values
+   * already refer to the host, so they must not be translated like the node's other addresses and paths.
+   */
   #selectPlanned(environment: Readonly<Record<string, string>>): Record<string, string> {
     const planned = Object.entries(this.plan.environment);
     return Object.fromEntries(planned.filter(([name, value]) => environment[name] === value));
   }
 
   /**
-   * Call this before a new node is created, because a program that fails to resolve the new node's
-   * name waits a while before retrying.
+   * Updates this node's /etc/hosts for `nodes`. Call this before a new node is created, because a program
+   * that fails to resolve the new node's name waits a while before retrying.
    */
   writeHosts(nodes: readonly NodePlan[]): void {
     const { plan, node } = this.#options;

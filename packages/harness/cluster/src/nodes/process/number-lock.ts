@@ -12,7 +12,10 @@ import { mayBeListening } from '@corral/kit/internal';
  */
 type LockOwner = 'maker' | 'keeper';
 
-/** Returns undefined if another process holds the lock. */
+/**
+ * Locks a cluster number until the returned server is closed. Returns undefined if another process holds the
+ * lock.
+ */
 export function lockClusterNumber(number: number, owner: LockOwner): Promise<Server | undefined> {
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
@@ -26,7 +29,10 @@ export function isLockedByDaemon(number: number): Promise<boolean> {
   return mayBeListening(lockSocketName(number, 'keeper'));
 }
 
-/** Padded to the maximum length, because Node.js 20 pads shorter names with zeros and later versions do not. */
+/**
+ * Returns the name of the lock's abstract socket. It is padded to the maximum length, because Node.js 20 pads
+ * shorter names with zeros and later versions do not.
+ */
 function lockSocketName(number: number, owner: LockOwner): string {
   return `\0corral-addresses-127.${number}-${owner}`.padEnd(108, '.');
 }

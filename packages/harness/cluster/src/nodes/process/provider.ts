@@ -61,7 +61,10 @@ export class ProcessProvider implements ClusterProvider {
     throw new ClusterError('E_FAILED', 'all 249 cluster numbers are in use');
   }
 
-  /** Returns false if a cluster in another Corral home directory uses the number. */
+  /**
+   * Tries to reserve a cluster number. Returns false if a cluster in another Corral home directory uses the
+   * number.
+   */
   async #tryLockNumber(number: number): Promise<boolean> {
     this.release();
     // Skip the lock on other systems, which have no abstract sockets. The preflight check rejects

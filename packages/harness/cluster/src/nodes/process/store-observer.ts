@@ -30,7 +30,10 @@ export class StoreObserver {
     this.#options = options;
   }
 
-  /** Call this when the state of the store's unit changes. Reads the process until it has settled on a role. */
+  /**
+   * Call this when the state of the store's unit changes. If the unit is starting or running, polls its etcd
+   * process until the process's role (member or proxy) is known.
+   */
   update(state: UnitState['state']): void {
     this.#timer?.cancel();
     if (state === 'activating' || state === 'active') this.#observe(intervalMinMs);
@@ -46,19 +49,22 @@ export class StoreObserver {
   }
 }
 
-/** Follows the children of a wrapper. Returns undefined if there is no etcd yet, or if it has exited. */
+/**
+ * Reads the settings of an etcd process from /proc. If `pid` is a wrapper, such as a script, looks for etcd
+ * among its descendants. Returns undefined if etcd has not started yet, or has exited.
+ */
 export function readStoreProcess(pid: number | undefined): StoreProcess | undefined {
   if (pid === undefined) return undefined;
   const readList = (name: string): readonly string[] =>
     readFileSync(`/proc/${pid}/${name}`, 'utf8').split('\0').slice(0, -1);
-  // The process may have its own root directory.
+  // Resolve paths through /proc, because the process may have its own root directory.
   const toHostPath = (path: string): string =>
     join(`/proc/${pid}/${isAbsolute(path) ? 'root' : 'cwd'}`, path);
   try {
     const args = readList('cmdline');
     if (!isStoreProgram(args)) return readStoreProcess(findFirstChild(pid));
     const flags = { args, environment: readList('environ'), configLines: [] };
-    // The list is empty while a process exits.
+    // An empty environment means that the process is exiting.
     if (flags.environment.length === 0) return undefined;
     const configFile = readStoreSetting(flags, 'config-file');
     const configLines =

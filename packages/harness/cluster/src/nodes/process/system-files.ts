@@ -35,7 +35,7 @@ nobody:x:65534:
 `,
 };
 
-/** Existing files are not overwritten. */
+/** Creates the node's /etc/passwd, /etc/group and /home/core. Existing files are not overwritten. */
 export function writeAccounts(root: string): void {
   writeMissing(root, accounts);
   const home = resolveInRoot(root, '/home/core');
@@ -56,7 +56,10 @@ export function writeShippedUnits(root: string): void {
   }
 }
 
-/** Existing files are not overwritten. */
+/**
+ * Writes the system files that Corral ships, and `nodeFiles`, to the node's root. Existing files are not
+ * overwritten.
+ */
 export function writeShippedFiles(root: string, nodeFiles: Readonly<Record<string, string>>): void {
   writeMissing(root, { ...shippedFiles, ...nodeFiles });
 }
@@ -67,7 +70,10 @@ function writeMissing(root: string, files: Readonly<Record<string, string>>): vo
   }
 }
 
-/** Symlinks are resolved within `root`, because a unit may have created one anywhere. */
+/**
+ * Writes a file in the node's root. Symlinks are resolved within `root`, because a unit may have created one
+ * anywhere.
+ */
 export function writeInRoot(root: string, path: string, text: string): void {
   const target = resolveInRoot(root, path);
   mkdirSync(dirname(target), { recursive: true });

@@ -13,7 +13,10 @@ type Options = {
 
 const signalTimeoutMs = 10_000;
 const exitedStates = 'ZX';
-/** A process in uninterruptible sleep (D) stops before it runs its own code again. */
+/**
+ * The process states that count as stopped. They include uninterruptible sleep (D), because such a process
+ * stops before it runs its own code again.
+ */
 const stoppedStates = `TtD${exitedStates}`;
 
 export class ProcessUnitFaults implements UnitFaultControl {
@@ -75,7 +78,7 @@ export class ProcessUnitFaults implements UnitFaultControl {
     });
   }
 
-  /** The main process comes first. */
+  /** Returns the PIDs of a unit's processes, with the main process first. */
   #listPids(unit: string): readonly number[] {
     const running = this.#find(unit);
     const pids = running?.processes?.list().map(({ pid }) => pid) ?? [];

@@ -15,7 +15,7 @@ import { getFileDescriptor } from './descriptor-reserve.js';
 
 type Address = { readonly host: string; readonly port: number };
 
-/** Linux queues one more connection than this, and macOS exactly this many. */
+/** The listen backlog. Linux queues one more connection than this, and macOS exactly this many. */
 const backlog = 1;
 
 /**
@@ -54,8 +54,9 @@ export async function listenBlackhole(
 }
 
 /**
- * Also resolves if other connections have filled the accept queue. This one then times out, or is
- * reset, because macOS evicts an unfinished handshake for a newer one. (XNU, tcp_dropdropablreq)
+ * Waits until the socket has connected. Also resolves if other connections have already filled the accept
+ * queue. The socket then times out, or is reset, because macOS evicts an unfinished handshake in favor of a
+ * newer one. (XNU, tcp_dropdropablreq)
  */
 function waitForConnect(socket: Socket, clock: Clock): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -73,7 +74,7 @@ type ListenerProcess = {
   readonly release: () => Promise<void>;
 };
 
-/** The child holds the listening socket, but never accepts a connection. */
+/** Hands the listening socket to a child process, which keeps it open but never accepts a connection. */
 function moveToChildProcess(server: Server): ListenerProcess {
   try {
     const child = spawn('cat', { stdio: ['pipe', 'ignore', 'ignore', getFileDescriptor(server)] });

@@ -1,15 +1,21 @@
-// Opens the second half of a relayed connection.
+// Connects a relay to its target after the relay has accepted a client's connection.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { resetConnection } from '@corral/kit';
 
-/** Whether a client may keep a socket. See `DescriptorReserve`. */
+/**
+ * Decides whether the daemon has enough free file descriptors to keep a client's socket open. See
+ * `DescriptorReserve`.
+ */
 export type Admit = (socket: Socket) => boolean;
 
 /** How long a relay waits before it tries to listen again, if no file descriptor was free. */
 export const listenRetryMs = 500;
 
-/** Resets `accepted` instead of calling `onConnect` if the target is unreachable, or if a socket is not admitted. */
+/**
+ * Connects to `address` for the client socket `accepted`, and calls `onConnect`. Resets `accepted` instead if
+ * the target is unreachable, or if `admit` rejects either socket.
+ */
 export function connectTarget(
   accepted: Socket,
   address: { readonly host: string; readonly port: number },

@@ -4,7 +4,10 @@ import type { Server, Socket } from 'node:net';
 import { fileDescriptorsMax, reservedDescriptors } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 
-/** Caps the reserve at this share of the clients' descriptors, so that a few clients still work under a tight limit. */
+/**
+ * The number of reserved descriptors is at most this fraction of the open client sockets, so that a few
+ * clients can still connect under a low descriptor limit.
+ */
 const reserveShareMax = 1 / 4;
 const warningIntervalMs = 60_000;
 
@@ -46,7 +49,7 @@ export class DescriptorReserve {
   }
 }
 
-/** The socket or server must be open. */
+/** Returns the file descriptor of a socket or server, which must be open. */
 export function getFileDescriptor(owner: Server | Socket): number {
   const { _handle: handle } = owner as unknown as { readonly _handle: { readonly fd: number } };
   return handle.fd;

@@ -12,8 +12,8 @@ export type CloseListener = () => Promise<void> | void;
 type Binders = Readonly<Record<'open' | 'blackhole', () => Promise<CloseListener>>>;
 
 /**
- * If either direction is cut, new connections hang, because both accepting and refusing a
- * connection need a round trip.
+ * Chooses how a port handles new connections under these link rules. If either direction is cut, new
+ * connections hang, because both accepting and refusing a connection need a round trip.
  */
 export function toListenerMode(isUp: boolean, toNode: LinkRule, toClient: LinkRule): ListenerMode {
   if (toNode.cut || toClient.cut) return 'blackhole';
@@ -37,7 +37,7 @@ export class PortListener {
     return this.#mode !== 'closed';
   }
 
-  /** Transitions run one at a time, and a mode that has been superseded is skipped. */
+  /** Switches the port to `mode`. Transitions run one at a time, and a mode that has been superseded is skipped. */
   setMode(mode: ListenerMode): Promise<void> {
     this.#desiredMode = mode;
     const transition = this.#transition.then(() => this.#applyMode());

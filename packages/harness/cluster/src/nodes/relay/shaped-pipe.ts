@@ -17,7 +17,7 @@ type QueuedChunk = {
   readonly chunk: Buffer | undefined;
   /** The chunk's share of the rule's `jitterMs`, from 0 to 1. */
   readonly jitterShare: number;
-  /** When the chunk has passed the rate limit. Its delay counts from then. */
+  /** The time at which the chunk finishes its transmission at the limited rate. Its delay starts then. */
   sentAt: number;
 };
 
@@ -64,7 +64,7 @@ export class ShapedPipe {
     this.#timer?.cancel();
   }
 
-  /** Makes the bytes that still wait for the current rate limit pass at the new rate. */
+  /** Recomputes the send times of the queued chunks, so that the bytes not yet sent use the new rate limit. */
   #rescheduleBacklog({ bytesPerSecond: newRate = Infinity }: LinkRule): void {
     const oldRate = this.#rule.bytesPerSecond;
     if (oldRate === undefined) return;

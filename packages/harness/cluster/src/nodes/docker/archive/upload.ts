@@ -8,8 +8,9 @@ import { pack } from '@corral/images/tar';
 import { terminateArchive } from './tar.js';
 
 /**
- * If reading `entries` fails, the request is aborted explicitly, because dockerode does not notice
- * a failed body stream. With `keepsDirectories`, an entry that would replace a directory is an error.
+ * Extracts the tar entries into the container's directory `path`. If reading `entries` fails, the request is
+ * aborted explicitly, because dockerode does not notice a failed body stream. With `keepsDirectories`, an
+ * entry that would replace a directory is an error.
  */
 export async function uploadEntries(
   container: Docker.Container,

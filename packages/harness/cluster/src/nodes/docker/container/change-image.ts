@@ -35,7 +35,10 @@ const remedies = ['corral image ls', 'corral image build node'] as const;
 const newContainerName = (name: string): string => `${name}-next`;
 const oldContainerName = (name: string): string => `${name}-former`;
 
-/** Throws ClusterError E_IMAGE_MISSING or E_CONFIG. */
+/**
+ * Checks that `image` exists and is a node image. With `needsDisks`, the image must also support `--disk`.
+ * Throws ClusterError E_IMAGE_MISSING or E_CONFIG.
+ */
 export async function requireNodeImage(
   { docker }: Engine,
   image: string,
@@ -122,7 +125,10 @@ export async function recoverImageChange({ engine, key, node, name }: ContainerR
   }
 }
 
-/** If the old container was started after the new one was created, the new one lacks the latest writes. */
+/**
+ * Whether the old container is running, or was started after the new container was created. If so, the new
+ * container lacks the latest writes.
+ */
 async function hasRunSince(docker: Docker, oldId: string, newId: string): Promise<boolean> {
   const [{ State: state }, { Created: createdAt }] = await Promise.all([
     docker.getContainer(oldId).inspect(),
@@ -138,8 +144,9 @@ async function migrateFiles(
   const { Mounts: mounts } = await oldContainer.inspect();
   // Docker returns null if there are no changes.
   const changes = ((await oldContainer.changes()) ?? []) as readonly FileChange[];
-  // Archives are split only around volumes, because Docker rejects a relative symlink that leaves the
-  // directory of its archive. A bind mount may be beside such a link, as in /etc.
+  // `planMigration` splits its archives around the mounts that it is given, so pass it the volumes but not
+  // the bind mounts. Docker rejects a relative symlink that points out of its archive's directory, and a bind
+  // mount may be next to such a symlink, as in /etc.
   const binds = mounts.filter(({ Type }) => Type === 'bind');
   const migration = planMigration(
     changes.filter(({ Path }) => !binds.some(({ Destination }) => isWithin(Path, Destination))),
@@ -203,8 +210,9 @@ async function copyFromExport(
 }
 
 /**
- * The node may have deleted or replaced a parent directory of a mount. Doing the same in the new
- * container, where the mount is in place, would delete the user's files.
+ * Whether `path` is inside or above a writable bind mount. The node may have deleted or replaced a parent
+ * directory of a mount. Doing the same in the new container, where the mount is in place, would delete the
+ * user's files.
  */
 function overlapsWritableBind(
   path: string,

@@ -32,7 +32,10 @@ import { listOptionDropIns } from '../../../model/store-settings/component-optio
 import { requireMounts } from '../../../model/mounts/check-mounts.js';
 import { requireNodeImage } from './change-image.js';
 
-/** Where a container has its scripts and its rule for disk, power and clock faults. docker/ has the same paths. */
+/**
+ * The directory in a container that holds the scripts and the rule file for disk, power and clock faults. The
+ * scripts in docker/ use the same paths as these two constants.
+ */
 export const machineDir = '/usr/lib/corral/machine';
 export const containerDisk = { root: '/', undoDir: '/var/lib/corral-undo' };
 
@@ -56,8 +59,8 @@ export class NodeContainerFactory {
   }
 
   /**
-   * `existing` is removed first, so it must never have run and must hold no data. `image` defaults
-   * to the image that the node is pinned to.
+   * Creates the node's container. An `existing` container is removed first, so it must never have run and
+   * must hold no data. `image` defaults to the image that the node is pinned to.
    */
   async recreate(existing: Docker.ContainerInspectInfo | undefined, image?: string): Promise<void> {
     const { engine, pinnedImage } = this.#options;
@@ -66,14 +69,18 @@ export class NodeContainerFactory {
     await this.create(this.name, selectedImage);
   }
 
-  /** Without `pinnedImage`, uses the node image of this Corral build. */
+  /**
+   * Creates a container for the node, but does not start it. Without `pinnedImage`, uses the node image of
+   * this Corral build.
+   */
   async create(name: string, pinnedImage: string | undefined): Promise<Docker.Container> {
     const { engine, ensureNetwork, node, plan, clusterDir } = this.#options;
     requireMounts(plan, [node]);
     const configFiles = await this.#configFiles();
     const image = pinnedImage ?? (await this.#options.image());
     if (selectRules(plan.disk, node).length > 0) await requireNodeImage(engine, image, true);
-    // Development code may write other unit files than the installed coreos-cloudinit.
+    // Do not install the unit files in advance if the node runs a development build of coreos-cloudinit,
+    // because that build may write different unit files.
     const units = 'coreos-cloudinit' in listCode(this.mountedDirs.dev) ? [] : unitFiles(node);
     await this.mountedDirs.writeInitialFiles([...configFiles, ...units]);
     const dataDir = plan.data && join(clusterDir, initialDataName);
@@ -96,7 +103,10 @@ export class NodeContainerFactory {
     }
   }
 
-  /** The cloud-config is applied at each boot, and may have changed since the last one. */
+  /**
+   * Returns the files to copy into the container before it starts again. They include the cloud-config, which
+   * is applied at each boot and may have changed since the last boot.
+   */
   async renderRestartFiles(): Promise<readonly ArchiveFile[]> {
     requireMounts(this.#options.plan, [this.#options.node]);
     return [...(await this.#configFiles()), this.#storeDropIn];
@@ -107,7 +117,7 @@ export class NodeContainerFactory {
     return dnsFiles({ ...plan, nodes: nodes() }, networkInterfaces());
   }
 
-  /** Returns the files that depend on the settings. */
+  /** Stores the node's new settings, and returns the files that depend on them. */
   applySettings(settings: NodeSettings): readonly ArchiveFile[] {
     this.#options = { ...this.#options, node: { ...this.#options.node, ...settings } };
     return [this.#storeDropIn, ...listOptionDropIns(this.#options.node)];

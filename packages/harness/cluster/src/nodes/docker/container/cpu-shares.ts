@@ -1,15 +1,20 @@
-// Favors the central nodes of a large cluster when the host's CPU is saturated. Containers get equal shares
-// by default, so a member would have to serve all workers with the share of one.
+// Gives the central nodes of a large cluster more CPU time when the host's CPU is saturated. Containers get
+// equal CPU shares by default, so an etcd member would have to serve all workers with no more CPU than one
+// worker gets.
 import type { Engine } from '@corral/images/engine';
 import type { NodePlan } from '../../../model/plan/cluster-plan.js';
 import { resourceName } from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
 
-/** Docker's default. */
+/** The CPU shares that Docker gives a container by default. */
 const sharesPerWorker = 1024;
 const workersMin = 8;
 
-/** Call this when a node has started. It may have a new container, or have been added last. */
+/**
+ * Sets the CPU shares of central nodes. Call this whenever a node has started. A central node that has
+ * started is updated, because it may have a new container. If the last node has started, all central nodes
+ * are updated, because that node may just have been added.
+ */
 export async function updateCpuShares(
   engine: Engine,
   key: ClusterKey,

@@ -1,6 +1,6 @@
-// Generates the records that a node's DNS forwarder serves itself: the names of all nodes, and that of
-// the host. The container engine resolves a node only while its container runs. `resolver` in
-// docker/node has the same paths. Does no I/O. (dnsmasq(8))
+// Generates the records that a node's DNS forwarder (dnsmasq) serves itself: the names of all nodes and of
+// the host. They are needed because the container engine resolves a node's name only while its container
+// runs. The `resolver` script in docker/node uses the same file paths. Does no I/O. (dnsmasq(8))
 import type { NetworkInterfaceInfo } from 'node:os';
 import { clusterNetwork, hostAlias } from '../../../model/plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
@@ -10,7 +10,10 @@ type HostInterfaces = NodeJS.Dict<
   readonly Pick<NetworkInterfaceInfo, 'address' | 'family' | 'internal'>[]
 >;
 
-/** Fails if the forwarder is not running. That is harmless, because it reads the files when it starts. */
+/**
+ * A script that makes the DNS forwarder reread its files. It fails if the forwarder is not running. That is
+ * harmless, because the forwarder reads the files when it starts.
+ */
 export const reloadDnsScript = 'pkill -HUP -F /run/corral-dns/pid -x dnsmasq';
 
 export function dnsFiles(plan: ClusterPlan, interfaces: HostInterfaces): readonly ArchiveFile[] {
@@ -20,8 +23,9 @@ export function dnsFiles(plan: ClusterPlan, interfaces: HostInterfaces): readonl
     ...(hostAddress === undefined ? [] : [{ address: hostAddress, names: [hostAlias] }]),
   ];
   const hosts = records.map(({ address, names }) => `${address} ${names.join(' ')}\n`);
-  // The first line keeps other query types, such as AAAA, from waiting for the host's name servers.
-  // The second line still forwards subdomains, so that a node named `dev` does not hide `go.dev`.
+  // Each name gets two lines of dnsmasq configuration. The first marks the name as local, so that other query
+  // types, such as AAAA, do not wait for the host's name servers. The second still forwards the name's
+  // subdomains, so that a node named `dev` does not hide `go.dev`.
   const servers = records
     .flatMap(({ names }) => names)
     .map((name) => `server=/${name}/\nserver=/*.${name}/#\n`);
@@ -31,7 +35,7 @@ export function dnsFiles(plan: ClusterPlan, interfaces: HostInterfaces): readonl
   ];
 }
 
-/** A reverse lookup returns the first name of a record. */
+/** Returns one DNS record per node. A reverse lookup returns the first name of a record. */
 export function listNodeRecords(
   nodes: readonly NodePlan[],
 ): readonly { readonly address: string; readonly names: readonly string[] }[] {
@@ -41,13 +45,14 @@ export function listNodeRecords(
   }));
 }
 
-/** Returns the address at which nodes reach the host, or undefined to leave the name to the engine. */
+/** Returns the address at which nodes reach the host, or undefined if the engine must resolve the host's name. */
 function findHostAddress(plan: ClusterPlan, interfaces: HostInterfaces): string | undefined {
-  // The gateway is the virtual machine, and only the engine knows the address of the host.
+  // If the engine runs in a virtual machine, the network's gateway is that machine. Only the engine knows the
+  // address of the host.
   if (plan.isEngineInVm === true) return undefined;
   if (plan.isEngineRootless !== true) return clusterNetwork(plan).gateway;
-  // A rootless engine has its gateways in its own network namespace, where they can also hide the
-  // addresses of the host's Docker bridges.
+  // A rootless engine has its gateways in its own network namespace, so use the address of a host interface.
+  // Skip the host's Docker bridges, because the engine's gateways may hide their addresses.
   return Object.entries(interfaces)
     .filter(([name]) => !/^(docker|br-)/.test(name))
     .flatMap(([, addresses = []]) => addresses)

@@ -55,15 +55,16 @@ ExecStart=${routeScriptPath}
     { path: `/etc/systemd/system/${routeUnit}`, text: unitText },
     dropIn('sysinit.target', `[Unit]\nWants=${routeUnit}\n`),
     dropIn(storeUnit, `[Unit]\nRequires=${routeUnit}\nAfter=${routeUnit}\n`),
-    // The user's saved rules may replace the whole nat table.
+    // Install the routes again after the user's saved iptables rules, which may replace the whole nat table.
     dropIn('iptables-restore.service', `[Service]\nExecStartPost=${routeScriptPath}\n`),
   ];
 }
 
 /**
- * Returns an idempotent script. A translated packet still has the source address 127.0.0.1, so it
- * needs `route_localnet` and masquerading to leave the node. `route_localnet` would also let other
- * containers connect to the node's loopback address, where an inspector may listen.
+ * Returns an idempotent script that redirects each member's advertised port on 127.0.0.1 to the member
+ * itself. A redirected packet still has the source address 127.0.0.1, so it needs `route_localnet` and
+ * masquerading to leave the node. `route_localnet` also lets other containers connect to the node's loopback
+ * address, so the script blocks their access to the inspector's port.
  */
 export function routeScript(nodes: readonly NodePlan[]): string {
   const rules = nodes

@@ -33,8 +33,8 @@ export class MountedDirs {
   }
 
   /**
-   * Docker refuses to start a container if its mount sources are missing, for example because the
-   * cluster's directory was lost.
+   * Creates both directories on the host. Docker refuses to start a container if its mount sources are
+   * missing, for example because the cluster's directory was lost.
    */
   create(): void {
     for (const path of [this.dev, this.#initialFilesDir]) {
@@ -44,14 +44,17 @@ export class MountedDirs {
     }
   }
 
-  /** Call this for a new container. Does nothing if the directories are mounted. */
+  /** Copies both directories into a new container. Does nothing if the directories are mounted. */
   async syncAll(container: Docker.Container): Promise<void> {
     if (this.#isCopied)
       await replaceDirectory(container, this.#initialFilesDir, mountPoints.initialFiles);
     await this.syncDev(container);
   }
 
-  /** Call this when the development code may have changed. Does nothing if it is mounted. */
+  /**
+   * Copies the development code into the container. Call this whenever the code may have changed. Does
+   * nothing if the directory is mounted.
+   */
   async syncDev(container: Docker.Container): Promise<void> {
     if (!this.#isCopied) return;
     this.create();

@@ -53,12 +53,12 @@ export const killedUnitsFile = '/etc/corral/killed-units';
 export const leafWrapper = '/usr/lib/corral/leaf';
 
 /**
- * Without SYS_PTRACE, root cannot enter a container that runs as another user, as `docker exec` and
- * the `reset` fault do. Databases commonly ask for IPC_LOCK and SYS_NICE. Never add SYS_TIME or
- * SYS_MODULE, which act on the host.
+ * The Linux capabilities that are added to a node's container. Without SYS_PTRACE, root cannot enter a
+ * container that runs as another user, as `docker exec` and the `reset` fault must do. Databases commonly
+ * request IPC_LOCK and SYS_NICE. Never add SYS_TIME or SYS_MODULE, which act on the host.
  *
- * Docker grants the last three by default, but Podman does not. sshd needs AUDIT_WRITE to open a
- * terminal, ping needs NET_RAW, and Docker inside the node needs all three for its containers.
+ * Docker grants the last three by default, but Podman does not. sshd needs AUDIT_WRITE to open a terminal,
+ * ping needs NET_RAW, and Docker inside the node needs all three for its containers.
  */
 export const nodeCapabilities = [
   'SYS_ADMIN',
@@ -107,7 +107,8 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
     ExposedPorts: Object.fromEntries(ports.map(([port]) => [`${port}/tcp`, {}])),
     HostConfig: {
       NetworkMode: resourceName(key, undefined),
-      // While the discovery container is down, Docker's DNS would resolve its name to the public service.
+      // Pin the public discovery host name to the cluster's discovery container. While that container is
+      // down, Docker's DNS would otherwise resolve the name to the real public service.
       ExtraHosts: [`${publicHost}:${spec.discoveryAddress}`],
       CapAdd: [...nodeCapabilities],
       SecurityOpt: [
@@ -174,12 +175,12 @@ function toBindMount({ source, path, isWritable }: MountRule): Docker.MountSetti
   return { Type: 'bind', Source: source, Target: path, ReadOnly: !isWritable };
 }
 
-/** systemd reads the machine ID in this form. See machine-id(5). */
+/** Formats a machine ID as a UUID, which is how systemd expects it in `container_uuid`. See machine-id(5). */
 function toUuid(machineId: string): string {
   return machineId.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
 }
 
-/** Exit code 137 means SIGKILL, whoever sent it. */
+/** Maps Docker's container state to a node state. Exit code 137 means SIGKILL, whoever sent it. */
 export function toNodeState(state: Docker.ContainerInspectInfo['State']): NodeState {
   if (state.Paused) return 'paused';
   if (state.Running && !state.Restarting) return 'running';

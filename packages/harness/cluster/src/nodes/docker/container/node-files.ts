@@ -148,7 +148,8 @@ function systemdManagerConfig(environment: Readonly<Record<string, string>>): st
 function shellProfile(environment: Readonly<Record<string, string>>): string {
   const lines = Object.entries(environment).map(([name, value]) => {
     const line = `export ${name}='${value}'\n`;
-    // `corral exec` and `corral shell` pass the current URL, which may differ from the planned one.
+    // Keep the endpoints if they are already set. `corral exec` and `corral shell` pass etcd's current URL,
+    // which may differ from the planned URL.
     return name.endsWith('ETCDCTL_ENDPOINTS') ? `[ -n "\${${name}-}" ] || ${line}` : line;
   });
   return lines.join('');

@@ -10,7 +10,10 @@ export type DockerNodeOptions = {
   readonly plan: ClusterPlan;
   readonly node: NodePlan;
   readonly nodes: () => readonly NodePlan[];
-  /** Unlike `plan`, includes the rules that were added to the running cluster. */
+  /**
+   * Returns the rules that say which images to load into nodes. Unlike the rules in `plan`, these include the
+   * rules that were added while the cluster was running.
+   */
   readonly imageRules: () => readonly ImageRule[] | undefined;
   readonly clusterDir: string;
   readonly image: () => Promise<string>;

@@ -1,5 +1,5 @@
-// Gives a stopped node the mount sources of a changed plan. A container's mounts cannot change, so
-// a new container from the same image receives the node's files.
+// Updates the mounts of a stopped node after their host paths have changed in the plan. A container's mounts
+// cannot change, so the node's files are moved to a new container from the same image.
 import type Docker from 'dockerode';
 import { createContainer, engineStatusCode } from '@corral/images/engine';
 import { selectRules } from '../../../model/plan/node-rules.js';
@@ -8,7 +8,7 @@ import { changeImage, copyChangedFiles, recoverImageChange } from './change-imag
 import { buildContainerOptions, getMountedDirs } from './container-factory.js';
 import type { ContainerSource } from './container-factory.js';
 
-/** Does nothing if the container already has the plan's sources. */
+/** Replaces the node's container, unless it already mounts the host paths that the plan names. */
 export async function rebindMounts(source: ContainerSource): Promise<void> {
   const { engine, key, node } = source;
   const ref = { engine, key, node: node.name, name: resourceName(key, node.name) };
@@ -17,7 +17,8 @@ export async function rebindMounts(source: ContainerSource): Promise<void> {
   // The next start reports a missing container, and recreates one that has never run.
   if (info === undefined || info.State.Status === 'created') return;
   if (!belongsToCluster(key, info.Config.Labels) || hasPlannedSources(info, source)) return;
-  // The status shows the image's name, but that name may have been removed or reassigned.
+  // Refer to the image by name if possible, because the status shows that reference. Use the image's ID if
+  // the name has been removed, or now belongs to another image.
   const imageName = info.Config.Labels[pinnedImageLabel] ?? info.Config.Image;
   const namedImage = await engine.docker.getImage(imageName).inspect().catch(ignoreNotFound);
   const image = namedImage?.Id === info.Image ? imageName : info.Image;

@@ -12,14 +12,14 @@ import { readOnlyMount } from './mounted-dirs.js';
 
 const probePath = '/source';
 
-/** Throws ClusterError E_CONFIG. */
+/** Throws ClusterError E_CONFIG if containers cannot see the source of one of the mounts. */
 export async function requireSharedSources(
   engine: Engine,
   mounts: readonly MountRule[],
 ): Promise<void> {
   const { findNodeImage } = await import('@corral/images');
   const image = await findNodeImage(engine);
-  // A dry run builds no image.
+  // Skip the check if there is no node image. That can happen in a dry run, which builds none.
   if (image === undefined) return;
   for (const mount of mounts) {
     const problem = await probeSource(engine, image, mount.source).catch(engineErrorMessage);
@@ -33,13 +33,17 @@ export async function requireSharedSources(
   }
 }
 
-/** Returns undefined if a container sees `source`. */
+/**
+ * Mounts `source` in a temporary container. Returns undefined if the container sees it, and otherwise the
+ * problem.
+ */
 async function probeSource(
   engine: Engine,
   image: string,
   source: string,
 ): Promise<string | undefined> {
-  // The virtual machine may have a directory of its own at the same path.
+  // Look for an entry inside `source`, because the virtual machine may have a different directory at the same
+  // path.
   const [entry = ''] = tryOrUndefined(() => readdirSync(source)) ?? [];
   const container = await createContainer(engine, {
     Image: image,

@@ -11,7 +11,10 @@ export type ContainerState = Pick<NodeInfo, 'state' | 'container' | 'isGone' | '
 /** Limits how long a change goes unnoticed if Docker's event about it is lost. */
 const ageMaxMs = 1_000;
 
-/** Other states are never cached, so only an exit or a pause can make the cache stale. */
+/**
+ * Caches a container's state, but only if it is `running`. Only an exit or a pause can therefore make the
+ * cache stale.
+ */
 export class RunningStateCache {
   readonly #clock: Clock;
   readonly #query: () => Promise<ContainerState>;
@@ -34,12 +37,15 @@ export class RunningStateCache {
     const [queriedAt, invalidationCount] = [this.#clock.now(), this.#invalidationCount];
     const state = await this.#query();
     if (state.state !== 'running' || this.#pendingChanges > 0) this.invalidate();
-    // The response may be older than an invalidation that came during the query.
+    // Do not cache the response if the cache was invalidated during the query, because it may be stale.
     else if (invalidationCount === this.#invalidationCount) this.#entry = { state, queriedAt };
     return state;
   }
 
-  /** Caches nothing while `change` stops or pauses the container, because Docker's event may come late. */
+  /**
+   * Runs `change`, which stops or pauses the container, with the cache disabled. Docker's event about the
+   * change may arrive too late to invalidate the cache.
+   */
   async bypassDuring<T>(change: () => Promise<T>): Promise<T> {
     this.#pendingChanges += 1;
     this.invalidate();

@@ -9,7 +9,10 @@ export type DiskHost = {
   readonly freeBytes: number | undefined;
 };
 
-/** Throws ClusterError E_UNSUPPORTED_SYSTEM. */
+/**
+ * Returns warnings about the plan's disks. Throws ClusterError E_UNSUPPORTED_SYSTEM if the engine cannot
+ * provide disks.
+ */
 export function checkDisks(
   plan: Pick<ClusterPlan, 'disk' | 'nodes' | 'isEngineRootless'>,
   { kernelVersion = '', freeBytes = Infinity }: DiskHost,
@@ -21,7 +24,8 @@ export function checkDisks(
       remedies: ["use the system's Docker daemon: DOCKER_HOST=unix:///var/run/docker.sock"],
     });
   }
-  // Older kernels cannot set autoclear while they attach a device, so a crash could leave one behind.
+  // Kernels before 5.8 cannot attach a loop device and set its autoclear flag in one step, so a crash could
+  // leave the device attached.
   if (/^([34]\.|5\.[0-7]\.)/.test(kernelVersion)) {
     const message = `--disk needs Linux 5.8 or later, but Docker runs on ${kernelVersion}`;
     throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
@@ -32,7 +36,10 @@ export function checkDisks(
   return [...plan.disk.flatMap(checkPathForSize), ...checkFreeSpace(disks, freeBytes)];
 }
 
-/** A path such as `/data=64M` is valid, so it only gets a warning. */
+/**
+ * Warns if a disk's path seems to end in a size, as in `/data=64M`. Such a path is valid, so it is not an
+ * error.
+ */
 function checkPathForSize({ target, path, bytes }: DiskRule): readonly PlanWarning[] {
   const [, intendedPath, amount, unit = 'M'] =
     /^(.*?)[=,; ]+(?:size=)?([\d.]+) ?([kmgt]i?b?)$/i.exec(path) ?? /^(.*)=(\d+)$/.exec(path) ?? [];

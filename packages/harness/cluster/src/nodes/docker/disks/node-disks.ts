@@ -1,4 +1,5 @@
-// The disks from `--disk` of one container node. Orders their faults with the node's kills and pauses.
+// Injects faults into the disks that one container node has from `--disk`. Disk faults share a queue with the
+// node's kills and pauses, so that they never overlap.
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, errorMessage } from '@corral/kit';
@@ -32,13 +33,16 @@ const allFiles = '/**';
 const outdatedImageReason =
   'the image of an older release cannot count it; update the node with "corral upgrade"';
 
-/** On a node without disks, the methods only run their `action`. */
+/** The disks of one node. If the node has no disks, `withoutLimit` and `cutPower` only run their callback. */
 export class NodeDisks {
   readonly paths: readonly string[];
   readonly #options: NodeDisksOptions;
   #lastChange: Promise<unknown> = Promise.resolve();
   #mayBeLimited = false;
-  /** The start time of the boot in which the disks failed, if the rule no longer asks for that. */
+  /**
+   * Set if the disks are still in a failed state although the fault has been healed. The value is the
+   * container's start time, which identifies the boot in which the disks failed.
+   */
   #failedBoot: string | undefined;
 
   constructor(options: NodeDisksOptions) {
@@ -46,7 +50,10 @@ export class NodeDisks {
     this.paths = options.paths;
   }
 
-  /** Applies the rule that has been uploaded. A node that is down applies it when it boots. */
+  /**
+   * Applies the fault rule that was last uploaded to the node. A node that is down applies the rule when it
+   * boots.
+   */
   async apply(isSlow: boolean): Promise<void> {
     if (this.paths.length === 0) return;
     this.#mayBeLimited ||= isSlow;
@@ -58,8 +65,9 @@ export class NodeDisks {
   }
 
   /**
-   * The tool skips a rule that it has already applied, except after `lift`. Unlike a command of its own, that sequence
-   * also works with the image of an older release.
+   * Fills the disks again by reapplying the current fault rule. The disk tool skips a rule that it has
+   * already applied, unless `lift` runs first. A separate refill command would not work with the image of an
+   * older release.
    */
   async refill(): Promise<void> {
     if (this.paths.length === 0) return;
@@ -68,12 +76,18 @@ export class NodeDisks {
     });
   }
 
-  /** A file system that was shut down works again only after all its users have exited. */
+  /**
+   * Whether the node must reboot to recover its disks. A file system that was shut down works again only
+   * after all its users have exited.
+   */
   async needsReboot(): Promise<boolean> {
     return this.#failedBoot !== undefined && this.#failedBoot === (await this.#readBoot());
   }
 
-  /** A program whose write is held back can be neither killed nor frozen. */
+  /**
+   * Runs `action` with the I/O limit of slow disks lifted, and then restores the limit. A program that is
+   * blocked in a throttled write can be neither killed nor frozen.
+   */
   withoutLimit(action: () => Promise<void>): Promise<void> {
     if (this.paths.length === 0) return action();
     return this.#enqueue(async () => {
@@ -84,8 +98,9 @@ export class NodeDisks {
   }
 
   /**
-   * Drops the unsynced data, which the kernel would write back when `kill` unmounts the disks. Returns undefined if
-   * no disk is mounted.
+   * Discards the disks' unsynced data, and then calls `kill`. The kernel would otherwise write that data back
+   * when the kill unmounts the disks. Returns the unsynced bytes of each disk, or undefined if no disk is
+   * mounted.
    */
   cutPower(kill: () => Promise<void>, startRemedy: Remedy): Promise<UnsyncedBytes | undefined> {
     const killOnly = (): Promise<undefined> => kill().then(() => undefined);
@@ -151,19 +166,29 @@ export class NodeDisks {
     });
   }
 
-  /** See `mount-disks` in docker/node. A node that has never booted has no status. */
+  /**
+   * Returns the lines of the status file that `mount-disks` in docker/node writes. A node that has never
+   * booted has no such file.
+   */
   async #readStatus(): Promise<readonly string[]> {
     if (this.paths.length === 0) return [];
     const archive = this.#options.getContainer().getArchive({ path: `${machineDir}/disk-status` });
     return (await archive.then(readSingleFile, () => '')).trim().split('\n');
   }
 
-  /** systemd must not restart the programs that the tool kills, and only a signal from outside can stop PID 1. */
+  /**
+   * Suspends systemd, so that it does not restart the programs that the disk tool kills. The signal goes
+   * through Docker, because PID 1 can be stopped only from outside the container.
+   */
   async #stopInit(): Promise<void> {
     await this.#options.getContainer().kill({ signal: 'SIGSTOP' });
   }
 
-  /** Succeeds if the node goes down in the meantime, because its next boot reads the rule. */
+  /**
+   * Runs a command of the disk tool, and returns its output. If the node goes down in the meantime, returns
+   * an empty string, because the next boot applies the fault rule anyway. Only `power-off` and `corrupt`
+   * throw in that case.
+   */
   async #run(command: DiskCommand, operands: readonly string[] = []): Promise<string> {
     const { engine, key, clock, inspect, getContainer } = this.#options;
     const info = await inspect();
@@ -171,7 +196,8 @@ export class NodeDisks {
     try {
       return await runDiskTool(engine, key, info, command, operands);
     } catch (error) {
-      // The node may have been killed from outside, and Docker can report an exit late.
+      // The tool may have failed because the node was killed from outside. Docker can report an exit late, so
+      // wait briefly for it.
       if (this.#mayBeLimited) await this.#lift();
       await waitAtMost(clock, exitTimeoutMs, (abortSignal) => getContainer().wait({ abortSignal }));
       const changesData = command === 'power-off' || command === 'corrupt';
@@ -198,7 +224,7 @@ export class NodeDisks {
   }
 }
 
-/** The output is empty if the node is down. */
+/** Parses the disk tool's reason why no file can be corrupted. The output is empty if the node is down. */
 function parseObstacle(output: string): CorruptionObstacle {
   if (output === '' || output === 'not-mounted') return 'not-mounted';
   if (output === 'failed-disk' || output === 'no-match') return output;

@@ -5,20 +5,23 @@ import { ClusterError } from '@corral/kit';
 import { isWithin } from '../../../model/mounts/path-overlap.js';
 import type { SparedData } from '../../../model/runtime/application.js';
 
-/** A directory entry on the node, with the ID of the mount that shows it. */
+/** A directory entry on the node. `mount` is the ID of the mount that contains the entry. */
 type Entry = { readonly mount: string; readonly path: string };
 
-/** The entries through which a path leads, including symbolic links, as far as they exist. */
+/**
+ * The result of resolving a path. `steps` lists each directory entry on the way, including symbolic links. If
+ * the path does not exist, the list ends at the last entry that does.
+ */
 export type Trace = { readonly steps: readonly Entry[]; readonly exists: boolean };
 
-/** See mountinfo in proc(5). */
+/** A mount on the node. The fields are those of mountinfo in proc(5). */
 export type Mount = {
   readonly id: string;
   readonly parent: string;
   readonly device: string;
   readonly root: string;
   readonly path: string;
-  /** The files that the mount cannot lose: the file of a loop device, the layers of an overlay, or a socket. */
+  /** The files that the mount depends on: the file behind a loop device, the layers of an overlay, or a socket. */
   readonly backing: readonly Trace[];
 };
 
@@ -38,7 +41,10 @@ export type DiskUsage = {
   readonly storeDevices: readonly string[];
 };
 
-/** Files on the disk are named by their paths below `path`. */
+/**
+ * What a reset must preserve on the disk that is mounted at `path`. All listed files have absolute paths
+ * within `path`.
+ */
 export type DiskResetPlan = {
   readonly path: string;
   readonly spared: readonly SparedData[];
@@ -48,12 +54,12 @@ export type DiskResetPlan = {
   readonly kept: readonly string[];
 };
 
-/** The directory of a disk's file system that the node sees. */
+/** The directory within a disk's file system that is mounted at the disk's path on the node. */
 const contentsDir = '/data';
 
 /**
- * Returns a plan for each disk. The data in `alreadySpared` stays spared, even if `usage` no longer
- * leads to it. Throws ClusterError E_FAILED if emptying a disk would break something that uses it.
+ * Returns a reset plan for each disk. The data in `alreadySpared` is preserved even if `usage` no longer
+ * refers to it. Throws ClusterError E_FAILED if emptying a disk would break something that uses the disk.
  */
 export function planDiskResets(
   node: string,
@@ -105,7 +111,11 @@ export function planDiskResets(
   });
 }
 
-/** etcd keeps its whole disk, even before it has created its directory. Docker keeps only its directories. */
+/**
+ * Finds the data of etcd and Docker on `disk`, which a reset must not delete. If etcd uses the disk, the
+ * whole disk is spared, even before etcd has created its directory. For Docker, only its directories are
+ * spared.
+ */
 function findSpared(
   { storeDirs, storeDevices, dockerDirs, volumeDirs }: DiskUsage,
   disk: Disk,
@@ -118,7 +128,8 @@ function findSpared(
     containsDisk(storeDirs) ||
     storeDirs.flatMap(({ steps }) => steps.slice(-1)).some((step) => view.locate(step).length > 0);
   if (holdsStore) return [{ owner: 'etcd', path: disk.path }];
-  // A disk for volumes is below a data root too, but it holds the application's data.
+  // A disk inside Docker's data root is spared entirely, unless it is for volumes. Volumes hold the
+  // application's data.
   const paths =
     containsDisk(dockerDirs) && !containsDisk(volumeDirs)
       ? [disk.path]
@@ -149,7 +160,10 @@ class DiskView {
     );
   }
 
-  /** Returns one path, or none if the entry is not on the disk. */
+  /**
+   * Returns the entry's path below the disk's mount point, as a list of one. The list is empty if the entry
+   * is not on the disk.
+   */
   locate(entry: Entry): readonly string[] {
     return this.#mounts
       .filter(({ id }) => id === entry.mount)

@@ -1,5 +1,6 @@
-// The scripts with which a reset inspects and empties a node's disks. They are not in the image,
-// because they must run on the nodes of older releases. `disks` in docker/node defines the layout.
+// The scripts that a reset runs to inspect and empty a node's disks. They are not part of the node image,
+// because they must also run on the nodes of older releases. The `disks` script in docker/node defines the
+// layout of the disks.
 
 /**
  * A Perl program that changes nothing, and prints a `DiskUsage` as JSON. Its argument is a JSON object
@@ -166,9 +167,10 @@ empty '';
 copy '';`;
 
 /**
- * Gives a disk the contents that it was created with, which are in the directory that it covers. Takes
- * the disk's index, `restoreProgram` and that program's arguments. It must run in its own mount
- * namespace, where a bind mount shows the disk without the file systems that are mounted on it.
+ * A script that restores a disk's initial contents. It copies them from the directory that the disk is
+ * mounted over. Its arguments are the disk's index, the source of `restoreProgram`, and that program's
+ * arguments. The script must run in its own mount namespace, where it uses a bind mount to see the disk
+ * without the file systems that are mounted on the disk.
  */
 export const emptyScript = `set -e
 root=/run/corral-disks/$1 file=/usr/lib/corral/disk-files/$1.ext4 program=$2
@@ -188,11 +190,13 @@ perl -e "$program" "$@"
 sync --file-system .`;
 
 /**
- * A Perl program that prints the unit settings that make coreos-cloudinit overwrite the sources of bind
- * mounts in place. Takes a directory for links, and then the path and owner of each file in `write_files`.
+ * A Perl program that prints extra settings for the unit of coreos-cloudinit. With these settings, a file
+ * that is the source of a bind mount is overwritten in place. The arguments are a directory for symlinks, and
+ * then the path and the owner of each file in `write_files`.
  *
- * coreos-cloudinit normally replaces a file, which would leave its mounts on the deleted one. It cannot
- * replace a mount point, so the settings mount each source on itself, in that unit's namespace only.
+ * coreos-cloudinit normally replaces a file with a new one, so the bind mounts would keep showing the deleted
+ * file. It cannot replace a mount point, however. The settings therefore mount each such file on itself, in
+ * that unit's mount namespace only.
  */
 export const inPlaceProgram = String.raw`use strict;
 my ($link_dir, %owners) = @ARGV;

@@ -5,7 +5,10 @@ import { containerSysctls } from '../../../model/runtime/capacity.js';
 import type { Capacity } from '../../../model/runtime/capacity.js';
 import { readSysctl } from '../../host/capacity.js';
 
-/** Ignores the cgroup of this process, because containers are not its children. */
+/**
+ * Returns the resources that are available to containers. The cgroup limits of this process are ignored,
+ * because containers are not its children.
+ */
 export async function readEngineCapacity(engine: Engine): Promise<Capacity> {
   const info = await readEngineInfo(engine);
   const sysctls = runsInVm(info) ? [] : containerSysctls;

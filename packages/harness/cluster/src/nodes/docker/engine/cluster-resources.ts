@@ -19,8 +19,8 @@ import { removeContainer, removeVolume } from './removal.js';
 import { diskFilesDir, liftDiskLimit } from './disk-tool.js';
 
 /**
- * Covers the clusters in `home` that have a network and at least one node on the engine. If a plan
- * cannot be read, returns only the cluster's name.
+ * Rebuilds cluster plans from Docker's labels, for the clusters in `home` that have a network and at least
+ * one node. If a cluster's plan cannot be read, its entry has only the name.
  */
 export async function recoverPlans(
   { docker }: Engine,
@@ -64,7 +64,7 @@ export async function listClusterNames(
   };
 }
 
-/** Also counts nodes that are paused or restarting. */
+/** Whether any node of the cluster is running, paused or restarting. */
 export async function hasRunningNode(engine: Engine, key: ClusterKey): Promise<boolean> {
   const nodes = await listNodes(engine, key);
   return nodes.some(({ State: state }) => ['running', 'paused', 'restarting'].includes(state));
@@ -121,7 +121,10 @@ async function listAll(
   return { containers, volumes, networks };
 }
 
-/** A program whose write is held back cannot be killed. */
+/**
+ * Lifts the I/O limits of the cluster's slow disks, because a program cannot be killed during a throttled
+ * write.
+ */
 async function liftDiskLimits(engine: Engine, key: ClusterKey): Promise<void> {
   const lifts = (await listNodes(engine, key)).map(async ({ Id: id, Mounts: mounts }) => {
     if (!mounts.some(({ Destination: path }) => path === diskFilesDir)) return;
@@ -131,8 +134,9 @@ async function liftDiskLimits(engine: Engine, key: ClusterKey): Promise<void> {
 }
 
 /**
- * Repeats until no resource is left, because one can appear late if a process died while Docker was
- * creating it. Throws ClusterError E_FAILED if some remain.
+ * Removes all Docker resources of the cluster, and returns them. Repeats until none is left, because a
+ * resource can appear late if the process that requested it died while Docker was creating it. Throws
+ * ClusterError E_FAILED if some remain.
  */
 export async function destroyCluster(
   engine: Engine,

@@ -1,4 +1,4 @@
-// Runs `disks` from docker/node on a node, even if that is paused.
+// Runs the disk tool (the `disks` script in docker/node) on a node, even if the node is paused.
 import type Docker from 'dockerode';
 import { createContainer } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
@@ -8,16 +8,25 @@ import { clusterLabels } from './labels.js';
 import type { ClusterKey } from './labels.js';
 import { removeContainer } from './removal.js';
 
-/** Where a node has the volume with the files behind its disks. An upgrade copies nothing from /usr. */
+/**
+ * The mount point of the volume that holds the backing files of a node's disks. It is below /usr, from which
+ * an upgrade copies nothing.
+ */
 export const diskFilesDir = '/usr/lib/corral/disk-files';
-/** Loop devices and /dev/loop-control. A device's number is not known until it is attached. */
+/**
+ * The device cgroup rules that allow access to loop devices and /dev/loop-control. They cover all loop
+ * devices, because a device's number is not known until it is attached.
+ */
 export const loopDeviceRules = ['b 7:* rwm', 'c 10:237 rwm'];
 
 export type DiskCommand = 'apply' | 'lift' | 'power-off' | 'match' | 'corrupt';
 
 const timeoutMs = 45_000;
 
-/** Returns the output, or an empty string if the node is down. Throws the tool's message. */
+/**
+ * Runs a command of the disk tool. Returns its output, or an empty string if the node is down. If the command
+ * fails, throws an error with the tool's message.
+ */
 export async function runDiskTool(
   engine: Engine,
   key: ClusterKey,
@@ -27,7 +36,8 @@ export async function runDiskTool(
 ): Promise<string> {
   if (!node.State.Running || node.State.Restarting) return '';
   const args = ['/usr/lib/corral/disks', command, ...operands];
-  // The other commands may find PID 1 stopped, which `leaf` would wait for.
+  // Only `apply` and `match` use the `leaf` wrapper. The other commands may run while PID 1 is stopped, and
+  // the wrapper would then wait for PID 1.
   const wrapper = command === 'apply' || command === 'match' ? ['/usr/lib/corral/leaf'] : [];
   const signal = AbortSignal.timeout(timeoutMs);
   const { code, stdout, stderr } = node.State.Paused
@@ -46,7 +56,10 @@ export async function runDiskTool(
   throw new Error(`${stdout}${stderr}`.trim() || `disks ${command} exited with ${code}`);
 }
 
-/** Also works on a node whose PID 1 is dead. Never rejects, because the node may be killable anyway. */
+/**
+ * Lifts the I/O limit of a node's slow disks, so that the node can be killed. Also works if the node's PID 1
+ * is dead. Never rejects, because the kill may succeed anyway.
+ */
 export async function liftDiskLimit(
   engine: Engine,
   key: ClusterKey,
@@ -58,7 +71,10 @@ export async function liftDiskLimit(
     .catch(() => undefined);
 }
 
-/** The sidecar has a cgroup of its own, which is neither frozen nor limited. */
+/**
+ * Runs a command in a sidecar: a temporary container from the node's image. The sidecar has its own cgroup,
+ * so it runs even while the node is frozen or throttled.
+ */
 async function runInSidecar(
   engine: Engine,
   key: ClusterKey,

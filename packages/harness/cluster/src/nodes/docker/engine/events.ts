@@ -68,7 +68,10 @@ export function watchContainerEvents(
   };
 }
 
-/** A chunk may hold several lines or part of one. */
+/**
+ * Parses Docker's events, one per line, and calls their handlers. A chunk may hold several lines or part of
+ * one.
+ */
 export async function readEvents(
   stream: AsyncIterable<unknown>,
   { onStart, onExit, onPause, onShutdown }: NodeEventHandlers,

@@ -65,7 +65,10 @@ export function homeFilter(home: string): { readonly label: string[] } {
   return { label: [clusterLabel, `${homeLabel}=${home}`] };
 }
 
-/** Throws ClusterError E_CONFIG. */
+/**
+ * Rebuilds a cluster's plan from the labels of its network and nodes. Throws ClusterError E_CONFIG if they
+ * are invalid.
+ */
 export function planFromLabels(network: Labels, nodes: readonly Labels[]): ClusterPlan {
   try {
     const plan = JSON.parse(network[planLabel] ?? '') as ClusterPlan;
@@ -86,8 +89,8 @@ export function planFromLabels(network: Labels, nodes: readonly Labels[]): Clust
 }
 
 /**
- * The name includes a hash of the Corral home directory, because clusters in different homes (of
- * other users or of tests) may share a name.
+ * Returns the name of a cluster's container, volume or network. The name includes a hash of the Corral home
+ * directory, because clusters in different homes (of other users or of tests) may share a name.
  */
 export function resourceName({ home, name }: ClusterKey, suffix: string | undefined): string {
   const homeHash = createHash('sha256').update(home).digest('hex').slice(0, 6);

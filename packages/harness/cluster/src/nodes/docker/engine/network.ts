@@ -27,7 +27,7 @@ export type EngineNetwork = {
   readonly isReplaced: boolean;
 };
 
-/** Throws ClusterError E_FAILED. */
+/** Creates the cluster's network, unless it exists. Throws ClusterError E_FAILED. */
 export async function ensureNetwork(
   engine: Engine,
   key: ClusterKey,
@@ -65,7 +65,10 @@ export async function ensureNetwork(
   }
 }
 
-/** Whether a container on the network has an address that Docker chose. Corral's own have fixed ones. */
+/**
+ * Whether a container of the user has joined the cluster's network. Such a container has an address that
+ * Docker chose, whereas Corral's containers have fixed addresses.
+ */
 export async function hasClientContainers(
   { docker }: Engine,
   key: ClusterKey,
@@ -78,7 +81,7 @@ export async function hasClientContainers(
   );
 }
 
-/** Does nothing if the network does not exist. */
+/** Disconnects all containers from the network, and removes it. Does nothing if the network does not exist. */
 export async function removeNetwork({ docker }: Engine, name: string): Promise<void> {
   const network = docker.getNetwork(name);
   try {
@@ -103,7 +106,7 @@ export async function removeNetwork({ docker }: Engine, name: string): Promise<v
   }
 }
 
-/** `key` identifies the cluster that is being planned, if any. */
+/** Lists all networks of the engine. `key` identifies the cluster that is being planned, if any. */
 export async function listEngineNetworks(
   { docker }: Engine,
   key?: ClusterKey,

@@ -1,5 +1,6 @@
-// Detects that Corral has the Docker daemon's socket but not its host's network, as in a CI job in a
-// container. The nodes' ports are then published on a loopback interface that Corral cannot reach.
+// Detects whether Corral can use the Docker daemon's socket but is outside the network of the daemon's host,
+// as in a CI job that runs in a container. The nodes' ports are then published on a loopback interface that
+// Corral cannot reach.
 import { readFileSync } from 'node:fs';
 import type { Engine } from '@corral/images/engine';
 import { isRootless, readEngineInfo, runsInVm } from '@corral/images/internal';
@@ -8,10 +9,10 @@ import type { Remedy } from '@corral/kit';
 import type { Suggestion } from '@corral/kit/internal';
 import { listEngineNetworks } from './network.js';
 
-/** Returns undefined if the file is missing, as on systems other than Linux. */
+/** Reads a file in /proc/self. Returns undefined if the file is missing, as on systems other than Linux. */
 type ReadProcFile = (name: 'mountinfo' | 'net/dev') => string | undefined;
 
-/** Returns why container nodes would be unreachable, or undefined if nothing shows that. Starts no container. */
+/** Returns why container nodes would be unreachable, or undefined if no obstacle was found. Starts no container. */
 export async function explainUnreachableNodes(
   engine: Engine,
   read: ReadProcFile = (name) => tryOrUndefined(() => readFileSync(`/proc/self/${name}`, 'utf8')),
@@ -25,7 +26,10 @@ export async function explainUnreachableNodes(
   );
 }
 
-/** Throws ClusterError E_UNSUPPORTED_SYSTEM, with `firstRemedy` before the general remedies. */
+/**
+ * Throws ClusterError E_UNSUPPORTED_SYSTEM if container nodes would be unreachable. The error lists
+ * `firstRemedy` first.
+ */
 export async function requireReachableNodes(
   engine: Engine,
   firstRemedy: Remedy | Suggestion,
@@ -44,7 +48,11 @@ export async function requireReachableNodes(
   );
 }
 
-/** A daemon that runs inside Corral's container, as in the dev container, does not know that container's ID. */
+/**
+ * Whether Corral runs in one of this Docker daemon's containers, with a network of its own. Returns false if
+ * the daemon itself runs inside Corral's container, as in the dev container, because the daemon then does not
+ * know that container's ID.
+ */
 async function isInBridgedContainer({ docker }: Engine, mountInfo: string): Promise<boolean> {
   const id = /\/([0-9a-f]{64})\/(?:userdata\/)?hostname \/etc\/hostname /.exec(mountInfo)?.[1];
   if (id === undefined) return false;
@@ -53,11 +61,14 @@ async function isInBridgedContainer({ docker }: Engine, mountInfo: string): Prom
     .inspect()
     .catch(() => undefined);
   const mode = info?.HostConfig.NetworkMode;
-  // A container that shares another's network may thereby share the host's.
+  // The modes `container:` and `ns:` join an existing network namespace, which may be the host's.
   return mode !== undefined && !/^(host$|container:|ns:)/.test(mode);
 }
 
-/** `devices` is /proc/net/dev, which unlike `os.networkInterfaces` also lists a bridge without containers. */
+/**
+ * If none of Docker's bridges is visible to this process, returns the name of one. `devices` is the text of
+ * /proc/net/dev. Unlike `os.networkInterfaces`, that file also lists bridges that have no containers.
+ */
 async function findMissingBridge(
   engine: Engine,
   devices: string | undefined,
@@ -68,7 +79,8 @@ async function findMissingBridge(
   const bridges = networks.flatMap(({ bridge }) => bridge ?? []);
   const deviceNames = devices.split('\n').map((line) => line.split(':')[0]?.trim());
   if (bridges.some((bridge) => deviceNames.includes(bridge))) return undefined;
-  // These daemons have their bridges elsewhere, and forward the published ports to the host.
+  // Missing bridges are normal if the daemon is rootless or in a virtual machine. Such a daemon forwards the
+  // published ports to the host.
   const info = await readEngineInfo(engine);
   if (runsInVm(info) || isRootless(info)) return undefined;
   return networks.find(({ name }) => name === 'bridge')?.bridge ?? bridges[0];

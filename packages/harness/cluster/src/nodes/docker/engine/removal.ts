@@ -4,7 +4,10 @@ import type { Engine } from '@corral/images/engine';
 import { ClusterError, systemErrorCode } from '@corral/kit';
 import { portTakenRemedy } from '../../host/socket-owner.js';
 
-/** `action` is a participle such as "started", as in "n1 cannot be started". */
+/**
+ * Converts a Docker error to a ClusterError with a matching code and remedies. `action` is a participle such
+ * as "started", as in "n1 cannot be started".
+ */
 export function toNodeError(node: string, action: string, error: unknown): ClusterError {
   const message = engineErrorMessage(error);
   const description = `${node} cannot be ${action}: ${message}`;
@@ -41,7 +44,7 @@ function isConnectionError(code: string | undefined): boolean {
   return ['ECONNREFUSED', 'ECONNRESET', 'ENOENT', 'EPIPE'].includes(code ?? '');
 }
 
-/** Does nothing if the container does not exist. */
+/** Removes a container, even if it is running. Does nothing if the container does not exist. */
 export async function removeContainer({ docker }: Engine, name: string): Promise<void> {
   await docker
     .getContainer(name)

@@ -17,7 +17,10 @@ export type BootReport = {
   close(): void;
 };
 
-/** Start the container only after this resolves, because the report is printed only once. */
+/**
+ * Attaches to the container's stdout to read its boot report. Start the container only after this resolves,
+ * because the report is printed only once.
+ */
 export async function attachBootReport(
   { docker }: Engine,
   container: Docker.Container,

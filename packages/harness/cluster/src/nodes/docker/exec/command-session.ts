@@ -7,7 +7,7 @@ import type { Clock } from '@corral/kit';
 import { SharedQuery } from '../../../model/runtime/shared-query.js';
 import type { ExecResult } from './exec.js';
 
-/** Destroying `socket` ends the program's input. */
+/** A connection to the shell in the container. Destroying `socket` ends the program's input. */
 type Connection = { readonly socket: Duplex; readonly stdout: Readable };
 
 export type CommandSessionOptions = {
@@ -17,11 +17,16 @@ export type CommandSessionOptions = {
 };
 
 /**
- * The shell exits when its input ends, so it does not outlive the daemon. A command that knows
- * CORRAL_SESSION may keep running, and serve the following requests in the same format.
+ * A shell loop that runs the command `$0` once for each line of input. Each response is the command's output,
+ * a NUL, and the exit code. The shell exits when its input ends, so it does not outlive the daemon. A command
+ * that checks for CORRAL_SESSION may keep running, and serve the following requests itself in the same
+ * format.
  */
 const loopScript = String.raw`while read -r _; do CORRAL_SESSION=1 "$0" 2>/dev/null; printf '\0%s\n' $?; done`;
-/** A connection can break without a close, for example while the engine's virtual machine is suspended. */
+/**
+ * How long to wait for the shell. A connection can break without being closed, for example while the engine's
+ * virtual machine is suspended.
+ */
 const responseTimeoutMs = 30_000;
 
 export class CommandSession {
@@ -33,13 +38,17 @@ export class CommandSession {
     this.#options = options;
   }
 
-  /** The command must be safe to repeat. Its stderr is dropped. Rejects if the shell cannot start or exits. */
+  /**
+   * Runs the command, which must be safe to repeat. Its stderr is dropped. Rejects if the shell cannot start
+   * or exits.
+   */
   run(): Promise<ExecResult> {
     return this.#runs.run();
   }
 
   async #runNow(): Promise<ExecResult> {
-    // The shell may have ended with the container's previous boot, which the engine can report late.
+    // Try the existing shell first, and open a new one if that fails. The shell may have died when the
+    // container restarted, which the engine can report late.
     const reusedResult = this.#connection && (await this.#request(this.#connection));
     if (reusedResult !== undefined) return reusedResult;
     const { command } = this.#options;
@@ -65,7 +74,10 @@ export class CommandSession {
     });
   }
 
-  /** Returns undefined if the connection closes first. */
+  /**
+   * Makes the shell run the command once. Returns undefined if the connection closes before the response
+   * arrives.
+   */
   #request({ socket, stdout }: Connection): Promise<ExecResult | undefined> {
     if (socket.destroyed) return Promise.resolve(undefined);
     return new Promise((resolve) => {

@@ -163,7 +163,10 @@ export class DockerFiles implements FileAccess {
     }
   }
 
-  /** The archive API would use the directory that the disk hides. */
+  /**
+   * Throws if `path` touches a disk from `--disk`. Docker's archive API cannot see the disk, and would access
+   * the directory under its mount point instead.
+   */
   #rejectDisk(path: string, touches = isWithin): void {
     const { node, disks = [] } = this.#options;
     const disk = disks.find((dir) => touches(posix.resolve('/', path), dir));

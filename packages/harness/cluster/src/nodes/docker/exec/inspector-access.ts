@@ -12,7 +12,10 @@ const tunnelScript = `const socket = net.connect({ host: '${host}', port: Number
 process.stdin.pipe(socket).pipe(process.stdout);
 socket.on('close', () => process.stdin.destroy());`;
 
-/** `wrapper` precedes the tunnel's command line. */
+/**
+ * Gives access to the inspectors in a container. `wrapper` is a command prefix for the program that runs the
+ * tunnel.
+ */
 export function containerInspectorAccess(
   getContainer: () => Docker.Container,
   wrapper: readonly string[] = [],

@@ -96,13 +96,16 @@ export class Journal {
     return entries.map(({ text }) => text);
   }
 
-  /** Omits scopes and slices, which run no programs of their own. */
+  /** Lists the units that have journal entries. Omits scopes and slices, which run no programs of their own. */
   async units(): Promise<readonly string[]> {
     const text = await this.#read(['-q', '--no-pager', '-F', '_SYSTEMD_UNIT']);
     return text.split('\n').filter((name) => /\.(?!scope$|slice$)[a-z]+$/.test(name));
   }
 
-  /** Reads the journal only once, because each read of a stopped node needs a container. */
+  /**
+   * Returns each unit's log by the unit's name, and the whole journal as `journal`. Reads the journal only
+   * once, because each read of a stopped node needs a container.
+   */
   async readAll(): Promise<ReadonlyMap<string, Buffer>> {
     const output = await this.#read([...jsonFlags, '--output-fields=UNIT,_SYSTEMD_UNIT']);
     const logs = new Map<string, string>();
@@ -128,7 +131,10 @@ export class Journal {
     }
   }
 
-  /** Returns undefined if journalctl fails because the node has stopped or been paused. */
+  /**
+   * Runs journalctl on the node, and returns its output. Returns undefined if journalctl fails because the
+   * node has stopped or been paused.
+   */
   async #readFromRunningNode(args: readonly string[]): Promise<string | undefined> {
     const container = await this.#options.container();
     const options = { environment: {}, cwd: '/', tty: false };
@@ -193,7 +199,7 @@ function canExec({ State: state }: Docker.ContainerInspectInfo): boolean {
   return state.Running && !state.Paused;
 }
 
-/** Also true if the container has not been created yet. */
+/** Whether the container has been removed, or has not been created yet. */
 function isGone(container: Docker.Container): Promise<boolean> {
   return container.inspect().then(
     () => false,
@@ -394,7 +400,10 @@ export function parseEntries(text: string, node: string): readonly JournalEntry[
   return lines.map((line) => ({ node, ...formatEntry(JSON.parse(line) as JournalFields) }));
 }
 
-/** `unit` is empty for an entry without one, and for journalctl's own warnings about damaged files. */
+/**
+ * Parses journalctl's JSON output into log lines, each with its unit. `unit` is empty for an entry that
+ * belongs to no unit, and for journalctl's own warnings about damaged files.
+ */
 function parseUnitEntries(
   output: string,
 ): readonly { readonly unit: string; readonly text: string }[] {
@@ -402,7 +411,7 @@ function parseUnitEntries(
   return lines.map((line) => {
     const entry = tryOrUndefined(() => JSON.parse(line) as JournalFields);
     if (entry === undefined) return { unit: '', text: line };
-    // systemd's messages about a unit name it in UNIT.
+    // Prefer the field UNIT, in which systemd names the unit that one of its own messages is about.
     const unit = decodeField(entry['UNIT'] ?? entry['_SYSTEMD_UNIT']);
     return { unit, text: formatEntry(entry).text };
   });
@@ -418,7 +427,10 @@ function formatEntry(entry: JournalFields): Omit<JournalEntry, 'node'> {
   return { text: formatted, time, cursor: decodeField(entry['__CURSOR']) };
 }
 
-/** journalctl prints a value that is not valid UTF-8 as an array of bytes. */
+/**
+ * Converts the value of a journal field to a string. journalctl prints a value that is not valid UTF-8 as an
+ * array of bytes.
+ */
 function decodeField(value: unknown): string {
   if (typeof value === 'string') return value;
   if (!Array.isArray(value)) return '';

@@ -1,5 +1,6 @@
-// Finds the mounts of a container node whose source was replaced. The node itself is queried, so the
-// result also holds after it has rebooted by itself, or a new daemon has adopted it.
+// Finds the stale mounts of a container node: the mounts whose source on the host has been replaced. The node
+// itself is queried, so the result is also correct after the node has rebooted by itself, or after a new
+// daemon has adopted the node.
 import type { BigIntStats } from 'node:fs';
 import { errorMessage } from '@corral/kit';
 import { notObserved, observed } from '@corral/kit/internal';
@@ -18,14 +19,17 @@ export type MountProbeOptions = {
 };
 
 type Query = {
-  /** Identifies the boot and the sources for which `replaced` holds. */
+  /** The cache key. It identifies the node's boot and the mount sources at the time of the query. */
   readonly key: string;
   readonly done: Promise<void>;
   replaced: Observation<readonly MountRule[]>;
   hasFailed?: true;
 };
 
-/** Prints one line for each path. `stat` exits with 1 on a dangling mount of a shared file system. */
+/**
+ * A script that prints the device, inode, link count and mtime of each path, one path per line. It prints
+ * zeros if `stat` exits with 1, which happens on a dangling mount of a shared file system.
+ */
 const statScript = `for path; do
   stat -L -c '%d %i %h %Y' -- "$path" || { [ $? = 1 ] && echo 0 0 0 0; } || exit
 done`;
@@ -39,7 +43,10 @@ export class MountProbe {
     this.#options = options;
   }
 
-  /** Queries the node once for each boot and each new source. Only a thorough call waits for the response. */
+  /**
+   * Returns the mounts whose source was replaced. The result is cached until the node boots again or a source
+   * changes. The call waits for the node's response only if `isThorough` is true.
+   */
   async listReplaced(
     startedAt: string | undefined,
     isThorough: boolean,
@@ -51,7 +58,8 @@ export class MountProbe {
       ...sources.map((stats) => [stats?.dev, stats?.ino, stats?.birthtimeNs]),
     ].join();
     const cached = this.#lastQuery?.key === key ? this.#lastQuery : undefined;
-    // A virtual machine notices changes on the host with a delay, so its response is never final.
+    // A thorough call repeats a failed query. It also repeats the query if the engine runs in a virtual
+    // machine, which notices changes on the host only after a delay.
     const shouldRepeat = isThorough && (isEngineInVm || cached?.hasFailed === true);
     const query: Query =
       cached !== undefined && !shouldRepeat

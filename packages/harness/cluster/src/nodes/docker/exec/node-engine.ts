@@ -1,7 +1,7 @@
-// Keeps Corral's own `docker` commands in a node on that node's Docker daemon.
+// Makes the `docker` commands that Corral runs in a node use that node's own Docker daemon.
 
 /**
- * A line of shell script that must precede such commands. They would otherwise follow root's Docker
- * context, which a mounted ~/.docker can point to another machine.
+ * A line of shell script that must precede Corral's `docker` commands in a node. The commands would otherwise
+ * use root's Docker context, which may point to another machine if the user has mounted ~/.docker.
  */
 export const pinNodeEngine = 'export DOCKER_HOST=unix:///run/docker.sock';

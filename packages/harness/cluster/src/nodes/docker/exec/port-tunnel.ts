@@ -9,7 +9,10 @@ import type { Readable, Writable } from 'node:stream';
 /** Runs a Node script in the container, and settles when it has exited. */
 export type RunScript = (script: string, stdin: Readable, stdout: Writable) => Promise<unknown>;
 
-/** The default of 10 MB rejects new streams while a few hundred others wait for slow readers. */
+/**
+ * The memory limit of the HTTP/2 session. With the default of 10 MB, the session rejects new streams once a
+ * few hundred streams are waiting for slow readers.
+ */
 const sessionMemoryMb = 1024;
 const sessionWindowBytes = 16 * 1024 * 1024;
 
@@ -37,7 +40,10 @@ export class PortTunnel {
     this.#runScript = runScript;
   }
 
-  /** The first connection starts the exec. A failure to connect is an error event of the stream. */
+  /**
+   * Opens a connection to `host:port` from inside the container. The first call starts the tunnel's exec. If
+   * the connection fails, the returned stream emits an error.
+   */
   connect(host: string, port: number): Duplex {
     if (this.#session === undefined || this.#session.closed || this.#session.destroyed)
       this.#session = this.#openSession();
@@ -46,7 +52,8 @@ export class PortTunnel {
 
   #openSession(): ClientHttp2Session {
     const [stdin, stdout] = [new PassThrough(), new PassThrough()];
-    // A stream of its own, because destroying `stdin` would not end the exec's input.
+    // Give the session a separate stream, so that it cannot destroy `stdin`. `stdin` must be ended instead,
+    // because destroying it would not end the exec's input.
     const transport = new Duplex({
       read: () => void stdout.resume(),
       write: (chunk: Buffer, _encoding, callback) => void stdin.write(chunk, callback),
@@ -60,7 +67,7 @@ export class PortTunnel {
     session.on('connect', () => {
       if (!session.destroyed) session.setLocalWindowSize(sessionWindowBytes);
     });
-    // Each stream gets the session's error too.
+    // Ignore the session's error, because each of its streams emits the error too.
     session.on('error', () => undefined);
     session.on('close', () => stdin.end());
     const destroy = (): void => session.destroy(new Error('the tunnel has exited'));

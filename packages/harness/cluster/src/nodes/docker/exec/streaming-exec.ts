@@ -75,7 +75,10 @@ export function isTerminal({ stdin, stdout }: Stdio): boolean {
   );
 }
 
-/** EOF closes only the program's input, so its output continues. Returns a function that stops the piping. */
+/**
+ * Pipes `stdin` to the program. EOF closes only the program's input, so its output continues. Returns a
+ * function that stops the piping.
+ */
 function forwardInput(stdin: Readable, stream: Duplex): () => void {
   // Ignore write errors, because a program may exit before it has read all its input.
   stream.on('error', () => undefined);
@@ -152,9 +155,10 @@ async function demultiplex(
 }
 
 /**
- * Returns a `write` that ends the program once the reader of a sink has gone, as in `| head`. Docker
- * cannot close one output of an exec, so the program's writes never fail. A program that ignores
- * SIGPIPE, as Node and Python do, therefore needs stronger signals if it keeps writing.
+ * Returns a variant of `write` that terminates the program once nothing reads its output, as in `| head`.
+ * Docker cannot close one output of an exec, so the program's writes never fail, and SIGPIPE is sent
+ * explicitly. A program that ignores SIGPIPE, as Node and Python do, gets SIGTERM and then SIGKILL if it
+ * keeps writing.
  */
 function createPipeWriter(sendSignal: (signal: NodeJS.Signals) => void): typeof write {
   const closedSinks = new Set<Writable>();
@@ -167,7 +171,8 @@ function createPipeWriter(sendSignal: (signal: NodeJS.Signals) => void): typeof 
         return;
       } catch (error) {
         if (systemErrorCode(error) !== 'EPIPE') throw error;
-        // `process.stdout` does not stay destroyed after an error.
+        // Remember that the sink is closed, because `process.stdout` resets its `destroyed` flag after an
+        // error.
         closedSinks.add(sink);
       }
     }
@@ -179,13 +184,13 @@ function createPipeWriter(sendSignal: (signal: NodeJS.Signals) => void): typeof 
 
 async function write(sink: Writable, data: Buffer): Promise<void> {
   if (sink.write(data)) return;
-  // A sink that is destroyed without an error never drains.
+  // Also wait for 'close', because a sink that is destroyed without an error never emits 'drain'.
   const waiting = new AbortController();
   const events = ['drain', 'close'].map((event) => once(sink, event, { signal: waiting.signal }));
   await Promise.race(events).finally(() => waiting.abort());
 }
 
-/** The output may end just before Docker notices the exit. */
+/** Polls for the exit code, because the output may end just before Docker notices the exit. */
 async function waitForExitCode(exec: Docker.Exec): Promise<number> {
   return poll(
     async () => {

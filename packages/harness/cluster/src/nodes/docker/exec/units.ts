@@ -33,7 +33,10 @@ const failurePrefix = '!\t';
 
 const factLinePattern = /^unit-(restarts|uptime|global) (\S+) (\S*).*\n?/gm;
 
-/** Older images report only the states. */
+/**
+ * Parses the unit list: each unit's state, restart count and uptime, and whether it is a global fleet unit.
+ * Older node images report only the states.
+ */
 export function parseUnits(text: string): readonly NodeUnitInfo[] {
   const facts = new Map(
     [...text.matchAll(factLinePattern)].map(([, kind, name, value]) => [`${kind} ${name}`, value]),
@@ -99,7 +102,10 @@ export function parseMainPid(text: string, unit: string): number | null {
 /** The lines that `/usr/lib/corral/store-process` adds to the unit list. */
 const storeLinePattern = /^store-(arg|env|config|dir) (.*)\n?/gm;
 
-/** Returns undefined if etcd is not running, or if the image is too old to report it. */
+/**
+ * Parses the etcd process's arguments, environment, configuration and data directories from the unit list.
+ * Returns undefined if etcd is not running, or if the image is too old to report it.
+ */
 export function parseStoreProcess(text: string): StoreProcess | undefined {
   const lines = [...text.matchAll(storeLinePattern)];
   const select = (kind: string): readonly string[] =>
@@ -113,7 +119,10 @@ export function parseStoreProcess(text: string): StoreProcess | undefined {
   };
 }
 
-/** Leaves the unit states and the cloud-config failures, for an error message. */
+/**
+ * Shortens the unit list for use in an error message. Only the unit states and the cloud-config failures
+ * remain.
+ */
 export function withoutStoreProcess(text: string): string {
   return text.replace(storeLinePattern, '').replace(factLinePattern, '');
 }
@@ -152,7 +161,7 @@ export class UnitCache {
     return this.#failure;
   }
 
-  /** For a unit list that came with the node's boot report or with the output of another command. */
+  /** Caches a unit list that came with the node's boot report, or with the output of another command. */
   set(text: string): void {
     [this.#text, this.#textNumber] = [text, ++this.#lastNumber];
     this.#failure = undefined;
@@ -163,7 +172,10 @@ export class UnitCache {
     };
   }
 
-  /** For a node that boots again. Its old units may run elsewhere by now. */
+  /**
+   * Empties the cache. Call this when the node boots again, because its old units may run on other nodes by
+   * now.
+   */
   clear(): void {
     this.set('');
     this.invalidate();
@@ -188,7 +200,8 @@ export class UnitCache {
     const { number, done } = this.#lastQuery;
     const textNumberBefore = this.#textNumber;
     await waitAtMost(this.#clock, queryTimeoutMs, () => done);
-    // On a busy host, the response to an earlier query may arrive in the meantime. It is recent enough.
+    // Report a timeout only if no unit list arrived during the wait. On a busy host, the response to an
+    // earlier query may arrive instead, and that response is recent enough.
     if (this.#textNumber === textNumberBefore && this.#textNumber < number)
       this.#failure ??= notObserved(`no response within ${queryTimeoutMs / 1000} s`);
   }

@@ -66,7 +66,10 @@ export const imageReceiverFiles: readonly ArchiveFile[] = [
   },
 ];
 
-/** Lets the boot continue afterwards, even after an error. Throws ClusterError. */
+/**
+ * Copies `images` into a node whose boot is waiting for them. Then lets the boot continue, even after an
+ * error. Throws ClusterError.
+ */
 export async function loadBootImages(
   destination: ImageDestination,
   images: readonly string[],
@@ -83,7 +86,7 @@ export async function loadBootImages(
     }
     for (const image of images) await copyImage({ ...destination, socket }, image);
   } finally {
-    // The node may have been killed in the meantime.
+    // Let the boot continue. Errors are ignored, because the node may have been killed in the meantime.
     await exec('touch', `${runDir}/done`).catch(() => undefined);
   }
 }

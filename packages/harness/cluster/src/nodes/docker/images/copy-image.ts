@@ -13,17 +13,20 @@ export type ImageDestination = {
   readonly container: string;
   /** The socket of a Docker daemon in the node. Defaults to that of docker.service. */
   readonly socket?: string;
-  /** Whether the node keeps its build of an image even if the host has another. */
+  /** If true, an image that the node already has is not replaced, even if the host has a different build of it. */
   readonly keepsExisting?: boolean;
 };
 
 /**
- * Maps the host's image IDs to the node's. They differ if the host uses containerd's image store,
- * as Docker Desktop does.
+ * A directory on the node with one file per image, which maps the image's ID on the host to its ID on the
+ * node. The IDs differ if the host uses containerd's image store, as Docker Desktop does.
  */
 const idMapDir = '/var/lib/docker/corral-image-ids';
 
-/** Both scripts take the image's name and its ID on the host. */
+/**
+ * A script that compares the node's image with the host's, and prints `same`, `different` or `absent`. Like
+ * `loadScript`, it takes the image's name and its ID on the host.
+ */
 const compareScript = `
 timeout 60 docker version >/dev/null || { echo 'docker.service does not respond' >&2; exit 1; }
 id=$(docker image inspect --format '{{.Id}}' -- "$1") || { echo absent; exit; }
@@ -35,7 +38,7 @@ docker tag -- "\${output##* }" "$1"
 mkdir -p ${idMapDir}
 docker image inspect --format '{{.Id}}' -- "$1" >"${idMapDir}/$2"`;
 
-/** Returns false if there was nothing to copy. Throws ClusterError. */
+/** Copies an image from the host into a node. Returns false if there was nothing to copy. Throws ClusterError. */
 export async function copyImage(
   destination: ImageDestination,
   image: string,
@@ -71,7 +74,8 @@ export async function prepareCopy(
 
   const comparison = await run(compareScript);
   if (id === undefined && comparison === 'absent') throw missingImageError(engine, image);
-  // A node must still be able to restart after the image was removed from the host.
+  // If only the node has the image, keep it. The node must be able to restart after the image was removed
+  // from the host.
   if (id === undefined || comparison === 'same') return undefined;
   if (keepsExisting && comparison === 'different') return undefined;
   return () => exportImage(engine, { image, id }, (archive) => run(loadScript, archive));

@@ -6,7 +6,10 @@ import { ClusterError } from '@corral/kit';
 
 const tailLength = 4096;
 
-/** Throws ClusterError E_FAILED if the export fails, and otherwise any error of `receive`. */
+/**
+ * Passes the image to `receive` as a tar stream. Throws ClusterError E_FAILED if the export fails. Other
+ * errors of `receive` are rethrown.
+ */
 export async function exportImage(
   engine: Engine,
   { image, id }: { readonly image: string; readonly id: string },
@@ -40,7 +43,10 @@ export async function exportImage(
   }
 }
 
-/** Once its response has started, Docker reports an error as a line of JSON after the partial archive. */
+/**
+ * Looks for an error at the end of an exported archive. Once its response has started, Docker reports an
+ * error as a line of JSON after the partial archive.
+ */
 function findAppendedError(tail: string): Error | undefined {
   const [, literal] = /\{"errorDetail":\{"message":("(?:[^"\\]|\\.)*").*\}\s*$/.exec(tail) ?? [];
   return literal === undefined ? undefined : new Error(JSON.parse(literal) as string);

@@ -18,7 +18,8 @@ export async function requireHostImages(
     const info = await inspectHostImage(engine, image);
     if (info === undefined) throw missingImageError(engine, image);
     const { Id: id, Architecture: imageArch } = info;
-    // `docker load` restores no registry digest, and an ID may differ between engines.
+    // Reject references by digest or ID, which may not work on a node. `docker load` restores no registry
+    // digest, and an image's ID may differ between engines.
     const isId = /^(sha256:)?[0-9a-f]{12,}$/.test(image) && id.includes(image);
     if (isId || image.includes('@')) {
       const message = `cannot load ${image}: nodes find an image by its tag, not by its ID or digest`;

@@ -8,14 +8,19 @@ export const resetFailedCode = 3;
 export const flannelSubnetScript =
   "sed -n 's/^FLANNEL_SUBNET=//p' /run/flannel/subnet.env 2>/dev/null; true";
 
-/** The destinations are for `resetScript`, and include a command substitution. */
+/**
+ * Lists the addresses at which a node may be connected to `peer`, for use in `resetScript`. The last entry is
+ * a shell command substitution.
+ */
 export function listDestinations(peer: NodePlan, peerSubnet: string): readonly string[] {
   return [
     peer.address,
-    // A socket shows the address that was dialed, before its translation. (container/member-routes.ts)
+    // These local ports are redirected to the peer (see container/member-routes.ts), but a socket still shows
+    // the address that was dialed.
     ...Object.values(peer.proxyPorts ?? {}).map((port) => `127.0.0.1:${port}`),
     ...(/^[\d.]+\/\d+$/.test(peerSubnet) ? [peerSubnet] : []),
-    // A peer that is paused or down cannot report its subnet.
+    // Also look up the peer's subnets in the routing table, because a peer that is paused or down cannot
+    // report them.
     `$(routed_subnets ${peer.address})`,
   ];
 }

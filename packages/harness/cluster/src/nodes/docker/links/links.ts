@@ -83,8 +83,8 @@ export class DockerLinks {
   }
 
   /**
-   * Throws ClusterError E_FAULT_UNAVAILABLE if the receiver cannot delay packets. The caller must then
-   * replace the rule.
+   * Sets the rule for one direction of a link, and applies it at both ends. Throws ClusterError
+   * E_FAULT_UNAVAILABLE if the receiver cannot delay packets. The caller must then replace the rule.
    */
   async setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     if (rule === healthyLinkRule) this.#rules.delete(linkKey(link));
@@ -93,15 +93,17 @@ export class DockerLinks {
   }
 
   /**
-   * Applies the rule to client containers. For the host it only applies the packet loss, which the
-   * client proxy cannot do. The rest would also cut Corral off from the node.
+   * Sets the rule of a link between a node and its clients. Client containers get the whole rule. Traffic of
+   * the host gets only the packet loss here, because the client proxy cannot drop packets. Applying the rest
+   * of the rule to the host would also cut Corral off from the node.
    */
   async setClientRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     if (this.#isApplied(link, rule)) return;
     await this.setRule(link, rule);
     const node = link.from === clientEndpoint ? link.to : link.from;
     const stderr = this.#clientDelayFailures.get(node);
-    // The client proxy delays the host's connections on any kernel.
+    // A failure to delay packets matters only if there are client containers. The host's connections are
+    // delayed by the client proxy, which works on any kernel.
     if (
       stderr !== undefined &&
       isDelayed(rule) &&
@@ -110,7 +112,10 @@ export class DockerLinks {
       throw this.#delayUnavailableError(node, stderr);
   }
 
-  /** Applies only the packet loss, which the relays of published ports cannot do. */
+  /**
+   * Sets the rule for the host's connections to a node's published ports. Only the packet loss is applied
+   * here, because the relays of these ports cannot drop packets.
+   */
   async setPublishedRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     const loss = rule.lossRatio > 0 ? onlyLoss(rule) : healthyLinkRule;
     if (!this.#isApplied(link, loss)) await this.setRule(link, loss);
@@ -141,7 +146,10 @@ export class DockerLinks {
     return update;
   }
 
-  /** For a node that has restarted and lost its rules, or whose published ports have changed. */
+  /**
+   * Applies the node's rules again, if it has any. Call this when the node has restarted and lost its rules,
+   * or when its published ports have changed.
+   */
   async reapply(node: string): Promise<void> {
     const hasRules = [...this.#rules.keys()].some((key) => key.split('>').includes(node));
     if (hasRules) await this.apply(node);
@@ -202,9 +210,10 @@ export class DockerLinks {
   }
 
   /**
-   * Probes a link by connecting from the source node to etcd on the destination node. If the
-   * destination is not an etcd member, probes in the opposite direction. That shows a cut, but not
-   * a refusal, which is therefore probed at the destination's proxy.
+   * Probes a link by connecting from the source node to etcd on the destination node. If the destination is
+   * not an etcd member, probes in the opposite direction. A reverse probe detects a cut, but not refused
+   * connections. If the link's rule refuses connections, the destination's etcd proxy is therefore probed
+   * instead.
    */
   async probe({ from, to }: DirectedLink): Promise<LinkProbe> {
     const [source, target] = [this.#getNode(from), this.#getNode(to)];
@@ -280,7 +289,8 @@ exit $code`;
     const isTunneled = hasIsolatedNetwork(this.#plan);
     const clientPorts = currentClientPorts(node);
     const forwarded = isTunneled ? { subnet, ports: clientPorts } : undefined;
-    // The packets for a published client port look like those of the client proxy, and share their loss.
+    // Leave out etcd's client ports. If such a port is published, its packets cannot be told from the client
+    // proxy's packets, so they get the packet loss of the client link.
     const directPorts = isTunneled
       ? []
       : listPublishedPorts(this.#plan, node).filter((port) => !clientPorts.includes(port));
@@ -359,7 +369,10 @@ function suggestProcessNodes(faults: string): readonly Suggestion[] {
   return isLinuxHost() ? [advise(`corral up OTHER-NAME ${option}`, option)] : [];
 }
 
-/** Returns undefined for a worker, which only runs a proxy to the members. */
+/**
+ * Returns the client URL of the node's etcd member. Returns undefined for a worker, which only runs a proxy
+ * to the members.
+ */
 function memberUrl(node: NodePlan): string | undefined {
   return isCentral(node) ? currentUrls(node).client[0] : undefined;
 }

@@ -1,4 +1,5 @@
-// What the iptables rules of all link faults share. Does no I/O. (iptables-restore(8))
+// The types, chain names and helpers that the iptables rules of all link faults share. Does no I/O.
+// (iptables-restore(8))
 import { macAddress } from '../../../model/plan/addresses.js';
 import type { LinkRule } from '../../../model/runtime/runtime.js';
 
@@ -11,13 +12,14 @@ export type PeerRules = {
   /** The rule for packets received from the peer, if there is one. */
   readonly in: LinkRule | undefined;
   /**
-   * Whether the peer is the host or a client container. Packet loss is normally applied by the
-   * sender. These have no such rules, so the node drops their packets on arrival.
+   * Whether the peer is the host or a client container, as opposed to a node. Packet loss is normally applied
+   * by the sender. Corral sets no rules on such a peer, so the node drops the peer's packets on arrival.
    */
   readonly isHost?: boolean;
   /**
-   * Also counts as the host's any traffic between these ports of the node and an address outside
-   * `subnet`. Docker Desktop does not always forward a published port from the gateway's address.
+   * If set, traffic between the node's `ports` and any address outside `subnet` also counts as traffic of the
+   * host. This is needed because Docker Desktop does not always forward a published port from the gateway's
+   * address.
    */
   readonly forwarded?: { readonly subnet: string; readonly ports: readonly number[] } | undefined;
   /** The host's connections through `--publish`, which have their own rules. */
@@ -31,19 +33,25 @@ type PublishedRules = Pick<PeerRules, 'in' | 'out'> & {
 };
 
 export const device = 'eth0';
-/** `restore-rules` in docker/node has the same names. */
+/** The iptables chain for outgoing packets. The `restore-rules` script in docker/node uses the same chain names. */
 export const chain = 'CORRAL';
 /** The chain for rules that match on MAC addresses. iptables supports that only for incoming packets. */
 export const inboundChain = 'CORRAL-IN';
 
-/** Each mark is one bit with its mask, so that other programs keep their marks. */
+/**
+ * The firewall marks that Corral sets, as `value/mask`. Each uses one bit, so the marks of other programs are
+ * preserved.
+ */
 export const marks = { refused: '0x1000/0x1000', detour: '0x2000/0x2000', tunnel: '0x800/0x800' };
 
 export function toBlock({ peer }: PeerRules): string {
   return peer.includes('/') ? peer : `${peer}/32`;
 }
 
-/** Also matches the packets that the node `peer` routes for its containers, which have their own IP addresses. */
+/**
+ * Returns an iptables match for the packets from the node at the address `peer`. Unlike a match on the IP
+ * address, it includes the packets of that node's containers, which have their own IP addresses.
+ */
 export function matchMacAddress(peer: string): string {
   return `-m mac --mac-source ${macAddress(peer)}`;
 }
@@ -65,9 +73,10 @@ export function ensureRule(table: string, action: '-I' | '-A', rule: string): st
 }
 
 /**
- * Returns a shell script that replaces the chains of `tables`, in one transaction for each table. If the
- * kernel cannot match MAC addresses, it leaves those rules out, unless the node routes traffic for
- * containers. It sets `$code` to the exit code, and `$count` to the number of rules.
+ * Returns a shell script that replaces the chains in `tables`, with one transaction per table. The kernel may
+ * be unable to match MAC addresses, so after a failure the script retries without the rules that do so. It
+ * does not retry if the node routes traffic for containers. The script sets `$code` to the exit code, and
+ * `$count` to the number of rules.
  */
 export function restoreScript(tables: string): string {
   const restore = (text: string): string => `iptables-restore -w -n <<'END'

@@ -26,16 +26,25 @@ import type { PeerRules } from './netfilter.js';
 /** The exit code of `delayScript` if the node cannot delay packets. The reason is on stderr. */
 export const delayUnavailableCode = 4;
 
-/** The rules between a node and the containers in `blocks`, which share one rate limit. */
+/**
+ * The link rules between a node and the client containers in the CIDR `blocks`. These containers share one
+ * rate limit.
+ */
 export type ClientRules = Pick<PeerRules, 'in' | 'out'> & { readonly blocks: readonly string[] };
 
 type DelayedPeer = QueueDelay & { readonly peer: string };
 
-/** `restore-rules` in docker/node has the same names. */
+/**
+ * The iptables chain that queues the packets to delay. The `restore-rules` script in docker/node uses the
+ * same chain names.
+ */
 const chain = 'CORRAL-DELAY';
-/** Sends the node's own packets on the detour. */
+/** The chain that marks the node's own packets, so that they take the route from detour.ts. */
 const outputChain = 'CORRAL-DELAY-OUT';
-/** A jump to a queue is appended, because a released packet skips the rest of the table. */
+/**
+ * The jumps from built-in chains to the delay chains, as [table, action, built-in chain, target]. A jump that
+ * leads to a queue is appended (-A), because a packet skips the rest of the table when it is released.
+ */
 const jumps = [
   ['filter', '-I', 'FORWARD', chain],
   ['raw', '-A', 'PREROUTING', chain],
@@ -76,8 +85,9 @@ $response eq "ok\\n" or unavailable($response);
 ' "$1"; }`;
 
 /**
- * The program releases its packets before the rule is removed, so that new packets do not overtake
- * them. It may have failed, so its errors are ignored.
+ * A script that removes all delays, and stops the delay program. The program releases its packets before the
+ * iptables rules are removed, so that new packets do not overtake them. Errors of the requests are ignored,
+ * because the program may have failed.
  */
 const removalScript = `[ -e ${programPath} ] || exit 0
 ${sendFunction}
@@ -93,7 +103,11 @@ ${formatRequest('stop')} 2>/dev/null
 ${removeDetourScript}
 rm -f ${programPath} ${socketPath} ${logPath}`;
 
-/** Tracking a packet a second time only disturbs connections with NAT, so a kernel may lack the CT target. */
+/**
+ * A script that sets up the detour (see detour.ts), and exempts the returning packets from connection
+ * tracking. The exemption may fail on a kernel without the CT target. That is tolerated, because tracking a
+ * packet twice disturbs only connections with NAT.
+ */
 const detourScript = `iptables -w -t raw -I ${chain} -i ${returnDevice} -j CT --notrack 2>/dev/null
 ${addDetourScript} || exit ${delayUnavailableCode}`;
 
@@ -165,7 +179,8 @@ function delayTables(peers: readonly DelayedPeer[], clients: ClientRules): strin
       'mangle',
       [chain, outputChain],
       [
-        // The reset that refuses a connection gets lost if it is queued.
+        // Do not delay TCP resets while connections are refused, because such a reset gets lost if it is
+        // queued.
         ...(clients.in?.refuse === true
           ? [`-A ${chain} -p tcp --tcp-flags RST RST -j RETURN`]
           : []),
@@ -182,7 +197,10 @@ function formatRequest(request: DelayRequest): string {
   return `send '${JSON.stringify(request)}'`;
 }
 
-/** With `--queue-bypass`, a rule that outlives the program does not cut the link. */
+/**
+ * Returns an iptables rule that sends the matching packets to `queue`. With `--queue-bypass`, packets still
+ * pass if the delay program is no longer running.
+ */
 function queueRule(match: string, queue: number): string {
   return `-A ${chain} ${match} -j NFQUEUE --queue-num ${queue} --queue-bypass`;
 }

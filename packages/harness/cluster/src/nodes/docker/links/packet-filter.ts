@@ -54,7 +54,8 @@ export function filterTables(rules: readonly PeerRules[], nodeAddress: string): 
     refusedSenders.length === 0 ? [] : [`-A ${inboundChain} -m mark --mark ${marks.refused}`];
   const chains = [chain, inboundChain];
   return [
-    // Repeats the cuts and senders, because `restore-rules` of older images preserves only this table of the three.
+    // The filter table repeats the cuts and the refused senders of the mangle table. In older node images,
+    // `restore-rules` preserves Corral's rules only in the filter table.
     formatTable('filter', chains, [
       ...cuts,
       ...[...refusedSenders, ...marked].map(

@@ -12,13 +12,17 @@ import {
 } from './netfilter.js';
 import type { PeerRules } from './netfilter.js';
 
-/** An unassigned group ID that also exists with a rootless engine. */
+/**
+ * The group ID that the tunnel for published ports runs with. It is unassigned, and also valid with a
+ * rootless engine.
+ */
 const tunnelGroup = 64_990;
 const markTunnel = `-m owner --gid-owner ${tunnelGroup} -j CONNMARK --set-xmark ${marks.tunnel}`;
 
 /**
- * The command prefix of the tunnel for published ports. Only its group tells its connections from those
- * of the node's programs. They are marked from the start, because a fault may find them idle.
+ * A command prefix that runs the tunnel for published ports with the group `tunnelGroup`. Only that group
+ * distinguishes the tunnel's connections from those of the node's programs. The connections are marked as
+ * soon as they open, because they may be idle when a fault is injected.
  */
 export const tunnelWrapper = [
   'sh',
@@ -28,7 +32,10 @@ exec setpriv --regid ${tunnelGroup} --keep-groups "$@"`,
   'sh',
 ];
 
-/** Some of the rules return from their chain, so they must come last. */
+/**
+ * Returns the iptables rules for a node's packet loss. They must come last in their chains, because some of
+ * them return from the chain.
+ */
 export function lossRules(rules: readonly PeerRules[], nodeAddress: string): readonly string[] {
   return [
     ...rules.flatMap((rule) => [
@@ -38,7 +45,8 @@ export function lossRules(rules: readonly PeerRules[], nodeAddress: string): rea
       ...(rule.isHost === true ? drop(`${inboundChain} -s ${toBlock(rule)}`, rule.in) : []),
       ...forwardedRules(rule),
     ]),
-    // The sender has already applied the loss to the packets for the node's own address.
+    // Drop incoming packets from other nodes only if they are not addressed to this node itself. The sender
+    // has already applied the loss to packets for the node's own address.
     ...rules
       .filter(({ isHost }) => isHost !== true)
       .flatMap((rule) =>
@@ -51,14 +59,18 @@ function tunnelRules({ published }: PeerRules): readonly string[] {
   if (published?.isTunneled !== true || ![published.in, published.out].some(isLossy)) return [];
   const matchDirection = `-m connmark --mark ${marks.tunnel} -m conntrack --ctdir`;
   return [
-    // The user's saved rules may have replaced the rule of `tunnelWrapper`.
+    // Mark the tunnel's connections here too, because the user's saved iptables rules may have replaced the
+    // rule that `tunnelWrapper` added.
     `-A ${chain} ${markTunnel}`,
     ...drop(`${chain} ${matchDirection} ORIGINAL`, published.in),
     ...drop(`${inboundChain} ${matchDirection} REPLY`, published.out),
   ];
 }
 
-/** Gives published ports their own loss instead of the host's. */
+/**
+ * Returns the rules for the host's direct connections to published ports. These connections get the packet
+ * loss of `host.published`, and are exempt from the loss of the host's other traffic.
+ */
 function directPortRules(host: PeerRules): readonly string[] {
   const { published } = host;
   if (published === undefined) return [];
@@ -67,7 +79,8 @@ function directPortRules(host: PeerRules): readonly string[] {
     .filter((direction) => isLossy(host[direction]) || isLossy(published[direction]))
     .flatMap((direction) =>
       published.directPorts.flatMap((port) => {
-        // NAT may have changed the packet's own port to that of a container.
+        // Match the connection's original port, because NAT may have changed the packet's port to that of a
+        // container.
         const match = `${selectors[direction]} ${toBlock(host)} -p tcp -m conntrack --ctorigsrc ${host.peer} --ctorigdstport ${port}`;
         return [...drop(match, published[direction]), `-A ${match} -j RETURN`];
       }),
@@ -83,7 +96,10 @@ function forwardedRules({ forwarded, in: incoming, out }: PeerRules): readonly s
   ]);
 }
 
-/** Drops each packet independently. (iptables-extensions(8), statistic) */
+/**
+ * Returns an iptables rule that drops each matching packet independently, with the probability
+ * `rule.lossRatio`. Returns no rule if there is no loss. (iptables-extensions(8), statistic)
+ */
 function drop(chainAndMatch: string, rule: LinkRule | undefined): readonly string[] {
   if (rule === undefined || !isLossy(rule)) return [];
   return [

@@ -10,7 +10,10 @@ import type { PeerRules } from './netfilter.js';
 
 type LimitedPeer = { readonly id: string; readonly peer: string; readonly bytesPerSecond: number };
 
-/** Has a letter, so that it differs from the handles that are named after peers. */
+/**
+ * The handle of the root qdisc. It contains a letter, so it cannot collide with the peers' handles, which
+ * have only digits.
+ */
 const root = 'c0:';
 const unlimitedRate = '10gbit';
 const burst = '16kb';

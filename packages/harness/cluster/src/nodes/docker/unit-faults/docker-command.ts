@@ -1,17 +1,21 @@
-// Finds the containers that a command line starts with `docker run` or `docker start`. Any program
-// may be a wrapper that runs the Docker command in its arguments. Does no I/O.
+// Finds the containers that a command line starts with `docker run` or `docker start`. The Docker command may
+// be in the arguments of another program, because any program may be a wrapper. Does no I/O.
 import { posix } from 'node:path';
 import { splitCommands, unknownText } from '../../process/host-fallback/shell-commands.js';
 
 export type DockerStart = {
   readonly command: 'run' | 'start';
-  /** Empty if the command names no container of this node's Docker daemon. */
+  /**
+   * The names of the started containers. Empty if the command names none, or does not use this node's Docker
+   * daemon.
+   */
   readonly names: readonly string[];
   /** Set for a `docker run` whose client waits for the container to exit. */
   readonly isAttachedRun: boolean;
   /**
-   * Set if `--name` follows a variable, which may hold options or the image. The name is then only
-   * right if the image of its container starts with this text.
+   * Set if `--name` comes after an unexpanded variable. If that variable holds the image and not options,
+   * `--name` is an argument of the container's program, and does not name the container. A container with
+   * that name therefore matches only if its image starts with this prefix.
    */
   readonly imagePrefix?: string;
 };
@@ -54,7 +58,10 @@ const namePrefixPattern = /^(-[ugG]?|--user|--group|su|sg|flock)$/;
 const localHostPattern =
   /^(|unix:\/\/((\/var)?\/run\/docker\.sock)?|(tcp:\/\/)?(localhost|127\.0\.0\.1|0\.0\.0\.0|)(:\d+)?)$/;
 
-/** `argv` starts with the program. `dockerHost` is the value of DOCKER_HOST that the program inherits. */
+/**
+ * Returns each `docker run` and `docker start` in a command line. `argv` starts with the program.
+ * `dockerHost` is the value of DOCKER_HOST that the program inherits.
+ */
 export function findDockerStarts(argv: readonly string[], dockerHost = ''): readonly DockerStart[] {
   const starts: DockerStart[] = [];
   let host = dockerHost;
@@ -91,7 +98,10 @@ function parseDocker(args: readonly string[], dockerHost: string): readonly Dock
   return [{ ...start, command, names: isLocal ? start.names : [] }];
 }
 
-/** Docker reads options only up to the image. The later arguments belong to the container's program. */
+/**
+ * Parses the arguments of `docker run`. Docker reads options only up to the image. The later arguments belong
+ * to the container's program.
+ */
 function parseRun(args: readonly string[]): Omit<DockerStart, 'command'> {
   const certain = readOptions(args, dockerSwitches.run);
   let { options, rest } = certain;
@@ -112,14 +122,17 @@ function parseRun(args: readonly string[]): Omit<DockerStart, 'command'> {
   return { names: [name], isAttachedRun, imagePrefix };
 }
 
-/** Options may come before, between and after the names. */
+/** Parses the arguments of `docker start`. Options may come before, between and after the container names. */
 function parseStart(args: readonly string[]): Omit<DockerStart, 'command'> {
   const [name, ...rest] = readOptions(args, dockerSwitches.start).rest;
   const names = name === undefined ? [] : [name, ...parseStart(rest).names];
   return { names, isAttachedRun: false };
 }
 
-/** Reads the options before the first other argument, as Docker's library spf13/pflag does. */
+/**
+ * Reads the options up to the first positional argument, as Docker's flag library spf13/pflag does.
+ * `switches` lists the options that take no value.
+ */
 function readOptions(
   args: readonly string[],
   switches: readonly string[],
@@ -143,7 +156,7 @@ function readOptions(
   return { options, rest };
 }
 
-/** The last occurrence of an option counts. */
+/** Returns the value of the last option that has one of these names. */
 function findValue(options: readonly Option[], ...names: readonly string[]): string | undefined {
   return options.findLast(({ name }) => names.includes(name))?.value;
 }

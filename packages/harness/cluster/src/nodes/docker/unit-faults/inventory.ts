@@ -7,14 +7,18 @@ type Container = { readonly id: string; readonly name: string };
 export type Service = {
   readonly name: string;
   readonly invocation: string;
-  /** Empty if the service has only containers. */
+  /** The path of the service's cgroup. Empty if the service has only containers, and no processes of its own. */
   readonly cgroup: string;
   readonly containers: readonly Container[];
 };
 
 /**
- * Docker does not record which client started a container, and two units may run the same command.
- * But an attached client has a request for /containers/ID/wait pending, which its heap still holds.
+ * A script that prints the node's services, the cgroup of each process, the containers, and the running
+ * `docker` clients.
+ *
+ * Docker does not record which client started a container, and two units may run the same command. But an
+ * attached client has a pending request for /containers/ID/wait, so the script finds the container's ID by
+ * searching the client's memory for that path.
  */
 export const inventoryScript = String.raw`cd /proc
 systemctl show --property=Id,InvocationID,ActiveState,ControlGroup,Environment,ExecStartPre,ExecStart,ExecStartPost '*.service' || exit
@@ -39,7 +43,10 @@ type UnitRecord = {
   readonly commands: readonly (readonly string[])[];
   readonly environment: readonly string[];
 };
-/** `id` is empty if the client is not attached to a container, or if its memory cannot be read. */
+/**
+ * A running `docker` client. `id` is the ID of the container that the client is attached to. It is empty if
+ * there is none, or if the client's memory cannot be read.
+ */
 type ClientRecord = { readonly pid: string; readonly id: string; readonly args: readonly string[] };
 type ContainerRecord = Container & { readonly image: string };
 type Records = {
@@ -71,7 +78,8 @@ export function parseInventory(output: string): {
       attachedIds: ownClients.map(({ id }) => id),
       starts: [
         ...listConfiguredStarts(readUnitRecord(output, block)),
-        // A node without SYS_PTRACE may be unable to read a client's heap.
+        // If a client's container ID is unknown, use its command line instead. A node without SYS_PTRACE may
+        // be unable to read a client's memory.
         ...ownClients.flatMap(({ id, starts }) => (id === '' ? starts : [])),
       ],
     };
@@ -107,7 +115,11 @@ bus call /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager ${listCall} 
 done`;
 }
 
-/** A unit has no record in `output` if D-Bus did not respond. Its `block` of `systemctl show` is then used. */
+/**
+ * Returns the commands and the environment of the unit that `block` describes. `block` is the unit's output
+ * of `systemctl show`. The unit's D-Bus record in `output` is preferred, but is missing if D-Bus did not
+ * respond.
+ */
 export function readUnitRecord(output: string, block: string): Omit<UnitRecord, 'name'> {
   const id = readProperty(block, 'Id');
   return (
@@ -128,7 +140,7 @@ function listContainers(
 ): readonly ContainerRecord[] {
   const records = readRecords(output, 'container');
   const findIds = ({ path }: { readonly path: string }) => path.match(/[\da-f]{64}/g) ?? [];
-  // Without a cgroup namespace, every path has the ID of the node's own container.
+  // Exclude the node's own container. Without a cgroup namespace, its ID appears in every cgroup path.
   const nodeIds = new Set(processes.filter(({ pid }) => pid === '1').flatMap(findIds));
   return [...new Set(processes.flatMap(findIds))]
     .filter((id) => !nodeIds.has(id))
@@ -138,7 +150,7 @@ function listContainers(
     );
 }
 
-/** Returns the commands in the unit's file that start a container, and return while it runs. */
+/** Returns the Docker commands in the unit's file that start a container, except for an attached `docker run`. */
 function listConfiguredStarts({
   commands,
   environment,

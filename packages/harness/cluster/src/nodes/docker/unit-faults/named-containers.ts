@@ -3,12 +3,15 @@ import { findDockerHost, findDockerStarts } from './docker-command.js';
 import type { DockerStart } from './docker-command.js';
 import { printUnitRecords, readUnitRecord } from './inventory.js';
 
-/** Takes the names of services. */
+/** A script that prints the environment and the `ExecStart` commands of the services in its arguments. */
 export const startCommandsScript = `systemctl show --property=Id,Environment,ExecStart -- "$@" || exit
 echo
 ${printUnitRecords('ListUnitsByNames as $# "$@"', ['ExecStart'])}`;
 
-/** Takes the names of containers, which need not exist. */
+/**
+ * A script that prints the ID, name and image of each container named in its arguments. The containers need
+ * not exist.
+ */
 export const inspectScript = `docker container inspect --format '{{.Id}} {{.Name}} {{.Config.Image}}' -- "$@"
 exit 0`;
 
@@ -23,7 +26,10 @@ export function parseNamedRuns(output: string): readonly DockerStart[] {
     .filter(({ command }) => command === 'run');
 }
 
-/** Parses the output of `inspectScript`, in which Docker may have taken a name for the start of an ID. */
+/**
+ * Returns the IDs of the containers in the output of `inspectScript` that match one of `runs`. The names are
+ * compared again, because Docker may have interpreted a name as the prefix of another container's ID.
+ */
 export function selectContainerIds(
   output: string,
   runs: readonly DockerStart[],

@@ -4,9 +4,10 @@
 import { pinNodeEngine } from '../exec/node-engine.js';
 
 /**
- * `list_pids` takes parts of cgroup paths, one on each line. `$paused` has a file with those lines
- * for each stopped unit. Children continue first, because a parent such as sudo stops itself when it
- * sees a stopped child.
+ * The shell functions that the scripts below share. `list_pids` takes fragments of cgroup paths, one per
+ * line, and prints the matching PIDs. The directory `$paused` has a file with these fragments for each paused
+ * unit. `resume` continues child processes first, because a parent such as sudo stops itself when it sees a
+ * stopped child.
  */
 const functions = String.raw`cd /proc
 paused=/run/corral-paused-units
@@ -17,8 +18,10 @@ all_in_state() { states=$1; shift; ! ps -L -o state= -p "$*" | grep -q "[^$state
 resume() { kill -CONT $(list_pids "$(cat "$paused/$1")" | tac) 2>/dev/null; rm -f "$paused/$1"; }`;
 
 /**
- * Takes the unit, its invocation ID, its cgroup, and the IDs of its containers. Repeats until no
- * process has forked. A process in uninterruptible sleep (D) stops before it runs its own code again.
+ * A script that sends SIGSTOP to all processes of a unit and of its containers. Its arguments are the unit's
+ * name, invocation ID and cgroup, and the IDs of the containers. It repeats until all processes are stopped
+ * and no new one has appeared. A process in uninterruptible sleep (D) counts as stopped, because it stops
+ * before it runs its own code again.
  */
 export const pauseScript = String.raw`${functions}
 unit=$1 invocation=$2 cgroup=$3
@@ -35,8 +38,9 @@ until kill -STOP $pids 2>/dev/null; all_in_state TtDZX $pids && [ "$pids" = "$(l
 done`;
 
 /**
- * Stops everything first, so that no process sees another one die. The unit's own processes die last,
- * because its restart would fail until Docker has released the container's name and ports.
+ * A script that kills a unit and its containers, with the arguments of `pauseScript`. It pauses all their
+ * processes first, so that none sees another die. The unit's own processes are killed last, because a restart
+ * of the unit would fail until Docker has released the containers' names and ports.
  */
 export const killScript = String.raw`${pauseScript}
 ${pinNodeEngine}
@@ -49,7 +53,7 @@ kill -KILL $pids 2>/dev/null
 rm -f "$paused/$unit"
 until all_in_state ZX $pids; do sleep 0.01; done`;
 
-/** Takes the units that stay paused, and resumes all others. */
+/** A script that resumes all paused units, except for the units in its arguments. */
 export const resumeOthersScript = `${functions}
 for unit in $(ls $paused 2>/dev/null); do
   case " $* " in *" $unit "*) ;; *) resume "$unit" ;; esac

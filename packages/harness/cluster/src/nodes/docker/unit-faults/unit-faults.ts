@@ -18,7 +18,7 @@ const timedOutCode = 124;
 export class ContainerUnitFaults implements UnitFaultControl {
   readonly #node: Node;
   readonly #disks: NodeDisks;
-  /** The invocation ID of each unit that is meant to be stopped. */
+  /** The units that should currently be paused, each with its systemd invocation ID. */
   readonly #paused = new Map<string, string>();
   #isResumePending = false;
   #lastChange: Promise<unknown> = Promise.resolve();
@@ -59,7 +59,10 @@ export class ContainerUnitFaults implements UnitFaultControl {
     return this.resumePending();
   }
 
-  /** Call this before a shutdown, in which a paused container would use up its stop timeout. */
+  /**
+   * Resumes all paused units. Call this before a shutdown, which would otherwise wait for a paused
+   * container's whole stop timeout.
+   */
   resumeAll(): Promise<void> {
     if (this.#paused.size > 0) this.#isResumePending = true;
     this.#paused.clear();
@@ -71,7 +74,10 @@ export class ContainerUnitFaults implements UnitFaultControl {
     return this.resumePending();
   }
 
-  /** Call this when the node resumes, because a paused node runs no command. */
+  /**
+   * Resumes the units that should no longer be paused. Also call this when the node itself resumes, because
+   * no unit can be resumed while the whole node is paused.
+   */
   resumePending(): Promise<void> {
     if (!this.#isResumePending) return Promise.resolve();
     return this.#enqueue(async () => {
@@ -98,7 +104,7 @@ export class ContainerUnitFaults implements UnitFaultControl {
     return output;
   }
 
-  /** Returns undefined if the node is not running. */
+  /** Runs a script on the node with a timeout. Returns its output, or undefined if the node is not running. */
   async #run(action: string, script: string, args: readonly string[]): Promise<string | undefined> {
     const words = [script, 'sh', ...args].map(shellQuote).join(' ');
     const result = await this.#node.runIfUp(`timeout ${timeoutSeconds} sh -c ${words}`);

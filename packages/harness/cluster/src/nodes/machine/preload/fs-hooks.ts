@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import type { NodeDisk, Operation } from './node-disk.js';
 
 type AnyFunction = (this: unknown, ...args: unknown[]) => unknown;
-/** Takes the arguments of the synchronous form. */
+/** Runs before a function of node:fs, and gets the arguments of that function's synchronous form. */
 type Hook = (...args: unknown[]) => Operation | undefined;
 type WriteFileOptions = {
   readonly encoding?: BufferEncoding | null;
@@ -57,7 +57,7 @@ export function hookFileSystem(disk: NodeDisk, timers: Timers): void {
     Object.assign(prototype, { writeFile: writeToHandle, appendFile: writeToHandle });
     return handle;
   });
-  // Node's own versions of these bypass the hooked functions, in some cases or always.
+  // Replace the functions that write whole files, because Node's versions can bypass the hooked functions.
   replace(fs, 'writeFileSync', (real) => (file, data, options) => {
     const { encoding } = toOptions(options);
     const bytes = typeof data === 'string' ? Buffer.from(data, encoding ?? 'utf8') : data;
@@ -103,7 +103,10 @@ function createHooks(disk: NodeDisk) {
 class Interceptor {
   readonly #disk: NodeDisk;
   readonly #timers: Timers;
-  /** Set while `NodeDisk` or a hooked function runs, whose own calls to node:fs pass through. */
+  /**
+   * True while `NodeDisk` or a hooked function is running. Calls to node:fs during that time are not
+   * intercepted.
+   */
   #isNested = false;
 
   constructor(disk: NodeDisk, timers: Timers) {
@@ -157,7 +160,10 @@ class Interceptor {
     };
   }
 
-  /** With `isMethod`, the hook gets the descriptor of the FileHandle as its first argument. */
+  /**
+   * Adds `hook` to a function that returns a promise. With `isMethod`, the hook gets the descriptor of the
+   * FileHandle as its first argument.
+   */
   wrapPromise(real: AnyFunction, hook: Hook, isMethod = false): AnyFunction {
     const run = async (self: unknown, args: unknown[]): Promise<unknown> => {
       const hookArgs = isMethod ? [(self as FileHandle).fd, ...args] : args;
@@ -187,7 +193,10 @@ class Interceptor {
     }
   }
 
-  /** Calls `respond` once the program may learn that an asynchronous operation has succeeded. */
+  /**
+   * Completes an asynchronous operation that has succeeded. Calls `respond` at once, or after the injected
+   * sync delay if the operation syncs.
+   */
   #complete(operation: Operation, result: unknown, respond: () => void): void {
     this.#succeed(operation, result);
     const { onSynced } = operation;
@@ -237,7 +246,10 @@ class Interceptor {
   }
 }
 
-/** Keeps the function's properties, some of which `util.promisify` reads. */
+/**
+ * Replaces the function `target[name]` with a wrapper. The original's symbol properties are copied, because
+ * `util.promisify` reads some of them.
+ */
 function replace(target: object, name: string, wrap: (real: AnyFunction) => AnyFunction): void {
   const functions = target as Record<string, AnyFunction | undefined>;
   const real = functions[name];

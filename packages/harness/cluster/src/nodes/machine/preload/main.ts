@@ -19,15 +19,21 @@ import {
 import type { IdentifiedRule } from './rule-file.js';
 import { shiftWallClock } from './wall-clock.js';
 
-/** For a store that `confirmationSignal` does not reach, because a wrapper script is its unit's main process. */
+/**
+ * How often the store checks for a new rule to confirm. This is needed if a wrapper script is the unit's main
+ * process, because `confirmationSignal` then does not reach the store.
+ */
 const confirmationIntervalMs = 1_000;
 
-/** `dir` holds the rule. Only the store has a `disk`. */
+/**
+ * Makes this process apply the faults from the rule file in `dir`. Clock faults always apply. Disk faults
+ * apply only with a `disk`, which only the store passes.
+ */
 export function injectFaults(dir: string, disk?: DiskLocation): void {
   const now = (): number => performance.now();
   const getRule = createRuleReader(join(dir, ruleFileName), now);
   shiftWallClock(() => getRule().clockOffsetMs);
-  // The store's worker threads only hash passwords.
+  // The store's worker threads need no file system hooks, because they only hash passwords.
   if (disk === undefined || !isMainThread) return;
   hookFileSystem(new NodeDisk(disk, getRule, now), { now, setTimer: setTimeout });
   confirmRules(join(disk.undoDir, confirmationFileName), getRule);
@@ -47,7 +53,8 @@ function confirmRules(path: string, getRule: () => IdentifiedRule): void {
       renameSync(`${path}.new`, path);
       confirmedId = id;
     } catch {
-      // The real disk may be full. The daemon reports a rule that is never confirmed.
+      // Ignore the error, such as a disk that is really full. The daemon reports a rule that is never
+      // confirmed.
     }
   };
   confirm();

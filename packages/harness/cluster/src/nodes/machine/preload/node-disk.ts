@@ -16,7 +16,7 @@ import type { MachineRule } from '../../../model/runtime/machine-faults.js';
 import type { DiskLocation } from './power-loss.js';
 import { UndoLog, isWithin, statEntry, suspensionFileName, undoLimits } from './undo-log.js';
 
-/** An operation that has been started. */
+/** The callbacks to run when a file system operation finishes. */
 export type Operation = {
   readonly onSuccess?: (result: unknown) => void;
   /** Called after `onSuccess`, and also if the operation fails. */
@@ -38,12 +38,18 @@ type WriteInFlight = { readonly inode: string; readonly extent: Range };
 
 const wholeFile: Range = [0, Infinity];
 const { O_APPEND, O_CREAT, O_DSYNC, O_EXCL, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
-/** These directories of a node hold the files of the kernel and of Corral. */
+/** Disk faults do not apply to these directories of a node, which hold the files of the kernel and of Corral. */
 const excludedDirs = ['/proc', '/run/corral', '/sys'];
-/** A file that is appended to is a log if it is in one of these directories, or is named `*.log`. */
+/**
+ * Log files are exempt from disk faults. A file counts as a log if it is opened for appending, and is either
+ * in one of these directories or named `*.log`.
+ */
 const logDirs = ['/dev', '/run', '/var/log'];
 const errorTexts = { ENOSPC: 'no space left on device', EIO: 'i/o error' };
-/** How long nothing is recorded after a failure. On a disk that is really full, the store needs the space. */
+/**
+ * How long no undo records are written after a failure. If the real disk is full, the store needs the space
+ * itself.
+ */
 const suspensionMs = 30_000;
 
 export class NodeDisk {
@@ -54,11 +60,17 @@ export class NodeDisk {
   readonly #log: UndoLog;
   /** The files on this disk that are open for writing, by descriptor. */
   readonly #files = new Map<number, OpenFile>();
-  /** The removals in progress. Some versions of Node implement `rm` with other functions of node:fs. */
+  /**
+   * The paths that are being removed. Some versions of Node implement `rm` with other functions of node:fs,
+   * and these nested calls must not be recorded again.
+   */
   readonly #removedPaths = new Set<string>();
   readonly #writesInFlight = new Set<WriteInFlight>();
   readonly #suspensionFile: string;
-  /** Starts as expired, to remove the file that a previous process may have left. */
+  /**
+   * When recording resumes, or undefined if it is not suspended. The initial value is in the past, so that
+   * the first check deletes any suspension file that a previous process has left.
+   */
   #suspendedUntil: number | undefined = -Infinity;
 
   constructor(location: DiskLocation, getRule: () => MachineRule, now: () => number) {
@@ -79,7 +91,7 @@ export class NodeDisk {
     return this.#getRule().syncDelayMs;
   }
 
-  /** `onSuccess` takes the descriptor. */
+  /** Starts tracking a file that is opened for writing. Pass the new file descriptor to `onSuccess`. */
   open(name: string, flags: number): Operation | undefined {
     if ((flags & (O_WRONLY | O_RDWR | O_CREAT)) === 0) return undefined;
     const path = this.#resolve(name, true);
@@ -104,12 +116,15 @@ export class NodeDisk {
     this.#files.delete(fd);
   }
 
-  /** Without a `position`, the write is at the file offset. */
+  /**
+   * Prepares a write of `length` bytes at `position`, or at the file's current offset if `position` is
+   * undefined.
+   */
   write(fd: number, length: number, position: number | undefined): Operation | undefined {
     const file = this.#files.get(fd);
     if (file === undefined || length === 0) return undefined;
-    // Overwriting needs space too, as on a copy-on-write file system. Otherwise a full disk would
-    // have no effect until the preallocated log is used up.
+    // Treat every write as needing space, even an overwrite, as on a copy-on-write file system. Otherwise a
+    // full disk would have no effect until etcd's preallocated log is used up.
     this.#throwIfFaulty('write', true);
     this.#resumeIfDue();
     const { inode, flags, offset } = file;
@@ -118,7 +133,8 @@ export class NodeDisk {
       if (position === undefined) file.offset += written as number;
     };
     const isAppend = (flags & O_APPEND) !== 0;
-    // Concurrent writes without a position can land in any order.
+    // A write without a position may touch any part of the file, because concurrent ones can complete in any
+    // order.
     const extent: Range =
       isAppend || position === undefined ? wholeFile : [position, position + length];
     if (isDurable && this.syncDelayMs === 0 && !this.#log.isTracked(inode))
@@ -166,8 +182,9 @@ export class NodeDisk {
   }
 
   /**
-   * A creation is recorded afterwards, when its inode is known. If the process dies first, it counts
-   * as durable. `onSuccess` takes the path if the operation chooses it. `source` is the file that is linked.
+   * Prepares the creation of a file, directory or link. The undo record is written afterwards, when the inode
+   * is known. If the process dies before that, the creation counts as durable. For `mkdtemp`, pass the chosen
+   * path to `onSuccess`. For a hard link, `source` is the existing file.
    */
   create(syscall: string, name: string, source?: string): Operation | undefined {
     const path = this.#resolve(name, false);
@@ -191,7 +208,8 @@ export class NodeDisk {
     if (from === undefined || statEntry(from) === undefined) return undefined;
     if ([...this.#removedPaths].some((path) => isWithin(from, path))) return undefined;
     this.#throwIfFaulty(syscall, false);
-    // Only a regular file keeps its inode when it is kept.
+    // The undo log saves a backup of the removed entry. Track the entry's inode only for a regular file,
+    // because only a file's backup (a hard link) has the same inode.
     const paths = statEntry(from)?.isFile() === true ? [dirname(from), from] : [dirname(from)];
     const endChange = this.#change(paths, ([owner = '', subject = owner]) => {
       const record = { owners: [owner], subjects: [subject], deleted: from };
@@ -229,7 +247,10 @@ export class NodeDisk {
     return { onSuccess, onEnd };
   }
 
-  /** Call this when the real disk is full. Frees the space that the records hold. */
+  /**
+   * Stops recording changes for a while, and deletes all undo records to free their space. Call this when the
+   * real disk is full.
+   */
   suspendRecording(): void {
     this.#suspendedUntil = this.#now() + suspensionMs;
     attempt(() => this.#log.refresh());
@@ -279,21 +300,25 @@ export class NodeDisk {
     this.#log.endChange(subject, [to]);
   }
 
-  /** A sync covers only the changes that were started before it. */
+  /**
+   * Returns a function that marks the inode's changes as durable. It covers only the changes that started
+   * before this call, as a real sync does.
+   */
   #prepareSync(inode: string): () => void {
     const { lastSequence } = this.#log;
     return () => this.#record(() => this.#log.markDurable(inode, lastSequence));
   }
 
-  /** Returns the function that ends the write. */
+  /** Registers a write as in flight. Returns a function that unregisters it. */
   #startWrite(write: WriteInFlight): () => void {
     this.#writesInFlight.add(write);
     return () => void this.#writesInFlight.delete(write);
   }
 
   /**
-   * Returns the function that ends the change. With `isNew`, the file was empty before. `extent`
-   * holds all bytes that the change may touch.
+   * Records how to undo a write or truncation, and returns a function to call when the change has ended.
+   * `toRange` computes the changed range from the file's size. With `isNew`, the file counts as empty before
+   * the change. `extent` covers all bytes that the change may touch.
    */
   #changeData(
     file: Pick<OpenFile, 'inode' | 'path'>,
@@ -301,8 +326,8 @@ export class NodeDisk {
     { isNew = false, extent = wholeFile } = {},
   ): () => void {
     const { inode } = file;
-    // Undoing this change must not undo an earlier write that has yet to land. So such writes count
-    // toward the size, and a change that may overlap one of them gets no record.
+    // Undoing this change must not undo an earlier write that is still in flight. Writes in flight therefore
+    // count toward the file's size, and a change that may overlap one of them gets no undo record.
     const pending = [...this.#writesInFlight].filter((write) => write.inode === inode);
     const mayOverlap = pending.some(({ extent: [from, to] }) => from < extent[1] && extent[0] < to);
     const pendingEnd = mayOverlap ? 0 : Math.max(0, ...pending.map((write) => write.extent[1]));
@@ -350,7 +375,10 @@ export class NodeDisk {
     });
   }
 
-  /** A failure to keep records must not affect the program. Everything then counts as durable. */
+  /**
+   * Runs an update of the undo log, unless recording is suspended. A failure must not affect the program, so
+   * it only suspends recording. All changes then count as durable.
+   */
   #record<T>(update: () => T): T | undefined {
     this.#resumeIfDue();
     if (this.#suspendedUntil !== undefined) return undefined;
@@ -367,7 +395,7 @@ function readInode(path: string): string {
   return String(statEntry(path)?.ino ?? 0);
 }
 
-/** The last parts of the path need not exist. */
+/** Resolves the symlinks in a path, even if its last components do not exist. */
 function toRealPath(path: string): string {
   const realPath = existsSync(path) ? attempt(() => realpathSync.native(path)) : undefined;
   return realPath ?? (path === '/' ? path : join(toRealPath(dirname(path)), basename(path)));
@@ -385,7 +413,10 @@ function readRange(path: string, position: number, length: number): Buffer {
   }
 }
 
-/** Like kit's `tryOrUndefined`, which would add much of kit to the preloaded bundle. */
+/**
+ * A copy of `tryOrUndefined` from @corral/kit. Importing it would add much of that package to the preloaded
+ * bundle.
+ */
 function attempt<T>(action: () => T): T | undefined {
   try {
     return action();

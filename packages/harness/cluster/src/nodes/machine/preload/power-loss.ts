@@ -1,5 +1,6 @@
-// Applies a node's undo records, to leave its files as a power loss might. The outcomes are those
-// of sim/src/disk/disk-tree.ts, except that keeping everything is rare, because a kill does that.
+// Applies a node's undo records, to leave its files as a power loss might. The possible outcomes are the same
+// as in sim/src/disk/disk-tree.ts. Here, however, it is rare that all unsynced data survives, because an
+// ordinary kill already has that outcome.
 import {
   accessSync,
   chmodSync,
@@ -21,11 +22,14 @@ import type { PowerLossResult } from '../../../model/runtime/machine-faults.js';
 import { UndoLog, isWithin, statEntry, suspensionFileName } from './undo-log.js';
 import type { DataChange, EntryChange, UndoRecord } from './undo-log.js';
 
-/** All paths are free of symlinks. */
+/** The locations of a node's files and of their undo records. The paths must not contain symlinks. */
 export type DiskLocation = {
   readonly root: string;
   readonly undoDir: string;
-  /** Where the user's files are mounted. They are not on the node's disk, so its faults spare them. */
+  /**
+   * The paths at which the user's files are mounted. These files are not on the node's disk, so disk faults
+   * do not affect them.
+   */
   readonly mountPaths?: readonly string[];
 };
 
@@ -36,7 +40,10 @@ type Range = readonly [from: number, to: number];
 
 const sectorBytes = 512;
 
-/** No process may be using the files. The result does not count changes to directories. */
+/**
+ * Simulates a power loss by undoing a random part of the unsynced changes. No process may be using the files.
+ * The result counts the kept, torn and lost writes, but not changes to directories.
+ */
 export function undoUnsyncedChanges({ root, undoDir }: DiskLocation, prng: Prng): PowerLossResult {
   throwIfNotRecording(undoDir);
   const log = new UndoLog(undoDir);
@@ -52,7 +59,8 @@ export function undoUnsyncedChanges({ root, undoDir }: DiskLocation, prng: Prng)
     else writesByInode.set(inode, [...(writesByInode.get(inode) ?? []), { ...change, before }]);
   }
   const outcomes: Outcome[] = [];
-  // Undo the data first, while each file is still where its stamp says.
+  // Undo the writes before the directory changes, while each file is still at the path that the undo log has
+  // for it.
   for (const [inode, writes] of writesByInode) {
     const path = log.locate(inode);
     if (path !== undefined && (isConfined(path, root) || isConfined(path, undoDir)))
@@ -78,7 +86,10 @@ function throwIfNotRecording(undoDir: string): void {
   if (statEntry(join(undoDir, suspensionFileName)) !== undefined) throw new Error(message);
 }
 
-/** A node's programs can replace a directory with a symlink that leads out of the node. */
+/**
+ * Whether `path` is in an existing directory within `root`, with no symlink on the way. A node's programs
+ * could have replaced a directory with a symlink that points outside the node.
+ */
 function isConfined(path: string, root: string): boolean {
   const dir = dirname(path);
   return isWithin(dir, root) && statEntry(dir) !== undefined && realpathSync.native(dir) === dir;
@@ -111,7 +122,10 @@ function undoWrites(path: string, writes: readonly DataUndo[], prng: Prng): read
   }
 }
 
-/** A program can write to a read-only file that it has just created. */
+/**
+ * Opens a file for writing, even if its mode is read-only. Such a file can have unsynced writes, because a
+ * program can write to a read-only file that it has just created.
+ */
 function openForWriting(path: string): number {
   const stats = statEntry(path);
   const mode = Number(stats?.mode) & 0o7777;
@@ -124,7 +138,10 @@ function openForWriting(path: string): number {
   }
 }
 
-/** A file loses all of its unsynced writes, all from some byte on, or random sectors. */
+/**
+ * Chooses at random how a file loses its `count` unsynced writes: completely, from some byte onward, or in
+ * random sectors. Returns a function that lists the lost ranges of each write.
+ */
 function chooseLoss(count: number, prng: Prng): (index: number, range: Range) => readonly Range[] {
   const mode = prng.next();
   if (mode < 0.5) return (_index, range) => [range];
@@ -144,7 +161,10 @@ function chooseLoss(count: number, prng: Prng): (index: number, range: Range) =>
   };
 }
 
-/** Does nothing if the directory does not show the change, for example because the process died before it. */
+/**
+ * Undoes the creation, removal or renaming of a directory entry. Does nothing if the change is not visible on
+ * disk, for example because the process died before making it.
+ */
 function undoEntry({ from, to, owners, subjects }: EntryUndo, kept: string, root: string): void {
   const isInOwner = (path: string | undefined): boolean =>
     path === undefined ||
@@ -160,7 +180,7 @@ function undoEntry({ from, to, owners, subjects }: EntryUndo, kept: string, root
   if (stats === undefined || String(stats.ino) !== subjects[0]) return;
   if (from !== undefined) renameSync(to, from);
   else if (!stats.isDirectory()) unlinkSync(to);
-  // What is left in a directory was synced, or belongs to another program.
+  // Keep a directory that is not empty. Its remaining entries were synced, or belong to another program.
   else if (readdirSync(to).length > 0) return;
   else rmdirSync(to);
   if (hasKept) renameSync(kept, to);

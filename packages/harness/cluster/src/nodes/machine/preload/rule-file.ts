@@ -1,5 +1,6 @@
-// The file through which the daemon tells a node's programs their faults. A program rereads it
-// before it uses a rule that is too old, so even one that was paused never acts on a stale rule.
+// The rule file, through which the daemon tells a node's programs which disk and clock faults are active. A
+// program rereads the file whenever its cached rule is older than `ruleAgeMaxMs`, so even a program that was
+// paused never acts on a stale rule.
 import { readFileSync } from 'node:fs';
 import { healthyMachineRule } from '../../../model/runtime/machine-faults.js';
 import type { MachineRule } from '../../../model/runtime/machine-faults.js';
@@ -11,7 +12,7 @@ export const confirmationFileName = 'confirmed';
 export const confirmationSignal = 'SIGURG';
 export const ruleAgeMaxMs = 50;
 
-/** A rule without an ID needs no confirmation. */
+/** A fault rule with the ID that the store writes to confirm it. A rule without an ID needs no confirmation. */
 export type IdentifiedRule = MachineRule & { readonly id?: string };
 
 /** Returns a function that returns the current rule. `now` reads the monotonic clock. */
@@ -25,7 +26,8 @@ export function createRuleReader(path: string, now: () => number): () => Identif
     try {
       rule = JSON.parse(readFileSync(path, 'utf8')) as IdentifiedRule;
     } catch {
-      // Keep the previous rule. Docker does not replace a file atomically.
+      // Keep the previous rule. The file may be missing or incomplete, because Docker does not replace it
+      // atomically.
     }
     return rule;
   };

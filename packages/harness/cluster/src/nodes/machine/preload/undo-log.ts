@@ -31,14 +31,14 @@ export type DataChange = {
   readonly sizeBefore: number;
 };
 
-/** A creation has only `to`, a removal has only `from`, and a rename has both. */
+/** A change to a directory entry. A creation has only `to`, a removal has only `from`, and a rename has both. */
 export type EntryChange = { readonly kind: 'entry'; readonly from?: string; readonly to?: string };
 
-/** What the file name of a record says. */
+/** The metadata of an undo record, which is encoded in the record's file name. */
 export type UndoRecord = {
   readonly name: string;
   readonly sequence: number;
-  /** The disk space that the record holds. */
+  /** The disk space that the record's saved data uses. */
   readonly bytes: number;
   /** The inodes whose sync makes the change durable. */
   readonly owners: readonly string[];
@@ -49,18 +49,21 @@ export type UndoRecord = {
 export type NewRecord = Pick<UndoRecord, 'owners' | 'subjects'> & {
   readonly change: DataChange | EntryChange;
   readonly before?: Buffer;
-  /** The path of a file or tree that the change deletes, and that is kept with hard links. */
+  /** The path of a file or tree that the change deletes. The log saves a backup of it with hard links. */
   readonly deleted?: string | undefined;
 };
 
-/** `ctimeNs` is absent while a change is in progress. */
+/** An inode's path and ctime after its last recorded change. `ctimeNs` is absent while a change is in progress. */
 type Stamp = { readonly path: string; readonly ctimeNs?: string };
 
 /** Beyond these limits the oldest changes become durable, as if the kernel had written them back. */
 export const undoLimits = { records: 512, bytes: 256 * 1024 * 1024 };
 /** This file in the undo directory exists while changes are not being recorded. */
 export const suspensionFileName = 'suspended';
-/** If a process dies during a change, a ctime up to this much later is attributed to that change. */
+/**
+ * If a process dies during a change, the inode's new ctime is unknown. A ctime up to this long after the
+ * start of the change is then attributed to that change, and not to another program.
+ */
 const changeDurationMaxNs = 1_000_000_000n;
 const recordPattern = /^(\d+)_(\d+)_([\d-]+)_([\d-]*)$/;
 
@@ -76,7 +79,7 @@ export class UndoLog {
     this.#dir = dir;
   }
 
-  /** Oldest first. */
+  /** The undo records, oldest first. */
   get records(): readonly UndoRecord[] {
     return this.#records;
   }
@@ -97,7 +100,10 @@ export class UndoLog {
     this.#lastSequence = Math.max(this.#lastSequence, this.#records.at(-1)?.sequence ?? 0);
   }
 
-  /** Loads the records, and deletes the void ones and what a killed process left incomplete. */
+  /**
+   * Loads the records from disk. Deletes the records of inodes that another program has changed, and any
+   * incomplete files that a killed process has left.
+   */
   recover(): void {
     this.refresh();
     const inodes = this.#records.flatMap(({ owners, subjects }) => [...owners, ...subjects]);
@@ -131,7 +137,10 @@ export class UndoLog {
     if (path !== undefined) this.#writeStamp(inode, { path });
   }
 
-  /** `paths` are the places where the inode may be now. */
+  /**
+   * Ends a change that `startChange` began, and records the inode's new path and ctime. `paths` lists where
+   * the inode may be now.
+   */
   endChange(inode: string, paths: readonly string[]): void {
     const count = this.#changeCounts.get(inode) ?? 0;
     if (count > 1) {
@@ -158,7 +167,7 @@ export class UndoLog {
     }
   }
 
-  /** Returns the record's sequence number. */
+  /** Writes an undo record, and returns its sequence number. */
   add({ change, owners, subjects, before = Buffer.alloc(0), deleted }: NewRecord): number {
     const sequence = (this.#lastSequence += 1);
     const keptBytes = deleted === undefined ? 0 : this.#keep(deleted, sequence);
@@ -175,7 +184,10 @@ export class UndoLog {
     return sequence;
   }
 
-  /** Returns undefined if the process died while writing the record, and so never made the change. */
+  /**
+   * Reads a record's change, and the bytes that the change overwrote. Returns undefined if the process died
+   * while writing the record, and so never made the change.
+   */
   read(record: UndoRecord): { change: DataChange | EntryChange; before: Buffer } | undefined {
     const content = readFileSync(join(this.#dir, record.name));
     const end = content.indexOf('\n');
@@ -185,7 +197,7 @@ export class UndoLog {
     return change.kind === 'data' && before.length < record.bytes ? undefined : { change, before };
   }
 
-  /** Returns where a record keeps what its change deleted. */
+  /** Returns the path of the backup of the file or tree that a record's change deleted. */
   keptPath(sequence: number): string {
     return join(this.#dir, `${sequence}.kept`);
   }
@@ -195,21 +207,28 @@ export class UndoLog {
     this.#drop((record) => record.sequence <= sequence && record.owners.includes(inode));
   }
 
-  /** Makes all changes to `inode` durable. A directory persists its changes in order, so the earlier ones follow. */
+  /**
+   * Treats all changes to `inode` as durable, by deleting their records. If the inode was created, moved or
+   * removed, the earlier changes to its directory become durable too, because a directory persists its
+   * changes in order.
+   */
   forget(inode: string): void {
     for (const { owners, subjects, sequence } of this.#records.toReversed())
       if (subjects.includes(inode)) for (const owner of owners) this.markDurable(owner, sequence);
     this.markDurable(inode, Infinity);
   }
 
-  /** Needs neither disk space nor a file descriptor. */
+  /** Deletes all records. This works even if no disk space or file descriptor is free. */
   clear(): void {
     this.#changeCounts.clear();
     this.#drop(() => true);
     this.#removeUnusedStamps();
   }
 
-  /** Returns the size of what was kept, or undefined if it cannot be linked, as on another file system. */
+  /**
+   * Saves a backup of a file or tree with hard links. Returns its size, or undefined if it cannot be linked,
+   * for example because it is on another file system.
+   */
   #keep(path: string, sequence: number): number | undefined {
     try {
       return linkTree(path, this.keptPath(sequence));
@@ -228,7 +247,10 @@ export class UndoLog {
     if (newestExcess !== undefined) this.#drop(({ sequence }) => sequence <= newestExcess.sequence);
   }
 
-  /** Deletes the oldest first, so that the records that a killed process leaves are still consistent. */
+  /**
+   * Deletes the records that match `isDurable`. The oldest go first, so that the remaining records are
+   * consistent even if the process is killed halfway.
+   */
   #drop(isDurable: (record: UndoRecord) => boolean): void {
     const dropped = this.#records.filter(isDurable);
     if (dropped.length === 0) return;
@@ -263,7 +285,10 @@ export class UndoLog {
     return text === '' ? undefined : (JSON.parse(text.slice(0, text.indexOf('\n'))) as Stamp);
   }
 
-  /** Overwrites the first line in place, because ext4 flushes a file that is truncated or replaced. */
+  /**
+   * Saves an inode's stamp. The file's first line is overwritten in place, because ext4 would flush a file
+   * that is truncated or replaced.
+   */
   #writeStamp(inode: string, stamp: Stamp): void {
     this.#stampedInodes.add(inode);
     const fd = openSync(this.#stampPath(inode), constants.O_WRONLY | constants.O_CREAT, 0o600);
@@ -306,7 +331,10 @@ function parseRecordName(name: string): UndoRecord[] {
   ];
 }
 
-/** Returns the total size of the files. Sockets and other special files are left out. */
+/**
+ * Copies a file or tree with hard links. Returns the total size of the files. Sockets and other special files
+ * are left out.
+ */
 function linkTree(from: string, to: string): number {
   const stats = lstatSync(from);
   if (stats.isDirectory()) {
@@ -314,7 +342,7 @@ function linkTree(from: string, to: string): number {
     const names = readdirSync(from);
     return names.reduce((sum, name) => sum + linkTree(join(from, name), join(to, name)), 0);
   }
-  // On macOS, link(2) follows symlinks.
+  // Recreate a symlink instead of linking it, because link(2) follows symlinks on macOS.
   if (stats.isSymbolicLink()) symlinkSync(readlinkSync(from), to);
   else if (stats.isFile()) linkSync(from, to);
   return stats.size;

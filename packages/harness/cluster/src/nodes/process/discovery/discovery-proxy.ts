@@ -21,7 +21,8 @@ export async function startDiscoveryProxy(options: {
   readonly whenReady?: () => Promise<unknown> | undefined;
 }): Promise<DiscoveryProxy> {
   const { certificate, handle, whenReady } = options;
-  // Created on demand, because that takes 25 ms, and most cloud-configs do not use the public URL.
+  // The TLS server is created on first use, because that takes 25 ms, and most cloud-configs do not use the
+  // public URL.
   let tlsServer: Server | undefined;
   const sockets = new Set<Socket>();
   const proxy: Server = createServer((request, response) => {

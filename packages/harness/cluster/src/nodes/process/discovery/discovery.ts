@@ -36,7 +36,7 @@ export type ClusterDiscoveryOptions = {
 
 const dataDirName = 'discovery';
 const program = 'discovery-service';
-/** The last part of the inspector's address. No node has this number. */
+/** The last octet of the loopback address for the discovery service's inspector. No node has this number. */
 const addressNumber = 250;
 const restartDelays = { firstMs: 1_000, maxMs: 10_000 };
 
@@ -45,9 +45,10 @@ const respondDown: RequestListener = (_request, response) =>
 
 export class ClusterDiscovery implements DiscoveryHandle {
   /**
-   * In a new cluster, nodes that use the proxy start first, which saves time: the proxy holds their
-   * requests. Otherwise the service starts first, because it may take or free space on a full disk,
-   * and would delay the handling of a member that exits at once.
+   * Whether the nodes may start before the discovery service, which saves time. This is true for a new
+   * cluster whose nodes use the discovery proxy, because the proxy holds their requests until the service is
+   * ready. In other clusters the service starts first: it may take or free space on a full disk, and starting
+   * it later would delay the handling of a member that exits at once.
    */
   readonly canStartAfterNodes: boolean;
   readonly inspectorAccess: InspectorAccess | undefined;
@@ -59,11 +60,17 @@ export class ClusterDiscovery implements DiscoveryHandle {
   #starting: Promise<void> | undefined;
   #restarting: Promise<void> | undefined;
   #restartDelays = backoff(restartDelays);
-  /** Aborted from the beginning of a stop until the next start. */
+  /**
+   * Cancels the automatic restarts after a crash. It stays aborted from the beginning of `stop` until the
+   * next `start`.
+   */
   #stopController = new AbortController();
   /** The proxy keeps its port across restarts, because the nodes are already configured with it. */
   #proxyPort = 0;
-  /** Also kept across restarts, because a node that waits for the service has already read the CA. */
+  /**
+   * The certificates are kept across restarts, because a node that waits for the service has already read the
+   * CA.
+   */
   #certificates: ReturnType<typeof issueCertificates> | undefined;
 
   constructor(options: ClusterDiscoveryOptions) {
@@ -82,7 +89,10 @@ export class ClusterDiscovery implements DiscoveryHandle {
     return discoveryDevDir(this.#options.clusterDir, 'process');
   }
 
-  /** Undefined while the service is stopped, but not while it is being restarted after a crash. */
+  /**
+   * The service's URL. It is undefined while the service is stopped, but stays set during a restart after a
+   * crash.
+   */
   get url(): string | undefined {
     return this.#service?.url;
   }
@@ -138,7 +148,8 @@ export class ClusterDiscovery implements DiscoveryHandle {
     const { plan, clusterDir, clock, prng, logger, pid } = this.#options;
     const listen = { host: '127.0.0.1', port: plan.discoveryPort };
     const address = `${listen.host}:${listen.port}`;
-    // Unlike the public host name, this `--host` also works without the discovery proxy.
+    // Use the local address as `--host`. Unlike the public host name, it also works without the discovery
+    // proxy.
     const args = [
       ...discoveryArgs(plan, address, join(clusterDir, dataDirName)),
       '--host',
@@ -191,7 +202,10 @@ export class ClusterDiscovery implements DiscoveryHandle {
     this.#options.logger.error('the discovery service failed', errorFields(error));
   }
 
-  /** First waits for a start in progress, which could otherwise write to a directory that has been removed. */
+  /**
+   * Stops the service and its proxy. First waits for a start in progress, which could otherwise write to a
+   * directory that has been removed.
+   */
   async stop(): Promise<void> {
     this.#stopController.abort();
     await this.#starting?.catch(() => undefined);

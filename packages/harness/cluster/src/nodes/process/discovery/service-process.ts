@@ -1,5 +1,6 @@
-// Runs the development code of the discovery service in a process of its own, from its real main
-// file. In the daemon, a crash or a breakpoint would also stop the links between the nodes.
+// Runs a development build of the discovery service as a separate process, through the program's real entry
+// point. If the build ran inside the daemon, a crash or a breakpoint would also stop the links between the
+// nodes.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
@@ -76,7 +77,7 @@ function forwardTo(address: DiscoveryServiceOptions['listen']): RequestListener 
     const { method, url: path, headers } = request;
     const upstream = httpRequest({ ...address, method, path, headers, agent: false });
     upstream.on('response', (upstreamResponse) => {
-      // A watch sends its headers long before its body.
+      // Flush the headers at once, because the response to a watch sends them long before its body.
       response
         .writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers)
         .flushHeaders();

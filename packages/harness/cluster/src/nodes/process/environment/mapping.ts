@@ -56,8 +56,9 @@ export function mapEnvironment(
 }
 
 /**
- * `toHostPath` only resolves the symlinks on the way to `dir`. Corral's servers open the files
- * inside it directly, so the host would follow a symlink there that points outside the node.
+ * Throws UnitError if a symlink in `dir` points outside the node. `toHostPath` only resolves the symlinks on
+ * the way to `dir`. Corral's servers open the files inside it directly, so the host would follow a symlink
+ * there that points outside the node.
  */
 function rejectEscapingLinks(root: string, dir: string): void {
   const escape = findEscapingLink(root, dir);
@@ -95,7 +96,8 @@ export function mapAddresses(
   for (const name of urlVariables) {
     const value = mapped[name];
     if (value === undefined) continue;
-    // The node's address and 127.0.0.1 become the same URL, on which etcd can listen only once.
+    // Remove duplicates. The node's address and 127.0.0.1 map to the same URL, on which etcd can listen only
+    // once.
     mapped[name] = [...new Set(mapLocalHosts(value, address).split(','))].join();
   }
   return mapped;
@@ -216,8 +218,8 @@ export function ignoredCodeWarnings(
 const serverNames = new Set(['etcd2', 'discovery-service']);
 
 /**
- * Corral's servers run on the host instead of in the sandbox, because they hold a pipe to the
- * daemon. `etcd2 backup` is not a server.
+ * Whether the command starts one of Corral's servers. These run on the host instead of in the sandbox,
+ * because they hold a pipe to the daemon. `etcd2 backup` is not a server.
  */
 export function isBuiltinServer(
   path: string,
@@ -237,7 +239,10 @@ export function isBuiltinProgram(path: string, root: string, programs: ProgramPa
   return programs[basename(path)] !== undefined && !existsSync(resolveInRoot(root, path));
 }
 
-/** `nodeOptions` are passed to Node.js if the program is one of Corral's. */
+/**
+ * Returns the host file and the leading arguments that run the node's program `path`, or undefined if it does
+ * not exist. `nodeOptions` are passed to Node.js if the program is one of Corral's.
+ */
 export function resolveExecutable(
   path: string,
   root: string,

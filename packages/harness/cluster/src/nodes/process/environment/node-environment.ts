@@ -56,9 +56,9 @@ const fleetSocket = '/run/fleet.sock';
 export const fleetDropInPath = '/usr/lib/systemd/system/fleet.service.d/10-corral.conf';
 
 /**
- * A drop-in that keeps fleet.service activating until its socket exists, so that fleetctl works
- * once the unit has started. Polling for the socket costs more CPU than fleetd's own start, so it is
- * only used on a host without Perl, which Type=notify needs.
+ * Returns a drop-in that keeps fleet.service activating until its socket exists, so that fleetctl works once
+ * the unit has started. It uses Type=notify, which needs Perl on the host. Only without Perl does it poll for
+ * the socket, because polling costs more CPU than starting fleetd.
  */
 export function fleetDropIn(): string {
   const readiness =

@@ -45,12 +45,18 @@ const variablePrefixPattern = /\$\{(\w+)\}(?=\/)|\$(\w+)(?=\/)|(?<![^\s=])~(?=\/
 /** Matches `/`, `--root=/`, `-C/` and `/{etc,var}`, but not the delimiter of cut or awk. */
 const rootArgPattern = /^(?!-[dF]\/$)([\w-]+=|-[a-zA-Z]+)?\/+($|\{)/;
 
-/** Keeps track of `cd`, so use one scanner for all parts of a script. */
+/**
+ * Finds the paths and programs in shell commands. A scanner tracks `cd`, so use the same one for all parts of
+ * a script.
+ */
 export class CommandScanner {
   readonly #environment: Environment;
   /** Matches the parts of a word that may be a path, such as the value of an option or a string in code. */
   readonly #fragmentPattern: RegExp;
-  /** Includes the name of every variable that the script has set so far, as with `=`, `for` or `read`. */
+  /**
+   * The words of the script so far, without any `=value`. They include the name of every variable that the
+   * script has set, whether with `=`, `for` or `read`.
+   */
   readonly #scriptWords = new Set<string>();
   #cwd: string;
 
@@ -81,7 +87,8 @@ export class CommandScanner {
       yield* this.scanScript(args.join(' '), isElevated);
     } else if (name === 'etcdctl') {
       const { fileArgs, nestedCommand } = classifyEtcdctlArgs(args);
-      // An apostrophe in a here-document makes the following lines look like one argument.
+      // Also scan arguments that span several lines. They may really be later commands, because an apostrophe
+      // in a here-document makes the following lines look like one argument.
       const multilineArgs = args.filter((arg) => arg.includes('\n'));
       yield* this.#scanWords([...prefix, program, ...fileArgs, ...multilineArgs]);
       if (nestedCommand.length > 0) yield* this.scanCommand(nestedCommand, isElevated);
@@ -151,7 +158,10 @@ export function readsScriptFromStdin(words: readonly string[]): boolean {
   );
 }
 
-/** `prefix` holds the words before the program, such as `sudo -u core` or `timeout 5`. */
+/**
+ * Splits a command into its program and arguments. `prefix` holds the words before the program, such as
+ * `sudo -u core` or `timeout 5`.
+ */
 function splitAtProgram(words: readonly string[]): {
   readonly prefix: readonly string[];
   readonly program: string;
@@ -170,7 +180,10 @@ function splitAtProgram(words: readonly string[]): {
   return { prefix: words.slice(0, index), program, args };
 }
 
-/** Whether the word after `prefix` is a value. The -s of sudo takes none. */
+/**
+ * Whether the word after `prefix` is a wrapper's value, such as a user name. Unlike other wrappers' -s,
+ * sudo's takes no value.
+ */
 function takesValue(prefix: readonly string[]): boolean {
   const [previous = '', last = ''] = ['', '', ...prefix].slice(-2);
   return (
@@ -185,7 +198,10 @@ function findScriptIndex(words: readonly string[]): number {
   return words.findIndex((_, i) => i > shellIndex && scriptFlagPattern.test(words[i - 1] ?? ''));
 }
 
-/** The other arguments of etcdctl are keys and values, which often look like paths. */
+/**
+ * Picks out the arguments of etcdctl that name files or form a nested command. The other arguments are keys
+ * and values, which must not be scanned because they often look like paths.
+ */
 function classifyEtcdctlArgs(allArgs: readonly string[]): {
   readonly fileArgs: readonly string[];
   readonly nestedCommand: readonly string[];
@@ -206,7 +222,10 @@ function classifyEtcdctlArgs(allArgs: readonly string[]): {
   };
 }
 
-/** Returns where the command that etcdctl runs starts, or the number of `args` if it runs none. */
+/**
+ * Returns the index in `args` of the command that etcdctl runs, as for `exec-watch`. Returns `args.length` if
+ * there is none.
+ */
 function findNestedCommand(args: readonly string[]): number {
   const subcommandIndex = args.findIndex((arg) => /^(exec-watch|lock|watch)$/.test(arg));
   if (subcommandIndex === -1) return args.length;
@@ -223,7 +242,10 @@ function hasFlag(args: readonly string[], index: number, pattern: RegExp): boole
   return pattern.test(args[index] ?? '') || (pattern.test(previous) && !previous.includes('='));
 }
 
-/** Only a wildcard in the first component decides which top-level directory a path is in. */
+/**
+ * Expands the wildcards in a path's first component against the host's root directory. Later wildcards stay,
+ * because they cannot change which top-level directory the path is in.
+ */
 function expandTopLevelGlob(path: string): readonly string[] {
   const [, glob, rest = ''] = /^\/+([^/]*[*?[][^/]*)(.*)$/s.exec(path) ?? [];
   if (glob === undefined) return [path];

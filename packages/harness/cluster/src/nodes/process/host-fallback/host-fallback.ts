@@ -1,6 +1,6 @@
-// Runs a user's command that cannot have the session sandbox, and so sees the host's files. A
-// command that names something which the sandbox would have replaced is rejected, because it would
-// read, change or delete the host's file instead of the node's.
+// Runs a user's command when its sandbox (see session-sandbox.ts) is unavailable. Such a command sees the
+// host's files instead of the node's. It is rejected if it names a path or program that the sandbox would
+// have replaced, because it would read, change or delete the host's file.
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { Transform } from 'node:stream';
 import {
@@ -42,10 +42,16 @@ const wrappedPrograms = [
   ...Object.keys(powerPrograms('')),
 ];
 const replacedPrograms = [...wrappedPrograms, ...Object.keys(sandboxPrograms({}))];
-/** The sandbox replaces these too, but the host's versions are harmless without privileges. */
+/**
+ * The sandbox also replaces these programs, but their host versions may run, because they are harmless
+ * without privileges.
+ */
 const harmlessPrograms = ['hostname', 'node'];
 
-/** Calls `run` after a warning on stderr, or throws ClusterError E_HOST_FILES. */
+/**
+ * Warns on stderr that the command sees the host's files, and calls `run`. Throws ClusterError E_HOST_FILES
+ * if the command names a path or program that the sandbox would have replaced.
+ */
 export async function runWithHostFiles(
   fallback: HostFallback,
   stdio: Stdio,
@@ -57,7 +63,8 @@ export async function runWithHostFiles(
   // A program that exists nowhere cannot start, and `run` reports why.
   if (isHostOnly && !isHostExecutable(program, fallback)) return run(stdio);
   const guard = new HostGuard(fallback);
-  // The path of a host-only program can only mean the host's file, so leave out its directory.
+  // If the program exists only on the host, its path can only mean the host's file. Leave its directory out
+  // of the check.
   const error = guard.checkCommand(
     isHostOnly ? [`./${basename(program)}`, ...args.slice(1)] : args,
   );
@@ -72,9 +79,9 @@ function isHostExecutable(program: string, { root, user }: HostFallback): boolea
 }
 
 /**
- * Passes piped input to a shell in batches of complete lines. The shell's input ends before the
- * first rejected batch. Waiting for the whole script would block a caller that waits for the output
- * of each command.
+ * Runs a shell, and checks its piped input in batches of complete lines. If a batch is rejected, the shell's
+ * input ends before that batch. The script is not checked as a whole, because the caller may wait for each
+ * command's output before it sends the next command.
  */
 async function runCheckingInput(
   guard: HostGuard,
@@ -119,7 +126,10 @@ async function runCheckingInput(
   }
 }
 
-/** Each check returns the error for the first reference to something that the sandbox replaces. */
+/**
+ * Checks commands for paths and programs that the sandbox would have replaced. Each check returns an error
+ * for the first such reference, or undefined if there is none.
+ */
 class HostGuard {
   readonly #fallback: HostFallback;
   readonly #userDirs: readonly string[];
@@ -159,7 +169,8 @@ class HostGuard {
 
   #findReplacedPath(path: string): string | undefined {
     const normalized = resolve(path);
-    // Links such as /dev/stdout would resolve to the files of this process, not of the command.
+    // Do not follow symlinks in /dev and /proc. A link such as /dev/stdout would resolve to a file of this
+    // process, not of the command.
     const followsLinks = !/^\/(dev|proc)\//.test(normalized);
     return [normalized, ...(followsLinks ? [resolveLinks(path)] : [])].find((candidate) =>
       isReplacedInSession(candidate, this.#fallback.root, this.#userDirs),
@@ -189,7 +200,7 @@ class HostGuard {
   }
 }
 
-/** Whether the host's version of a program that the sandbox replaces would run, as in `sudo reboot`. */
+/** Whether the command would run the host's version of a program instead of the node's, as `sudo reboot` would. */
 function runsHostProgram({ name, isElevated }: Extract<Reference, { kind: 'program' }>): boolean {
   const [, dir, command = ''] = /^((?:\/usr)?\/s?bin\/)?([^/]+)$/.exec(name) ?? [];
   if (!replacedPrograms.includes(command)) return false;

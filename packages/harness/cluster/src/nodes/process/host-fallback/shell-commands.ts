@@ -17,10 +17,13 @@ const tokenPattern = new RegExp(
 );
 const arithmeticPattern = /\$\(\([^()]*\)\)/g;
 const innermostSubstitutionPattern = /\$\(([^()]*)\)|`([^`]*)`/;
-/** Replaces a result that is known only when the script runs. */
+/**
+ * The placeholder for text that is known only when the script runs, such as the result of a command
+ * substitution.
+ */
 export const unknownText = '_';
 
-/** The commands of command substitutions come first. */
+/** Splits a script into simple commands. The commands inside `$(...)` and backticks come first in the result. */
 export function splitCommands(script: string): readonly SimpleCommand[] {
   const texts: string[] = [];
   let rest = script.replaceAll('\\\n', '').replace(arithmeticPattern, unknownText);

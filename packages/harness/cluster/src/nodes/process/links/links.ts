@@ -14,7 +14,10 @@ import { bareRelayPort } from '../../../model/plan/bare-ports.js';
 import { isCentral } from '../../../model/status/status.js';
 import { currentUrls } from '../../../model/store-settings/observed-store.js';
 
-/** Each service has its own relays, because one can be up while the other is down. */
+/**
+ * A service on a node that other nodes connect to. Each service has its own relays, because one can be up
+ * while the other is down.
+ */
 export type LinkedService = 'store' | 'fleet';
 const linkedServices = ['store', 'fleet'] as const satisfies readonly LinkedService[];
 
@@ -24,7 +27,7 @@ export class ProcessLinks {
   readonly #admit: Admit | undefined;
   readonly #relays = new Map<string, LinkRelay>();
   readonly #rules = new Map<string, LinkRule>();
-  /** Keyed by `endpointKey`. */
+  /** The `endpointKey` of each service that is currently up on a node. */
   readonly #upEndpoints = new Set<string>();
   #plan: ClusterPlan;
 
@@ -47,7 +50,7 @@ export class ProcessLinks {
     await Promise.all([...this.#upEndpoints].map((endpoint) => this.#openRelaysTo(endpoint)));
   }
 
-  /** The relays to a service refuse connections while it is down. */
+  /** Marks a node's service as up or down. The relays to a service refuse connections while it is down. */
   async setServing(node: string, service: LinkedService, isUp: boolean): Promise<void> {
     const endpoint = endpointKey(node, service);
     if (isUp) {
@@ -113,7 +116,10 @@ export class ProcessLinks {
     return newLinks;
   }
 
-  /** A worker's proxy needs no relay, because no other node connects to it. A bare node has no fleetd. */
+  /**
+   * Lists the relays that the cluster needs. A worker's etcd proxy needs none, because no other node connects
+   * to it. A bare node needs none for fleet, because it has no fleetd.
+   */
   #listRoutes(): (readonly [source: NodePlan, target: NodePlan, service: LinkedService])[] {
     const { nodes } = this.#plan;
     return nodes.flatMap((target) =>
@@ -165,7 +171,10 @@ export class ProcessLinks {
   }
 }
 
-/** A bare node runs no clients, so only its peers connect to other nodes. */
+/**
+ * Returns the node's etcd ports that need a relay. For a bare node that is only the peer port, because bare
+ * nodes run no clients.
+ */
 function listStorePorts(node: NodePlan): readonly number[] {
   return node.barePorts === undefined ? listPorts(currentUrls(node)) : [node.barePorts.peer];
 }

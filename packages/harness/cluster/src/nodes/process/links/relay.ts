@@ -30,7 +30,7 @@ export type RelayOptions = {
   readonly ports: readonly number[];
   /** The relay's own port for each of `ports`. Defaults to the same ports. */
   readonly listenPorts?: readonly number[];
-  /** Limits the connections to all ports but `peerPorts`. */
+  /** Decides whether a new connection is accepted. Connections to `peerPorts` are always accepted. */
   readonly admit?: Admit | undefined;
   readonly peerPorts?: readonly number[];
   readonly clock: Clock;
@@ -56,13 +56,13 @@ export class LinkRelay {
     return this.#options.ports.join() === ports.join();
   }
 
-  /** From now on, connections are accepted unless a rule refuses them. */
+  /** Marks the target as up. From now on, connections are accepted unless a rule refuses them. */
   async markUp(): Promise<void> {
     this.#isTargetUp = true;
     await this.#listen();
   }
 
-  /** From now on, connections are refused, as they would be without a relay. */
+  /** Marks the target as down. From now on, connections are refused, as they would be without a relay. */
   markDown(): void {
     this.#isTargetUp = false;
     this.#closeServers();

@@ -10,7 +10,10 @@ import { hasListener } from '../../host/socket-owner.js';
 const pollIntervalMs = 20;
 
 export type StoreReachabilityOptions = {
-  /** The URLs may change while the store starts, once its real settings are known. */
+  /**
+   * Returns the URLs that the store listens on. They may change during its start, when its real settings
+   * become known.
+   */
   readonly getUrls: () => readonly string[];
   readonly clock: Clock;
   readonly onChange: (isReachable: boolean) => Promise<void>;

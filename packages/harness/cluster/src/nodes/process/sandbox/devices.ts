@@ -28,7 +28,7 @@ const systemDirs = ['bin', 'sbin', 'lib', 'lib32', 'lib64', 'libx32', 'nix', 'gn
  * not changing their owner or mode.
  */
 const safeDevices = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
-/** The host's directories in /dev that a user's command shares. */
+/** The subdirectories of the host's /dev that stay visible to a user's command. */
 const sessionDevDirs = ['pts', 'shm', 'mqueue'];
 const standardStreams = ['stdin', 'stdout', 'stderr'];
 const sysfsDirs = ['block', 'bus', 'class', 'dev', 'devices'];

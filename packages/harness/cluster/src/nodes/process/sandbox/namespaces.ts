@@ -42,7 +42,10 @@ export type NamespaceProcess = {
   /** The nsenter command line. Append the command to run. */
   readonly enterCommand: readonly string[];
   readonly isAlive: () => boolean;
-  /** For the kind `unit`, this also kills everything in the PID namespace. */
+  /**
+   * Kills the process that keeps the namespaces alive. For the kind `unit`, this also kills everything in the
+   * PID namespace.
+   */
   readonly kill: () => void;
   readonly exited: Promise<void>;
 };
@@ -60,8 +63,8 @@ export class NamespacesDeniedError extends ClusterError {
 }
 
 /**
- * Rejects with `NamespacesDeniedError` if namespaces are not allowed, or with the script's error if
- * it fails later.
+ * Creates the namespaces, and runs the setup script in them. Rejects with `NamespacesDeniedError` if
+ * namespaces are not allowed, or with the script's error if it fails later.
  */
 export async function createNamespaces(options: NamespaceOptions): Promise<NamespaceProcess> {
   const { kind, script, args, environment } = options;
@@ -141,8 +144,9 @@ function waitUntilReady(child: ChildProcess, progress: { text: string }): Promis
 }
 
 /**
- * If Corral runs as root with a full range of IDs, all IDs map to themselves. Otherwise only the
- * current user is mapped, to root. See user_namespaces(7).
+ * Writes the UID and GID mappings for the user namespace of `pid`. If Corral runs as root with a full range
+ * of IDs, all IDs map to themselves. Otherwise only the current user is mapped, to root. See
+ * user_namespaces(7).
  */
 function mapIds(pid: number): void {
   const identityMap = (file: string): string =>
@@ -167,7 +171,10 @@ export function hasFullIdRange(): boolean {
   return lines.some((line) => Number(line.trim().split(/\s+/)[2]) > 65_000);
 }
 
-/** On kernels without CONFIG_PROC_CHILDREN, this scans all processes. See proc(5). */
+/**
+ * Returns the PID of a process's first child. On kernels without CONFIG_PROC_CHILDREN, this scans all
+ * processes. See proc(5).
+ */
 export function findFirstChild(pid: number): number | undefined {
   try {
     const [firstPid] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
@@ -186,10 +193,13 @@ function trySignal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-/** For each kind, the first mount of its real script, at which a restricted kernel fails. */
+/**
+ * The command that tests each kind of namespaces. It is the first mount of that kind's real setup script,
+ * which is where a restricted kernel fails.
+ */
 const probeMounts = { unit: 'mount -t proc proc /proc', session: 'mount --make-rprivate /' };
 
-/** Returns undefined if the host allows namespaces of this kind. */
+/** Tries to create namespaces of this kind. Returns the error if the host denies them, and otherwise undefined. */
 async function probeNamespaces(
   kind: NamespaceOptions['kind'],
 ): Promise<NamespacesDeniedError | undefined> {
@@ -236,7 +246,8 @@ export async function findNamespaceLimits(): Promise<
 > {
   const error = await probeNamespaces('unit');
   if (error === undefined) return undefined;
-  // A container that masks parts of /proc denies only the namespaces of units.
+  // Probe the namespaces for user commands separately. In a container that masks parts of /proc, they still
+  // work.
   const sessionLimits =
     (await probeNamespaces('session')) === undefined
       ? []

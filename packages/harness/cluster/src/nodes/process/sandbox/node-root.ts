@@ -129,7 +129,7 @@ function writeEtcFiles(root: string, plan: RootPlan): void {
   ensureSymlink('../run', resolveInRoot(root, '/var/run', { followLast: false }));
 }
 
-/** Running programs pick up the change. */
+/** Writes the node's /etc/hosts. Running programs pick up the change. */
 export function writeHosts(root: string, hosts: readonly HostsEntry[]): void {
   const entries = hosts.map(({ name, address }) => `${address} ${name}\n`).join('');
   // A process node shares the host's network, so the loopback address is the host's.
@@ -137,7 +137,10 @@ export function writeHosts(root: string, hosts: readonly HostsEntry[]): void {
   writeManagedFile(root, '/etc/hosts', loopback + entries);
 }
 
-/** An existing file without `generatedHeader` belongs to the user, and is not overwritten. */
+/**
+ * Writes a file that Corral generates, and marks it with `generatedHeader`. An existing file without
+ * `generatedHeader` belongs to the user, and is not overwritten.
+ */
 export function writeManagedFile(root: string, path: string, text: string): void {
   const hostPath = resolveInRoot(root, path);
   mkdirSync(dirname(hostPath), { recursive: true });
@@ -240,7 +243,11 @@ function prepareCodeMounts(
   };
 }
 
-/** A shared build of Node looks for its libraries in `lib` beside the binary. Those in /usr are visible anyway. */
+/**
+ * Returns a mount for Node's shared libraries, if the host's Node is a shared build. Such a build looks for
+ * them in `lib` beside its binary. Libraries in /usr/lib need no mount, because the sandbox already sees
+ * them.
+ */
 function prepareNodeLibraryMounts(
   { nodeBinary }: RootPlan,
   sandboxDir: string,
@@ -253,7 +260,10 @@ function prepareNodeLibraryMounts(
   return [bindReadOnly(libDir, join(ensureDirInRoot(root, runtimeDir), 'lib'))];
 }
 
-/** The path on the node is fixed, because the binary can be anywhere on the host. */
+/**
+ * Returns the mount for the real etcd binary, if the node uses one. The path on the node is fixed, because
+ * the binary can be anywhere on the host.
+ */
 function prepareEtcdMount({ etcd }: RootPlan, sandboxDir: string, root: string): readonly Mount[] {
   if (etcd === undefined) return [];
   touch(join(sandboxDir, 'own', relative(runtimeDir, etcdPathOnNode.process)));

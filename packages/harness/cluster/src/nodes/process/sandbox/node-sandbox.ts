@@ -98,7 +98,7 @@ export class NodeSandbox {
     return this.#options.namespaceSupport.deniedReason ?? this.#setupProblem;
   }
 
-  /** If the sandbox cannot be created, `problem` says why. */
+  /** Creates the sandbox, unless it exists. If that fails, `problem` gives the reason. */
   async prepare(): Promise<void> {
     if (this.current !== undefined || this.#options.namespaceSupport.deniedReason !== undefined)
       return;

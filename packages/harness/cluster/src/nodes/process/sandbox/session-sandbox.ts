@@ -88,7 +88,7 @@ export function isReplacedInSession(
   return isWithin(path, '/usr') && isFile(join(root, path));
 }
 
-/** Rejects if the host does not allow namespaces. */
+/** Creates the sandbox for one user command. Rejects if the host does not allow namespaces. */
 export async function createSessionSandbox(
   plan: RootPlan,
   user: UserContext,
@@ -97,7 +97,8 @@ export async function createSessionSandbox(
   const rootMounts = prepareRoot(plan, programsSubdir);
   const devices = sessionDeviceMounts(plan.nodeDir);
   const mounts: Mount[] = [...rootMounts.required, ...devices.required];
-  // The user's directories are writable, so they must not cover a `--mount`.
+  // Skip the user's directories that are at or below the path of a `--mount`. They would cover that mount
+  // with a writable one.
   const { hostMounts = [] } = plan;
   const userDirs = findUserDirs(user).filter(
     (dir) => !hostMounts.some(({ path }) => isWithin(dir, path)),
@@ -107,7 +108,8 @@ export async function createSessionSandbox(
   }
   for (const { source, path, isWritable } of hostMounts) {
     const parent = userDirs.find((dir) => isWithin(path, dir));
-    // A missing mount point is not created, because it would be in the user's directory.
+    // Repeat a `--mount` inside one of the user's directories only if its mount point exists. Creating the
+    // mount point would change the user's directory.
     if (parent === undefined || !existsSync(path)) continue;
     const target = replacedDirs.includes(parent) ? path : resolveInRoot(root, path);
     mounts.push((isWritable ? bindReadWrite : bindReadOnly)(source, target));

@@ -28,7 +28,10 @@ export const rejectFunction = `refuse() {
   exit 1
 }`;
 
-/** Every user of the node may write to the directory for rejections, but only its owner may list it. */
+/**
+ * Creates the empty directory in which shims record their rejections, and returns its mount. Every user of
+ * the node may write to the directory, but only its owner may list it.
+ */
 export function prepareRejectionsMount(nodeDir: string): Mount {
   const dir = join(nodeDir, 'inside', dirName);
   rmSync(dir, { recursive: true, force: true });
@@ -38,7 +41,10 @@ export function prepareRejectionsMount(nodeDir: string): Mount {
   return bindReadWrite(dir, join(ensureDirInRoot(join(nodeDir, 'root'), runtimeDir), dirName));
 }
 
-/** The file is untrusted, because a unit can put anything there, including a symlink. */
+/**
+ * Reads and deletes the rejection file of a unit's invocation. The file is untrusted, because a unit can put
+ * anything there, including a symlink.
+ */
 export function takeRejection(nodeDir: string, invocationId: string): string | undefined {
   if (invocationId === '') return undefined;
   const path = join(nodeDir, 'inside', dirName, invocationId);

@@ -126,9 +126,13 @@ function unsupportedShim(name: string, reason: string): string {
   return `#!/bin/sh\n${rejectFunction}\nrefuse '${text}'\n`;
 }
 
-/** Like a unit, the wrapper prefers development code to the installed code. */
+/**
+ * Returns a wrapper script that runs one of Corral's programs. Like a unit, it prefers development code to
+ * the installed code.
+ */
 function builtinWrapper(name: string, file: string): string {
-  // The script is missing if the node runs a real etcd.
+  // The wrapper preloads the script for clock faults only if it exists. It is missing if the node runs a real
+  // etcd.
   const script = `${runtimeDir}/${machineDirName}/${machineScripts.clock}`;
   const withClockFaults = `[ ! -e ${script} ] || exec ${runtimeDir}/node --require ${script} $corral_options "$code" "$@"\n`;
   return `#!/bin/sh
@@ -156,7 +160,7 @@ export function sandboxPrograms(builtins: ProgramPaths): Readonly<Record<string,
   return programs;
 }
 
-/** Avoids disturbing concurrent readers needlessly. */
+/** Writes the file only if its text has changed, so that concurrent readers are not disturbed needlessly. */
 export function writeIfChanged(
   path: string,
   text: string,
@@ -172,7 +176,10 @@ export function writePrograms(dir: string, programs: Readonly<Record<string, str
   }
 }
 
-/** Each script calls the node's systemctl at the path `systemctl`. See halt(8) and shutdown(8). */
+/**
+ * Returns the scripts for `reboot`, `poweroff`, `halt` and `shutdown`. Each script calls the node's systemctl
+ * at the path `systemctl`. See halt(8) and shutdown(8).
+ */
 export function powerPrograms(systemctl: string): Readonly<Record<string, string>> {
   const file = shellQuote(systemctl);
   return {
@@ -183,7 +190,10 @@ export function powerPrograms(systemctl: string): Readonly<Record<string, string
   };
 }
 
-/** Options such as --force and --no-sync are accepted and ignored, because they only matter on a real machine. */
+/**
+ * Returns a shim for `reboot`, `poweroff` or `halt` that runs `command`. Options such as --force and
+ * --no-sync are accepted and ignored, because they only matter on a real machine.
+ */
 function powerShim(command: string): string {
   return `#!/bin/sh
 for word; do
@@ -196,7 +206,10 @@ exec ${command}
 `;
 }
 
-/** Ignores the arguments after the time, which are the message for logged-in users. */
+/**
+ * Returns the shim for `shutdown`. It ignores the arguments after the time, which are the message for
+ * logged-in users.
+ */
 function shutdownShim(systemctl: string): string {
   return `#!/bin/sh
 verb=poweroff

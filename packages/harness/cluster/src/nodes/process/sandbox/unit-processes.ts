@@ -196,7 +196,7 @@ exit 217`;
 /** Variables that are read-only in some shells. */
 const readOnlyShellVariables = new Set(['UID', 'EUID', 'PPID', 'SHELLOPTS', 'BASHOPTS']);
 
-/** The first descriptor after stdio and the program's sockets. */
+/** Returns the descriptor of the control pipe, which is the first one after stdio and the program's sockets. */
 function controlPipeFd({ sockets = [] }: ProcessRequest): number {
   return 3 + sockets.length;
 }
@@ -267,7 +267,7 @@ function runHandshake(
         handlers.onPid(Number(rest[0]));
         pipe.end(script);
       } catch (error) {
-        // A program whose host PID is unknown could not be stopped.
+        // Do not start the program, because it could not be stopped without its host PID.
         handlers.onProblem(errorMessage(error));
         pipe.end(`exit ${execFailedExitCode}`);
       }

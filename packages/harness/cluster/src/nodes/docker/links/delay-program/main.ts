@@ -8,7 +8,10 @@ import { NetfilterQueues } from './netfilter-queues.js';
 import { PacketScheduler } from './packet-scheduler.js';
 import type { DelayRequest } from './protocol.js';
 
-/** Node fires a longer timer immediately. The scheduler sets another timer if one fires early. */
+/**
+ * The longest delay that `setTimeout` accepts. Node fires a longer timer immediately. Capping the delay is
+ * safe, because the scheduler sets a new timer if one fires early.
+ */
 const timerMsMax = 2 ** 31 - 1;
 
 process.title = 'corral-delay';
@@ -35,7 +38,7 @@ if (bindError === undefined)
 
 createServer((socket) => {
   const lines = createInterface(socket);
-  // A client that is killed must not end the delays.
+  // Ignore connection errors, so that a client that is killed does not crash this program and end the delays.
   for (const emitter of [socket, lines] as NodeJS.EventEmitter[])
     emitter.on('error', () => undefined);
   lines.once('line', (line) => {
@@ -50,7 +53,7 @@ createServer((socket) => {
   });
 }).listen({ fd: Number(process.argv[3]) });
 
-/** `process.exit` would wait forever for the thread that reads the netlink socket. */
+/** Exits with SIGKILL, because `process.exit` would wait forever for the thread that reads the netlink socket. */
 function exit(): void {
   process.kill(process.pid, 'SIGKILL');
 }

@@ -13,16 +13,19 @@ const payloadAttribute = 10;
 const verdictAttribute = 2;
 const bindCommand = 1;
 const copyPacketMode = 2;
-/** An IPv4 header has the packet's length in its third and fourth byte. */
+/**
+ * How many bytes of each packet the kernel copies to this program. Only the packet's length is needed, which
+ * is in the third and fourth byte of the IPv4 header.
+ */
 const copiedBytes = 4;
-/** Queues a large TCP segment as one packet, instead of splitting it first. */
+/** This flag makes the kernel queue a large TCP segment as one packet, instead of splitting it first. */
 const gsoFlag = 4;
 const acceptVerdict = 1;
 
-/** The kernel drops further packets of a link. */
+/** The maximum number of packets in one link's queue. The kernel drops any further packets. */
 const queueLengthMax = 100_000;
 const netlinkHeaderBytes = 16;
-/** Includes netfilter's header, which ends with the queue number. */
+/** The size of the netlink header plus netfilter's header, which ends with the queue number. */
 const headerBytes = netlinkHeaderBytes + 4;
 const attributeHeaderBytes = 4;
 /** Netlink's own fields are in host byte order, and netfilter's are big-endian. */
@@ -31,7 +34,7 @@ const queues = Array.from({ length: queueCount }, (_, i) => firstQueue + i);
 
 export class NetfilterQueues {
   readonly #fd: number;
-  /** Each read returns one message. */
+  /** The receive buffer. Each read from the socket puts one message into it. */
   readonly #message = new DataView(new ArrayBuffer(8192));
   /** The ID of the latest packet that was read, by queue. */
   readonly #lastIds = new Map<number, number>();
@@ -51,7 +54,8 @@ export class NetfilterQueues {
         encodeAttribute(configAttributes.flagMask, toBytes(gsoFlag)),
         encodeAttribute(configAttributes.flags, toBytes(gsoFlag)),
       ]);
-      // An acknowledgment is an error message with the code 0. A skipped packet is released with the next one.
+      // Read until the acknowledgment arrives, which netlink sends as an error message with the code 0. A
+      // packet that is skipped here is released later, together with the next packet of its queue.
       do readSync(this.#fd, this.#message);
       while (this.#messageType !== messageTypes.error);
       const code = this.#message.getInt32(netlinkHeaderBytes, isLittleEndian);
@@ -60,7 +64,10 @@ export class NetfilterQueues {
     return undefined;
   }
 
-  /** Never resolves. Node cannot poll a netlink socket, so each read blocks a thread of its pool. */
+  /**
+   * Calls `onPacket` for each queued packet, and never resolves. Node cannot poll a netlink socket, so each
+   * read blocks a thread of Node's thread pool.
+   */
   async receive(onPacket: (queue: number, id: number, bytes: number) => void): Promise<never> {
     const readAsync = promisify(read);
     const message = this.#message;
@@ -81,7 +88,10 @@ export class NetfilterQueues {
     ]);
   }
 
-  /** Includes the packets that have not been read yet. IDs wrap around, so there is no largest one. */
+  /**
+   * Releases all queued packets, including those that this program has not read yet. Packet IDs wrap around,
+   * so there is no largest ID. An ID far ahead of the last one is used instead.
+   */
   releaseAll(): void {
     for (const queue of queues) this.release(queue, (this.#lastIds.get(queue) ?? 0) + 2 ** 30);
   }

@@ -20,14 +20,14 @@ type WaitingPacket = {
 
 type Link = {
   readonly packets: WaitingPacket[];
-  /** When the last released packet had passed the rate limit. */
+  /** The time at which the last released packet finished its transmission at the limited rate. */
   sentAt: number;
   timer?: Timer;
 };
 
 export class PacketScheduler {
   readonly #options: PacketSchedulerOptions;
-  /** By queue number. */
+  /** The state of each link, by the number of its queue. */
   readonly #links = new Map<number, Link>();
   #delays: readonly QueueDelay[] = [];
 
@@ -35,7 +35,7 @@ export class PacketScheduler {
     this.#options = options;
   }
 
-  /** A queue that is not listed has no delay. */
+  /** Replaces the delays of all queues. A queue that is not listed has no delay. */
   setDelays(delays: readonly QueueDelay[]): void {
     this.#delays = delays;
     for (const [queue, link] of this.#links) this.#releaseDue(queue, link);

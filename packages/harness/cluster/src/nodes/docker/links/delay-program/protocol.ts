@@ -10,11 +10,20 @@ export type QueueDelay = {
   readonly bytesPerSecond?: number | undefined;
 };
 
-/** A list replaces all delays. `stop` releases all packets and ends the program, without a response. */
+/**
+ * A request to the delay program. A list replaces all delays. `stop` releases all packets and ends the
+ * program, without a response.
+ */
 export type DelayRequest = readonly QueueDelay[] | 'stop';
 
-/** A peer's queue is this number plus the last octet of its address. Other programs tend to use low numbers. */
+/**
+ * The lowest queue number. A peer's queue is this number plus the last octet of the peer's address. The
+ * number is high because other programs tend to use low ones.
+ */
 export const firstQueue = 0xc000;
 export const queueCount = 256;
-/** The queues of the packets from and to client containers. No node's address ends in these numbers. */
+/**
+ * The queues for packets from and to client containers. No peer uses them, because no node's address ends in
+ * 254 or 255.
+ */
 export const clientQueues = { in: firstQueue + 254, out: firstQueue + 255 };
