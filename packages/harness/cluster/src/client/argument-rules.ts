@@ -1,4 +1,5 @@
-// Lists the arguments and options that the library's methods use, so that they can warn of any other.
+// Lists the arguments and options that each method of the library accepts, so that the method can warn when a
+// caller passes something that it ignores.
 import { isLinkKind, isNodeKind } from '@corral/check/faults';
 import type { FaultSpec, WorkloadOptions } from '@corral/check';
 import { isClusterKind, listParameters } from '@corral/check/internal/faults';
@@ -108,7 +109,10 @@ const upgrade: OptionKeys<UpgradeOptions> = {
 
 const callback = (value: unknown) => typeof value === 'function' || 'it must be a function';
 
-/** `Cluster` passes this table and the next to `checkMethodArguments`, whose types keep them complete. */
+/**
+ * The accepted arguments of each static method of `Cluster`. `clusterRules` does the same for the instance
+ * methods. Both go to `checkMethodArguments`, whose types require an entry for every method.
+ */
 export const clusterStaticRules = {
   up: [{ ...up, spec: { ...spec, config: true } }],
   ensure: [{ ...up, spec }],
@@ -218,7 +222,10 @@ export const fleetRules: MethodRules<Fleet> = {
   waitFor: [true, true, wait],
 };
 
-/** `parseFault` rejects an unknown kind, and a `unit` or `published` that does not fit the kind. */
+/**
+ * Returns the keys that a fault of this kind may have, or `true` to skip the check. An unknown kind, and a
+ * `unit` or `published` that does not fit the kind, need no warning, because `parseFault` rejects them.
+ */
 function listFaultKeys({ kind }: FaultSpec): true | Readonly<Record<string, true>> {
   if (isClusterKind(kind)) return { kind: true };
   if (!isNodeKind(kind) && !isLinkKind(kind)) return true;

@@ -1,5 +1,5 @@
-// Tells a container of the user how to reach a cluster of container nodes, and reconnects the
-// container when the cluster's network is recreated.
+// Describes how the user's own containers can reach a cluster of container nodes, and reconnects those
+// containers when the cluster's network is recreated.
 import type Docker from 'dockerode';
 import { connectEngine, engineErrorMessage } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
@@ -24,7 +24,7 @@ export type ClientNetwork = {
   readonly canSync: boolean;
 };
 
-/** A container of the user on a cluster's network. */
+/** One of the user's own containers that is connected to a cluster's Docker network. */
 export type JoinedContainer = {
   readonly name: string;
   readonly aliases: readonly string[];
@@ -34,7 +34,10 @@ export type JoinedContainer = {
   readonly plan: ClusterPlan;
 };
 
-/** The endpoints are in the order of `nodeNames`. Throws ClusterError E_CONFIG for process nodes. */
+/**
+ * Returns the Docker network and the endpoints through which a container can reach the cluster. The endpoints
+ * are in the order of `nodeNames`. Throws ClusterError E_CONFIG for process nodes.
+ */
 export function describeClientNetwork(
   { plan, folder }: { readonly plan: ClusterPlan; readonly folder: string },
   nodeNames: readonly string[],
@@ -61,14 +64,18 @@ export function describeClientNetwork(
   };
 }
 
-/** Includes stopped containers. The list is empty for process nodes, and if Docker is unreachable. */
+/**
+ * Lists the user's containers on the cluster's network, including stopped containers. The list is empty for
+ * process nodes, and if Docker is unreachable.
+ */
 export async function listJoinedContainers(plan: ClusterPlan): Promise<readonly JoinedContainer[]> {
   try {
     const { docker, network } = await findNetwork(plan);
     const joined: JoinedContainer[] = [];
     for (const { Id, Labels, NetworkSettings } of await docker.listContainers({ all: true })) {
       if (!(network in NetworkSettings.Networks) || Labels[clusterLabel] === plan.name) continue;
-      // The list omits the aliases. A container may have been removed since it was listed.
+      // Inspect the container, because `listContainers` omits the network aliases. This fails if the
+      // container has been removed since it was listed.
       const info = await docker
         .getContainer(Id)
         .inspect()
@@ -88,7 +95,10 @@ export async function listJoinedContainers(plan: ClusterPlan): Promise<readonly 
   }
 }
 
-/** Warns about each container that cannot be reconnected, or whose endpoints have changed. Never throws. */
+/**
+ * Connects `containers` to the cluster's new network. Warns about each container that cannot be reconnected,
+ * or whose endpoints have changed. Never throws.
+ */
 export async function rejoinContainers(
   plan: ClusterPlan,
   containers: readonly JoinedContainer[],
@@ -110,7 +120,10 @@ export async function rejoinContainers(
   }
 }
 
-/** Searches by label, because the network's name depends on the Corral home, which a plan lacks. */
+/**
+ * Finds the cluster's Docker network by its labels. The network's name cannot be derived from `plan`, because
+ * the name depends on the Corral home directory.
+ */
 async function findNetwork(
   plan: ClusterPlan,
 ): Promise<{ readonly docker: Docker; readonly network: string }> {
@@ -133,7 +146,7 @@ async function reconnect(plan: ClusterPlan, container: JoinedContainer): Promise
   const { name, aliases, address } = container;
   const { docker, network: networkName } = await findNetwork(plan);
   const network = docker.getNetwork(networkName);
-  // A stopped container still refers to the removed network, and could not start.
+  // Disconnect first. A stopped container still refers to the removed network, which keeps it from starting.
   await network.disconnect({ Container: name, Force: true }).catch(() => undefined);
   const keepsAddress =
     address !== undefined && clusterNetwork(plan).subnet === clusterNetwork(container.plan).subnet;

@@ -138,7 +138,10 @@ export class Cluster extends FaultShorthands {
   nodeTimeoutMs: number | undefined;
   #workloads: readonly (Workload | ServiceWorkload)[] = [];
   readonly #workloadIds = new IdSequence();
-  /** `heal` accepts the IDs of these faults even after they have ended, for example through `forMs`. */
+  /**
+   * The IDs of the faults that this object has injected. `heal` accepts such an ID even after the fault has
+   * ended, for example through `forMs`.
+   */
   readonly #injectedIds = new Set<number>();
   #resetAt = -Infinity;
   readonly #faultProxy = new LazyFaultProxy((url) => killAsLeader(this, url));
@@ -164,8 +167,8 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Resolves after a test write to the new cluster has succeeded. The name and the node counts
-   * default as for `corral up`. Throws ClusterError.
+   * Creates and boots a cluster, and resolves after a test write has succeeded. The name and the node counts
+   * have the same defaults as in `corral up`. Throws ClusterError.
    */
   static async up(
     options: Omit<UpOptions, 'spec'> & { readonly spec?: PartialSpec },
@@ -230,14 +233,14 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Warnings about addresses of an outside etcd that the nodes use although nobody chose to keep
-   * them, as in a cluster that an older version created.
+   * Warnings about nodes that use the address of an etcd outside the cluster, although the user did not
+   * choose to keep that address. A cluster that an older version of Corral created can have such nodes.
    */
   get outsideEtcdWarnings(): readonly string[] {
     return keptAddressWarnings(this.plan);
   }
 
-  /** Whether the cluster ends with the process that booted it, as that of `corral run` does. */
+  /** Whether the cluster is removed when the process that booted it exits. `corral run` boots such a cluster. */
   get isTemporary(): boolean {
     return this.#state.isTemporary;
   }
@@ -281,9 +284,9 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Replaces the cluster's daemon if an older release of Corral started it, and warns `onProgress`
-   * first. All faults are healed. Process nodes restart with their data, and container nodes keep
-   * running. `start` and `ensure` call this.
+   * Replaces the cluster's daemon if an older release of Corral started it, after sending a warning to
+   * `onProgress`. All faults are healed. Process nodes restart with their data, and container nodes keep
+   * running. `start` and `ensure` call this method.
    */
   replaceOutdatedDaemon(onProgress?: (progress: Progress) => void): Promise<void> {
     const hasContainers = (): boolean => this.plan.runtime === 'docker';
@@ -449,7 +452,7 @@ export class Cluster extends FaultShorthands {
    * no healing. Throws ClusterError E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
    */
   async inject(spec: FaultSpec, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    // An older daemon would ignore `published`.
+    // Replace the daemon of an older release first, because it would ignore `published`.
     if ('links' in spec && spec.published === true)
       await this.replaceOutdatedDaemon((progress) => {
         if (progress.kind === 'warning') this.warnOnce(progress.text);
@@ -466,7 +469,7 @@ export class Cluster extends FaultShorthands {
     return result;
   }
 
-  /** Throws the error that `inject` would throw for a fault before it changes anything. */
+  /** Validates a fault without injecting it. Throws the same validation errors as `inject`. */
   async checkFault(spec: FaultSpec): Promise<void> {
     await this.#daemon.call('checkFault', { spec: await this.#resolveNodeNames(spec) });
   }
@@ -482,15 +485,16 @@ export class Cluster extends FaultShorthands {
     return { ...spec, links: await Promise.all(links) };
   }
 
-  /** Oldest first. */
+  /** Returns the active faults, oldest first. */
   async faults(): Promise<readonly FaultRecord[]> {
     return (await this.#daemon.callIfRunning('faults', {})) ?? [];
   }
 
   /**
-   * Heals some faults, or the faults of some nodes. Killed nodes are restarted and paused nodes
-   * resume. Without an argument, heals all faults, including those of `failNext`. So does `undefined`,
-   * with a warning. Throws ClusterError, and heals nothing, if the argument names no fault or node.
+   * Heals the selected faults, or the faults of the selected nodes. Killed nodes are restarted and paused
+   * nodes resume. Without an argument, heals all faults, including those of `failNext`. Passing `undefined`
+   * also heals all faults, but causes a warning. Throws ClusterError, and heals nothing, if any other
+   * argument names no fault or node.
    */
   async heal(...args: readonly [selector?: HealSelector | undefined]): Promise<ClusterStatus> {
     const targets = await resolveHealTargets(args.length === 0 ? {} : args[0], {
@@ -584,7 +588,7 @@ export class Cluster extends FaultShorthands {
         const call = this.#daemon.call('addNode', { role, user }, { signal, onEvent });
         return await withNodeTimeout(this, 'add a node', call);
       }
-      // The daemon has another working directory.
+      // Send an absolute path, because the daemon has a different working directory.
       const { path } = cloudConfig;
       const file = { ...cloudConfig, ...(path && { path: resolve(path) }) };
       const params = { role, user, cloudConfig: file, ignoreUnknown };
@@ -772,7 +776,7 @@ export class Cluster extends FaultShorthands {
 
   /** Describes the cluster for the exporters, which write deployment files for other machines. */
   async exported(options: ExportOptions = {}): Promise<ExportedCluster> {
-    // The daemon saves the current member list when it reports the status.
+    // Request the status first, because that makes the daemon update the membership file that is read below.
     await this.status({ units: false });
     const plan = withoutRemovedNodes(this.plan, readMembership(this.#state.membershipFile));
     return withFaults(describeForExport(plan, options), await this.faults());
@@ -802,8 +806,8 @@ export class Cluster extends FaultShorthands {
 }
 
 /**
- * An election takes 1 to 2 s, and polling in a tight loop for that long would take CPU time away
- * from the members.
+ * The delays between the status polls of `settle`. An election takes 1 to 2 s, and polling in a tight loop
+ * for that long would take CPU time away from the members.
  */
 const settleBackoff = { firstMs: 10, maxMs: 50 };
 

@@ -21,7 +21,7 @@ import { installPrograms, withValidators } from './dev/cluster-code.js';
 import { withProjectIdentity } from '../model/cluster-file/project-identity.js';
 import { findListenerOwner } from '../nodes/host/socket-owner.js';
 
-/** Resolves after a test write has succeeded. Throws ClusterError. */
+/** Creates a new cluster and boots it. Resolves after a test write has succeeded. Throws ClusterError. */
 export async function createCluster(options: UpOptions): Promise<void> {
   const { home, signal, pull, keepOnFailure = false, onProgress = () => undefined } = options;
   const spec = await withValidators(withDefaultRuntime(options.spec));
@@ -73,7 +73,7 @@ export async function createCluster(options: UpOptions): Promise<void> {
     const explained = explainFullDisk(error, state.dir);
     if (keepOnFailure) throw explained;
     const retry = (suffix: string) => suggestUp(spec, { extraArgs: ['--keep-on-failure'], suffix });
-    // `corral up` cannot boot a bare cluster.
+    // Suggest no retry command for a bare cluster, because `corral up` cannot boot one.
     throw adjustRemediesAfterRollback(explained, spec.isBare === true ? undefined : retry);
   }
 }

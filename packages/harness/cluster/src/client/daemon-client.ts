@@ -32,7 +32,10 @@ import { startDaemon } from '../daemon/start-daemon.js';
 import { createProviderFromState } from '../nodes/choose-runtime.js';
 import { findLeftovers, killLeftovers } from '../nodes/process/leftovers.js';
 
-/** This can be short, because a cluster that is being removed has no data to save. */
+/**
+ * How long an unresponsive daemon gets before `shutDownAndRemove` kills it. The time can be short, because a
+ * cluster that is being removed has no data to save.
+ */
 const killAfterMs = 10_000;
 const stallAfterMs = 3_000;
 
@@ -88,7 +91,10 @@ export class DaemonClient {
     return true;
   }
 
-  /** Kills a daemon that does not respond. The caller must then remove the containers and the directory. */
+  /**
+   * Tells the daemon to remove the cluster, and waits for the daemon to exit. A daemon that does not respond
+   * is killed, and the caller must then remove the containers and the directory.
+   */
   async shutDownAndRemove(): Promise<void> {
     if (!(await this.isListening())) return;
     const { isTemporary } = this.#state;
@@ -105,13 +111,17 @@ export class DaemonClient {
       );
       await this.waitForExit(wait);
     } catch (error) {
-      // Ctrl-C cancels the announced kill, unless the removal is the command's cleanup.
+      // The user was told that the daemon will be killed, and can prevent that with Ctrl-C. The exception is
+      // a temporary cluster, whose removal is part of the command's cleanup.
       const isCanceled = processWaits.isInterrupted && !isTemporary;
       if (isCanceled || !(await this.#killIfUnresponsive())) throw error;
     }
   }
 
-  /** Also kills the daemon's process nodes. Returns false if no earlier wait found the daemon unresponsive. */
+  /**
+   * Kills the daemon and its process nodes if an earlier wait found the daemon unresponsive. Otherwise does
+   * nothing and returns false.
+   */
   async #killIfUnresponsive(): Promise<boolean> {
     const { dir } = this.#state;
     if (!daemonLiveness(dir).isUnresponsive) return false;
@@ -133,7 +143,10 @@ export class DaemonClient {
     return this.waitUntil('to exit', async () => !(await this.isListening()), options);
   }
 
-  /** Waits for an effect of the daemon's work, for as long as the daemon responds. */
+  /**
+   * Polls until `isDone` returns true, and fails if the daemon stops responding. `goal` says in messages what
+   * the daemon is expected to do, such as "to exit".
+   */
   waitUntil(
     goal: string,
     isDone: () => boolean | Promise<boolean>,
@@ -144,8 +157,9 @@ export class DaemonClient {
   }
 
   /**
-   * Resolves when the cluster is up. If `signal` aborts a boot that this call started, it rejects
-   * after the boot has been rolled back. With `keep`, the rollback keeps the files on disk.
+   * Tells the daemon to boot the cluster, and resolves when the cluster is up. If `signal` aborts a boot that
+   * this call started, rejects after the boot has been rolled back. With `keep`, the rollback keeps the files
+   * on disk.
    */
   async boot(
     onProgress: (progress: Progress) => void,
@@ -172,7 +186,7 @@ export class DaemonClient {
       const isAbandoned = signal?.aborted === true || error instanceof UnresponsiveDaemonError;
       if (isAbandoned && boot.wasStartedByUs) {
         await this.#waitForRollback(keep);
-        // The remedies of this error would name a daemon and a cluster that are gone.
+        // Replace the error, because its remedies refer to a daemon and a cluster that are gone by now.
         if (error instanceof UnresponsiveDaemonError)
           throw new ClusterError(
             'E_TIMEOUT',
@@ -248,7 +262,7 @@ export async function waitForPreviousDaemon(state: ClusterState): Promise<void> 
   });
 }
 
-/** Describes a wait that does not depend on the daemon's responses. */
+/** Creates a `Wait` that reports a stall after a fixed time, whether or not the daemon responds. */
 export function createWait(subject: string, failsWhen: 'overdue' | 'ending'): Wait {
   return {
     isInterruptible: true,
@@ -256,7 +270,10 @@ export function createWait(subject: string, failsWhen: 'overdue' | 'ending'): Wa
   };
 }
 
-/** The timeout is long, because a graceful shutdown waits for the stop timeouts of all units. */
+/**
+ * Polls until `isDone` returns true. The timeout is long, because a graceful shutdown waits for the stop
+ * timeouts of all units.
+ */
 export async function waitForTeardown(
   description: string,
   isDone: () => boolean | Promise<boolean>,

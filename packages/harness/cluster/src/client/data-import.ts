@@ -36,7 +36,10 @@ export class DataImport {
     this.#data = data;
   }
 
-  /** Returns undefined if the spec has no `from`. Throws ClusterError E_CONFIG if the data cannot be imported. */
+  /**
+   * Reads the etcd data at `from`. Returns undefined if the spec has no `from`. Throws ClusterError E_CONFIG
+   * if the data cannot be imported.
+   */
   static async read(
     { from, store }: Pick<ClusterSpec, 'from' | 'store'>,
     onProgress: (progress: Progress) => void = () => undefined,

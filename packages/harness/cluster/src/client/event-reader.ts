@@ -70,7 +70,7 @@ export class EventReader {
   readonly #timeline: Timeline;
   readonly #createdAt = systemClock.now();
   readonly #events: ClusterEvent[] = [];
-  /** The key is the node and the start time. */
+  /** The start and end times of each healing of a node, keyed by the node's name and the start time. */
   readonly #healings = new Map<string, NodeHealing>();
   #centralNodes: readonly string[] = [];
 
@@ -101,7 +101,7 @@ export class EventReader {
       this.#healings.set(key, { ...this.#healings.get(key), ...healing });
     }
     this.#centralNodes = history?.centralNodes ?? this.#centralNodes;
-    // A workload's operations have monotonic times, so the events need them too.
+    // Convert the events from wall time to monotonic time, which the operations of a workload use.
     const offset = systemClock.now() - systemClock.wallTime();
     const timelineEvents = toTimelineEvents(
       this.#events,

@@ -32,7 +32,10 @@ export class LazyFaultProxy {
     this.#killLeader = (url) => (this.#leaderKill = killLeader(url));
   }
 
-  /** The first call starts the proxy, in front of the members that `getMemberUrls` returns. */
+  /**
+   * Returns the proxy's URLs. The first call starts the proxy, in front of the members that `getMemberUrls`
+   * returns.
+   */
   async urls(getMemberUrls: () => Promise<readonly string[]>): Promise<readonly string[]> {
     this.#proxy ??= getMemberUrls().then(async (urls) => {
       const { FaultProxy } = await import('@corral/fault-proxy');
@@ -68,7 +71,10 @@ export class LazyFaultProxy {
     await (await this.#proxy)?.ready();
   }
 
-  /** Throws ClusterError E_CONFIG unless `urls` has started the proxy. */
+  /**
+   * Arms a fault for the `count`th request that matches `request`. Throws ClusterError E_CONFIG unless `urls`
+   * has started the proxy.
+   */
   async failNext(request: string, kind: RequestFaultKind, count = 1): Promise<PendingRequestFault> {
     if (this.#proxy === undefined) {
       throw new ClusterError(

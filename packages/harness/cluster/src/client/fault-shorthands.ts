@@ -11,12 +11,15 @@ import type { InspectOptions } from '../model/runtime/runtime.js';
 export type FaultOptions = {
   /** The fault heals automatically after this time. */
   readonly forMs?: number | undefined;
-  /** Receives what the fault reached and missed. Without it, each miss is printed on stderr once. */
+  /**
+   * Receives a report of what the fault affected and what it could not affect. Without this callback, each
+   * part that the fault missed is printed on stderr once.
+   */
   readonly onReach?: ((reach: FaultReach) => void) | undefined;
 };
 
 type LinkFaultOptions = FaultOptions & {
-  /** Makes a fault on a link of `client` include the node's ports from `publish`. */
+  /** If the fault is on a link of `client`, also applies it to the ports that the node publishes with `publish`. */
   readonly published?: boolean | undefined;
 };
 
@@ -28,15 +31,18 @@ type UnitFaultOptions = FaultOptions & {
 };
 
 type CorruptOptions = FaultOptions & {
-  /** An absolute glob in the node. The default is all files on its disks. */
+  /**
+   * The files that may be damaged, as an absolute glob inside the node. The default is all files on the
+   * node's disks.
+   */
   readonly files?: string | undefined;
-  /** The default is `flip`. */
+  /** How the file is damaged. The default is `flip`. */
   readonly mode?: DamageMode | undefined;
-  /** Chooses the file and the offset. The default is random. */
+  /** The seed from which the damaged file and the offset in it are chosen. The default is random. */
   readonly seed?: number | undefined;
 };
 
-/** Names or roles of nodes, or `all`. A fault hits them together. */
+/** The nodes that a fault hits together, given by name, by role, or as `all`. */
 type Targets = string | readonly string[];
 
 type SlowLinkOptions = {
@@ -51,7 +57,10 @@ export abstract class FaultShorthands {
 
   abstract inject(spec: FaultSpec, options?: FaultOptions): Promise<FaultRecord | undefined>;
   abstract status(options?: Partial<InspectOptions>): Promise<ClusterStatus>;
-  /** Accepts a node's name, a unique prefix of its name, its role, or `client`. */
+  /**
+   * Resolves one end of a link to a node name, or to `client`. `target` is a node's name, a unique prefix of
+   * its name, its role, or `client`.
+   */
   abstract linkEnd(target: string): Promise<string>;
 
   /** Sends SIGKILL to all processes of a node. A kill of one `unit` needs no healing: its restart policy applies. */
@@ -224,7 +233,10 @@ export abstract class FaultShorthands {
     process.stderr.write(`corral: warning: ${escapeControls(text)}\n`);
   }
 
-  /** Omits the shorthand's own options, which `inject` would report as ignored. */
+  /**
+   * Calls `inject` with only the options that it knows. It would warn that it ignores the shorthand's other
+   * options.
+   */
   #injectWith(spec: FaultSpec, { forMs, onReach }: FaultOptions): Promise<FaultRecord | undefined> {
     return this.inject(spec, { forMs, onReach });
   }

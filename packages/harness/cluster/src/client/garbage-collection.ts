@@ -136,7 +136,7 @@ function findProcessesUsing(dir: string): readonly ProcessIdentity[] {
 async function removeAbandonedTempDir(dir: string): Promise<void> {
   const homes = [dir, ...readdirSync(dir).map((name) => join(dir, name))];
   const mounts = listMountsWithin(dir);
-  // A symlink or a mount may lead to the user's real clusters.
+  // Only remove clusters that are really inside `dir`. A symlink or a mount may lead to the user's own clusters.
   const isInside = (path: string): boolean =>
     path.startsWith(`${canonicalPath(dir)}/`) &&
     !mounts.some((mount) => `${path}/`.startsWith(`${mount}/`));
@@ -164,7 +164,10 @@ function isDocker(state: ClusterState): boolean {
   return state.findPlan()?.runtime === 'docker';
 }
 
-/** Returns the number of Docker resources removed, or undefined if the Docker daemon does not respond. */
+/**
+ * Removes a cluster's containers, networks and volumes. Returns the number of Docker resources removed, or
+ * undefined if the Docker daemon does not respond.
+ */
 async function sweepCluster(state: ClusterState, dryRun: boolean): Promise<number | undefined> {
   const { engine } = await findEngine(engineVariables(state.readPlan()) ?? {});
   return engine === undefined

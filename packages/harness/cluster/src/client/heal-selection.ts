@@ -10,7 +10,10 @@ import type { HealTarget } from '../model/runtime/runtime.js';
 import type { NodeStatus } from '../model/status/status.js';
 import { expandWorkers } from '../model/status/targets.js';
 
-/** A fault or its ID, or nodes as for `corral fault heal`, such as `w1`, `n1,n2`, `leader` or `client`. */
+/**
+ * Selects what to heal: a fault, a fault's ID, or nodes in the syntax of `corral fault heal`, such as `w1`,
+ * `n1,n2`, `leader` or `client`.
+ */
 type Selector = HealTarget | FaultRecord | number | string | Pick<NodeStatus, 'name'>;
 
 export type HealSelector = Selector | readonly Selector[];
@@ -23,8 +26,8 @@ type HealContext = {
 };
 
 /**
- * Returns a target for each call to the daemon, in which `{}` stands for all faults. Throws
- * ClusterError E_CONFIG or E_UNKNOWN_NODE.
+ * Converts the argument of `heal` to a list of targets, one for each `heal` call to the daemon. The target
+ * `{}` stands for all faults. Throws ClusterError E_CONFIG or E_UNKNOWN_NODE.
  */
 export async function resolveHealTargets(
   selector: unknown,
@@ -62,7 +65,7 @@ async function toTarget(selector: unknown, { plan, isKnownId }: HealContext): Pr
 }
 
 function readObject(selector: unknown): HealTarget {
-  // A promise has no keys, and must not pass for `{}`.
+  // Reject objects such as promises. A promise has no keys, and would be mistaken for `{}`, which heals all faults.
   if (Object.prototype.toString.call(selector) !== '[object Object]')
     throw createSelectorError(selector);
   const fields = selector as Readonly<Record<string, unknown>>;
@@ -84,7 +87,7 @@ function readObject(selector: unknown): HealTarget {
   return target;
 }
 
-/** The caller may have meant one fault, as in `heal(fault?.id)`. */
+/** Selects all faults, with a warning, because the caller may have meant a single fault, as in `heal(fault?.id)`. */
 function selectAllWithWarning(selector: unknown): HealTarget {
   const what = `${formatArgument(selector)}, which names no fault, and heals all faults; if you mean that, call heal() without an argument`;
   warnOfIgnored('cluster.heal()', what);

@@ -25,8 +25,8 @@ type RunningCluster = {
 };
 
 /**
- * Each request is `[ROLE|NODE=]IMAGE`. Returns warnings. Throws ClusterError if a request is invalid, or
- * the host lacks its image.
+ * Validates requests to load images, each of the form `[ROLE|NODE=]IMAGE`, and returns the warnings. Throws
+ * ClusterError if a request is invalid, or if the host lacks its image.
  */
 export async function checkImages(
   plan: ClusterPlan,
@@ -64,7 +64,10 @@ export async function listOutdatedImages(
   return outdatedImages;
 }
 
-/** Checks all requests first, as `checkImages` does. Does not change the cluster's plan. */
+/**
+ * Copies the requested images into the running nodes. Checks all requests first, as `checkImages` does. Does
+ * not change the cluster's plan.
+ */
 export async function loadImages(
   cluster: RunningCluster,
   requests: readonly string[],

@@ -13,14 +13,20 @@ export type Crash = {
   readonly lastLines: readonly string[];
 };
 
-/** Both runtimes log this for an exit that they did not request. A kill fault ends the whole node, and logs nothing. */
+/**
+ * Matches the line that both runtimes log when a unit's process exits without a stop request. A kill fault
+ * ends the whole node, and causes no such line.
+ */
 const exitPattern = /\.service: Main process exited, (code=\w+, status=[\w/]+)/;
-/** Both runtimes log this for a clean exit. If a stop was requested, the next of `unitStatePattern` is "Stopped". */
+/**
+ * Matches the line that both runtimes log for a clean exit. If a stop was requested, the next line that
+ * matches `unitStatePattern` says "Stopped".
+ */
 const cleanExitPattern = /\.service: Deactivated successfully/;
 const unitStatePattern = /(Stopped|Starting|Started) etcd2\.service|Scheduled restart job/;
 const lastLineCount = 8;
 
-/** `since` is an ISO 8601 time. */
+/** Returns the lines that etcd has logged on all nodes. `since` is an ISO 8601 time, and excludes older lines. */
 export async function readMemberLogs(
   cluster: ConstructorParameters<typeof UnitLogs>[0],
   environment: Environment,

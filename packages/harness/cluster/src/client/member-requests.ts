@@ -1,4 +1,4 @@
-// Requests to one member that tests use to set up a situation, or to prove that it arose.
+// Helpers for tests that send requests to a single member: they move the leadership, and read metrics.
 import { ClusterError } from '@corral/kit';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import type { ClusterWaiter } from '@corral/check';
@@ -15,7 +15,10 @@ type ClusterAccess = {
 
 const requestTimeoutMs = 5_000;
 
-/** Repeats the request until `node` is the leader, because an election may interrupt a transfer. */
+/**
+ * Transfers the leadership to `node`. Repeats the request until `node` is the leader, because an election may
+ * interrupt a transfer.
+ */
 export async function moveLeader(cluster: ClusterAccess, node: NodeStatus): Promise<void> {
   if (node.memberId === null)
     throw new ClusterError('E_USAGE', `${node.name} cannot become the leader: it is not a member`);

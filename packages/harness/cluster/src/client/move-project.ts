@@ -11,9 +11,10 @@ import { DaemonClient } from './daemon-client.js';
 import { holdReplacementLock } from './outdated-daemon.js';
 
 /**
- * Returns the plan with its new paths, or undefined if the project has not moved to `clusterFile`.
- * A cluster whose own file is gone counts as moved, so pass only a file that the user has named for it.
- * Such a cluster is not restarted for the move, unless its mounts need that.
+ * Returns the plan with its paths changed to the new location of the project, or undefined if the project has
+ * not moved to `clusterFile`. A cluster whose own cluster file is gone also counts as moved, so pass only a
+ * file that the user has named for this cluster. If such a cluster is running, it moves only if its mounts
+ * change, because a move restarts it.
  */
 export function planMove(
   plan: ClusterPlan,
@@ -80,7 +81,10 @@ export async function moveProject(
   });
 }
 
-/** A path outside the project, such as ../shared, has moved only if a common parent was renamed. */
+/**
+ * Returns the location of `path` after the project has moved from `oldDir` to `newDir`. A path outside the
+ * project, such as ../shared, has moved only if a common parent was renamed.
+ */
 function movePath(path: string, oldDir: string, newDir: string): string {
   const movedPath = resolve(newDir, relative(oldDir, path));
   const isInPlace = tryOrUndefined(() => realpathSync(path)) === path;

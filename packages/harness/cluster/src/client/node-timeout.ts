@@ -7,7 +7,10 @@ type ClusterWithTimeout = {
   status(options: { readonly units: false }): Promise<ClusterStatus>;
 };
 
-/** The daemon continues `call` after the timeout, so the node may still start later. */
+/**
+ * Waits for `call`, but throws ClusterError E_TIMEOUT after `cluster.nodeTimeoutMs`, if that is set. The
+ * daemon continues the call after the timeout, so the node may still start later.
+ */
 export async function withNodeTimeout<T>(
   cluster: ClusterWithTimeout,
   action: string,

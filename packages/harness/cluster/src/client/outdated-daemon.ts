@@ -18,22 +18,22 @@ type ReplacementSteps = {
 };
 
 /**
- * Does nothing unless an outdated daemon is running. One of several concurrent callers replaces it,
- * and the others wait until the cluster is back.
+ * Replaces the cluster's daemon if it is outdated, and otherwise does nothing. If there are concurrent
+ * callers, one replaces the daemon, and the others wait until the cluster is back.
  */
 export async function replaceOutdatedDaemon(
   state: ClusterState,
   { prepare, startSuccessor }: ReplacementSteps,
 ): Promise<void> {
-  // A temporary cluster ends with the command that created it, which still uses the daemon.
+  // Keep the daemon of a temporary cluster. The command that created the cluster uses that daemon until both end.
   if (state.isTemporary) return;
   await waitForOutdatedDaemon(state);
   await withReplacementLock(state, async () => {
     const pid = await findOutdatedDaemon(state);
     if (pid === undefined) return;
     prepare();
-    // Containers outlive the daemon, and its successor would not know which ones a fault has killed
-    // or paused. A node that cannot be healed must not prevent the replacement.
+    // Heal all faults first. Containers outlive the daemon, and its successor would not know which ones a
+    // fault has killed or paused. A node that cannot be healed must not prevent the replacement.
     if (state.readPlan().runtime === 'docker')
       await callDaemon(state, 'heal', {}).catch(rethrowAbandonedWait);
     // On SIGTERM, every release stops process nodes gracefully and leaves containers running.
@@ -44,23 +44,25 @@ export async function replaceOutdatedDaemon(
 }
 
 /**
- * Call this before taking the replacement lock for work that needs the daemon. A command that waited
- * for a suspended daemon while holding the lock would block `corral down`.
+ * Waits until an outdated daemon responds, if there is one. Call this before taking the replacement lock for
+ * work that needs the daemon. A command that waited for a suspended daemon while holding the lock would block
+ * `corral down`.
  */
 export async function waitForOutdatedDaemon(state: ClusterState): Promise<void> {
   if (hasOutdatedSecret(state)) await isShuttingDown(state).catch(rethrowAbandonedWait);
 }
 
 /**
- * Keeps `work` from overlapping with a replacement, during which the cluster appears to be stopped.
- * The lock is released even if this process is killed.
+ * Runs `work`, but never during a replacement of the daemon, when the cluster appears to be stopped. The lock
+ * is released even if this process is killed.
  */
 export async function withReplacementLock(
   state: ClusterState,
   work: () => Promise<void>,
 ): Promise<void> {
   const lock = daemonLock(join(state.dir, 'replacement'));
-  // The successor writes its secret before the cluster is back, so check the lock too.
+  // A current secret does not prove that a replacement is over, because the new daemon writes its secret
+  // before the cluster is back. So also check whether the lock is held.
   if (!hasOutdatedSecret(state) && !(await mayBeListening(lock.socketPath))) return work();
   return holdReplacementLock(state, work);
 }
@@ -97,12 +99,12 @@ export function hasOutdatedSecret(state: ClusterState): boolean {
   return tryOrUndefined(() => isOutdatedSecret(state.secret())) ?? false;
 }
 
-/** Returns the daemon's PID. */
+/** Returns the PID of the cluster's daemon if the daemon is outdated and is not already shutting down. */
 async function findOutdatedDaemon(state: ClusterState): Promise<number | undefined> {
   if (!hasOutdatedSecret(state)) return undefined;
-  // Read the secret again after this call, because a starting daemon listens before it writes its
-  // own. A daemon that fails the call is replaced too. A suspended one is not, because it would act
-  // on SIGTERM only later, when no command is left to start its successor.
+  // Read the secret again after this call, because a starting daemon listens before it writes its new secret.
+  // A daemon that responds with an error is still replaced. A suspended daemon is not replaced, because it
+  // would act on SIGTERM only later, when no command is left to start its successor.
   const isLeaving = await isShuttingDown(state).catch(rethrowAbandonedWait);
   if (isLeaving || !hasOutdatedSecret(state)) return undefined;
   return findDaemonPid(state.dir);

@@ -3,7 +3,7 @@ import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 
 export const publishedPortPrefix = 'CORRAL_PUBLISHED_';
 
-/** For example `CORRAL_PUBLISHED_W1_8000=127.0.0.1:8080`. */
+/** Returns a variable for each published port, for example `CORRAL_PUBLISHED_W1_8000=127.0.0.1:8080`. */
 export function listPublishedVariables({
   publishedPorts = [],
 }: ClusterPlan): readonly (readonly [name: string, value: string])[] {

@@ -21,7 +21,7 @@ import { chooseRuntime, defaultRuntime } from '../nodes/choose-runtime.js';
 import type { ChosenRuntime } from '../nodes/choose-runtime.js';
 
 export type SpecInputs = {
-  /** `run` also stands for `corral try`. */
+  /** The command or API that needs the spec, which determines the defaults. `corral try` also passes `run`. */
   readonly caller: 'up' | 'check' | 'run' | 'fixture' | 'library';
   readonly request: SpecRequest;
   readonly file?: ClusterFile | undefined;
@@ -29,7 +29,7 @@ export type SpecInputs = {
   /** The cluster that the spec will change. */
   readonly existing?: ClusterPlan | undefined;
   readonly isRunning?: boolean | undefined;
-  /** Replaces `chooseRuntime`. */
+  /** Detects the runtime that the host offers. Defaults to `chooseRuntime`. */
   readonly detectRuntime?: (() => Promise<ChosenRuntime>) | undefined;
 };
 
@@ -38,19 +38,26 @@ type Source = 'request' | 'file' | 'environment' | 'cluster';
 export type ResolvedSpec = {
   readonly spec: ClusterSpec;
   readonly file: ClusterFile | undefined;
-  /** By flag, or for a map's entry as in `set max-txn-ops`. A value without a source is a default. */
+  /**
+   * Where each value of the spec came from. The key is the option's flag. For an entry of a map, the entry's
+   * name follows, as in `set max-txn-ops`. Default values are not listed.
+   */
   readonly sources: ReadonlyMap<string, Source>;
   /** Why Corral chose the runtime. Empty if there was no choice. */
   readonly runtimeReason: string;
 };
 
-/** Leaves validation to the planner. Throws UsageError, or ClusterError E_CLOUD_CONFIG. */
+/**
+ * Merges the inputs into a complete spec. Leaves validation to the planner. Throws UsageError, or
+ * ClusterError E_CLOUD_CONFIG.
+ */
 export async function resolveSpec(inputs: SpecInputs): Promise<ResolvedSpec> {
   const { caller, request, file, existing, environment = {} } = inputs;
   const { values, sources } = mergeLayers(listLayers(inputs));
   const { name = 'default', cloudConfigs = {}, preset = 'plain', ignoreUnknown = false } = values;
   const layout = presetLayouts[preset];
-  // A cluster file describes the same nodes for every caller.
+  // Only `up` and the library get workers by default. With a cluster file, all callers do, because a file
+  // must describe the same nodes for every caller.
   const hasWorkers = file !== undefined || caller === 'up' || caller === 'library';
   const baseCounts = existing
     ? readStoredOptions(existing)
@@ -92,8 +99,9 @@ export async function resolvePartialSpec(
 }
 
 /**
- * If `error` rejects a value from the cluster file, returns an error that points there. Otherwise,
- * removes what the file already says from the suggested commands.
+ * If `error` rejects a value from the cluster file, returns an error that points to the value's position in
+ * that file. Otherwise, returns the error with shorter suggested commands, which omit the options that the
+ * file already sets.
  */
 export function explainSource(error: unknown, { file, sources }: ResolvedSpec): unknown {
   if (file === undefined || !(error instanceof ClusterError)) return error;
@@ -107,7 +115,10 @@ export function explainSource(error: unknown, { file, sources }: ResolvedSpec): 
   );
 }
 
-/** Returns undefined if the runtime depends on what the host offers. */
+/**
+ * Returns the runtime that the options, the existing cluster or the caller determine. Returns undefined if
+ * the runtime depends on what the host offers.
+ */
 export function selectRuntime({
   caller,
   request,
@@ -132,7 +143,7 @@ export function selectRuntime({
   return { runtime: prefersDocker ? 'docker' : defaultRuntime(), why: '' };
 }
 
-/** Later layers override earlier ones. */
+/** Returns the options from each source, in rising order of precedence: later layers override earlier ones. */
 function listLayers(inputs: SpecInputs): ReadonlyMap<Source, SpecRequest> {
   const { caller, request, file, existing, isRunning, environment } = inputs;
   const fileRequest = file === undefined ? {} : parseFile(file);
@@ -140,7 +151,8 @@ function listLayers(inputs: SpecInputs): ReadonlyMap<Source, SpecRequest> {
   const variable = environment?.['CORRAL_RUNTIME'] ?? '';
   const layers = new Map<Source, SpecRequest>();
   if (existing !== undefined) {
-    // The counts and the runtime are only defaults, because other options may imply different ones.
+    // Omit the stored node counts and runtime from this layer. They serve only as defaults, because other
+    // options may imply different values.
     const {
       central: _central,
       workers: _workers,
@@ -149,7 +161,7 @@ function listLayers(inputs: SpecInputs): ReadonlyMap<Source, SpecRequest> {
     } = readStoredOptions(existing);
     layers.set('cluster', {
       ...stored,
-      // The imported files may be gone.
+      // Drop the stored `--from`, because the imported files may no longer exist.
       from: undefined,
       ...(preset && { cloudConfigs: {} }),
       // Repeating the stored settings of a running cluster could undo those of a concurrent command.
@@ -175,7 +187,10 @@ function parseFile(file: ClusterFile): SpecRequest {
   );
 }
 
-/** A value replaces a whole list, but only its own entry of a map. */
+/**
+ * Merges the layers, and records the source of each value. A later layer replaces a list entirely, while maps
+ * are merged entry by entry.
+ */
 function mergeLayers(
   layers: ReadonlyMap<Source, SpecRequest>,
 ): { readonly values: SpecRequest } & Pick<ResolvedSpec, 'sources'> {

@@ -118,9 +118,9 @@ export type UpgradeOptions = {
 };
 
 /**
- * Resolves when every running node has booted the new system and is as healthy as before. If
- * aborted, it rejects once the current node is done. Throws ClusterError E_FAILED or E_NO_QUORUM,
- * and E_UPGRADE_WORSE if a node became less healthy and was rolled back.
+ * Upgrades the nodes to a new system. Resolves when every running node has booted the new system and is as
+ * healthy as before. If aborted, it rejects once the current node is done. Throws ClusterError E_FAILED or
+ * E_NO_QUORUM, and E_UPGRADE_WORSE if a node became less healthy and was rolled back.
  */
 export async function runUpgrade(
   state: ClusterState,

@@ -19,8 +19,9 @@ type RunningCluster = {
 const settleTimeoutMs = 10_000;
 
 /**
- * Lists the nodes to reboot. A node with a fault is left out with a warning, because a reboot could
- * end the fault, or fail under it. So is a node with a missing source.
+ * Lists the nodes that need a reboot to repair their mounts. A node with a fault is skipped with a warning,
+ * because a reboot could end the fault or fail because of it. A node whose mount source no longer exists is
+ * also skipped with a warning.
  */
 export async function planMountRepairs(
   cluster: RunningCluster,

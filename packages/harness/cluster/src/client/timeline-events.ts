@@ -12,7 +12,10 @@ type EventOf<Kind> = Extract<ClusterEvent, { readonly kind: Kind }>;
 /** The end of a fault on `nodes`. `until` is Infinity while the fault is active or being healed. */
 type FaultEnd = { readonly nodes: readonly string[]; readonly until: number };
 
-/** The results have wall times. `healings` must be sorted, oldest first. */
+/**
+ * Converts `events` to timeline events, whose times are still wall times. `healings` must be sorted, oldest
+ * first.
+ */
 export function toTimelineEvents(
   events: readonly ClusterEvent[],
   healings: readonly NodeHealing[],
@@ -74,7 +77,7 @@ export function toTimelineEvents(
   return timelineEvents.reverse();
 }
 
-/** Returns one part for each group of nodes that was healed together. */
+/** Splits a fault into one part for each group of nodes that was healed together. Each part has its own end time. */
 function splitFault(
   event: EventOf<'fault'>,
   ends: readonly FaultEnd[],
@@ -88,15 +91,17 @@ function splitFault(
   const unhealed = getAffectedNodes(spec).filter((node) =>
     ends.every(({ nodes }) => !nodes.includes(node)),
   );
-  // If a partial healing fails, the daemon records the fault again for all nodes that still have it.
+  // For the nodes that were not healed, this part ends at the fault's next `fault` event. After a partial
+  // healing has failed, the daemon records such an event for all nodes that still have the fault.
   return [{ nodes: unhealed, until: nextStart }, ...ends]
     .filter(({ nodes }) => nodes.length > 0)
     .map(({ nodes, until }) => ({ spec: { ...spec, node: nodes.join(',') }, until }));
 }
 
 /**
- * Removes the healings that the event started from `healings`. There are none if another fault or
- * an action replaced the fault, or if the daemon is from an older release.
+ * Returns when the fault of a `healed` event really ended, which is when its nodes finished starting or
+ * resuming. The matching entries are removed from `healings`. No entry matches if another fault or an action
+ * replaced the fault, or if the daemon is from an older release.
  */
 function takeFaultEnd({ at, spec }: EventOf<'healed'>, healings: NodeHealing[]): FaultEnd {
   const nodes = getAffectedNodes(spec);
@@ -109,8 +114,9 @@ function takeFaultEnd({ at, spec }: EventOf<'healed'>, healings: NodeHealing[]):
 }
 
 /**
- * A link fault cuts off the smaller of its sides, or the first of two equal ones. Workers that are
- * cut from central nodes count as cut off even if they are more. Without two sides, all nodes count.
+ * Returns the nodes that the timeline shows as hit by a fault. For a link fault, that is the smaller side of
+ * the partition, or the first side if both are equal. Workers that are cut from central nodes count as hit
+ * even if they are the larger side. If the links do not form two sides, all their nodes count.
  */
 function listHitNodes(spec: Fault, centralNodes: readonly string[]): readonly string[] {
   if (!('links' in spec)) return getAffectedNodes(spec);

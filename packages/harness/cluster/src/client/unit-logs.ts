@@ -13,7 +13,7 @@ export type UnitLogsOptions = {
    * named etcd has run on the node.
    */
   readonly unit: string;
-  /** Defaults to all nodes, including those that are added later. */
+  /** The nodes whose logs are read. Defaults to all nodes, including those that are added later. */
   readonly nodes?: readonly string[] | undefined;
   /** An ISO 8601 time. Older lines may be omitted. */
   readonly since?: string | undefined;

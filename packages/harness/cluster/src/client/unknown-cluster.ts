@@ -20,7 +20,7 @@ export type UnknownClusterDetails = {
   readonly nodeOf: readonly string[];
   /** The clusters with a similar name. Empty if `name` refers to a node. */
   readonly near: readonly string[];
-  /** The path that the cluster would have, if it holds something that Corral did not create. */
+  /** The path of the cluster's directory. Set only if something that Corral did not create is at that path. */
   readonly foreignPath?: string;
 };
 

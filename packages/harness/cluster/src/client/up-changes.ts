@@ -52,7 +52,7 @@ type Step = {
 };
 
 export type UpChanges = {
-  /** `absent` also stands for a cluster that is recreated. */
+  /** The state of the cluster before `up`. A cluster that is recreated counts as `absent`. */
   readonly was: 'absent' | 'stopped' | 'running';
   readonly steps: readonly Step[];
   readonly warnings: readonly string[];
@@ -61,8 +61,9 @@ export type UpChanges = {
 };
 
 /**
- * Changes nothing. With `recreate`, the caller removes the existing cluster before it applies the
- * result. Throws ClusterError if the spec is invalid, or differs in a way that needs a new cluster.
+ * Returns the steps that `up` must take, without changing anything. With `recreate`, the caller removes the
+ * existing cluster before it applies the steps. Throws ClusterError if the spec is invalid, or differs from
+ * the existing cluster in a way that needs a new cluster.
  */
 export async function planUp(
   cluster: TargetCluster,
@@ -71,7 +72,8 @@ export async function planUp(
 ): Promise<UpChanges> {
   const state = new ClusterState(options.home, options.spec.name);
   if (state.exists && !recreate) return planUpdate(cluster, state, options);
-  // A boot runs the same checks and prints their warnings, but too late to save a replaced cluster.
+  // The boot validates the spec and prints the warnings itself. Validate it here only for a dry run, and for
+  // `recreate`, where the old cluster would already be deleted when the boot finds an error.
   const checking = dryRun || recreate ? checkNewCluster(options) : Promise.resolve([]);
   const warnings = await checking.catch((error: unknown) => {
     throw editUpCommands(error, ({ extraArgs }) =>
@@ -87,7 +89,7 @@ export async function planUp(
     ),
     apply: (observer) =>
       createCluster({ ...options, ...observer }).finally(async () => {
-        // After a failed boot, this names the containers that are left without a network.
+        // Also do this after a failed boot, so that the user is warned about the containers that have no network.
         if (oldPlan !== undefined)
           await rejoinContainers(
             state.exists ? cluster.plan : oldPlan,
@@ -106,7 +108,10 @@ export async function planUp(
   return { was: 'absent', steps: [boot], warnings: warnings.map(({ text }) => text), resources };
 }
 
-/** Returns `changes`, or what it applied instead if another command has created the cluster in the meantime. */
+/**
+ * Applies `changes` and returns them. If another command has created the cluster in the meantime, plans again
+ * for that cluster, and applies and returns the new changes instead.
+ */
 export async function applyUp(
   cluster: TargetCluster,
   options: UpOptions,
@@ -156,7 +161,7 @@ async function planUpdate(
   const wasRunning = await cluster.isRunning();
   const movedPlan =
     clusterFile === undefined ? undefined : planMove(cluster.plan, clusterFile, wasRunning);
-  // A move stops the cluster.
+  // Moving the project stops the cluster, so plan the other changes as for a stopped cluster.
   const isRunning = movedPlan === undefined && wasRunning;
   const plan = movedPlan ?? cluster.plan;
   const spec = await withValidators(options.spec, state);
@@ -198,19 +203,20 @@ function planStart(
   requireEtcd(newPlan);
   requireMounts(newPlan);
   const start: Step = {
-    // A start applies what a running cluster would reject as a difference.
+    // List the differences as if the cluster were running. A running cluster would reject them, but a start
+    // applies them.
     changes: [
       ...listDifferences(spec, plan, true).map((text) => `update ${text}`),
       ...listAddedRules(plan, spec),
       ...listNewSettings(plan, spec),
     ],
     apply({ onProgress, signal }) {
-      // A daemon that a move has stopped may have written the plan once more.
+      // Read the plan again. If the project has just moved, the daemon may have written the plan before it stopped.
       state.writePlan(withCloudConfigs(cluster.plan, spec).plan);
       return cluster.start(onProgress, signal);
     },
   };
-  // `start` prints the warnings about kept addresses.
+  // Omit the warnings about addresses of an outside etcd, because `cluster.start` prints them itself.
   const startWarnings = keptAddressWarnings(newPlan);
   return {
     was: 'stopped',
@@ -245,7 +251,8 @@ async function planRollout(
           : []),
         ...downNodes.map(({ name }) => `start ${name}`),
       ],
-      // It also waits for a boot in progress, and reports damaged nodes.
+      // Run this step even without changes, because `start` also waits for a boot in progress and reports
+      // damaged nodes.
       isNeeded: true,
       apply: (observer) => cluster.start(observer.onProgress, observer.signal),
     },
@@ -255,7 +262,8 @@ async function planRollout(
     },
     {
       changes: images.map(({ image, nodes }) => `load ${image} into ${nodes.join(' ')}`),
-      // A node that is not running gets the image once it has started, or a warning.
+      // `images` only covers running nodes, so also run this step if a node is not running. That node gets
+      // the image if it has started by then, and otherwise causes a warning.
       isNeeded: status?.nodes.some((node) => node.state !== 'running') === true,
       apply: (observer) => loadImages(cluster, loadImage, observer),
     },

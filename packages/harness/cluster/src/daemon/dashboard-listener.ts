@@ -37,9 +37,9 @@ type DashboardServer = {
 };
 
 /**
- * Returns a function that closes the listener. Reuses the previous port if it is free, but
- * generates a new token: clients may have sent the old one to another process that held the port in
- * the meantime.
+ * Listens on the dashboard's port, and returns a function that closes the listener. Reuses the previous port
+ * if it is free, but generates a new token: clients may have sent the old token to another process that held
+ * the port in the meantime.
  */
 export async function listenForDashboard(options: DashboardListenerOptions): Promise<() => void> {
   const { dir, command, environment, logger } = options;

@@ -5,7 +5,10 @@ import { dirname } from 'node:path';
 import { tryOrUndefined } from '@corral/kit';
 
 export class DirChanges {
-  /** The unchanged directories. A watcher closes at its first event, so a noisy writer costs nothing more. */
+  /**
+   * A watcher for each directory that has not changed since the last `take`. A watcher closes at its first
+   * event, so further writes cost nothing.
+   */
   readonly #watchers = new Map<string, FSWatcher>();
 
   /**
@@ -14,7 +17,7 @@ export class DirChanges {
    */
   take(dir: string): boolean {
     if (this.#watchers.has(dir)) return false;
-    // On other systems, a new watcher misses the first changes.
+    // Use watchers only on Linux. On other systems, a new watcher misses the first changes.
     if (process.platform !== 'linux') return true;
     const onChange = (): void => this.markChanged(dir);
     const target = findExistingDir(dir);

@@ -1,5 +1,5 @@
-// Logs why the daemon exits, and finds that reason again for commands. The log is the daemon's stderr, which is written
-// synchronously and needs no free file descriptor.
+// Logs why the daemon exits, and lets commands read that reason back. The log is the daemon's stderr, which
+// is written synchronously and needs no free file descriptor.
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import { errorMessage, tryOrUndefined } from '@corral/kit';
@@ -18,7 +18,10 @@ type LogEntry = ExitCause & { readonly time: string; readonly msg: string; reado
 
 const startMessage = 'the cluster daemon has started';
 const exitMessage = 'the cluster daemon exits';
-/** These end a process by default. SIGTERM, SIGINT and SIGHUP are left to the daemon, and SIGPROF to profilers. */
+/**
+ * The signals that end a process by default, and are caught to log the exit. The daemon has its own handlers
+ * for SIGTERM, SIGINT and SIGHUP, and SIGPROF is left to profilers.
+ */
 const fatalSignals = [
   'SIGQUIT',
   'SIGABRT',
@@ -53,7 +56,10 @@ export class ExitLog {
       process.on(signal, () => this.exit({ reason: `it received ${signal}`, level: 'error' }));
   }
 
-  /** Call this once the daemon holds the cluster's lock. A daemon that fails to get it writes to the same log. */
+  /**
+   * Logs that the daemon has started. Call this only once the daemon holds the cluster's lock, because a
+   * second daemon that fails to get the lock writes to the same log.
+   */
   markStarted(): void {
     this.#hasStarted = true;
     this.#logger.info(startMessage, { pid: process.pid });
@@ -89,11 +95,12 @@ export function readExitReason(state: ClusterState, pid: number | undefined): st
  */
 export function explainDaemonExit(state: ClusterState): string | undefined {
   const start = findLastEntry(state, startMessage);
-  // A rotation may have dropped the start, and with it the exits of all earlier daemons.
+  // Without a start entry, continue only if the log was rotated. A rotation that dropped the start entry also
+  // dropped the exits of all earlier daemons, so they cannot be mistaken for this daemon's exit.
   if (start === undefined && !existsSync(toLogFiles(state.daemonLog).old)) return undefined;
   const exit = findLastEntry(state, exitMessage, start?.pid);
   const hint = `Its log is ${state.daemonLog}`;
-  // In a container, an earlier daemon may have had the same PID.
+  // Ignore an exit from before the start. In a container, an earlier daemon may have had the same PID.
   if (exit === undefined || exit.time < (start?.time ?? ''))
     return `the cluster daemon logged no reason for its exit, as after SIGKILL, a crash of Node or a restart of this machine. ${hint}`;
   if (exit.level === 'info') return undefined;

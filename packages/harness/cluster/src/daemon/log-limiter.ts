@@ -34,7 +34,10 @@ const defaultLimits: LogLimits = {
   logsPerNode: 500,
 };
 const idleIntervalMs = 200;
-/** The interval after a rotation. A program can write a gigabyte per second. */
+/**
+ * The time until the next check after a log was rotated. It is short, because a program can write a gigabyte
+ * per second.
+ */
 const busyIntervalMs = 40;
 /** Finding the logs that are in use takes a scan of all processes, so it is done at most this often. */
 const removalIntervalMs = 10_000;
@@ -57,7 +60,10 @@ export class LogLimiter {
     this.#timer = this.#schedule();
   }
 
-  /** Checks once more, because the logs of a stopped cluster stay as they are. */
+  /**
+   * Stops the periodic checks, and limits the logs one last time, because nothing trims the logs of a stopped
+   * cluster.
+   */
   close(): void {
     this.#timer.cancel();
     this.#changes.close();
@@ -89,7 +95,8 @@ export class LogLimiter {
     this.#limitBytes(logs);
     const now = this.#options.clock.now();
     if (logs.length <= this.#limits.logsPerNode) return;
-    // A log can be removed once its program has exited, which causes no event.
+    // Keep checking this directory. A log becomes removable when its program exits, which causes no file
+    // system event.
     this.#changes.markChanged(dir);
     if (now < (this.#nextRemovalAt.get(dir) ?? now)) return;
     this.#nextRemovalAt.set(dir, now + removalIntervalMs);
@@ -118,7 +125,7 @@ export class LogLimiter {
   }
 }
 
-/** Returns an empty list unless `path` is a regular file. */
+/** Returns the size of a log, including its rotated part. Returns an empty list unless `path` is a regular file. */
 function measureLog(path: string): readonly LogSize[] {
   const current = lstatSync(path, { throwIfNoEntry: false });
   if (current?.isFile() !== true) return [];
@@ -127,7 +134,10 @@ function measureLog(path: string): readonly LogSize[] {
   return [{ path, bytes, modifiedAt: current.mtimeMs }];
 }
 
-/** The blocks alone would be too few on a file system that compresses. */
+/**
+ * Returns the size of a log file without the hole at its start, if the file is sparse. Counting only the
+ * allocated blocks would underestimate the size on a file system that compresses.
+ */
 function measureWithoutHole(path: string, { size, blocks }: Stats): number {
   const diskBytes = blocks * 512;
   const log = diskBytes < size ? tryOrUndefined(() => RotatedLog.open(path)) : undefined;
@@ -137,8 +147,8 @@ function measureWithoutHole(path: string, { size, blocks }: Stats): number {
 }
 
 /**
- * Returns the limit for each of a node's logs. The large logs share equally what the small ones leave
- * of `nodeBytes`, so that a noisy unit does not cost a quiet one its lines.
+ * Returns the size limit for each of a node's logs. The small logs are kept whole, and the large logs share
+ * the rest of `nodeBytes` equally, so that a noisy unit does not displace the lines of a quiet unit.
  */
 function findBytesMax(logs: readonly LogSize[], { logBytes, nodeBytes }: LogLimits): number {
   const sizes = logs.map(({ bytes }) => Math.min(bytes, logBytes)).sort((a, b) => a - b);
@@ -151,7 +161,10 @@ function findBytesMax(logs: readonly LogSize[], { logBytes, nodeBytes }: LogLimi
   return logBytes;
 }
 
-/** Keeps the logs of running programs, because a deleted file that is still open would grow unnoticed. */
+/**
+ * Removes up to `count` logs, oldest first. Keeps the logs of running programs, because a deleted file that
+ * is still open would grow unnoticed.
+ */
 function removeOldestUnused(logs: readonly LogSize[], count: number): void {
   const outputs = listPids().flatMap((pid) => [`/proc/${pid}/fd/1`, `/proc/${pid}/fd/2`]);
   const openPaths = new Set(outputs.map((link) => tryOrUndefined(() => readlinkSync(link))));

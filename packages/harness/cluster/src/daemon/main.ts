@@ -78,7 +78,10 @@ const isNew = mode !== 'start';
 /** Whether a failed boot leaves the cluster on disk, stopped, instead of removing it. */
 let keepOnFailure = !isNew;
 const hasBooted = mode !== 'up' && state.isVerified;
-/** The error of a boot that left the nodes up for a repair. Later commands check the cluster again. */
+/**
+ * Set if the boot failed, but left the nodes running so that the user can repair them. Only the command that
+ * requested the boot gets this error. Later commands check the cluster again.
+ */
 let repairableError: ClusterError | undefined;
 let shutdownPromise: Promise<void> | undefined;
 /** The abort signal of the command whose boot is in progress. */
@@ -290,8 +293,8 @@ function warningEmitter({ emit }: CallContext): Warn {
 }
 
 /**
- * The first progress report also records a rollout event. A rejected rollout reports no progress,
- * and so leaves no event.
+ * Wraps `context`, so that its first progress report also records a rollout event. A rejected rollout reports
+ * no progress, and so leaves no event.
  */
 function withRolloutEvent(text: string, context: CallContext): CallContext {
   let isRecorded = false;
@@ -327,7 +330,7 @@ async function handleCall({ method, params }: Call, context: CallContext): Promi
     await ready;
   }
   return dispatchCall(handlers, call, params, context).catch((error: unknown) => {
-    // The caller only receives the message.
+    // Log the stack trace, because the caller only receives the error's message.
     const fields = errorFields(error);
     if (fields.stack !== undefined && !context.signal.aborted)
       logger.error('a call failed', { call, ...fields });
@@ -335,7 +338,10 @@ async function handleCall({ method, params }: Call, context: CallContext): Promi
   });
 }
 
-/** Errors are only logged, because the cluster works without a dashboard. */
+/**
+ * Starts listening on the dashboard's port. Errors are only logged, because the cluster works without a
+ * dashboard.
+ */
 async function openDashboard(): Promise<void> {
   const home = dirname(dirname(stateDir));
   const command = [process.execPath, findInstallation().page, home, state.name] as const;
@@ -345,13 +351,16 @@ async function openDashboard(): Promise<void> {
   });
 }
 
-/** Container nodes keep running without the daemon, while process nodes are stopped. */
+/** Ends this process. Container nodes keep running without the daemon, while process nodes are stopped. */
 function exitDaemon(reason: string, orderly: boolean): void {
   if (plan.runtime === 'docker') exitLog.exit({ reason, level: 'warn' });
   shutDownUnattended(reason, false, orderly);
 }
 
-/** No command would retry this shutdown, so the daemon also exits if it fails. */
+/**
+ * Shuts the cluster down without a request from a command. No command would retry this shutdown, so the
+ * daemon exits even if it fails.
+ */
 function shutDownUnattended(reason: string, remove: boolean, orderly: boolean): void {
   shutDown({ reason, level: 'warn' }, remove, orderly).catch((error: unknown) => {
     const failure = `the shutdown failed: ${errorMessage(error)}`;
@@ -360,8 +369,8 @@ function shutDownUnattended(reason: string, remove: boolean, orderly: boolean): 
 }
 
 /**
- * Exits if the state directory is deleted or replaced, since this daemon then has no cluster to manage. A failed read
- * proves neither, and is logged once.
+ * Exits if the state directory is deleted or replaced, since this daemon then has no cluster to manage. A
+ * read error does not prove that the directory is gone, so it is only logged, once.
  */
 function watchStateDir(secret: string): void {
   const changes = new DirChanges();
@@ -369,7 +378,7 @@ function watchStateDir(secret: string): void {
   systemClock.every(500, () => {
     if (shutdownPromise !== undefined) return;
     try {
-      // The plan of a large cluster is costly to parse.
+      // Compare the plan only if it may have changed, because the plan of a large cluster is costly to parse.
       const mayPlanDiffer = changes.take(state.dir) || isFailing;
       if (!state.matchesSecret(secret) || (mayPlanDiffer && !state.matchesPlan(plan)))
         exitDaemon(`its directory ${state.dir} was deleted or replaced`, false);

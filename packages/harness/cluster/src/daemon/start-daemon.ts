@@ -28,7 +28,9 @@ export async function startDaemon(state: ClusterState, mode: DaemonMode): Promis
   const hasProcessNodes = state.readPlan().runtime === 'process';
   if (hasProcessNodes) requirePrograms();
   const installation = findInstallation();
-  // Containers keep the programs of their first boot. The time only serves a warning, so a full disk is ignored.
+  // Record the build time of the nodes' programs. For containers, do so only at the first boot, because they
+  // keep those programs. The time is only used to warn about outdated code, so errors such as a full disk are
+  // ignored.
   if (hasProcessNodes || mode === 'up')
     tryOrUndefined(() => writeFileSync(state.buildTimeFile, String(readBuildTime(installation))));
   const log = openSync(state.daemonLog, 'a', 0o600);

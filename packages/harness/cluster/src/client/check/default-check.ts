@@ -1,5 +1,5 @@
-// Fits the default check to a Corral cluster: finds the APIs, workers and faults that it can use, and
-// lists the rest as not covered.
+// Adapts the default check to a Corral cluster. Finds the APIs, workers and faults that the check can use on
+// this cluster, and reports all others as not covered.
 import { apiNames, storeApis } from '@corral/check';
 import type { ApiName } from '@corral/check';
 import { runDefaultCheck as runGenericDefaultCheck } from '@corral/check/internal/check';
@@ -14,7 +14,10 @@ import { preflight } from './run.js';
 import { listUnreachedMembers } from './store-disks.js';
 
 export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api' | 'faults'> & {
-  /** Adds power losses. If the store does not sync, they destroy data, so the cluster must be disposable. */
+  /**
+   * Whether the cluster's data may be destroyed. If so, the check also injects power losses, which destroy
+   * the data of a store that does not sync its writes.
+   */
   readonly isDisposable?: boolean;
 };
 
@@ -24,14 +27,15 @@ export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api' | 'fault
  */
 const etcdLeaseTtlSeconds = 6;
 
-/** The errors of a store that is configured to reject the check's requests, as opposed to a broken one. */
+/** Matches the errors of a store that rejects the check's requests because it requires a login. */
 const needsLoginPattern = /requires user authentication|user name is empty|permission denied/;
 /** A read-only proxy responds to a write with 501 Not Implemented. */
 const readOnlyPattern = /\b(HTTP|status) 501\b/;
 
 /**
- * Throws ClusterError if the cluster cannot be checked. Problems that occur later are reported in
- * the result. `onStart` is called once the preflight has passed.
+ * Runs the default check with the APIs, workers and faults that the cluster supports. Throws ClusterError if
+ * the cluster cannot be checked. Problems that occur later are reported in the result. `onStart` is called
+ * once the preflight has passed.
  */
 export async function runDefaultCheck(
   cluster: Cluster,
@@ -58,7 +62,8 @@ export async function runDefaultCheck(
       faults.length > 0 && !canRunSequences,
       'aimed sequences (they need three members, all on nodes)',
     ],
-    // The sequences pause and isolate members.
+    // Report the faults that were never injected. Pauses and partitions count as covered if the aimed fault
+    // sequences can run, because those sequences pause and isolate members.
     ...faults
       .filter((kind) => kind === 'kill' || (!canRunSequences && kind !== 'power-loss'))
       .map((kind) => [!hasInjected(kind), `${kind} (did not run)`] as const),
@@ -119,7 +124,10 @@ async function findWorkers(
   return result;
 }
 
-/** Deletes a key that does not exist, and returns the error message, if any. */
+/**
+ * Tests whether `url` accepts writes, by deleting a key that does not exist. Returns the error message, or an
+ * empty string if there was no error.
+ */
 async function tryWrite(url: string, api: ApiName): Promise<string> {
   const client = storeApis[api].connect({ endpoints: [url] });
   const { failure = '' } = await client.perform('/corral-check/absent', { kind: 'delete' });

@@ -36,8 +36,9 @@ import type { Environment } from '../../model/runtime/provider.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 
 /**
- * Throws ClusterError if the cluster cannot be checked. Problems that occur later are reported in
- * the result. `onStart` is called once the preflight has passed.
+ * Runs a workload on the cluster while injecting faults, and checks the recorded history. Throws ClusterError
+ * if the cluster cannot be checked. Problems that occur later are reported in the result. `onStart` is called
+ * once the preflight has passed.
  */
 export const runCheck = withArgumentCheck(
   'runCheck',
@@ -119,7 +120,7 @@ function requireStoreDisks(
   );
 }
 
-/** Returns the full status, also after a timeout. */
+/** Waits until no member is slow to respond, and returns the cluster's full status. A timeout is ignored. */
 async function waitForResponsiveMembers(cluster: Cluster): Promise<ClusterStatus> {
   const statusIfAllRespond = (status: ClusterStatus): ClusterStatus | undefined =>
     listSlowNodes(status).length > 0 ? undefined : status;
@@ -133,7 +134,10 @@ export function checkBeforeBoot(options: Omit<CheckOptions, 'workload'>, central
   checkSize(options, { central, tolerates: Math.floor((central - 1) / 2), name: undefined });
 }
 
-/** `name` is undefined if the cluster does not exist yet. */
+/**
+ * Throws ClusterError if the cluster has too few central nodes for the requested faults. `size.name` is
+ * undefined if the cluster does not exist yet.
+ */
 function checkSize(
   { faults, loseQuorum }: Pick<CheckOptions, 'faults' | 'loseQuorum'>,
   size: { readonly central: number; readonly tolerates: number; readonly name: string | undefined },
@@ -202,8 +206,8 @@ async function checkHealth(cluster: Cluster, status: ClusterStatus): Promise<voi
 }
 
 /**
- * The only way to find out whether the runtime supports some link faults is to try, so this
- * injects a harmless one and heals it.
+ * Throws if the runtime does not support the link fault `kind`. For some link faults, the only way to find
+ * out is to try, so this function injects a harmless version of the fault and heals it.
  */
 async function checkFaultSupported(
   cluster: Cluster,

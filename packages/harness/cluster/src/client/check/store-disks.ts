@@ -1,9 +1,10 @@
-// A disk fault succeeds on any node with a disk, but a check needs it to reach the members' data.
+// Finds the members whose data a disk fault would miss. A disk fault succeeds on any node that has a disk
+// from `--disk`, but is only useful to a check if the member keeps its data on that disk.
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { isStoreOnDisk } from '../../model/store-settings/store-disk.js';
 
-/** Returns those of `members` that run a real etcd whose data is on no disk. */
+/** Returns the names of the `members` that run a real etcd and keep their data outside the disks from `--disk`. */
 export function listUnreachedMembers(
   plan: ClusterPlan,
   members: readonly { readonly name: string }[],

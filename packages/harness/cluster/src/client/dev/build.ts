@@ -22,7 +22,7 @@ export type BuiltCode = {
 };
 
 export type BuildProblem = {
-  /** Relative to the working tree. */
+  /** The file's path, relative to the working tree. */
   readonly file: string;
   /** Line and column numbers start at 1. */
   readonly line: number;
@@ -32,7 +32,7 @@ export type BuildProblem = {
 
 const treeMarkerFile = 'packages/kv-raft/src/main.ts';
 const entryName = 'corral:entry';
-/** This module reads a file in node_modules, which nodes lack. */
+/** The build replaces this module, because it reads bcrypt's source from node_modules, which nodes lack. */
 const bcryptModule = '/bcrypt-source.js';
 /** Matches tsconfig.base.json: the newest target that all supported Node versions can run. */
 const target = 'es2023';
@@ -61,8 +61,8 @@ export function findWorkingTree(from: string): string {
 }
 
 /**
- * Throws ClusterError E_DEV_TREE if the bundler cannot be loaded, and E_DEV_BUILD with the file and
- * line if the build fails.
+ * Bundles a component from the sources in the working tree `tree`. Throws ClusterError E_DEV_TREE if the
+ * bundler cannot be loaded, and E_DEV_BUILD with the file and line if the build fails.
  */
 export async function buildComponent(component: Component, tree: string): Promise<BuiltCode> {
   const startedAt = performance.now();
@@ -105,8 +105,8 @@ export async function buildComponent(component: Component, tree: string): Promis
 }
 
 /**
- * Returns the absolute path in `tree` of a component's `entry` or `library`. The tree may be of
- * another release, which has the package in another directory.
+ * Returns the absolute path in `tree` of a component's `entry` or `library`. The package is looked up by
+ * name, because the working tree of another release may keep it in a different directory.
  */
 export function locateSource(tree: string, path: string): string {
   const [, name = '', file = ''] = /([^/]+)\/(src\/.*)$/.exec(path) ?? [];
@@ -147,8 +147,9 @@ function sourcesPlugin(component: Component, tree: string): Plugin {
 }
 
 /**
- * With a `library` or a `validator`, the bundle runs `entry` only when it is executed. When it is
- * imported, it just provides their exports.
+ * Generates the source of the bundle's entry module. If the component has a `library` or a `validator`, the
+ * bundle runs `entry` only when it is executed. Importing such a bundle just provides the exports of these
+ * two modules.
  */
 function generateEntry({ entry, library, validator }: Component, tree: string): string {
   const quote = (path: string): string => JSON.stringify(locateSource(tree, path));
@@ -228,7 +229,7 @@ export function formatBuildProblem({ file, line, column, message }: BuildProblem
   return file === '' ? message : `${file}:${line}:${column}: ${message}`;
 }
 
-/** Strips colors and the `[CODE]` prefix. */
+/** Returns the first line of a bundler message, without colors and without the `[CODE]` prefix. */
 function plainMessage({ message }: Rolldown.RolldownLog): string {
   const [first = ''] = stripVTControlCharacters(message).split('\n');
   return first.replace(/^\[\w+\] /, '');

@@ -1,5 +1,5 @@
-// The development code of a whole cluster: builds it, installs it before the first boot, and finds
-// the validators of each node.
+// Builds the programs of a working tree for a whole cluster, and installs them before the first boot. Also
+// loads the option validators from the code that each node runs.
 import { systemClock } from '@corral/kit';
 import { components } from '../../daemon/dev/components.js';
 import type { Component } from '../../daemon/dev/components.js';
@@ -13,7 +13,7 @@ import type { ClusterState } from '../../model/state/cluster-state.js';
 import { buildComponent } from './build.js';
 
 type BuildOptions = {
-  /** Defaults to all components. */
+  /** The components to build. Defaults to all components. */
   readonly selection?: readonly Component[];
   readonly onProgress?: (progress: Progress) => void;
   readonly signal?: AbortSignal | undefined;
@@ -49,7 +49,10 @@ export function installPrograms(dir: string, state: ClusterState, plan: ClusterP
   }
 }
 
-/** Adds the validators of the code that `spec` brings, or else of the code in the `existing` cluster. */
+/**
+ * Returns `spec` with the option validators of the development code in `spec.devCodeDir`. If that is not set,
+ * the validators come from the code that is deployed in the `existing` cluster.
+ */
 export async function withValidators(
   spec: ClusterSpec,
   existing?: ClusterState,

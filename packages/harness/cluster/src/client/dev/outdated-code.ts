@@ -1,5 +1,6 @@
-// Finds the components that a cluster runs in an older version than the working tree has. Development
-// code carries its sources, which are compared. For installed code, the modification times decide.
+// Finds the components whose code in a cluster is older than the working tree. Code from `corral dev` embeds
+// its sources, so they are compared with the tree. For installed code, the build time is compared with the
+// modification times of the sources.
 import { execFile } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -50,10 +51,10 @@ export async function listOutdatedCode(
   ): boolean => {
     if (node === undefined) return false;
     if (status.runtime === 'docker' || program === 'etcd2') return node.code === currentCode;
-    // coreos-cloudinit runs in the daemon.
+    // Only a program that runs as a unit can have picked up a rebuild. coreos-cloudinit runs inside the daemon.
     return renewal.by === 'unit' && node.predatesBuild !== true;
   };
-  // Nodes share their code, and components share packages.
+  // Cache the searches for changed sources, because nodes share their code and components share packages.
   const results = new Map<string, string | undefined>();
   const once = (key: string, find: () => string | undefined): string | undefined => {
     if (!results.has(key)) results.set(key, find());
@@ -95,9 +96,9 @@ export async function listOutdatedCode(
 }
 
 /**
- * Whether the build is known to be newer than all sources, so that a new cluster needs no
- * `listOutdatedCode`. find(1) is cheaper than that scan, and can run during the boot. A source
- * that is saved later in the boot is left for `status` to report. Never rejects.
+ * Whether the build is known to be newer than all sources. If so, a new cluster can skip `listOutdatedCode`.
+ * This check uses find(1), which is cheaper and can run during the boot. It misses a source that is saved
+ * later in the boot, which `corral status` then reports. Never rejects.
  */
 export async function isBuildCurrent(
   installation: Installation = findInstallation(),
@@ -127,7 +128,10 @@ function listUnbuiltCommand(tree: string, buildTime: number): readonly Hint[] {
     : [`corral itself is older than ${relative(tree, file)}; to rebuild it: npm run package`];
 }
 
-/** The harness cannot load the validators of an image, so it checks `settings` with its own build. */
+/**
+ * Returns a warning for each setting that a node may ignore because its image is from another build. Corral
+ * cannot load the validators inside an image, so it validates `settings` only against its own build.
+ */
 export async function listUncheckedSettings(
   settings: readonly string[],
   status: ClusterStatus,
@@ -158,7 +162,10 @@ async function identifyBuild(
   return currentNodeImageHash().catch(() => undefined);
 }
 
-/** Undefined stands for the discovery service. Clients such as etcdctl run nowhere. */
+/**
+ * Returns the running nodes that run `component`. Returns `[undefined]` for the discovery service, which runs
+ * on no node, and an empty list for a client such as etcdctl.
+ */
 function listHosts(
   component: Component,
   { nodes, etcd }: ClusterStatus,
@@ -169,7 +176,11 @@ function listHosts(
   return nodes.filter((node) => node.state === 'running' && runsOn(component, node));
 }
 
-/** Omits the store that the discovery service embeds, or every change to the store would report both. */
+/**
+ * Returns the directories of a component's package and of its dependencies. For the discovery service, the
+ * dependencies are omitted: it embeds the store, so every change to the store would report both components as
+ * outdated.
+ */
 function listPackageDirs(
   { entry, renewal }: Component,
   tree: string,

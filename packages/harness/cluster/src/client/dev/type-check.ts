@@ -21,7 +21,7 @@ export type TypeReport =
 
 const linePattern = /^(.+?)\((\d+),(\d+)\): error (TS\d+: .*)$/;
 
-/** Checks after the first are incremental, and therefore faster. */
+/** Type-checks one component with tsc. Checks after the first are incremental, and therefore faster. */
 export class TypeChecker {
   readonly #component: Component;
   readonly #tree: string;
@@ -37,7 +37,7 @@ export class TypeChecker {
     this.#tempDir = makeTempDir();
   }
 
-  /** Cancels any check that is still running. */
+  /** Runs tsc and returns its report. First cancels any check that is still running. */
   async check(): Promise<TypeReport> {
     this.cancel();
     try {

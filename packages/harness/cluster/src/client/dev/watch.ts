@@ -56,7 +56,7 @@ export function watchSources(
   };
 }
 
-/** Skips editors' temporary files, which start with `.` or `#`. */
+/** Whether `file` is a TypeScript or JSON source. Editors' temporary files, which start with `.` or `#`, are not. */
 function isSource(file: string): boolean {
   return /^[^.#].*\.(ts|json)$/.test(file);
 }
@@ -74,7 +74,7 @@ export class Coalescer {
   constructor(options: {
     readonly clock: Clock;
     readonly quietMs: number;
-    /** Must not reject. */
+    /** The function to debounce. It must not reject. */
     readonly run: () => Promise<void>;
   }) {
     this.#clock = options.clock;

@@ -33,7 +33,10 @@ export type ExportedData = {
   readonly omissions: readonly Omission[];
 };
 
-/** Throws ClusterError E_FAILED. */
+/**
+ * Writes the cluster's data to the output directory, in the format that `store` needs. Throws ClusterError
+ * E_FAILED.
+ */
 export async function exportData(
   dataSource: DataSource,
   { folder: dir, store, isAlone: isDataDirOnly = false, signal }: ExportDataOptions,
@@ -79,7 +82,10 @@ export async function exportData(
 
 const dependencies = { clock: systemClock, logger: silentLogger };
 
-/** Returns what could not be backed up. The list is empty unless the members are real etcd servers. */
+/**
+ * Backs up the cluster's data into the directory `to`. Returns what could not be backed up. The list is empty
+ * unless the members are real etcd servers.
+ */
 async function backUp(
   source: DataSource,
   workDir: string,
@@ -96,7 +102,7 @@ async function backUp(
   return [];
 }
 
-/** The directories in `bootKeys` are not user data, and are not reported. */
+/** Reports the v2 keys that the export omits, except for the directories in `bootKeys`, which are not user data. */
 function describeOmittedV2Keys(keys: readonly string[]): readonly Omission[] {
   const userKeys = keys.filter((key) => !bootKeys.includes(key));
   if (userKeys.length === 0) return [];

@@ -34,7 +34,10 @@ export type ExportOptions = {
 /** 3.5 is the last release line that still serves the v2 API. quay.io has an image of this version. */
 const defaultEtcdVersion = '3.5.33';
 
-/** Describes the nodes as they were created. Throws ClusterError E_CONFIG if that leaves no member. */
+/**
+ * Describes the cluster, with the role and the settings that each node was created with. Throws ClusterError
+ * E_CONFIG if none of the nodes was created as a member.
+ */
 export function describeForExport(
   plan: ClusterPlan,
   { store: kind = plan.etcd === undefined ? 'corral' : 'etcd' }: ExportOptions = {},
@@ -152,7 +155,10 @@ function describeOmittedPorts(nodes: readonly NodePlan[]): readonly Omission[] {
 
 const parsePort = (url: string): number => Number(new URL(url).port);
 
-/** If some URLs use TLS, the plaintext ones are assumed to be for local use, and their ports are skipped. */
+/**
+ * Returns the ports of `urls`, and whether they use TLS. If some URLs use TLS, the plaintext ones are assumed
+ * to be for local use, and their ports are skipped.
+ */
 function summarizeUrls(urls: readonly string[]): {
   readonly isSecure: boolean;
   readonly ports: readonly number[];

@@ -29,7 +29,10 @@ export type DataSource = {
 
 export type MemberDirs = { readonly dataDir: string; readonly walDir: string | undefined };
 
-/** Throws unless the directories of a majority can be read, because a minority might lack an acknowledged write. */
+/**
+ * Returns the members' data directories as paths on the host. Data in containers is copied into `workDir`.
+ * Throws unless a majority of the members can be read, because a minority might lack an acknowledged write.
+ */
 export async function collectMemberDirs(
   source: DataSource,
   workDir: string,
@@ -67,7 +70,10 @@ export function countMajority(source: DataSource): number {
   return Math.floor(listMembers(source).length / 2) + 1;
 }
 
-/** The data of a removed node is stale, or belongs to another cluster. */
+/**
+ * Lists the current members. Removed nodes are omitted, because their data is stale or belongs to another
+ * cluster.
+ */
 function listMembers({ plan, state }: DataSource): readonly NodePlan[] {
   return withoutRemovedNodes(plan, readMembership(state.membershipFile)).nodes.filter(isCentral);
 }
@@ -83,8 +89,8 @@ function resolveMemberDirs(root: string, { dataDir, walDir }: MemberDirs): Membe
 }
 
 /**
- * A running member's files change while they are read, so `etcd2 backup` first makes a consistent
- * copy on the node.
+ * Copies a member's data from its container to the host path `to`. A running member's files change while they
+ * are read, so `etcd2 backup` first makes a consistent copy on the node.
  */
 async function copyOut(
   access: NodeAccess,

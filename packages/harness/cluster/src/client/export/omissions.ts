@@ -60,7 +60,10 @@ const configParts: readonly ConfigPart[] = [
   },
 ];
 
-/** An export of etcd alone omits whatever else the cloud-configs set up, such as fleet, units and files. */
+/**
+ * Lists what the cloud-configs set up besides etcd, such as fleet, units and files. An export that contains
+ * only etcd omits these parts.
+ */
 export function listNonEtcdConfig(nodes: readonly NodePlan[]): readonly Omission[] {
   return configParts.flatMap(({ listNames, ...reason }) => {
     const groups = groupByNodes(nodes, (node) => {
@@ -113,7 +116,10 @@ export function selectPortableSettings(
   return { ...(isReadOnly ? { ETCD_PROXY: 'readonly' } : {}), ...Object.fromEntries(portable) };
 }
 
-/** The settings in a node's `environment` come from options such as `--set`, and are not in the cloud-config. */
+/**
+ * Returns the exportable settings that the user requested with options such as `--set`. They are stored in
+ * the node's `environment`, and are not in its cloud-config.
+ */
 export function selectRequestedSettings(
   { environment }: NodePlan,
   kind: StoreKind,
@@ -124,7 +130,10 @@ export function selectRequestedSettings(
 }
 
 type OmittedSettings = {
-  /** These are only kept if the cloud-config itself is exported. */
+  /**
+   * The settings that refer to a node's files or addresses. They are kept only if the whole cloud-config is
+   * exported.
+   */
   readonly nodeSpecific: readonly Omission[];
   readonly others: readonly Omission[];
 };

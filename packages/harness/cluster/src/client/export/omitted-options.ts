@@ -1,4 +1,4 @@
-// Says for each cluster option what an export leaves out of it. Does no I/O.
+// Lists the cluster options whose effects an export omits. Does no I/O.
 import type { Omission } from '@corral/export';
 import type { ClusterPlan, NodePlan, NodeRule } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
@@ -14,7 +14,10 @@ export function listOmittedOptions(plan: ClusterPlan): readonly Omission[] {
 
 const none = (): readonly Omission[] => [];
 
-/** The type requires an entry for each option in the table, so a new option cannot be forgotten. */
+/**
+ * Maps each cluster option to a function that lists what an export omits of it. The type requires an entry
+ * for every option, so a new option cannot be forgotten.
+ */
 const omissionsByOption: Readonly<Record<OptionField, (plan: ClusterPlan) => readonly Omission[]>> =
   {
     // These options are exported.
@@ -23,7 +26,7 @@ const omissionsByOption: Readonly<Record<OptionField, (plan: ClusterPlan) => rea
     central: none,
     workers: none,
     enableV3: none,
-    // These options become cloud-configs and settings of etcd, whose omitted parts omissions.ts lists.
+    // These options become cloud-configs and etcd settings. omissions.ts lists the parts that are not exported.
     preset: none,
     cloudConfigs: none,
     failover: none,

@@ -29,8 +29,8 @@ import type { FleetStatus, FleetUnit } from './units.js';
 
 export type FleetWaitOptions = {
   /**
-   * Defaults to 15 seconds. Note that fleet only reschedules a unit after `agent_ttl` has expired,
-   * which is 30 seconds by default.
+   * How long to wait. Defaults to 15 seconds. Note that fleet only reschedules a unit after `agent_ttl` has
+   * expired, which is 30 seconds by default.
    */
   readonly within?: Duration;
   readonly signal?: AbortSignal | undefined;
@@ -44,7 +44,10 @@ export type FleetCluster = {
 const storeTimeoutMs = 5_000;
 const noResponseMessage = 'the store is not responding';
 
-/** Unit names default to the `.service` suffix. All methods throw ClusterError. */
+/**
+ * Submits, starts and inspects the fleet units of a cluster. Unit names default to the `.service` suffix. All
+ * methods throw ClusterError.
+ */
 export class Fleet {
   readonly #cluster: FleetCluster;
 
@@ -52,7 +55,10 @@ export class Fleet {
     this.#cluster = cluster;
   }
 
-  /** Also queries the nodes, to find units that run twice, unless the caller passes their current status. */
+  /**
+   * Returns fleet's nodes and units. Finding a unit that runs twice takes the status of the nodes, which is
+   * queried unless the caller passes `clusterStatus`.
+   */
   async status(clusterStatus?: ClusterStatus): Promise<FleetStatus> {
     const status = clusterStatus ?? (await this.#cluster.status({ units: true }));
     return this.#withRegistry((registry) => this.#readStatus(registry, status), status);

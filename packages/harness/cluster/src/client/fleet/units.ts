@@ -26,8 +26,9 @@ export type FleetUnit = {
   /** Why the unit is not on any running node. Set only if its target state is `loaded` or `launched`. */
   readonly why?: string;
   /**
-   * Set if a unit that is not global runs on several nodes. The nodes report this themselves, because
-   * the registry does not know what a node runs that has lost contact. Only `Fleet.status` sets it.
+   * The nodes that run the unit, if there are several although the unit is not global. The nodes report this
+   * themselves, because the registry does not know what runs on a node that has lost contact. Only
+   * `Fleet.status` sets this field.
    */
   readonly duplicatedOn?: readonly string[];
 };
@@ -35,7 +36,7 @@ export type FleetUnit = {
 export type FleetStatus = {
   /** The running nodes that run fleetd. */
   readonly nodes: readonly string[];
-  /** Sorted by name. */
+  /** All units in fleet's registry, sorted by name. */
   readonly units: readonly FleetUnit[];
 };
 
@@ -47,7 +48,10 @@ export type FleetNode = {
   readonly units?: readonly UnitStatus[];
 };
 
-/** Ignores nodes that are not running, because the registry keeps their stale unit states for a while. */
+/**
+ * Converts a snapshot of fleet's registry to a `FleetStatus`. Ignores nodes that are not running, because the
+ * registry keeps their stale unit states for a while.
+ */
 export function toFleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): FleetStatus {
   const running = nodes.filter(({ state }) => state === 'running');
   return {
@@ -62,7 +66,8 @@ export function toFleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): 
         return [{ node: name, active: state.activeState, sub: state.subState }];
       });
       const { name, targetState } = job;
-      // A unit that fleet has not launched may have a namesake from the cloud-config.
+      // Look for duplicates only if fleet has launched the unit. Otherwise, a running unit of the same name
+      // may come from the cloud-config.
       const isSingle = targetState === 'launched' && !job.requirements.isGlobal;
       const hosts = isSingle ? running.filter((node) => runsUnit(node, name)) : [];
       const isUnplaced = placements.length === 0 && targetState !== 'inactive';

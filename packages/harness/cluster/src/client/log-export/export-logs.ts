@@ -15,13 +15,19 @@ export type LogExportOptions = {
   readonly home: string;
   readonly environment: Environment;
   readonly signal: AbortSignal;
-  /** `path` is relative. Units with nearly the same name may share one. */
+  /**
+   * Appends `data` to the exported file at the relative `path`. Units with nearly the same name may share a
+   * file.
+   */
   readonly append: (path: string, data: string | Buffer) => void;
 };
 
 const fileNameLengthMax = 200;
 
-/** Returns a message for each part that is missing. Throws what `append` throws. */
+/**
+ * Passes the cluster's status, events and logs to `append`. Returns an error message for each part that could
+ * not be read. Errors from `append` are rethrown.
+ */
 export async function exportLogs(
   cluster: Cluster,
   { home, environment, signal, append }: LogExportOptions,
@@ -37,7 +43,7 @@ export async function exportLogs(
   const state = new ClusterState(home, cluster.name);
   const status = await tryRead('the status', cluster.status({ fresh: true }));
   const history = await tryRead('the latest events', cluster.events());
-  // The calls above may have started a daemon, which has new tokens.
+  // Read the tokens only now, because the calls above may have started a daemon, which has new tokens.
   const redactor = new Redactor(listTokens(state));
   const daemonLines = state.lastDaemonLogLines(Infinity);
   const allEvents = [...parseLoggedEvents(daemonLines), ...(history?.events ?? [])];
@@ -52,7 +58,7 @@ export async function exportLogs(
     'daemon.log',
     daemonLines.map((line) => redactor.redactDaemonLine(line)),
   );
-  // One node at a time, because all logs of a node are in memory together.
+  // Export one node at a time, because all logs of a node are held in memory together.
   for (const node of (status ?? stoppedStatus(cluster.plan)).nodes) {
     signal.throwIfAborted();
     const access = cluster.access(node, environment);
@@ -82,7 +88,10 @@ function listTokens(state: ClusterState): readonly string[] {
   return [token, ...publicTokens, ...daemonTokens.filter((value) => value !== undefined)];
 }
 
-/** Unit names may contain `:` and `\`, which CI services reject in artifacts. */
+/**
+ * Returns a safe name for a unit's log file. Unit names may contain `:` and `\`, which CI services reject in
+ * artifacts.
+ */
 function toFileName(unit: string): string {
   return `${unit.replace(/[^\w@.-]/g, '_').slice(0, fileNameLengthMax)}.log`;
 }

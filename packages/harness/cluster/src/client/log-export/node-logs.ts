@@ -6,7 +6,10 @@ import type { NodeAccess } from '../../nodes/access/access.js';
 import { DockerAccess } from '../../nodes/docker/access.js';
 import { openLogFile } from '../../nodes/process/log-file.js';
 
-/** Returns the logs by unit name. `logDir` has those of a process node, which can fail one by one. */
+/**
+ * Returns a node's logs by unit name. The logs of a process node are files in `logDir`, and `onError` is
+ * called for each file that cannot be read.
+ */
 export async function readNodeLogs(
   access: NodeAccess,
   logDir: string,
@@ -24,12 +27,12 @@ export async function readNodeLogs(
   return logs;
 }
 
-/** Unlike `NodeAccess.log`, preserves empty lines, long lines and binary data. */
+/** Reads a whole log file. Unlike `NodeAccess.log`, this preserves empty lines, long lines and binary data. */
 async function readLogFile(path: string): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let [offset, end] = [0, Infinity];
   while (offset < end) {
-    // The daemon may rotate the log between two reads.
+    // Reopen the file for each read, because the daemon may rotate the log between two reads.
     const file = await openLogFile(path);
     if (file === undefined) throw new ClusterError('E_FAILED', `${path} no longer exists`);
     try {

@@ -3,9 +3,15 @@ import { redactSecrets } from '@corral/cloudinit';
 import { tryOrUndefined } from '@corral/kit';
 
 const placeholder = '(not shown)';
-/** A shorter token was made up for a cloud-config, such as `test`, and would match ordinary words. */
+/**
+ * Shorter tokens are not redacted. They are made-up values in a cloud-config, such as `test`, and would match
+ * ordinary words.
+ */
 const tokenLengthMin = 8;
-/** These fields of the status and the daemon's log may quote any part of a cloud-config, so no pattern makes them safe. */
+/**
+ * The fields of the status and of the daemon's log that are hidden entirely. They may quote any part of a
+ * cloud-config, so no pattern could find all secrets in them.
+ */
 const quotingFields = ['warnings', 'reason', 'cause', 'notes'];
 
 type LogEntry = Readonly<Record<string, unknown>>;
@@ -17,7 +23,10 @@ export class Redactor {
     this.#tokens = tokens.filter((token) => token.length >= tokenLengthMin);
   }
 
-  /** Replaces only the tokens, because etcd logs its discovery URL. Latin-1 preserves all other bytes. */
+  /**
+   * Replaces the cluster's tokens in a unit's log, and nothing else. etcd logs a token as part of its
+   * discovery URL. Decoding the log as Latin-1 preserves all other bytes.
+   */
   redactUnitLog(data: Buffer): Buffer {
     return Buffer.from(this.#redactTokens(data.toString('latin1')), 'latin1');
   }
@@ -35,8 +44,8 @@ export class Redactor {
     if (entry === undefined || entry === null) return this.redactText(line);
     const { time, level, node, msg, ...details } = entry;
     if (node === undefined) return this.formatStatus(entry, 0);
-    // The details of a node's entry may quote its cloud-config. A warning without details has them
-    // in its message.
+    // Drop the extra fields of an entry about a node, because they may quote its cloud-config. A warning
+    // without such fields has its details in the message, so that message is hidden too.
     const hasFixedMessage = level !== 'warn' || Object.keys(details).length > 0;
     return this.formatRecord({
       time,

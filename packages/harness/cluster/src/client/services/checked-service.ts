@@ -1,4 +1,4 @@
-// Presents a unit of the user's as the service that a schedule of faults is aimed at.
+// Wraps one of the user's units as a `CheckedService`, which is the target of a fault schedule.
 import type { Timeline } from '@corral/check';
 import type { CheckedService, ServiceLayout } from '@corral/check/internal/service';
 import { withUnitType } from '@corral/fleet/client';
@@ -24,12 +24,21 @@ export type ServiceSelection = {
   readonly signal?: AbortSignal | undefined;
 };
 
-/** A start is repeated, because a unit without a restart policy may fail while its peers are still down. */
+/**
+ * How often `restoreUnit` repeats the start of a unit. A unit without a restart policy may fail while its
+ * peers are still down.
+ */
 const startIntervalMs = 10_000;
-/** `reset-failed` also lifts systemd's limit on starts, which repeated kills can reach. */
+/**
+ * Starts the unit that is named in `$0`. `reset-failed` also lifts systemd's limit on starts, which repeated
+ * kills can reach.
+ */
 const startScript = 'systemctl reset-failed -- "$0"; systemctl start --no-block -- "$0"';
 
-/** Waits until the unit runs on all its nodes. Throws ClusterError E_CONFIG or E_FAILED. */
+/**
+ * Returns the selected unit as a `CheckedService`, once it runs on all its nodes. Throws ClusterError
+ * E_CONFIG or E_FAILED.
+ */
 export async function openService(
   cluster: HostCluster,
   selection: ServiceSelection,
@@ -151,7 +160,7 @@ async function restoreUnit(
     } catch (error) {
       if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
       if (systemClock.now() < deadline) continue;
-      // The message has a line with the unit's state, between its headline and the unit's log.
+      // Extract the unit's state from the timeout message, where it stands between the headline and the unit's log.
       const message = errorMessage(error);
       return message.split(`\n${unit} on ${node}: `)[1]?.split('\n')[0] ?? message;
     }

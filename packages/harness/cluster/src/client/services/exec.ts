@@ -14,12 +14,12 @@ export type Command = string | readonly string[];
 export type CommandOptions = {
   /** The command's standard input. Default: none. */
   readonly input?: string | Uint8Array | undefined;
-  /** Default: two minutes. */
+  /** How long the command may run. Default: two minutes. */
   readonly timeoutMs?: number | undefined;
 };
 
 export type CommandResult = {
-  /** 128 plus the signal's number if the command was killed. */
+  /** The exit code. If a signal killed the command, the code is 128 plus the signal's number. */
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -29,9 +29,12 @@ const outputMbMax = 64;
 const timeoutMsMax = 2 ** 31 - 1;
 const nodeCheckIntervalMs = 1_000;
 const killedCode = 137;
-/** Docker still reports a container as running for a moment after its processes have died. */
+/**
+ * How long to wait after a killed command to see whether its whole node went down. Docker still reports a
+ * container as running for a moment after its processes have died.
+ */
 const exitGraceMs = 3_000;
-/** Marks the processes of one command on a process node. */
+/** An environment variable that marks the processes of one command on a process node, so that all can be killed. */
 const markerVariable = 'CORRAL_EXEC';
 
 export async function execOnNode(
@@ -64,7 +67,8 @@ export async function execOnNode(
     stdin: input === undefined ? undefined : Readable.from([Buffer.from(input)]),
     stdout,
     stderr,
-    // The access subscribes while the command runs, which may begin after the timeout.
+    // `access.run` calls `onSignal` when the command starts. If the timeout has already passed by then, the
+    // command is killed at once.
     onSignal(sendSignal) {
       const kill = (): void => {
         sendSignal('SIGKILL');
@@ -98,7 +102,10 @@ export async function execOnNode(
   }
 }
 
-/** Validates at run time, because test runners do not type-check. */
+/**
+ * Converts a `Command` to an argument list. Its type is validated at run time, because test runners do not
+ * type-check.
+ */
 function toArgs(command: unknown): readonly string[] {
   if (typeof command === 'string') return ['sh', '-c', command];
   const args: readonly unknown[] = Array.isArray(command) ? command : [];
@@ -107,7 +114,10 @@ function toArgs(command: unknown): readonly string[] {
   throw new ClusterError('E_CONFIG', `cannot run ${JSON.stringify(command)}: expected ${expected}`);
 }
 
-/** Resolves one interval after it saw the node down, so that a command that shuts the node down can finish. */
+/**
+ * Polls until the node is no longer running, and returns its state. Waits one more interval before it
+ * returns, so that a command that shuts the node down can finish.
+ */
 async function waitForOutage(
   cluster: ServiceCluster,
   node: string,
@@ -121,7 +131,10 @@ async function waitForOutage(
   }
 }
 
-/** Returns the node's state, unless it is running or unknown. */
+/**
+ * Returns the state of a node that is not running. Returns undefined if it runs, or if its state cannot be
+ * queried.
+ */
 async function findOutage(cluster: ServiceCluster, node: string): Promise<string | undefined> {
   try {
     const { state } = await cluster.resolve(node, { units: false });

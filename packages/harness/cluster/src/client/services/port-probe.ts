@@ -15,21 +15,25 @@ const connectTimeoutMs = 3_000;
 const closedProblem = 'closes connections at once, as a proxy does with nothing behind it';
 const timeoutProblem = 'does not respond';
 
-/** `probeFromHost` for bash. A `read` that times out exits with more than 128. */
+/** A bash script that makes the same check as `probeFromHost`. If `read` times out, its exit code is above 128. */
 const probeScript = `exec 3<>"/dev/tcp/$0/$1" || exit 1
 read -r -d '' -n 1 -t ${holdMs / 1_000} <&3 || [ $? -gt 128 ] || exit 3`;
 const problemsByCode: Readonly<Record<number, string>> = { 3: closedProblem, 124: timeoutProblem };
 
-/** Returns undefined if the service is reachable at the node's address, and at its published one if it has one. */
+/**
+ * Describes why the service on `port` is unreachable. Returns undefined if it is reachable at the node's
+ * address and, if the port is published, also at the published address.
+ */
 export async function findPortProblem(
   cluster: ServiceCluster,
   node: NodeStatus,
   port: number,
   environment: Environment,
 ): Promise<string | undefined> {
-  // The kernel accepts connections for a paused node.
+  // Check the state first, because the kernel accepts connections even for a paused node.
   if (node.state !== 'running') return `${node.name} is ${node.state}`;
-  // The published port alone proves too little: it also stays open while the forwarder is connecting.
+  // Probe the node's own address first. A connection to the published port proves too little, because it also
+  // stays open while the forwarder is still connecting to the node.
   const problem = await (cluster.plan.runtime === 'process'
     ? probeFromHost(node.address, port)
     : probeInContainer(cluster, node, port, environment));
@@ -51,7 +55,8 @@ function probeFromHost(host: string, port: number): Promise<string | undefined> 
     let timer = systemClock.setTimer(connectTimeoutMs, () => finish(timeoutProblem));
     socket.on('connect', () => {
       timer.cancel();
-      // On a busy host, the timer may fire before a close has been read.
+      // Handle pending I/O before reporting success. On a busy host, the timer may fire before this process
+      // has noticed that the connection was closed.
       timer = systemClock.setTimer(holdMs, () => runAfterIo(() => finish()));
     });
     socket.on('data', () => finish());
@@ -60,7 +65,7 @@ function probeFromHost(host: string, port: number): Promise<string | undefined> 
   });
 }
 
-/** The host may have no route to a container. */
+/** Probes the port from inside the node's container, because the host may have no route to the container. */
 function probeInContainer(
   cluster: ServiceCluster,
   node: NodeStatus,

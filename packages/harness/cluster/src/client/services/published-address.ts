@@ -5,7 +5,7 @@ import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 export type PublishedAddress = {
   readonly host: string;
   readonly port: number;
-  /** `host:port` */
+  /** The host and the port together, as `host:port`. */
   readonly address: string;
 };
 
@@ -20,7 +20,7 @@ export function findPublishedAddress(
   return match && { host, port: match.hostPort, address: `${host}:${match.hostPort}` };
 }
 
-/** Throws ClusterError E_NODE_LACKS. */
+/** Like `findPublishedAddress`, but throws ClusterError E_NODE_LACKS if the port is not published. */
 export function requirePublishedAddress(
   plan: ClusterPlan,
   node: string,

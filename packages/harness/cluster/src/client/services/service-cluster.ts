@@ -1,4 +1,4 @@
-// The part of `Cluster` that commands and waits on nodes need.
+// The subset of `Cluster` that is needed to run commands on nodes, and to wait for their units and ports.
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';

@@ -1,4 +1,4 @@
-// `Cluster.waitFor`, which adds waits for units and ports to those for the store.
+// Implements `Cluster.waitFor`. It extends `ClusterWaiter` with methods that wait for units and ports.
 import { ClusterWaiter } from '@corral/check';
 import type { WaitOptions } from '@corral/check/internal';
 import { withUnitType } from '@corral/fleet/client';
@@ -21,8 +21,9 @@ import { UnitProbe } from './unit-probe.js';
 
 export type UnitWaitOptions = WaitOptions & {
   /**
-   * Such as `['w1', 'w2']` or `'w1,w2'`. The wait includes those that are down. Default: every running
-   * node that has started the unit or lists it in its cloud-config, and at least one.
+   * The nodes on which the unit must reach the state, such as `['w1', 'w2']` or `'w1,w2'`. A listed node is
+   * waited for even if it is down. Default: every running node that has started the unit or lists it in its
+   * cloud-config. There must be at least one such node.
    */
   readonly nodes?: string | readonly string[] | undefined;
   /** A state or substate of systemd, such as `running`, `failed` or `inactive`. Default: `active`. */
@@ -99,7 +100,10 @@ export class ServiceWaiter extends ClusterWaiter<ClusterStatus> {
     await pollNodes(`a service on port ${port} of ${name}`, isServed, explain, options);
   }
 
-  /** It is unknown which unit should serve a port, so this describes the failed ones, then the user's. */
+  /**
+   * Describes a node's units for the timeout error of `port`. It is unknown which unit should serve the port,
+   * so the failed units come first, followed by the user's units.
+   */
   async #describeUnits(node: string): Promise<readonly string[]> {
     const { units } = await this.#cluster.resolve(node);
     const suspects = new Set([
@@ -116,7 +120,11 @@ export class ServiceWaiter extends ClusterWaiter<ClusterStatus> {
   }
 }
 
-/** Each check starts programs on nodes, so short intervals would occupy a whole core. */
+/**
+ * Polls until `isMet` returns true. On timeout, throws ClusterError E_TIMEOUT with the lines from `explain`.
+ * The intervals are long, because each check starts programs on nodes, and fast polling would occupy a whole
+ * core.
+ */
 async function pollNodes(
   what: string,
   isMet: () => Promise<boolean>,

@@ -1,5 +1,5 @@
-// Reads a unit's state from each node's systemd. The status cannot serve a wait: it is cached, omits
-// units that were started by hand, and has no substates.
+// Reads a unit's state from each node's systemd. The cluster's status is not enough to wait for a unit: it is
+// cached, omits units that were started by hand, and has no substates.
 import { errorMessage } from '@corral/kit';
 import { getUserData } from '../../model/plan/cloud-config.js';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -11,17 +11,20 @@ type Observation = {
   readonly node: NodeStatus;
   /** `unknown`: the node is down or did not respond. `idle`: the unit is inactive. */
   readonly kind: 'unknown' | 'missing' | 'idle' | 'started';
-  /** The states that a wait accepts: systemd's ActiveState and SubState. */
+  /** The unit's ActiveState and SubState in systemd. A wait for either of them succeeds. */
   readonly states: readonly string[];
   readonly text: string;
 };
 
-/** The time comes from the node, because Docker's virtual machine has its own clock. */
+/**
+ * Prints the current time and the properties of the unit `$0`. The time comes from the node, because Docker's
+ * virtual machine has its own clock.
+ */
 const showScript = `echo "Now=$(date +%s)"
 exec systemctl show --timestamp=unix --property=LoadState,ActiveState,SubState,Result,ActiveEnterTimestamp -- "$0"`;
 /**
- * A unit that crashes at startup is `running` for a moment after each restart. Both times are whole
- * seconds, so this difference means at least one second.
+ * The uptime that a unit needs to count as running. A unit that crashes at startup is `running` for a moment
+ * after each restart. The timestamps are whole seconds, so a difference of 2 means at least one second.
  */
 const uptimeSecondsMin = 2;
 const logLineCount = 10;
@@ -84,7 +87,10 @@ export class UnitProbe {
     return (await Promise.all(descriptions)).join('\n') || `no running node has ${this.#unit}`;
   }
 
-  /** A unit file alone says little: all nodes have those of the stack, and a template has every instance. */
+  /**
+   * Selects the nodes that are expected to run the unit. Having the unit file is not enough, because every
+   * node has the files of the CoreOS services, and a template provides a file for any instance name.
+   */
   #selectHosts(all: readonly Observation[]): readonly Observation[] {
     const configured = this.configuredNodes;
     const hosts = all.filter(

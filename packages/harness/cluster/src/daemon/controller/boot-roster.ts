@@ -1,5 +1,5 @@
-// Starts the nodes for a boot or a reset, and tracks those that it must not wait for: nodes that were
-// removed from the member list, are damaged, or cannot be queried.
+// Starts the nodes for a boot or a reset, and tracks the nodes that the boot must not wait for: those that
+// were removed from the member list, are damaged, or cannot be queried.
 import { ClusterError, hasErrorCode } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
@@ -26,7 +26,10 @@ export type RosterContext = {
   readonly status: () => Promise<ClusterStatus>;
   /** Whether the node's member is known to have been removed, or to belong to another cluster. */
   readonly isRemoved: (name: string) => boolean;
-  /** Like `isRemoved`, but checks again. For a node that has failed to start, or is holding up the boot. */
+  /**
+   * Like `isRemoved`, but queries the cluster again. Use it for a node that has failed to start or delays the
+   * boot.
+   */
   readonly detectRemoval: (name: string) => Promise<boolean>;
   /** Whether the member list is known to have a member that was added, but has never started. */
   readonly hasUnstartedMember?: boolean;
@@ -34,7 +37,10 @@ export type RosterContext = {
   readonly signal: AbortSignal;
 };
 
-/** Longer than a verification usually takes, so that an ordinary boot makes no check. */
+/**
+ * How often `runWithRemainingNodes` looks for nodes to exclude. The interval is longer than the verification
+ * of a cluster usually takes, so an ordinary boot ends before the first check.
+ */
 const checkIntervalMs = 2_000;
 /** How long the remaining nodes get to come up once it is clear that they will have no quorum. */
 const noQuorumGraceMs = 5_000;
@@ -51,11 +57,11 @@ export class BootRoster {
   readonly #starts = new Map<string, Promise<void>>();
   readonly #started = new Set<string>();
   /**
-   * A node stays left out until the boot ends. The member list may name a removed node again, if a
-   * member was added with the same peer URL, but that node is still down.
+   * The nodes that the boot does not wait for. A node stays excluded until the boot ends. A removed node may
+   * reappear in the member list if a member was added with the same peer URL, but the node is still down.
    */
   readonly #leftOut: Set<string>;
-  /** Why each left-out node that may well be sound could not be verified, by node name. */
+  /** The excluded nodes that may be healthy but could not be verified. Maps each node's name to the reason. */
   readonly #unverified = new Map<string, string>();
   readonly #unreachable = new Set<string>();
   readonly #startErrors = new Map<string, ClusterError>();
@@ -76,7 +82,7 @@ export class BootRoster {
     return [...this.#unverified].map(([name, reason]) => `${name} was not verified: it ${reason}`);
   }
 
-  /** Whether a member was left out because Corral cannot query it, as opposed to one that failed a check. */
+  /** Whether a member was excluded because Corral cannot query it, and not because it failed a check. */
   get hasUnreachableMember(): boolean {
     return [...this.#unreachable].some((name) => isCentral(this.#context.getHandle(name).plan));
   }
@@ -85,7 +91,7 @@ export class BootRoster {
     return !this.#leftOut.has(name) && !this.#context.isRemoved(name);
   }
 
-  /** `reason` follows the word "it". */
+  /** Excludes a node from the boot's verification. `reason` completes the warning "n1 was not verified: it ...". */
   skipVerification(name: string, reason: string): void {
     this.#leftOut.add(name);
     this.#unverified.set(name, reason);
@@ -101,7 +107,7 @@ export class BootRoster {
     const { name } = node;
     const { pacer } = this.#context;
     const start = (): Promise<void> => this.#startOrLeaveOut(name);
-    // Members never wait for a slot, because none is ready without the others.
+    // Members bypass the limit on concurrent starts, because no member becomes ready without the others.
     const starting =
       this.#starts.get(name) ??
       (isCentral(node) || !this.#isPaced ? pacer.runNow(start) : pacer.run(start));
@@ -111,9 +117,9 @@ export class BootRoster {
   }
 
   /**
-   * Does not wait for a start that can never finish: a real etcd only reports that it is ready once
-   * it has a quorum. `onProgress` gets texts such as "12 of 50", unless the nodes are few. Throws
-   * ClusterError.
+   * Starts `nodes` and waits for them. Gives up early if no quorum is possible, because a real etcd only
+   * reports that it is ready once it has a quorum. If there are many nodes, `onProgress` receives texts such
+   * as "12 of 50". Throws ClusterError.
    */
   async waitForStarts(
     nodes: readonly NodePlan[],
@@ -153,7 +159,8 @@ export class BootRoster {
   async refresh(): Promise<ClusterStatus> {
     const { status: getStatus, hasBooted = false, detectRemoval } = this.#context;
     let status = await getStatus();
-    // A real etcd that was removed may report that it is ready before it exits, which looks like damage.
+    // Check whether a node that looks damaged was in fact removed from the member list. A real etcd that was
+    // removed may report that it is ready and then exit, which looks like damage.
     for (const { name, damage } of status.nodes) {
       if (damage === undefined || !this.includes(name)) continue;
       if (await detectRemoval(name).catch(() => false)) status = await getStatus();
@@ -161,7 +168,8 @@ export class BootRoster {
     for (const { name, damage, unreachable, clientUrls } of status.nodes) {
       if (!this.includes(name)) continue;
       if (damage !== undefined && hasBooted) this.#leftOut.add(name);
-      // In a new cluster, any other cause is a mistake in the cloud-config.
+      // A new cluster only tolerates an unreachable node that requires a client certificate. Any other cause
+      // is a mistake in the cloud-config.
       else if (
         unreachable !== undefined &&
         (hasBooted || (await demandsCertificate(this.#context, clientUrls[0])))
@@ -173,8 +181,8 @@ export class BootRoster {
   }
 
   /**
-   * Runs `work`, and starts it over whenever another node is left out. A member that was removed or
-   * has lost its log may start, and only exit once it has heard from its peers.
+   * Runs `work`, and restarts it whenever another node is excluded from the boot. That can happen late: a
+   * member that was removed or has lost its log may start, and only exit once its peers contact it.
    */
   async runWithRemainingNodes<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { clock, detectRemoval } = this.#context;
@@ -201,7 +209,7 @@ export class BootRoster {
 
   async #startOrLeaveOut(name: string): Promise<void> {
     const { start, detectRemoval, signal, hasBooted, isShuttingDown } = this.#context;
-    // The node may have waited for its slot, and nothing would stop it again.
+    // The boot may have been aborted while the node was queued. If the node started now, nothing would stop it.
     signal.throwIfAborted();
     if (isShuttingDown?.() === true)
       throw new ClusterError('E_FAILED', `the cluster was shut down before ${name} started`);
@@ -219,13 +227,16 @@ export class BootRoster {
     }
   }
 
-  /** If no quorum is possible, starts all other nodes for the repair, and throws ClusterError. */
+  /**
+   * Throws ClusterError if no quorum is possible. Before that, starts all other nodes, so that the user can
+   * repair the cluster.
+   */
   async #checkQuorum(knownStatus?: ClusterStatus): Promise<void> {
     const { plan, clock, signal, status: getStatus } = this.#context;
     const isLost = ({ name, damage, disk }: NodeStatus): boolean =>
       damage !== undefined || (disk !== undefined && this.#startErrors.has(name));
     if (canFormQuorum(knownStatus ?? (await getStatus()), isLost)) return;
-    // Without a quorum, starts may never finish and free their slots.
+    // Lift the limit on concurrent starts. Without a quorum, the running starts may never finish.
     this.#isPaced = false;
     this.#context.pacer.flush();
     const workers = plan.nodes.filter((node) => !isCentral(node));
@@ -239,9 +250,9 @@ export class BootRoster {
     const status = await getStatus();
     const [startError] = this.#startErrors.values();
     const isDown = ({ state }: NodeStatus): boolean => state !== 'running';
-    // There is nothing to repair from the inside.
+    // If all nodes are down, the user cannot repair anything from inside a node, so report why the start failed.
     if (startError !== undefined && status.nodes.every(isDown)) throw startError;
-    // A worker may have become the member that was missing.
+    // Check again with the new status, because a worker that has just started may have become the missing member.
     requirePossibleQuorum(status);
     if (startError !== undefined && !canFormQuorum(status, isLost)) throw startError;
   }

@@ -27,7 +27,7 @@ export type BootContext = RosterContext & {
   readonly emit: (event: unknown) => void;
 };
 
-/** What a verification needs. Unlike a boot, it starts no node. */
+/** The part of `BootContext` that `verifyCluster` needs. Unlike a boot, a verification starts no node. */
 export type VerifyContext = Pick<BootContext, 'store' | 'clock' | 'prng' | 'hasBooted'>;
 
 /** How long a node gets to pass the verification, if the boot can go on without it. */
@@ -99,7 +99,10 @@ async function runStep(
   emit({ kind: 'step', name, state: 'done', ms, text });
 }
 
-/** Starts the nodes that get images. The boot timeout does not apply, because images can have any size. */
+/**
+ * Starts the nodes that get images from `--load-image`, and waits until the images are loaded. The boot
+ * timeout does not apply, because images can have any size.
+ */
 async function waitForImages(
   context: BootContext,
   roster: BootRoster,
@@ -128,7 +131,10 @@ async function waitForImages(
   });
 }
 
-/** Rethrows a ClusterError. Any other error is the timeout of a poll. */
+/**
+ * Rethrows a ClusterError unchanged. Any other error is the timeout of a poll, and is thrown as a
+ * ClusterError with a diagnosis of the nodes.
+ */
 async function throwWithDiagnosis(error: unknown, handles: readonly NodeHandle[]): Promise<never> {
   if (error instanceof ClusterError) throw error;
   const timeoutError = new ClusterError('E_TIMEOUT', errorMessage(error), { cause: error });
@@ -181,7 +187,7 @@ async function writeAndReadBack(
     const isReadable = () =>
       result === 'written' ? store.hasTestKey(url, value) : store.isServing(url);
     const isReady = async () => (await isReadable()) && (await hasPublishedName(store, plan, url));
-    // Only a write proves that the other members have a quorum without this one.
+    // Skip a failing member only after a successful write, which proves that the others have a quorum without it.
     const isOptional = hasBooted && result === 'written';
     await poll(async () => ((await isReady()) ? true : undefined), {
       ...pollOptions,
@@ -201,8 +207,9 @@ async function writeAndReadBack(
 }
 
 /**
- * An operator's changes may have cut a node off from the others, so an existing cluster falls back
- * to a member. Returns undefined if only members that cannot be queried are left.
+ * Writes the test key through the last node that runs etcd. If that fails in a cluster that has booted
+ * before, tries the members, because an operator's changes may have cut that node off. Returns undefined if
+ * only members that cannot be queried are left.
  */
 async function writeThroughLastNode(
   context: VerifyContext,
@@ -245,7 +252,8 @@ async function hasPublishedName(
 ): Promise<boolean> {
   const list = await store.listMembers(url);
   if (list?.kind !== 'done') return list?.kind === 'refused' && list.isFinal;
-  // A member that was added by hand may have the node's planned URL, and never start.
+  // Prefer the members that have started. A member that was added by hand may have the node's planned URL,
+  // and never start.
   const started = list.value.filter(({ name }) => name !== '');
   const member =
     findMemberOfNode(node, started, store) ?? findMemberOfNode(node, list.value, store);
@@ -286,7 +294,10 @@ export async function verifyAddedNode(
   }
 }
 
-/** Retries until the write succeeds, or is rejected because of authentication or an alarm. */
+/**
+ * Writes the test key through a node. Retries until the write succeeds, or is rejected because of
+ * authentication or an alarm.
+ */
 async function writeTestKeyThrough(
   store: StoreAdapter,
   { plan, clientUrls: [url = ''] }: NodeHandle,

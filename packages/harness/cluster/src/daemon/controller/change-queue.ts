@@ -41,8 +41,8 @@ export class ChangeQueue {
   }
 
   /**
-   * A reset does not wait for a debugger. Paused programs are resumed before it joins the queue,
-   * because a rollout ahead of it may be waiting for them.
+   * Like `run`, for a reset, which must not wait for a debugger. Programs that are paused in a debugger are
+   * resumed before the reset joins the queue, because an earlier rollout may be waiting for them.
    */
   runReset<T>(
     reset: () => Promise<T>,
@@ -51,7 +51,7 @@ export class ChangeQueue {
     return this.#inspectors.whileResumed(() => this.run(reset), warn);
   }
 
-  /** Offers the inspector of each program whose code opens one. A failure is only logged. */
+  /** Opens a relay to the Node inspector of each program that has one. A failure is only logged. */
   async updateInspectors(): Promise<void> {
     const { runtime, logger } = this.#options;
     try {

@@ -77,7 +77,7 @@ export class Controller implements ControllerParts {
     });
   }
 
-  /** Rejects with ClusterError. */
+  /** Boots the cluster, and sends progress events and warnings to `emit`. Rejects with ClusterError. */
   async boot(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
     const steps: StepTiming[] = [];
     this.nodes.timings = { total: 0, steps };
@@ -92,7 +92,8 @@ export class Controller implements ControllerParts {
       bootCluster({ ...this.lifecycle.bootContext(bootSignal), steps, emit }),
     );
     this.nodes.timings = { total, steps };
-    // A port that was taken while the cluster was stopped must not keep the user from its data.
+    // Only warn if another program took a published port while the cluster was stopped. Failing the boot
+    // would keep the user from reaching the cluster's data.
     for (const text of this.nodes.publisher.listWarnings()) emit({ kind: 'warning', text });
     await this.changes.updateInspectors();
     this.nodes.collector.markDisturbed();
@@ -119,7 +120,7 @@ export class Controller implements ControllerParts {
     );
   }
 
-  /** Adds values of `--publish` and `--load-image`. Changes nothing if it throws ClusterError. */
+  /** Adds `--publish` and `--load-image` rules to the plan. Changes nothing if it throws ClusterError. */
   addRules(rules: Pick<ClusterSpec, 'publish' | 'loadImage'>): Promise<void> {
     return this.changes.run(() => {
       const spec = {
@@ -148,7 +149,8 @@ export class Controller implements ControllerParts {
           hasBooted: true,
           healAll: () => {
             healedFaults = this.faults.list();
-            // The reset starts the nodes itself, so that it can go on without a damaged one.
+            // Drop the faults that keep nodes down instead of healing them. The reset starts the nodes
+            // itself, so that it can continue without a damaged node.
             for (const name of this.nodes.handles.keys()) this.faults.forgetNode(name);
             return this.heal({});
           },
@@ -211,7 +213,10 @@ export class Controller implements ControllerParts {
     );
   }
 
-  /** Files on disk are kept unless `remove` is set. With `orderly`, the nodes first shut down gracefully. */
+  /**
+   * Stops all nodes and closes the runtime. Files on disk are kept unless `remove` is set. With `orderly`,
+   * the nodes first shut down gracefully.
+   */
   async shutdown(
     options: { readonly orderly: boolean; readonly remove: boolean },
     warn: Warn = () => undefined,
@@ -248,16 +253,16 @@ export class Controller implements ControllerParts {
     }
   }
 
-  /** Also cuts short a graceful shutdown in progress. */
+  /** Kills all nodes. This also cuts short a graceful shutdown in progress. */
   async killAll(): Promise<void> {
     await Promise.all(this.nodes.list().map((handle) => handle.kill()));
   }
 
-  /** Throws ClusterError. */
+  /** Injects a fault. See `FaultManager.inject`. Throws ClusterError. */
   async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | OneShotResult> {
     requireRelayedLinks(this.nodes.plan, spec);
     if (spec.kind === 'power-loss' && this.nodes.plan.runtime === 'docker') {
-      // The killed container must start once to drop its unsynced writes.
+      // Check the mounts first, because the killed container must start once to drop its unsynced writes.
       const targets = getAffectedNodes(spec).map((name) => this.nodes.getHandle(name).plan);
       requireMounts(this.nodes.plan, targets);
     }
@@ -280,11 +285,12 @@ export class Controller implements ControllerParts {
     return killAsLeader({ status, kill }, url);
   }
 
-  /** Healing all faults also ends the request faults. */
+  /** Heals one fault, the faults of one node, or all faults. Healing all faults also ends the request faults. */
   async heal(target: HealTarget): Promise<void> {
     if (this.faults.list().length > 0) this.nodes.collector.markDisturbed();
     await this.#heal(target).catch((error: unknown) => {
-      // The node is now down because it is damaged, which no further healing repairs.
+      // If a node failed to start, drop its fault. The node is now down because it is damaged, and healing it
+      // again would not help.
       if (isStartFailure(error)) this.faults.forgetNode(String(error.details['node']));
       throw error;
     });

@@ -1,4 +1,5 @@
-// One injection of a `corrupt` fault: damages a file on each node, and explains why that is impossible.
+// Injects a `corrupt` fault, which damages one file on each of its nodes. If a node has no file that can be
+// damaged, the error explains why.
 import { ClusterError, errorMessage, seededPrng, shellQuote } from '@corral/kit';
 import type { Fault } from '@corral/check';
 import { getAffectedNodes } from '@corral/check/faults';
@@ -47,8 +48,9 @@ export class Corruption {
   }
 
   /**
-   * Rejects only if the node could not be killed. `throwIfIncomplete` reports the other errors, so that the caller
-   * knows which nodes to start again. Each node gets a seed of its own, so that equal copies get different damage.
+   * Kills `node` and damages one of its files. Rejects only if the node could not be killed, so that the
+   * caller knows which nodes to start again. `throwIfIncomplete` reports all other errors. Each node gets its
+   * own seed, so that identical files on different nodes get different damage.
    */
   async killAndDamage(node: string): Promise<void> {
     const { files, mode = 'flip' } = this.#spec;
@@ -66,11 +68,15 @@ export class Corruption {
     }
   }
 
-  /** The error names the damage on the other nodes, because no rollback repairs it. */
+  /**
+   * Throws if the fault failed on any node. The error names the damage on the other nodes, because no
+   * rollback repairs it.
+   */
   throwIfIncomplete(): void {
     if (this.#errors.length === 0) return;
     const notes = this.damage.map((entry) => `the fault has already ${describeDamage(entry)}`);
-    // E_FAULT_UNAVAILABLE would tell the caller that no data has changed.
+    // Put the notes first, so that the error's code is E_FAILED. E_FAULT_UNAVAILABLE would tell the caller
+    // that no data has changed.
     throwAll([...notes.map((note) => new ClusterError('E_FAILED', note)), ...this.#errors]);
   }
 

@@ -1,4 +1,4 @@
-// Rejects the faults that a cluster's nodes cannot have, and names the remedy.
+// Rejects the faults that a cluster's nodes do not support, with an error that names the remedy.
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Fault } from '@corral/check';
@@ -18,8 +18,9 @@ import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { formatDiskRemedy, storeDiskRule } from '../../model/reach/disk-remedy.js';
 
 /**
- * `handles` are the nodes that the fault affects. For a disk fault or a power loss, returns the
- * coverage of each, which is too slow to query twice. Throws ClusterError E_FAULT_UNAVAILABLE.
+ * Throws ClusterError E_FAULT_UNAVAILABLE unless the fault can be injected into the affected nodes, which are
+ * given in `handles`. For a disk fault or a power loss, returns each node's `DiskCoverage`, because querying
+ * it again would be slow.
  */
 export async function requireAvailable(
   spec: Fault,

@@ -28,7 +28,10 @@ export function withRollbackErrors(error: unknown, rollbackErrors: readonly unkn
   );
 }
 
-/** Keeps the code, details and remedies of `error`. */
+/**
+ * Returns an error with `messages` appended to the message of `error`, and with the same code, details and
+ * remedies.
+ */
 function appendMessages(error: unknown, messages: readonly string[]): unknown {
   const lines = new Set([errorMessage(error), ...messages]);
   if (lines.size === 1) return error;

@@ -49,7 +49,7 @@ export type FaultManagerOptions = {
   readonly hasRecovered: MachineFaultsOptions['hasRecovered'];
   /** Returns the seed for a power loss or a `corrupt` fault that has none. */
   readonly chooseSeed: () => number;
-  /** Throws ClusterError E_UNKNOWN_NODE. */
+  /** Returns a node's handle. Throws ClusterError E_UNKNOWN_NODE. */
   readonly getHandle: (node: string) => NodeHandle;
   /** Starts a node, subject to the boot timeout. */
   readonly start: (node: string) => Promise<void>;
@@ -78,7 +78,7 @@ export class FaultManager {
     });
   }
 
-  /** Oldest first. */
+  /** Returns the active faults, oldest first. */
   list(): readonly FaultRecord[] {
     return [...this.#active.values()].map(({ record }) => record).sort((a, b) => a.id - b.id);
   }
@@ -107,9 +107,10 @@ export class FaultManager {
   }
 
   /**
-   * Validates a fault for all its targets, so that it hits all of them or none. Throws ClusterError
-   * E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED. The facts about the nodes are collected here,
-   * because the fault may end the programs that it misses.
+   * Validates a fault for all its targets, so that it hits all of them or none. Also returns the facts about
+   * the nodes that `decideReach` needs. They are collected before the injection, because the fault may kill
+   * programs that the report must list as missed. Throws ClusterError E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or
+   * E_FAILED.
    */
   async check(request: FaultSpec): Promise<{ readonly spec: Fault; readonly facts: ReachFacts }> {
     const spec = 'on' in request ? parseFault(request) : request;
@@ -150,7 +151,7 @@ export class FaultManager {
     if (spec.kind === 'corrupt') {
       const seededSpec = { ...spec, seed: spec.seed ?? this.#options.chooseSeed() };
       const corruption = new Corruption(seededSpec, facts, this.#options.getHandle);
-      // `check` leaves this out, because it also validates faults before the service has written its files.
+      // Look for files here and not in `check`, which may be called before the service has written its files.
       await corruption.requireFiles();
       return this.#takeDown(seededSpec, facts, clock.wallTime(), forMs, corruption);
     }
@@ -238,7 +239,7 @@ export class FaultManager {
 
   /** Ends a node's disk and clock faults before it shuts down for good, so that it can save its state. */
   async releaseMachine(node: string): Promise<void> {
-    // The node resumes its units itself when it stops.
+    // Drop the pauses of the node's units without healing them. The node resumes its units itself when it stops.
     this.#unitPauses.forget(node);
     const faults = listMachineFaults(this.list(), node);
     if (faults.length === 0) return;
@@ -291,7 +292,10 @@ export class FaultManager {
     return record;
   }
 
-  /** `activeSince` is a monotonic time. Does nothing if the fault has already been healed. */
+  /**
+   * Schedules a fault to heal `forMs` after the monotonic time `activeSince`, and returns the updated record.
+   * Does nothing if `forMs` is 0 or the fault has already been healed.
+   */
   #healAfter(record: FaultRecord, forMs: number, activeSince: number): FaultRecord {
     const { clock, logger } = this.#options;
     const { id } = record;
@@ -311,8 +315,9 @@ export class FaultManager {
   }
 
   /**
-   * If the fault fails, the nodes that it took down are started again. It stays listed only for a
-   * node that does not start, or whose earlier fault it has replaced.
+   * Injects a fault that kills or pauses whole nodes. If the injection fails, the nodes that it took down are
+   * started again. The fault then stays listed only for nodes that do not start, and for nodes on which it
+   * replaced an earlier fault.
    */
   async #takeDown(
     request: NodeFault,
@@ -327,10 +332,11 @@ export class FaultManager {
     const simulated = facts.nodes
       .filter(({ coverage }) => coverage?.store === 'simulated')
       .map(({ name }) => name);
-    // Only a simulated loss follows the seed.
+    // Record the seed only if the data loss is simulated on some node. It has no effect on a real disk.
     const spec =
       seed === undefined ? request : { ...request, seed: simulated.length > 0 ? seed : undefined };
-    // Register the fault afterward, so that it only replaces a node's previous fault if it succeeds.
+    // The fault is registered only after the nodes are down, so that a failed injection does not replace a
+    // node's previous fault. Until then, `#injecting` tracks it.
     this.#injecting.add(spec);
     const nodes = getAffectedNodes(spec);
     const disks = new Map<string, readonly UnsyncedData[]>();
@@ -339,7 +345,8 @@ export class FaultManager {
         ? disks.set(node, await this.#machines.cutPower(node))
         : (corruption?.killAndDamage(node) ?? getHandle(node)[action]()),
     );
-    // Queue this now, so that no node can start between its kill and the loss of its data.
+    // Queue the data loss before the kills finish, so that no node can start between its kill and the loss of
+    // its data.
     const killed = actions.then(({ succeeded }) => succeeded);
     const losses =
       seed === undefined ? undefined : this.#machines.loseUnsyncedData(nodes, seed, killed);
@@ -387,7 +394,10 @@ export class FaultManager {
     if (affected.length > 0) await this.#healNodes(fault, spec, affected);
   }
 
-  /** A pause that fails on one node is undone on the others. A kill is recorded where it succeeded. */
+  /**
+   * Kills or pauses `unit` on the fault's nodes. A pause that fails on one node is undone on the others. A
+   * kill is recorded where it succeeded.
+   */
   async #hitUnit(
     spec: NodeFault,
     unit: string,
@@ -434,7 +444,7 @@ export class FaultManager {
       : this.#machines.update(node);
   }
 
-  /** Starts the nodes together, because each member waits for a quorum. */
+  /** Heals a fault on `nodes`. The nodes start concurrently, because each member waits for a quorum. */
   async #healNodes(fault: ActiveFault, spec: NodeFault, nodes: readonly string[]): Promise<void> {
     const { id } = fault.record;
     this.#removeNodes(id, nodes);
@@ -444,7 +454,8 @@ export class FaultManager {
       const remainingNodes = remaining === undefined ? [] : getAffectedNodes(remaining);
       this.#reactivate(fault, withNodes(spec, [...remainingNodes, ...failed]));
     }
-    // A member that was paused may have exited on a disk error that is already healed.
+    // Run the disk recovery after any kind of fault. A member that was paused may have exited because of a
+    // disk fault that is already healed.
     const recovery = await runOnNodes(succeeded, (node) => this.#machines.recover(node));
     throwAll([...errors, ...recovery.errors]);
   }
@@ -461,7 +472,7 @@ export class FaultManager {
     );
   }
 
-  /** Keeps a fault whose healing failed, until it is healed again. */
+  /** Lists a fault as active again after its healing has failed, so that the healing can be retried. */
   #reactivate({ record, facts }: ActiveFault, spec: Fault): void {
     const { id } = record;
     const previous = this.#active.get(id);
@@ -588,7 +599,7 @@ async function runOnNodes(
   };
 }
 
-/** Delays add up, the lowest rate wins, and packet losses compound. */
+/** Adds the effect of a fault to a link's rule. Delays add up, the lowest rate wins, and packet losses compound. */
 function addFaultToRule(rule: LinkRule, spec: Fault): LinkRule {
   const added = { ...healthyLinkRule, ...getLinkEffect(spec) };
   const rates = [rule.bytesPerSecond, added.bytesPerSecond].filter((rate) => rate !== undefined);

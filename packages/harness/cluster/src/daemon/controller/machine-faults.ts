@@ -23,7 +23,10 @@ export type MachineFaultsOptions = {
   readonly logger: Logger;
 };
 
-/** After this time, healing returns, and the status tells what is wrong with the member. */
+/**
+ * How long `recover` waits for a member. After that, it returns anyway, and the status shows the member's
+ * problem.
+ */
 const recoveryTimeoutMs = 15_000;
 const pollIntervalMs = 100;
 
@@ -31,9 +34,9 @@ export class MachineFaults {
   readonly #options: MachineFaultsOptions;
   /** The last change to each node's machine. A node must not start while one is in progress. */
   readonly #changes = new Map<string, Promise<unknown>>();
-  /** The nodes whose member may still suffer from a disk fault, even if that is healed. */
+  /** The nodes whose member may not have recovered from a disk fault yet, even if the fault is already healed. */
   readonly #affected = new Set<string>();
-  /** The nodes whose last rule made their disks full. */
+  /** The nodes whose disks are currently filled by a fault. */
   readonly #filled = new Set<string>();
   readonly #restarting = new Set<string>();
   readonly #rebooting = new Set<string>();
@@ -48,8 +51,9 @@ export class MachineFaults {
   }
 
   /**
-   * Applies the node's active disk and clock faults. If the fault that was just `injected` asks for a full disk, the
-   * disk is full afterward, even if programs have freed space since an earlier fault filled it.
+   * Applies the node's active disk and clock faults. `injected` is the fault that was just added, if any. If
+   * it requests a full disk, the disk is filled again, in case programs have freed space since an earlier
+   * fault filled it.
    */
   update(node: string, injected?: Fault): Promise<void> {
     return this.#enqueue(node, async () => {
@@ -75,19 +79,23 @@ export class MachineFaults {
     );
   }
 
-  /** Call this before a node starts. Its handle may be new, and then does not know the rule. */
+  /**
+   * Applies a node's active disk and clock faults again. Call this before the node starts, because the node
+   * may have a new handle that does not know about these faults.
+   */
   async prepareStart(node: string): Promise<void> {
     await this.#enqueue(node, async () => {
       const handle = this.#options.getHandle(node);
-      // Its units could not shut down cleanly on the failed disk.
+      // Kill a node that needs a reboot, because its units could not shut down cleanly on the failed disk.
       if ((await handle.machine?.needsReboot?.()) === true) await handle.kill();
     });
     if (listMachineFaults(this.#options.listFaults(), node).length > 0) await this.update(node);
   }
 
   /**
-   * Waits for `killed`, and skips the `nodes` that it does not list. Each node gets a seed of its own, so that members
-   * with the same log lose different writes.
+   * Simulates the loss of unsynced writes on `nodes`. `killed` resolves to the nodes whose kill succeeded,
+   * and all others are skipped. Each node gets its own seed, so that members with the same log lose different
+   * writes.
    */
   async loseUnsyncedData(
     nodes: readonly string[],
@@ -137,7 +145,10 @@ export class MachineFaults {
     }
   }
 
-  /** `prepareStart` kills the node, so one that is paused reboots when it is resumed. */
+  /**
+   * Reboots a running node whose disk had failed. Starting the node is enough, because `prepareStart` kills
+   * it first. For the same reason, a paused node reboots when it is resumed.
+   */
   async #rebootIfNeeded(node: string): Promise<void> {
     const handle = this.#options.getHandle(node);
     if ((await handle.machine?.needsReboot?.()) !== true) return;
@@ -146,7 +157,10 @@ export class MachineFaults {
     await this.#options.start(node).finally(() => this.#rebooting.delete(node));
   }
 
-  /** Does not wait, because the unit may become active only when there is a quorum. */
+  /**
+   * Restarts the node's etcd unit in the background, because the unit may become active only when there is a
+   * quorum.
+   */
   #restartStore(node: string): void {
     if (this.#restarting.has(node)) return;
     this.#restarting.add(node);
@@ -181,7 +195,10 @@ export function listMachineFaults(
   );
 }
 
-/** Delays and offsets add up, and an I/O error takes precedence over a full disk. */
+/**
+ * Combines a node's disk and clock faults into one rule. Delays and offsets add up, and an I/O error takes
+ * precedence over a full disk.
+ */
 export function combineMachineRule(faults: readonly FaultRecord[], node: string): MachineRule {
   return listMachineFaults(faults, node).reduce((rule, { spec }): MachineRule => {
     const added = { ...healthyMachineRule, ...getMachineEffect(spec) };

@@ -82,7 +82,10 @@ export async function registerMember(
   }
 }
 
-/** Does nothing if the node has no member. Throws ClusterError, for example for the last member. */
+/**
+ * Removes the node's member from etcd's member list. Does nothing if the node has no member. Throws
+ * ClusterError, for example for the last member.
+ */
 export async function unregisterMember(
   node: NodePlan,
   view: MembershipView,
@@ -110,14 +113,14 @@ export function findUnstartedMember<T extends Pick<Member, 'name' | 'peerUrls'>>
   node: NodePlan,
   members: readonly T[] = [],
 ): T | undefined {
-  // Bare nodes share one address.
+  // Bare nodes all share one address, so the host in a peer URL does not identify the node.
   if (node.barePorts !== undefined) return undefined;
   const hosts = [node.address, node.hostname, linkHost(node)];
   const isOnNode = (url: string): boolean => hosts.some((host) => url.includes(`//${host}:`));
   return members.find(({ name, peerUrls }) => name === '' && peerUrls.some(isOnNode));
 }
 
-/** The error for a request that no member accepts from Corral. */
+/** Builds the error for an operation that failed because Corral cannot query any member. */
 export function unreachableError(summary: string, { nodes }: ClusterStatus): ClusterError {
   const reasons = nodes.flatMap(({ name, unreachable }) =>
     unreachable === undefined ? [] : [`\n  ${name} ${unreachable}`],
@@ -147,7 +150,10 @@ async function removeMember(
   throw rejectionError(`the cluster refused to remove ${node.name}`, reason, view, node.name);
 }
 
-/** Suggests passing a password, or bringing back the missing members other than `nodeToRemove`. */
+/**
+ * Builds the error for a rejected membership request. The remedies suggest passing a password, or bringing
+ * back the missing members other than `nodeToRemove`.
+ */
 function rejectionError(
   summary: string,
   reason: string,
@@ -170,7 +176,7 @@ async function findMemberId(
   const members = await listMembers(urls, view, store, `${node.name} cannot be removed`);
   const { memberId } = view.status.nodes.find(({ name }) => name === node.name) ?? {};
   if (members.some(({ id }) => id === memberId)) return memberId ?? undefined;
-  // A member that was added by hand may have the node's address, with another port.
+  // Ignore the external members. A member that was added by hand may have the node's address, with another port.
   const isExternal = ({ id }: Member): boolean =>
     view.status.otherMembers?.some((other) => other.id === id) === true;
   const candidates = members.filter((member) => !isExternal(member));
@@ -254,7 +260,10 @@ async function tryEachMember<T>(
   return lastResponse;
 }
 
-/** Responsive members come before slow ones. */
+/**
+ * Returns the client URLs to send a membership change to, without the node `except`. Responsive members come
+ * before slow ones. Throws ClusterError if there is no quorum or no such URL.
+ */
 function listMemberUrls(view: MembershipView, except: string): Urls {
   const { status } = view;
   const candidates = status.nodes.filter(

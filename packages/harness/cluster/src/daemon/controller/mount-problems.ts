@@ -30,7 +30,8 @@ export async function findMountProblems(
       },
     ];
   });
-  // A quick status does not wait for the node's response.
+  // Only a thorough status reports that the mounts could not be checked. A quick status does not wait for the
+  // node's response.
   if (observation?.kind !== 'missing' || !isThorough) return problems;
   return [...problems, uncheckedProblem('mounts', observation)];
 }

@@ -48,7 +48,10 @@ export function planNewMember(
   return { peerUrl, environment };
 }
 
-/** Throws ClusterError E_CLOUD_CONFIG if the members were moved to TLS by hand, and the worker's proxy cannot follow. */
+/**
+ * Throws ClusterError E_CLOUD_CONFIG if the members were switched to peer TLS by hand, and the new worker's
+ * proxy has no TLS settings to connect to them.
+ */
 export function checkNewWorker(node: NodePlan, plan: ClusterPlan, status: ClusterStatus): void {
   const members = membersOf(status.nodes);
   const runsProxy = plan.etcd === undefined && storeVariables(node) !== undefined;
@@ -70,7 +73,10 @@ function requirePeerTlsSettings(node: NodePlan, tlsMembers: readonly NodeStatus[
   ]);
 }
 
-/** True unless the cloud-config contains the certificate. A unit may create it during the boot. */
+/**
+ * Whether the certificate in `certFile` may be valid for `host`. If the cloud-config does not contain the
+ * certificate, the result is true, because a unit may create it during the boot.
+ */
 function mayCoverHost(node: NodePlan, certFile: string, host: string): boolean {
   const data = getUserData(node);
   const files = data.kind === 'cloud-config' ? data.config.writeFiles : [];

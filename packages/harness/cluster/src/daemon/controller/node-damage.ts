@@ -14,18 +14,30 @@ import { storeVariables } from '../../model/store-settings/store-settings.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
 import { currentDataDirs } from '../../model/store-settings/observed-store.js';
 
-/** A real etcd may print a long stack trace after its error. */
+/**
+ * How many log lines are searched for the cause of an exit. A real etcd may print a long stack trace after
+ * its error.
+ */
 const logLineCount = 200;
-/** Reading the log of a container takes an exec, and the status is polled often. */
+/**
+ * How long the cause that was found in a log is cached. Reading the log of a container takes an exec, and the
+ * status is polled often.
+ */
 const logCacheMs = 2_000;
-/** A damaged etcd is restarted every 10 s. It still counts as damaged during such an attempt. */
+/**
+ * How long a starting etcd still counts as damaged after its last failure. A damaged etcd is restarted every
+ * 10 s, and such an attempt is not a recovery.
+ */
 const restartCycleMs = 15_000;
 
 export class DamageTracker {
   readonly #clock: Clock;
-  /** By node name. `at` is when the damage was last confirmed. */
+  /** The known damage of each node, by node name. `at` is when the damage was last confirmed. */
   readonly #records = new Map<string, { readonly damage: NodeDamage; readonly at: number }>();
-  /** The data directory with which each reconfigured member last responded, by node name. */
+  /**
+   * For each member whose settings were changed on its node, the data directory that it used when it last
+   * responded. The key is the node's name.
+   */
   readonly #servedDirs = new Map<string, string>();
 
   constructor(clock: Clock) {
@@ -36,13 +48,13 @@ export class DamageTracker {
     return this.#records.has(node);
   }
 
-  /** Call this when a node is started again, or deleted. */
+  /** Discards the recorded damage. Call this when a node is started again, or deleted. */
   forget(node: string): void {
     this.#records.delete(node);
   }
 
   async recordFailedStart(handle: NodeHandle, error: unknown): Promise<void> {
-    // Other errors are about the host, or about a start that was canceled.
+    // Record only failures of the node itself. Other errors are about the host, or about a start that was canceled.
     if (!isStartFailure(error)) return;
     const { state, units } = await handle.inspect({ units: true });
     const logged = state === 'running' ? await this.#readExitCause(handle) : undefined;
@@ -51,7 +63,10 @@ export class DamageTracker {
     this.#record(handle, logged ?? { kind: 'start', cause: unitProblem ?? error.message });
   }
 
-  /** A node that is down keeps the damage that was last found. */
+  /**
+   * Returns why the node's etcd cannot start, or undefined if no damage is known. A node that is down keeps
+   * the damage that was last found.
+   */
   async find(
     handle: NodeHandle,
     info: NodeInfo,
@@ -63,7 +78,8 @@ export class DamageTracker {
     const known = this.#records.get(name);
     if (info.state !== 'running') return known?.damage;
     if (view.raft !== null || view.slowToAnswer === true) {
-      // Scanning the cloud-config for the planned directory would be too slow for each poll.
+      // Remember the data directory only if the node's settings differ from its plan. Finding the planned
+      // directory takes a scan of the cloud-config, which is too slow for each poll.
       if (handle.plan.observedSettings === undefined) this.#servedDirs.delete(name);
       else this.#servedDirs.set(name, currentDataDirs(handle.plan).dataDir);
       this.forget(name);
@@ -83,9 +99,9 @@ export class DamageTracker {
     }
     if (ageMs < logCacheMs) return known?.damage;
     const logged = await this.#readExitCause(handle);
-    // An etcd that was merely killed comes back by itself.
+    // An etcd that was merely killed by a signal is not damaged, and restarts by itself.
     if (logged === undefined && /SIG[A-Z]|signal/.test(reason)) return known?.damage;
-    // The log has no cause while the next attempt is under way.
+    // Fall back to the known damage, because the log shows no cause while etcd is starting again.
     return this.#record(handle, logged ?? known?.damage ?? { kind: 'start', cause: reason });
   }
 
@@ -93,7 +109,8 @@ export class DamageTracker {
     const { plan } = handle;
     const dataDir = this.#servedDirs.get(plan.name) ?? storeVariables(plan)?.get('ETCD_DATA_DIR');
     const damage = findExitCause(await handle.lastLogLines(logLineCount).catch(() => []), dataDir);
-    // A worker has no data to lose, even if it is failing to join as a member.
+    // On a worker, report any cause as a failed start. It has no data to lose, even if it is trying to join
+    // as a member.
     return damage === undefined || isCentral(plan) ? damage : { ...damage, kind: 'start' };
   }
 
@@ -104,7 +121,10 @@ export class DamageTracker {
   }
 }
 
-/** Whether the node itself is at fault, so that the other nodes can go on without it. */
+/**
+ * Whether `error` says that one node failed to start for a reason of its own. The other nodes can then
+ * continue without it.
+ */
 export function isStartFailure(error: unknown): error is ClusterError {
   return error instanceof ClusterError && error.code === 'E_FAILED' && 'node' in error.details;
 }
@@ -131,12 +151,13 @@ export function requirePossibleQuorum(status: ClusterStatus): void {
   const lost = missing.filter(({ node }) => !isSound(node));
   const lines = lost.map(({ node, why }) => `\n  ${node} ${why}`).join('');
   const message = `"${status.name}" cannot reach a quorum. Its nodes stay up, so that you can repair them:${lines}`;
-  // A member can only be replaced once the others have been repaired.
+  // List the remedies that replace a member last, because they only work once the other members have been repaired.
   const isReplacement = (remedy: string): number => Number(remedy.startsWith('corral node rm'));
   const remedies = recoveryRemedies(lost, status.name).toSorted(
     (a, b) => isReplacement(a) - isReplacement(b),
   );
-  // Removing a member that never started takes the quorum that it prevents.
+  // If no voter is damaged, a member that was added but never started prevents the quorum. Removing that
+  // member would itself need a quorum, so also explain how to restore one.
   const hasDamagedVoter = votersOf(status.nodes).some(({ damage }) => damage !== undefined);
   throw new ClusterError('E_NO_QUORUM', message, {
     details: { missing: lost },
@@ -146,7 +167,10 @@ export function requirePossibleQuorum(status: ClusterStatus): void {
   });
 }
 
-/** Puts the repair that suits the whole cluster first among the remedies for a node that failed to start. */
+/**
+ * Returns the error of a failed start with a new first remedy, which takes the state of the whole cluster
+ * into account.
+ */
 export function withRepairRemedy(error: ClusterError, status: ClusterStatus): ClusterError {
   const node = status.nodes.find(({ name }) => name === error.details['node']);
   const damage = node && explainDamage(node, status, nameFlag(status.name));
@@ -155,10 +179,10 @@ export function withRepairRemedy(error: ClusterError, status: ClusterStatus): Cl
   return error.withRemedies([damage.remedy, ...others]);
 }
 
-/** Adds what the remedy needs to know about replacing the node. */
+/** Adds the facts that are needed to suggest a replacement for the node, such as the path of its cloud-config. */
 function withReplacement(damage: NodeDamage, { plan, peerUrls }: NodeHandle): NodeDamage {
   const { ownCloudConfig, cloudConfig, observedRole } = plan;
-  // The file of a promoted worker describes a proxy.
+  // Do not suggest the cloud-config of a worker that was promoted to a member, because it describes a proxy.
   const path = ownCloudConfig && observedRole === undefined ? cloudConfig.path : undefined;
   const usesTls = (urls: readonly string[]): boolean =>
     urls.some((url) => url.startsWith('https:'));

@@ -22,7 +22,10 @@ type Problem = DiskProblem['problem'];
 
 /** The effect of the faults that were injected into a node's disk. */
 export type DiskFault = Required<Pick<DiskProblem, 'fault' | 'remedy'>> & {
-  /** Undefined if the member may cope with the fault. */
+  /**
+   * The problem that the fault causes for the member. Undefined if the member may keep working despite the
+   * fault.
+   */
   readonly problem: Problem | undefined;
   readonly isError: boolean;
 };
@@ -31,17 +34,23 @@ export type DiskFault = Required<Pick<DiskProblem, 'fault' | 'remedy'>> & {
 const stallMs = 3_000;
 const diskErrorPollMs = 250;
 
-/** The messages of Node, of Go, and of C programs such as systemd, which capitalize them. */
+/**
+ * Matches the disk errors that Node, Go and C programs log. Case is ignored, because C programs such as
+ * systemd capitalize the messages.
+ */
 const logPatterns: readonly (readonly [Problem, RegExp])[] = [
   ['full', /\bENOSPC\b|no space left on device|disk quota exceeded|disk is full: the member/i],
   ['read-only', /\bEROFS\b|read-only file system/i],
   ['failed', /\bEIO\b|input\/output error/i],
 ];
 const logLineCount = 3;
-/** A start is given up if two checks in a row find a disk problem. */
+/** How often `withDiskWatch` checks the disks. It aborts its work if two checks in a row find a problem. */
 const watchIntervalMs = 5_000;
 
-/** The status is requested often, and scanning cloud-configs is slow. */
+/**
+ * Caches the results of `listMemberDirs`, because the status is requested often and scanning cloud-configs is
+ * slow.
+ */
 const dirsCache = new WeakMap<NodePlan, readonly [string, ...string[]]>();
 
 /**
@@ -56,7 +65,8 @@ export async function findDiskProblem(
 ): Promise<DiskProblem | undefined> {
   const problem = checkNodeDirs(handle.plan, root);
   if (problem !== undefined) return problem;
-  // An idle member has not noticed the fault yet, but cannot save the next write.
+  // Report an injected problem even if the member does not. An idle member has not noticed the fault yet, but
+  // cannot save the next write.
   const injectedProblem =
     injected?.problem ??
     (view.disk === 'stalled' || injected?.isError === true ? view.disk : undefined);
@@ -65,7 +75,7 @@ export async function findDiskProblem(
     return { problem: injectedProblem, path, fault: injected.fault, remedy: injected.remedy };
   }
   if (view.disk !== undefined) return locate(view.disk, handle.plan, root);
-  // A member exits on an I/O error, so only its log tells.
+  // A member exits on an I/O error and cannot report it, so look for the error in its log.
   const hasExited = root !== null && view.raft === null && view.slowToAnswer !== true;
   const hasFailed = hasExited && (await findLoggedProblem(handle)) === 'failed';
   return hasFailed ? locate('failed', handle.plan, root) : undefined;
@@ -106,7 +116,10 @@ export function findStoreDiskFault(
   return fault.problem === 'full' ? { ...fault, problem: undefined } : fault;
 }
 
-/** Whether the node's member responds and has no disk problem apart from active faults, or its proxy has started. */
+/**
+ * Whether the node has recovered from a disk fault. A member must respond, and have no disk problem apart
+ * from active faults. On a worker, the proxy must have started.
+ */
 export function hasWorkingDisk({ nodes }: ClusterStatus, name: string): boolean {
   const node = nodes.find((candidate) => candidate.name === name);
   if (node === undefined || node.removed === true || node.clientUrls.length === 0) return true;
@@ -115,8 +128,9 @@ export function hasWorkingDisk({ nodes }: ClusterStatus, name: string): boolean 
 }
 
 /**
- * Waits for `booted`, but only until the node runs and its member has hit an injected disk error or stall.
- * The member may not come up before that fault is healed, and the node's start has not failed.
+ * Waits for `booted`, but returns early if the node runs and its member has hit an injected disk error or
+ * stall. That does not count as a failed start, because the member may be unable to come up until the fault
+ * is healed.
  */
 export async function waitUnlessDiskFails(
   booted: Promise<void>,
@@ -194,7 +208,10 @@ export async function withDiskWatch<T>(
   }
 }
 
-/** Unlike the status, this also covers nodes that are down, workers, and the logs of containers. */
+/**
+ * Returns the nodes that have a disk problem. Unlike the status, this also covers nodes that are down,
+ * workers, and the logs of containers.
+ */
 async function diagnose({ nodes, getHandle }: DiskWatchOptions): Promise<readonly NodeDisk[]> {
   const results = await Promise.all(
     (await nodes()).map(async ({ name, state, root, raft, disk: reported }) => {
@@ -238,7 +255,7 @@ async function findLoggedProblem(handle: NodeHandle): Promise<Problem | undefine
   return logPatterns.find(([, pattern]) => pattern.test(log))?.[0];
 }
 
-/** Attributes a problem that the member reported to the directory of its log. */
+/** Builds the `DiskProblem` for a problem that the member reported. Its path is the directory of the Raft log. */
 function locate(problem: Problem, plan: NodePlan, root: string | null): DiskProblem {
   const [dir] = listMemberDirs(plan);
   if (root === null) return { problem, path: dir };
@@ -255,7 +272,7 @@ function toHostPath(root: string, dir: string): string {
   }
 }
 
-/** The directory of the Raft log comes first. */
+/** Returns the directories in which a member keeps its data. The directory of the Raft log comes first. */
 function listMemberDirs(plan: NodePlan): readonly [string, ...string[]] {
   const cached = dirsCache.get(plan);
   if (cached !== undefined) return cached;

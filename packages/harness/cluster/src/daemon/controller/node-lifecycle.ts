@@ -31,14 +31,17 @@ import { countFleetNodes } from '../../model/runtime/capacity.js';
 export class NodeLifecycle {
   /** How often each node has been started or stopped deliberately, by node name. */
   readonly actionCounts = new Map<string, number>();
-  /** While set, nodes that are still waiting for their turn do not start. */
+  /** While this is true, nodes that are still queued for a start do not start. */
   isShuttingDown = false;
   readonly #options: NodeSetOptions;
   readonly #nodes: NodeSet;
   readonly #faults: FaultManager;
   readonly #inspectors: InspectorRelays;
   readonly #pacer: StartPacer;
-  /** The nodes that have not been stopped on request since they were last queued for healing. */
+  /**
+   * The nodes that a queued healing may still start. `stop` removes a node, so that the healing does not undo
+   * the stop.
+   */
   readonly #healableNodes = new Set<string>();
   #healCount = 0;
 
@@ -90,7 +93,8 @@ export class NodeLifecycle {
     }: NodeStartOptions & { readonly warn?: Warn | undefined },
   ): Promise<void> {
     const handle = this.#nodes.getHandle(name);
-    // A damaged node may be up already, and only a new boot shows whether it has been repaired.
+    // Stop a damaged node even for `start`. It may be up already, and only a new boot shows whether it has
+    // been repaired.
     const needsStop = action !== 'start' || this.#nodes.damage.has(name);
     if (needsStop && action !== 'stop') requireMounts(this.#nodes.plan, [handle.plan]);
     this.countAction(name);
@@ -106,8 +110,8 @@ export class NodeLifecycle {
   }
 
   /**
-   * Runs `start`, unless the node's member was removed and would only exit again. Resolves to
-   * whether it was removed. A paused node is always resumed.
+   * Runs `start`, unless the node's member was removed from the member list and would only exit again.
+   * Resolves to true if the member was removed. A paused node is always resumed.
    */
   async startUnlessRemoved(name: string, start: () => Promise<void>): Promise<boolean> {
     if (this.#nodes.membership.isRemoved(name)) {
@@ -151,7 +155,7 @@ export class NodeLifecycle {
     const handle = this.#nodes.getHandle(name);
     if (isCentral(handle.plan) || this.#pacer.hasFreeSlot) return this.#pacer.runNow(start);
     this.#healableNodes.add(name);
-    // Resuming is cheap, and a wait would prolong the pause.
+    // Resume a paused node without queuing it. Resuming is cheap, and a wait would prolong the pause.
     if ((await handle.inspect({ units: false })).state === 'paused') return start();
     return this.#pacer.run(async () => {
       if (this.isShuttingDown)
@@ -213,7 +217,10 @@ export class NodeLifecycle {
     };
   }
 
-  /** The boot timeout does not include the time that the node takes to stop. */
+  /**
+   * Reboots a node and waits for its boot. The boot timeout does not include the time that the node takes to
+   * stop.
+   */
   async #reboot(handle: NodeHandle, warn: Warn): Promise<void> {
     const { clock } = this.#options;
     let booted = Promise.resolve();
@@ -246,7 +253,7 @@ export class NodeLifecycle {
     await waitUnlessDiskFails(ready, { handle: this.#nodes.getHandle(name), findFault, clock });
   }
 
-  /** Remembers why `starting` fails, for the status. */
+  /** Waits for a node's start. If the start fails, records the cause, so that the status can show it. */
   async #recordStart(name: string, starting: Promise<void>): Promise<void> {
     this.#nodes.damage.forget(name);
     await starting.catch(async (error: unknown) => {

@@ -40,7 +40,10 @@ export type NodeSetOptions = {
   readonly logger: Logger;
 };
 
-/** More than one, so that a status that waits for a hung node does not delay the next caller. */
+/**
+ * How many status queries may run at once. With a limit of one, a query that waits for a hung node would
+ * delay the next caller.
+ */
 const concurrentStatusesMax = 2;
 
 export class NodeSet {
@@ -50,14 +53,14 @@ export class NodeSet {
   readonly membership: MembershipTracker;
   readonly damage: DamageTracker;
   readonly publisher: PortPublisher;
-  /** From each node's last start, by node name. */
+  /** The warnings from each node's last start, by node name. */
   readonly warnings = new Map<string, readonly string[]>();
   /** The leader according to the last status. */
   leader: string | null = null;
   timings: ClusterStatus['timings'] = { total: 0, steps: [] };
   readonly #options: NodeSetOptions;
   readonly #faults: FaultManager;
-  /** Keyed by the options of the status. */
+  /** One shared query for each combination of options that `status` has been called with. */
   readonly #statusQueries = new Map<string, SharedQuery<ClusterStatus>>();
   #plan: ClusterPlan;
 
@@ -104,7 +107,7 @@ export class NodeSet {
     return [...this.handles.values()];
   }
 
-  /** Throws ClusterError E_UNKNOWN_NODE. */
+  /** Returns a node's handle. Throws ClusterError E_UNKNOWN_NODE. */
   getHandle(name: string): NodeHandle {
     const handle = this.handles.get(name);
     if (handle !== undefined) return handle;
@@ -157,7 +160,11 @@ export class NodeSet {
     return findStoreDiskFault(this.#faults.list(), this.plan, name);
   }
 
-  /** The log covers a removal while no daemon was watching, when the other members may not be up yet. */
+  /**
+   * Whether the node's member was removed from the member list. Also reads the node's log, because the
+   * removal may have happened while no daemon was running, and the other members may not be up yet to report
+   * it.
+   */
   async detectRemoval(name: string): Promise<boolean> {
     const handle = this.getHandle(name);
     if (!isCentral(handle.plan)) return false;
@@ -166,13 +173,16 @@ export class NodeSet {
     return this.membership.isRemoved(name);
   }
 
-  /** Saves a node's observed role and settings, which then apply to its links and while it is down. */
+  /**
+   * Saves the role and the settings that were observed on a node in the plan. The node's links then follow
+   * them, and they remain known while the node is down.
+   */
   async #recordObservation(node: NodePlan): Promise<void> {
     const { runtime, writePlan, logger } = this.#options;
     const nodes = this.#plan.nodes.map((other) => (other.name === node.name ? node : other));
     this.#plan = { ...this.#plan, nodes };
     try {
-      // Start this first, so that the links follow even if the disk is full.
+      // Update the runtime before writing the plan, so that the links are updated even if the disk is full.
       const applied = runtime.setPlan(this.#plan);
       await Promise.all([applied, Promise.resolve().then(() => writePlan(this.#plan))]);
     } catch (error) {

@@ -1,6 +1,6 @@
-// Finds what does not work on nodes that are running: their stack services and mounts, a worker's proxy, and
-// members that are stalled or lead another cluster. It leaves out the consequences of a boot, a
-// fault or a lost quorum, which pass by themselves.
+// Finds problems on running nodes: broken CoreOS services, stale mounts, a worker's proxy that does not
+// forward, and members that are stalled or lead another cluster. The temporary effects of a boot, a fault or
+// a lost quorum are not reported.
 import { notObserved, observed } from '@corral/kit/internal';
 import type { Observation } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
@@ -35,17 +35,20 @@ export type ProblemFinderOptions = {
 type Survey = {
   readonly observations: readonly NodeObservation[];
   readonly nodes: readonly NodeStatus[];
-  /** Whether checks that take further requests or time are made. */
+  /** Whether to also run the checks that take extra requests or time. */
   readonly isThorough: boolean;
   /** Whether the cluster has a quorum, no fault, and no member that is slow to respond. */
   readonly isUndisturbed: boolean;
-  /** Whether it has also been undisturbed for `recoveryMs`. */
+  /** Whether the cluster has been undisturbed for at least `recoveryMs`. */
   readonly hasRecovered: boolean;
 };
 
 type Findings = Required<Pick<NodeStatus, 'problems' | 'unconfirmed'>>;
 
-/** Covers the five seconds for which a proxy avoids a failed member, and the services' next retry. */
+/**
+ * How long services get to recover after a disturbance, such as a fault. This covers the five seconds for
+ * which a proxy avoids a failed member, and the services' next retry.
+ */
 const recoveryMs = 10_000;
 const probeTimeoutMs = 2_000;
 /** A proxy that forwards a request within this time needs no second probe. */
@@ -56,7 +59,10 @@ export class ProblemFinder {
   readonly #options: ProblemFinderOptions;
   readonly #stalls: StallDetector;
   #disturbedAtMs = -Infinity;
-  /** The services that had a problem at the last thorough check, by node name. A disturbance does not excuse them. */
+  /**
+   * The services that had a problem at the last thorough check, by node name. Their problems are still
+   * reported during a fault or a boot, because they were broken before it.
+   */
   readonly #brokenServices = new Map<string, readonly string[]>();
 
   constructor(options: ProblemFinderOptions) {
@@ -64,7 +70,10 @@ export class ProblemFinder {
     this.#stalls = new StallDetector(options.clock);
   }
 
-  /** Call this after a node has started or a fault has ended, since no status may have shown the outage. */
+  /**
+   * Starts the recovery period, in which temporary problems are not reported. Call this after a node has
+   * started or a fault has ended, because the outage may have fallen between two status queries.
+   */
   markDisturbed(): void {
     this.#disturbedAtMs = this.#options.clock.now();
   }
@@ -85,7 +94,8 @@ export class ProblemFinder {
         ({ faults, slowToAnswer, unreachable }) =>
           faults.length === 0 && (slowToAnswer !== true || unreachable !== undefined),
       );
-    // Corral cannot tell whether unreachable members have a quorum, but the services can.
+    // Members that Corral cannot query do not count as a disturbance. They may well have a quorum, which the
+    // services on the nodes would see.
     const isUnknown = nodes.some(({ unreachable }) => unreachable !== undefined);
     const hasFaults = nodes.some(({ faults }) => faults.length > 0);
     if (!isUndisturbed && (hasFaults || !isUnknown)) this.markDisturbed();
@@ -145,7 +155,8 @@ export class ProblemFinder {
       ...(await findMountProblems(this.#options.getPlan(), handle, survey.isThorough)),
       ...(missingUnits === undefined ? [] : [uncheckedProblem('units', missingUnits)]),
     ];
-    // A disturbed cluster is not healthy anyway, and the disturbance may be why a check failed.
+    // During a disturbance, omit the checks that could not be completed. The cluster is not healthy anyway,
+    // and the disturbance may be why they failed.
     if (!survey.isUndisturbed)
       return {
         problems: allProblems.filter(({ isUnchecked }) => isUnchecked !== true),
@@ -166,7 +177,7 @@ export class ProblemFinder {
     const remedy = unitLogsCommand(cluster, node.name, storeUnit);
     if (!isRaftStatus(result)) {
       this.#stalls.forget(node.name);
-      // A voter that is down is reported as missing from the quorum.
+      // Report only learners here. A voter that is down is already reported as missing from the quorum.
       return node.learner === true && node.slowToAnswer !== true
         ? { service: storeUnit, cause: 'is a learner that is not responding', remedy }
         : undefined;
@@ -184,7 +195,10 @@ export class ProblemFinder {
     return stall && { ...stall, remedy };
   }
 
-  /** `--force-new-cluster` keeps the IDs of the member and its cluster, so only the member lists differ. */
+  /**
+   * Whether `node` leads a separate etcd cluster (split brain). `--force-new-cluster` keeps the IDs of the
+   * member and its cluster, so only the member lists differ.
+   */
   async #leadsOtherCluster(
     node: NodeStatus,
     member: RaftStatus,
@@ -196,14 +210,18 @@ export class ProblemFinder {
     const list = await this.#options.store.listMembers(node.clientUrls[0] ?? '', probeTimeoutMs);
     const ids = list?.kind === 'done' ? list.value.map(({ id }) => id) : undefined;
     if (ids?.includes(rival.memberId ?? '') === false) return observed(true);
-    // A leader that was cut off has not learned of its removal, and cannot commit anything.
+    // A removed node that still leads has its own cluster, unless it has a fault. A leader that a fault has
+    // cut off has just not learned of its removal, and cannot commit anything.
     if (node.removed === true) return observed(node.faults.length === 0);
     return ids === undefined && rival.raft?.term === member.term
       ? notObserved(`${rival.name} is the leader too, and the member list cannot be read`)
       : observed(false);
   }
 
-  /** A thorough check watches a member that is behind until it makes progress, which usually takes a moment. */
+  /**
+   * Returns a problem if the member has stopped catching up with the leader. A thorough check watches a
+   * member that is behind until it makes progress, which usually takes a moment.
+   */
   async #findStall(
     node: NodeStatus,
     first: RaftStatus,
@@ -236,7 +254,8 @@ export class ProblemFinder {
   async #checkProxy(node: NodeStatus, survey: Survey): Promise<ProblemCandidate | undefined> {
     const [url] = node.clientUrls;
     const isActive = node.units.some(({ name, state }) => name === storeUnit && state === 'active');
-    // A request during an outage would also teach the proxy to avoid a member, and spare a client the error.
+    // Probe the proxy only in an undisturbed cluster. During an outage, the probe would make the proxy avoid
+    // the failed member, and so hide an error that a client would otherwise get.
     if (url === undefined || !isActive || !survey.isThorough || !survey.isUndisturbed)
       return undefined;
     const { clock, getPlan } = this.#options;
@@ -248,7 +267,8 @@ export class ProblemFinder {
     await waitAtMost(clock, promptResponseMs, async () => {
       prompt.hasResponse = typeof (await forwarded) !== 'string';
     });
-    // Corral's proxy serves this path itself. The gateway of a real etcd has no such path.
+    // If the forwarded request is slow or fails, check whether the proxy responds at all. Corral's proxy
+    // serves this path without forwarding it. The gateway of a real etcd has no such path.
     const localResponse =
       etcd === undefined && !prompt.hasResponse ? await get('/v2/config/local/proxy') : undefined;
     if (localResponse === 'late' || localResponse === 'none') {

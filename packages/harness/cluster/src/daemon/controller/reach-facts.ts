@@ -1,4 +1,5 @@
-// Collects the facts about a node from which `decideReach` tells what a fault misses.
+// Collects the facts about a node that `decideReach` needs to report which programs and ports a fault does
+// not affect.
 import type { Clock } from '@corral/kit';
 import { linkFaults } from '@corral/check/faults';
 import type { Fault } from '@corral/check/faults';
@@ -22,8 +23,9 @@ import { planClientProxy } from '../../nodes/client-proxy/proxy-plan.js';
 const queryTimeoutMs = 5_000;
 
 /**
- * Queries the node only if the fault can miss a program on it. Never rejects: the units that a node
- * last reported stand for its programs if it is paused, or does not respond in time.
+ * Returns the facts about one node. The node is queried only if the fault might miss a program on it. Never
+ * rejects: if the node is paused or does not respond in time, the units that it last reported are used as the
+ * list of its programs.
  */
 export async function collectNodeFacts(
   spec: Fault,
@@ -53,7 +55,8 @@ export async function collectNodeFacts(
     programs = parsePrograms((await handle.run(createProgramsScript(disks))).stdout) ?? programs;
   };
   if (canMiss || resetsConnections) await waitAtMost(clock, queryTimeoutMs, query);
-  // The packets for these ports look like those of the client proxy, and share their loss.
+  // A `drop` fault also affects etcd's client ports if they are published, because their packets cannot be
+  // told apart from the packets of the client proxy.
   const includedPorts =
     spec.kind === 'drop' && !hasIsolatedNetwork(plan) ? currentClientPorts(node) : [];
   return {
@@ -70,7 +73,10 @@ export async function collectNodeFacts(
   };
 }
 
-/** A unit's state is not enough, because a finished oneshot with RemainAfterExit is active. */
+/**
+ * Returns the `units` that have a running process. A unit's state is not enough, because a finished oneshot
+ * with RemainAfterExit is active.
+ */
 async function selectRunning(
   handle: NodeHandle,
   units: readonly string[],

@@ -18,7 +18,10 @@ type TrackedFault = {
   readonly done: AbortController;
 };
 
-/** The limit is needed because a test suite may register faults indefinitely. */
+/**
+ * The maximum number of request faults that are remembered. The limit is needed because a test suite may
+ * register faults indefinitely.
+ */
 const trackedMax = 1_000;
 
 export type RequestFaultTrackerOptions = {
@@ -56,7 +59,10 @@ export class RequestFaultTracker {
     return this.#toStatus(fault);
   }
 
-  /** Returns undefined for an unknown ID. If the fault is still pending, waits up to `waitMs` for its outcome. */
+  /**
+   * Returns the status of a request fault. Returns undefined for an unknown ID. If the fault is still
+   * pending, waits up to `waitMs` for its outcome.
+   */
   async getStatus(
     id: number,
     waitMs: number,

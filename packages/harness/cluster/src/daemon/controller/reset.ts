@@ -18,8 +18,8 @@ export type ResetContext = Omit<BootContext, 'steps' | 'emit'> & {
 };
 
 /**
- * Returns the data that was left on the disks. Throws ClusterError, for example if the store requires a
- * password and `user` is missing or wrong.
+ * Resets the cluster, and returns the data on the disks that was not deleted. Throws ClusterError, for
+ * example if the store requires a password and `user` is missing or wrong.
  */
 export async function resetCluster(context: ResetContext): Promise<readonly SparedData[]> {
   const { plan, getHandle, clock, signal } = context;
@@ -28,7 +28,7 @@ export async function resetCluster(context: ResetContext): Promise<readonly Spar
   await healing.catch(() => undefined);
   const roster = new BootRoster({
     ...context,
-    // `start` leaves out the removed nodes itself, except that it resumes them.
+    // Include the removed nodes. `context.start` does not start them, but resumes them if they are paused.
     isRemoved: () => false,
     start: async (name) => {
       const { state } = await getHandle(name).inspect({ units: false });
@@ -59,7 +59,10 @@ export async function resetCluster(context: ResetContext): Promise<readonly Spar
   return spared;
 }
 
-/** Each step ends on all nodes before the next begins, so that no replica can bring old data back. */
+/**
+ * Stops the user's units, clears the keys, empties the disks, and starts the units again. Each step ends on
+ * all nodes before the next begins, so that no replica can bring old data back.
+ */
 async function resetApplication(
   { getHandle, clock, signal }: ResetContext,
   { nodes }: ClusterStatus,
@@ -85,14 +88,16 @@ async function resetApplication(
     await clearKeys();
     return (await runStep((control) => control.emptyDisks(), 'the disks to be emptied')).flat();
   } finally {
-    // Only the last step can be abandoned, because it must not overlap with the others.
+    // Only this last step gets the abort signal. An earlier step that was abandoned could still be running
+    // when the units start.
     await runStep((control) => control.start(), 'the units to start', signal);
   }
 }
 
 function isReady(status: ClusterStatus, isExpected: (node: NodeStatus) => boolean): boolean {
   const nodes = status.nodes.filter(isExpected);
-  // A leader that cannot be queried only shows in its followers.
+  // The leader may be a member that cannot be queried. So only require that the other voters respond and are
+  // not candidates.
   if (status.nodes.some(({ unreachable }) => unreachable !== undefined))
     return votersOf(nodes).every(({ raft }) => raft !== null && raft.role !== 'candidate');
   // Ignore alarms here, because clearing the store also clears them. Also ignore external
@@ -101,7 +106,7 @@ function isReady(status: ClusterStatus, isExpected: (node: NodeStatus) => boolea
   return assessHealth(nodes, externalMembers).state === 'healthy';
 }
 
-/** The leader comes first. */
+/** Returns one client URL for each voter. The leader comes first. */
 function listMemberUrls(nodes: readonly NodeStatus[]): readonly string[] {
   const leader = leaderOf(nodes);
   const central = votersOf(nodes).filter((node) => node !== leader);

@@ -85,7 +85,7 @@ export function createRolloutEnvironment(
   };
   return {
     getHandle: (name) => nodes.getHandle(name),
-    // A rollout checks the units that worked before it, and ignores older problems.
+    // Omit the nodes' problems. A rollout only checks that the units that worked before the change still work.
     status: () => nodes.collectStatus(inspect).then(withoutProblems),
     quickStatus: () =>
       nodes

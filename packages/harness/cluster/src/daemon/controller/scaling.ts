@@ -17,7 +17,7 @@ import { requireMounts } from '../../model/mounts/check-mounts.js';
 import type { ControllerParts } from './parts.js';
 import { listCapacityWarnings } from '../../model/runtime/capacity.js';
 
-/** Long enough for several election timeouts. */
+/** How long a membership change waits for a leader. This covers several election timeouts. */
 const electionWaitMs = 10_000;
 const pollIntervalMs = 50;
 
@@ -73,7 +73,7 @@ export function addNode(
       );
       if (warning !== undefined)
         nodes.warnings.set(plan.name, [...(nodes.warnings.get(plan.name) ?? []), warning]);
-      // Record the new member, so that its removal can be recognized.
+      // Query the status, which records the new member, so that a later removal can be recognized.
       if (role === 'central') await nodes.status({ units: false });
     } catch (error) {
       await dropNode(parts, nodes.getHandle(plan.name), user).catch((cause: unknown) => {
@@ -87,7 +87,10 @@ export function addNode(
   });
 }
 
-/** A central node is removed from the etcd membership before it is stopped. Throws ClusterError. */
+/**
+ * Stops a node and deletes it. A central node is removed from the etcd membership before it is stopped.
+ * Throws ClusterError.
+ */
 export function removeNode(
   parts: ControllerParts,
   name: string,
@@ -113,7 +116,7 @@ async function dropNode(
   const { options, nodes, lifecycle, faults } = parts;
   const { name } = handle.plan;
   const status = await nodes.status({ units: false });
-  // Without access to the member list, only the node's log shows a removal with etcdctl.
+  // If no member can be queried, only the node's log shows whether its member was already removed with etcdctl.
   if (
     membersOf(status.nodes).every(({ raft }) => raft === null) &&
     status.nodes.some((node) => node.unreachable)
@@ -141,7 +144,10 @@ async function dropNode(
   await nodes.publisher.publish();
 }
 
-/** First waits for an ongoing election or a slow leader, since both are temporary. */
+/**
+ * Returns the state of the cluster for a membership change. First waits for an ongoing election or a slow
+ * leader, since both are temporary.
+ */
 async function readMembershipView(
   parts: ControllerParts,
   user: string | undefined,

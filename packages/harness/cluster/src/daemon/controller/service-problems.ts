@@ -1,5 +1,5 @@
-// Finds the stack services of a node that do not work, from the states of their units. The user's
-// own units are not judged. Does no I/O.
+// Finds the CoreOS services of a node that do not work, such as fleet or flannel, from the states of their
+// units. The user's own units are not checked. Does no I/O.
 import { describeMissingV2 } from '@corral/etcd-client/internal';
 import { etcdProblemPrefix, isProblemStatus, sharedNetworkReason } from '@corral/kit/internal';
 import type { Remedy } from '@corral/kit';
@@ -13,7 +13,7 @@ import { isCentral } from '../../model/status/status.js';
 import type { NodeProblem } from '../../model/status/status.js';
 
 export type ProblemCandidate = NodeProblem & {
-  /** Set if a boot, a fault or an election has the same effect for a while. */
+  /** Set if the problem may be a temporary effect of a boot, a fault or an election. */
   readonly mayBeTransient?: boolean;
   /** Set if Corral lacks the credentials to check the service, which may well work. */
   readonly isUnconfirmed?: true;
@@ -26,7 +26,10 @@ const dockerUnit = 'docker.service';
 const v2Services = ['fleet.service', locksmithUnit, 'flanneld.service'];
 const stackServices = [...v2Services, 'update-engine.service', dockerUnit];
 
-/** `units` is empty if the runtime did not read them. A member's etcd is judged by its Raft status instead. */
+/**
+ * Returns the problems of a node's CoreOS services. `units` is empty if the runtime did not read them. The
+ * etcd unit of a member is skipped, because its Raft status is checked instead.
+ */
 export function findServiceProblems(
   cluster: Cluster,
   node: NodePlan,
@@ -51,7 +54,10 @@ export function startUnitCommand(cluster: string, node: string, unit: string): R
   return `corral exec ${node}${nameFlag(cluster)} -- systemctl restart ${unit}`;
 }
 
-/** systemd may forget a unit that has stopped, so a missing `unit` counts as inactive. */
+/**
+ * Returns the problem of one service, if any. systemd may forget a unit that has stopped, so a missing `unit`
+ * counts as inactive.
+ */
 function judgeUnit(
   cluster: Cluster,
   node: NodePlan,

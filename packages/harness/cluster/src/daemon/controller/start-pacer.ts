@@ -1,31 +1,44 @@
-// Limits how many nodes start at once. Starting more than the cores can serve is no faster, and starves
-// the members until they lose their leader.
+// Limits how many nodes start at once. Each starting node takes one of a limited number of slots. Starting
+// more nodes than the CPU cores can handle is no faster, and starves the members until they lose their
+// leader.
 import type { Clock, Timer } from '@corral/kit';
 import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
 import { concurrentStartsMin } from '../../model/runtime/capacity.js';
 
 export type StartPacerOptions = {
   readonly clock: Clock;
-  /** Only called once a node has to wait. */
+  /** Returns the number of CPU cores. It is called only once a node has to wait for a slot. */
   readonly countCores: () => Promise<number>;
   /** A counter of the CPU time that the host has used. */
   readonly readBusyCpuMs: () => number;
   readonly isLoadingImages: () => boolean;
-  /** An upper bound on the nodes whose units would be stopped if the starts delayed their heartbeats. */
+  /**
+   * Returns an upper bound on the number of running nodes that depend on timely heartbeats. Their units would
+   * be stopped if the load from starting nodes delayed those heartbeats.
+   */
   readonly countServingNodes?: () => number;
 };
 
-/** More than one, because a starting node also waits for the disk and for etcd. */
+/**
+ * How many nodes may start at once on each core. A starting node also waits for the disk and for etcd, so it
+ * does not need a whole core.
+ */
 const slotsPerCore = 2;
-/** More serving nodes than this need about half of the cores for themselves. */
+/**
+ * With more running nodes per core than this, fewer nodes may start at once, because the running nodes need
+ * about half of the cores for themselves.
+ */
 const servingNodesPerCoreMax = 16;
-/** A node that takes longer on a host with spare CPU hangs or waits for another node, and gives up its slot. */
+/**
+ * On a host with spare CPU, a starting node loses its slot after this time. Such a node either hangs or waits
+ * for another node.
+ */
 const slotTimeoutMs = 15_000;
 const checkIntervalMs = 5_000;
 const saturatedLoad = 0.85;
 /**
- * After this long without progress, slots are freed even on a saturated host. The nodes may be waiting
- * for a queued one, which needs time to start before the boot times out.
+ * If no start finishes for this long, all slots are freed, even on a saturated host. The starting nodes may
+ * be waiting for a queued node, which needs time to start before the boot times out.
  */
 const stallTimeoutMs = bootTimeoutMs - 45_000;
 
@@ -34,10 +47,13 @@ export class StartPacer {
   readonly #queue: (() => void)[] = [];
   readonly #usedSlots = new Set<{ readonly takenAt: number }>();
   #cores = 1;
-  /** Grows while no start finishes, because the nodes may all be waiting for the last one. */
+  /**
+   * The number of slots beyond the normal limit. It grows while no start finishes, because the starting nodes
+   * may all be waiting for the last node in the queue.
+   */
   #extraSlots = 0;
   #lastProgressAt = 0;
-  /** Set while starts are queued. */
+  /** The timer of the next check for stalled starts. It is set only while starts are queued. */
   #checkTimer: Timer | undefined;
 
   constructor(options: StartPacerOptions) {
@@ -67,7 +83,7 @@ export class StartPacer {
     return finished;
   }
 
-  /** Takes a slot even if none is free. */
+  /** Runs `start` at once, even if no slot is free. The start still counts toward the limit. */
   async runNow(start: () => Promise<void>): Promise<void> {
     const { clock } = this.#options;
     const slot = { takenAt: clock.now() };

@@ -52,7 +52,7 @@ export type StatusCollectorOptions = {
 
 type Inspect = (handle: NodeHandle) => Promise<NodeInfo>;
 
-/** A check that times out on a busy host gets this many attempts before the status reports that. */
+/** How often a check is attempted before the status reports that it failed. Checks can time out on a busy host. */
 const checkAttemptsMax = 5;
 
 export class StatusCollector {
@@ -75,9 +75,9 @@ export class StatusCollector {
   }
 
   /**
-   * With `isThorough`, also probes the workers' proxies, and watches members that are behind. It then
-   * also retries if only failed checks keep the cluster from being healthy, unless they have already
-   * been reported.
+   * Returns the cluster's status. With `isThorough`, also probes the workers' proxies, and watches members
+   * that are behind. A thorough status is collected again if the only problems are checks that could not be
+   * completed, unless the previous one already reported such checks.
    */
   async collect(
     handles: readonly NodeHandle[],
@@ -138,7 +138,7 @@ export class StatusCollector {
       isThorough,
     );
     const alarms = collectAlarms(views);
-    // Where the cluster is not healthy anyway, an unreadable member list is only a consequence.
+    // Report an unreadable member list only if the cluster is otherwise healthy. If not, it is merely a symptom.
     const needsList =
       isThorough && assessHealth(checkedNodes, otherMembers, alarms).state === 'healthy';
     const nodes = checkedNodes.map((node) =>
@@ -195,7 +195,7 @@ export class StatusCollector {
     if (memberUrl() !== url) return this.#observe(handle, info);
     if (typeof result !== 'string' || !isCentral(handle.plan) || !isStoreActive(cachedInfo))
       return { handle, info, result };
-    // Before blaming the connection, rule out a member that has just stopped or started.
+    // Before reporting the member as unreachable, rule out that it has just stopped or started.
     const freshInfo = await handle.inspect({ units: true, fresh: true });
     if (memberUrl() !== url) return this.#observe(handle, info);
     const retry = await this.#members.query(url);
@@ -206,10 +206,10 @@ export class StatusCollector {
 
   #isExpected(plan: NodePlan, result: RaftStatus | NoResponse): boolean {
     const { nodes, others } = this.#options.membership.current;
-    // A worker may be about to become a member that was added for it.
+    // If the member list has an entry with a worker's address, the worker may be about to become that member.
     if (!isCentral(plan)) return findMemberOfNode(plan, others, this.#options.store) === undefined;
     if (typeof result === 'string') return false;
-    // A proxy passes on the response of another node's member.
+    // If the response has the member ID of another node, this node has become a proxy and forwarded the request.
     return !Object.entries(nodes).some(
       ([name, { id }]) => id === result.memberId && name !== plan.name,
     );
@@ -228,7 +228,8 @@ export class StatusCollector {
     const disk = isRunningMember
       ? await findDiskProblem(handle, info.root, view, fault)
       : undefined;
-    // An injected disk error explains a failed start, also on a worker or a node that is down.
+    // Do not report damage during an injected disk error, which explains a failed start. That also holds for
+    // a worker, and for a node that is down.
     const mayBeDamaged = disk === undefined && fault?.isError !== true;
     const damage = mayBeDamaged ? await this.#options.damage.find(handle, info, view) : undefined;
     return {
@@ -285,7 +286,7 @@ function isStoreActive({ state, units }: NodeInfo): boolean {
   );
 }
 
-/** The text follows the node's name. */
+/** Explains why a member cannot be queried. The result completes a sentence that starts with the node's name. */
 function explainUnreachable(url: string | undefined, result: NoResponse): string {
   if (url === undefined) return 'listens on no client URL that this machine can reach';
   return result === 'rejected'

@@ -19,7 +19,10 @@ type UnitPausesOptions = {
 
 const pollIntervalMs = 1_000;
 
-/** Throws ClusterError E_FAULT_UNAVAILABLE, or E_FAILED if the unit is not running. */
+/**
+ * Finds the running unit that a fault is to kill or pause. Throws ClusterError E_FAULT_UNAVAILABLE, or
+ * E_FAILED if the unit is not running.
+ */
 export async function findUnitTarget(
   handle: NodeHandle,
   kind: string,
@@ -50,7 +53,7 @@ export class UnitPauses {
     this.#options = options;
   }
 
-  /** Orders the changes to a unit, so that the end of one pause cannot undo the next. */
+  /** Runs the changes to a unit one at a time, so that the end of one pause cannot undo the next pause. */
   enqueue<T>(unit: string, change: () => Promise<T>): Promise<T> {
     const result = (this.#changes.get(unit) ?? Promise.resolve()).then(change);
     this.#changes.set(
@@ -71,21 +74,25 @@ export class UnitPauses {
     for (const { id } of this.#list(node, unit)) this.#options.removeNode(id, node);
   }
 
-  /** Also resumes what is left of the unit, because systemd does not know of its containers. */
+  /**
+   * Drops the pauses of a unit if the paused unit has ended. Also resumes the unit's remaining containers,
+   * which systemd does not know about.
+   */
   async dropIfEnded(node: string, unit: string): Promise<void> {
     if (!(await this.#hasEnded(node, unit))) return;
     this.forget(node, unit);
     await this.release(node, unit);
   }
 
-  /** Polls for as long as a fault pauses the unit. */
+  /** Polls a unit for as long as a fault pauses it, and drops the pause if the unit ends. */
   watch(node: string, unit: string): void {
     const { clock, logger } = this.#options;
     const key = `${node}/${unit}`;
     if (this.#isClosed || this.#timers.has(key) || this.#list(node, unit).length === 0) return;
     const check = async (): Promise<void> => {
       try {
-        // The first query is outside the queue, because it hangs if the node is paused meanwhile.
+        // Check outside the queue first. The query hangs if the whole node is paused meanwhile, and would
+        // block the queue.
         if (await this.#hasEnded(node, unit))
           await this.enqueue(unit, () => this.dropIfEnded(node, unit));
       } catch (error) {

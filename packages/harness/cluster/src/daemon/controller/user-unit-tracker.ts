@@ -56,7 +56,7 @@ export class UserUnitTracker {
     if (state === 'failed') return 'failed';
     if (restarts === undefined) return state === 'restarting' ? 'failed' : undefined;
     const key = `${node} ${name}`;
-    // A reboot or a start on request resets the count.
+    // The unit's restart count drops after a reboot or a manual start, which makes the saved count stale.
     if (restarts < (this.#stableRestarts.get(key) ?? 0)) this.#stableRestarts.delete(key);
     if (['stopped', 'completed', 'skipped'].includes(state)) return undefined;
     if (state === 'running' && restarts > 0 && uptimeMs >= stableUptimeMs)
@@ -71,14 +71,20 @@ function toState({ state, detail, hasExited }: NodeUnitInfo): UserUnit['state'] 
   return detail ?? statesByActiveState[state] ?? 'stopped';
 }
 
-/** Covers causes other than an injected fault, such as a firewall rule. */
+/**
+ * Whether fleet on the node reports a problem with etcd. This detects a worker that is cut off by something
+ * other than an injected fault, such as a firewall rule.
+ */
 function hasFleetLostEtcd({ problems = [] }: NodeStatus): boolean {
   return problems.some(
     ({ service, cause }) => service === 'fleet.service' && cause.includes(etcdProblemPrefix),
   );
 }
 
-/** Uses the node's copy of the unit, because fleet's registry may be unavailable. */
+/**
+ * Whether `unit` is a global fleet unit. Uses the node's copy of the unit, because fleet's registry may be
+ * unavailable.
+ */
 function isGlobal({ root }: NodeStatus, unit: NodeUnitInfo): boolean {
   if (root === null) return unit.isGlobal === true;
   const text = tryOrUndefined(() =>

@@ -21,7 +21,7 @@ export const storeSteadyMs = 100;
  * staying alive is its only health check.
  */
 export const otherSteadyMs = 1_000;
-/** Runs coreos-cloudinit on a container node. */
+/** The unit that runs coreos-cloudinit on a container node. */
 const cloudinitUnit = 'user-cloudinit@var-lib-coreos\\x2dinstall-user_data.service';
 
 export type CodeChangeOptions = {
@@ -43,7 +43,7 @@ export class CodeChange implements NodeChange {
   readonly bootUnit: string | undefined;
   readonly steadyMs: number;
   readonly #options: CodeChangeOptions;
-  /** By node name. */
+  /** The code that each node had before the change, by node name. `undo` restores it. */
   readonly #previousCode = new Map<string, string | undefined>();
 
   constructor(options: CodeChangeOptions) {
@@ -65,7 +65,10 @@ export class CodeChange implements NodeChange {
     return toCodeVersion(readCode(devDir, this.#options.component.program));
   }
 
-  /** Compares the whole text, because a new comment changes the source map but not the hash. */
+  /**
+   * Whether the node already has this code. Compares the whole text, because a new comment changes the source
+   * map but not the hash.
+   */
   isAppliedTo(node: NodeHandle): boolean {
     const options = this.#options;
     return readCode(node.devDir, options.component.program) === codeFor(node, options);

@@ -20,7 +20,7 @@ export type CodeRolloutReport = RolloutResult & {
   readonly program: string;
   /** The code's hash, or null for the installed code. */
   readonly code: Version;
-  /** Set if inspectors were requested. */
+  /** The addresses at which debuggers can attach. Set only if inspectors were requested. */
   readonly inspectors?: readonly Inspector[];
 };
 
@@ -29,7 +29,10 @@ export type CodeRolloutRequest = CodeChangeOptions & {
   readonly names: readonly string[] | undefined;
 };
 
-/** Throws ClusterError E_FAILED or E_NO_QUORUM if it fails before changing a node, and E_DEV_WORSE afterwards. */
+/**
+ * Deploys a program's code to the nodes, or removes deployed code. Throws ClusterError E_FAILED or
+ * E_NO_QUORUM if it fails before changing a node, and E_DEV_WORSE afterwards.
+ */
 export async function rollOutCode(
   request: CodeRolloutRequest,
   rolloutEnv: RolloutEnvironment,

@@ -47,7 +47,7 @@ export const components: readonly Component[] = builtinPrograms.flatMap(
   },
 );
 
-/** Takes the place of a node's name. */
+/** The name that stands for the discovery service wherever a node's name is expected. */
 export const discoveryName = 'discovery';
 
 /** Returns the unit of a component that runs as a service on nodes. */

@@ -1,5 +1,5 @@
-// Chooses the development code of an added node: each program that all its peers have in the same
-// version. Code that is being tried on only some of them stays there.
+// Chooses the development code for a node that is being added. The node inherits each program that all its
+// peers have in the same version. It does not inherit code that is deployed on only some of them.
 import { listCode, readCode, writeCode } from '../../model/installation/code-files.js';
 import { withoutInspector } from '../../model/installation/inspector-code.js';
 import { loadValidators } from '../../model/installation/load-validators.js';
@@ -9,7 +9,10 @@ import type { NodeHandle } from '../../model/runtime/runtime.js';
 
 export type InheritedCode = WithValidators & { copyTo(node: NodeHandle): void };
 
-/** The peers are the running nodes with `role`, or all running nodes if there are none. */
+/**
+ * Returns the code that a new node inherits from its peers. The peers are the running nodes with `role`, or
+ * all running nodes if none has that role.
+ */
 export async function findInheritedCode(
   runningNodes: readonly NodeHandle[],
   role: Role,

@@ -1,5 +1,6 @@
-// Offers the inspectors of a cluster's programs on ports of 127.0.0.1. `corral dev` prints only these
-// addresses, so that the daemon knows which programs are paused at a breakpoint.
+// Relays debugger connections from ports of 127.0.0.1 to the Node inspectors of a cluster's programs.
+// `corral dev` prints only the relays' addresses, so that the daemon sees the traffic and knows which
+// programs are paused at a breakpoint.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
@@ -25,17 +26,23 @@ const host = '127.0.0.1';
 const firstPort = 9229;
 const portCount = 300;
 const probeTimeoutMs = 20_000;
-/** Unlike the store, a service such as fleetd counts as started before it has opened its inspector. */
+/**
+ * How long, and how often, `describe` probes the inspector of a service. Unlike the store, a service such as
+ * fleetd counts as started before it has opened its inspector.
+ */
 const [serviceStartTimeoutMs, probeIntervalMs] = [15_000, 200];
-/** Stepping resumes a program for a moment, during which it still counts as paused. */
+/** How long a program still counts as paused after it resumes. Each step in a debugger resumes it for a moment. */
 const resumeGraceMs = 1_000;
-/** Node sends its messages neither masked nor compressed. Within a JSON string, the quotes would be escaped. */
+/**
+ * Finds pause and resume events in the raw WebSocket stream, which Node neither masks nor compresses. The
+ * same text inside a JSON string does not match, because its quotes are escaped there.
+ */
 const pauseEventPattern = /\{"method":"Debugger\.(paused|resumed)"/g;
 const pauseEventLengthMax = 32;
 
 export class InspectorRelays implements Debuggers {
   readonly #clock: Clock;
-  /** By the name from `nameInspector`. */
+  /** The open relays, keyed by the name that `nameInspector` returns. */
   readonly #relays = new Map<string, Relay>();
   readonly #pauseListeners = new Set<() => void>();
   #isClosed = false;
@@ -62,7 +69,10 @@ export class InspectorRelays implements Debuggers {
     }
   }
 
-  /** Warns about a node that is down, unless no inspector responds: then it throws as `describe` does. */
+  /**
+   * Returns the inspectors of `nodes`, and warns about each one that does not respond, for example because
+   * its node is down. If no inspector responds, throws as `describe` does.
+   */
   async describeAll(
     nodes: readonly string[],
     warn: (text: string) => void,
@@ -78,7 +88,10 @@ export class InspectorRelays implements Debuggers {
     return inspectors.sort((a, b) => a.address.localeCompare(b.address));
   }
 
-  /** Throws ClusterError E_FAILED if the inspector does not respond. */
+  /**
+   * Returns the address and the URL of a program's inspector. Throws ClusterError E_FAILED if the inspector
+   * does not respond.
+   */
   async describe(node: string, unit?: string): Promise<Inspector> {
     const name = nameInspector(node, unit);
     const address = this.#relays.get(name)?.address;
@@ -157,7 +170,7 @@ class Relay {
     return this.#pausedClients.size > 0 || this.#clock.now() - this.#resumedAt < resumeGraceMs;
   }
 
-  /** Takes the first free port. */
+  /** Listens on the first free port, starting at `firstPort`. */
   async listen(): Promise<void> {
     for (let port = firstPort; this.address === ''; port++) {
       try {
@@ -181,7 +194,7 @@ class Relay {
     }
   }
 
-  /** Disconnects the debuggers for which the program is paused. Returns whether there were any. */
+  /** Resumes the program by disconnecting the debuggers that keep it paused. Returns whether there were any. */
   resume(): boolean {
     const clients = [...this.#pausedClients];
     this.#pausedClients.clear();
@@ -223,7 +236,7 @@ class Relay {
       const event = [...text.matchAll(pauseEventPattern)].at(-1)?.[1];
       if (event !== undefined && !client.destroyed) this.#setPaused(client, event === 'paused');
     });
-    // The debugger reports a failure, such as a node that is down, as a closed connection.
+    // If forwarding fails, for example because the node is down, the debugger just sees its connection close.
     const finish = (): void => {
       this.#setPaused(client, false);
       output.end();

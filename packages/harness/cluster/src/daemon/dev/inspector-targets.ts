@@ -4,7 +4,7 @@ import type { DiscoveryHandle, InspectorAccess, NodeHandle } from '../../model/r
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { components, discoveryName, findUnit } from './components.js';
 
-/** The keys are from `nameInspector`. */
+/** Returns access to each open inspector, keyed by the name that `nameInspector` returns. */
 export function listInspectorTargets(
   nodes: ReadonlyMap<string, NodeHandle>,
   discovery: DiscoveryHandle,

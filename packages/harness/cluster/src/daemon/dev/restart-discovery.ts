@@ -14,8 +14,9 @@ type DiscoveryChange = Pick<NodeChange, 'title' | 'noun'> & {
 };
 
 /**
- * Returns the duration in milliseconds. A stopped service stays stopped. If the service does not
- * start, undoes the change and throws ClusterError E_DEV_WORSE.
+ * Applies `change` and restarts the discovery service. Returns the duration in milliseconds. A stopped
+ * service stays stopped. If the service does not start, undoes the change and throws ClusterError
+ * E_DEV_WORSE.
  */
 export async function restartDiscovery(
   change: DiscoveryChange,
@@ -52,7 +53,10 @@ export async function restartDiscovery(
   return ms;
 }
 
-/** A service in its own process reports its log. One that runs in the daemon throws its exception. */
+/**
+ * Returns the lines that explain a failed start: the service's log if it runs in its own process, or the
+ * stack trace if it runs inside the daemon.
+ */
 function explainStartFailure(error: unknown): unknown {
   if (error instanceof ClusterError) return error.details['log'];
   return errorFields(error).stack?.split('\n');

@@ -19,11 +19,14 @@ export class SettingsChange implements NodeChange {
   readonly version: string;
   readonly unit: string | undefined;
   readonly steadyMs: number;
-  /** The plan is saved last, so that a rollout whose daemon was killed can be repeated. */
+  /**
+   * Saves a node's new settings in the plan. This is the last step, so that the rollout can be repeated if
+   * the daemon is killed before it.
+   */
   readonly finish: SavePlan;
   readonly #component: Component;
   readonly #settings: readonly Setting[];
-  /** By node name. */
+  /** The settings that each node had before the change, by node name. `undo` restores them. */
   readonly #previousSettings = new Map<string, NodeSettings>();
 
   constructor(component: Component, settings: readonly Setting[], savePlan: SavePlan) {

@@ -25,7 +25,7 @@ export type SettingsEnvironment = RolloutEnvironment & {
   readonly setPlan: (plan: ClusterPlan) => Promise<void>;
 };
 
-/** Throws ClusterError as `rollOutCode` does. */
+/** Applies `settings`, one component at a time. Throws ClusterError as `rollOutCode` does. */
 export async function rollOutSettings(
   settings: readonly Setting[],
   rolloutEnv: SettingsEnvironment,
@@ -60,7 +60,8 @@ async function changeNodes(
     (prefix !== 'proxy' || node.role === 'worker');
   const visited = new Set<string>();
   let nodes: readonly NodeStatus[];
-  // A node that returns during a round has booted with the old settings, and needs another round.
+  // Repeat until no node needs a restart. A node that comes back up during a rollout has booted with the old
+  // settings.
   for (;;) {
     const status = await rolloutEnv.status();
     nodes = status.nodes.filter(
@@ -82,7 +83,10 @@ async function changeNodes(
   emit({ kind: 'warning', text });
 }
 
-/** A paused node would resume without a boot, and so with its old settings. */
+/**
+ * Throws ClusterError E_FAILED if a node is paused. That node would resume without a boot, and keep its old
+ * settings.
+ */
 function rejectPausedNodes(
   nodes: readonly NodeStatus[],
   cluster: string,

@@ -125,7 +125,10 @@ function isCandidacyOrVote(line: LogRecord): line is TermStep {
   return line.did === 'stood' || line.did === 'voted';
 }
 
-/** Returns undefined if `node` followed a leader again between the loss and the election `win`. */
+/**
+ * Returns the step in which `node` lost its leader before the election `win`. Returns undefined if the node
+ * followed a leader again between the loss and the election.
+ */
 function findLeaderLoss(
   node: string,
   records: readonly LogRecord[],

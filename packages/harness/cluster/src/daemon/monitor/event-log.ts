@@ -39,7 +39,7 @@ export class EventLog {
     return event;
   }
 
-  /** An `id` of 0 requests all retained events. */
+  /** Returns the events after the event with this ID. An `id` of 0 requests all retained events. */
   after(id: number): EventHistory {
     const oldestId = this.#events[0]?.id ?? this.#nextId;
     // An ID that this log has not issued yet must come from an earlier log, before the system clock
@@ -63,8 +63,8 @@ export class EventLog {
 }
 
 /**
- * Sorting by time can put IDs out of order. An update then also has a `resume` ID, from which a
- * disconnected reader can continue without missing an event.
+ * Converts events to updates, sorted by time. Sorting can put the IDs out of order. An affected update also
+ * has a `resume` ID, from which a disconnected reader can continue without missing an event.
  */
 export function toEventUpdates(events: readonly ClusterEvent[]): readonly ClusterUpdate[] {
   let lowestLaterId = Infinity;

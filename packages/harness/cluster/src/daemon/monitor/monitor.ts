@@ -37,14 +37,20 @@ export type MonitorSource = {
 };
 
 const pollIntervalMs = { idle: 1_000, fast: 50 };
-/** A poll queries every node, so fast polling would overload a large cluster just when it has to recover. */
+/**
+ * The fast polling interval is at least this long for each node. A poll queries every node, so a fixed
+ * interval would overload a large cluster just when it has to recover.
+ */
 const fastIntervalPerNodeMs = 5;
 /** Once a poll has taken this long, the previous status is too old to be shown as healthy. */
 const pollDurationMaxMs = 10_000;
 const ratesIntervalMs = 2_000;
 /** Unit states are refreshed on every tenth poll. The other polls may use cached states. */
 const pollsPerUnitRefresh = 10;
-/** Enough to cover several elections. A limit is needed because a member may have been logging for weeks. */
+/**
+ * How many log lines of each member are searched, which is enough for several elections. A limit is needed
+ * because a member may have been logging for weeks.
+ */
 const logLinesMax = 2_000;
 /** How long to wait for an election to appear in the logs after the status shows a new leader. */
 const logDelayMaxMs = 1_000;
@@ -68,7 +74,7 @@ export class ClusterMonitor {
   readonly #polls = new SharedQuery(() => this.#pollNow());
   #isRunning = false;
   #wake: () => void = () => undefined;
-  /** Monotonic time. */
+  /** The monotonic time until which the monitor polls at the fast interval. */
   #fastPollingUntil = 0;
   #lastElection: { readonly at: number; readonly leader: string | null; readonly term: number };
   /** When the status first showed a leader whose election has not been found in the logs yet (monotonic time). */
@@ -91,8 +97,8 @@ export class ClusterMonitor {
   }
 
   /**
-   * `at` is the time at which the event started. Polling speeds up for a while, because the cluster
-   * is likely to change.
+   * Adds an event to the log. `at` is the time at which the event started. Polling speeds up for a while,
+   * because the cluster is likely to change.
    */
   record(data: ClusterEventData, at?: number): void {
     const now = this.#clock.wallTime();
@@ -102,7 +108,10 @@ export class ClusterMonitor {
     this.#wake();
   }
 
-  /** If `elections` is true, first polls the cluster, so that the latest elections are included. */
+  /**
+   * Returns the events after the ID `after`. If `elections` is true, first polls the cluster, so that the
+   * latest elections are included.
+   */
   async history(after: number, elections: boolean): Promise<EventHistory> {
     if (elections) await this.#poll();
     while (elections && this.#awaitingElectionLogSince !== undefined) {
@@ -178,8 +187,8 @@ export class ClusterMonitor {
   }
 
   /**
-   * Waits for any poll in progress. If polls overlapped, the older one could finish last and report
-   * a stale status.
+   * Polls the cluster once, after any poll in progress has finished. If polls overlapped, the older one could
+   * finish last and report a stale status.
    */
   #poll(): Promise<void> {
     return this.#polls.run();
@@ -202,7 +211,10 @@ export class ClusterMonitor {
     await Promise.all([this.#detectElections(status), this.#updateRates(status)]);
   }
 
-  /** Watchers must not keep showing a health that can no longer be observed. */
+  /**
+   * Republishes a healthy status as degraded after a poll has failed or hung. Watchers must not keep showing
+   * a cluster as healthy when it can no longer be observed.
+   */
   #publishUnchecked(reason: string): void {
     const last = this.#lastStatus?.status;
     if (last?.state === 'healthy') this.#publish(markUnchecked(last, reason));

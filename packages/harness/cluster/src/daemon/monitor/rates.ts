@@ -16,7 +16,7 @@ const writeMetrics = [
 ];
 const proposalMetric = 'etcd_server_proposal_durations_seconds_bucket';
 
-/** `text` is the body of a member's /metrics. */
+/** Extracts the write counters from `text`, which is the body of a member's /metrics. */
 export function parseCounters(text: string): Counters {
   const totals = new Map<string, number>();
   const proposals = new Map<number, number>();
@@ -37,7 +37,10 @@ export function parseCounters(text: string): Counters {
  */
 type Sample = { readonly at: number; readonly members: ReadonlyMap<string, Counters> };
 
-/** Ignores members that restarted between the two samples, or that are missing from either. */
+/**
+ * Computes the write rate and latency. Ignores members that restarted between the two samples, or that are
+ * missing from either.
+ */
 export function computeRates(before: Sample, after: Sample): Omit<WriteRates, 'at'> {
   const seconds = Math.max(0.001, (after.at - before.at) / 1_000);
   const pairs = [...after.members].flatMap(([name, next]) => {

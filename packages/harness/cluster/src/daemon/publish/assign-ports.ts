@@ -5,8 +5,9 @@ import { reservedPorts } from '../../nodes/docker/published-ports.js';
 import { allocatePort } from '../../nodes/host/plan-inputs.js';
 
 /**
- * A rule without a host port adds nothing if another rule fixes one for the same port of the node.
- * Otherwise it keeps its earlier host port while `canKeep` allows that, or gets a free one.
+ * Returns the host ports for all published ports of all nodes. If a rule names a host port, other rules
+ * without one add nothing for the same port of the node. If no rule names a host port, the earlier host port
+ * is kept if `canKeep` allows that, and otherwise a free one is chosen.
  */
 export async function assignHostPorts(
   plan: ClusterPlan,

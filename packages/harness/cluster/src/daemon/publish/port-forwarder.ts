@@ -43,7 +43,10 @@ export class PortForwarder {
     return this.#listener.isBound;
   }
 
-  /** `isUp` is the state of the node. Throws ClusterError E_PORT_TAKEN. */
+  /**
+   * Applies the node's state and its link rules to the listener and the open connections. `isUp` says whether
+   * the node is up. Throws ClusterError E_PORT_TAKEN.
+   */
   setState(isUp: boolean, rules: PortRules): Promise<void> {
     const { toNode, toClient } = rules;
     // A killed container does not close its own connections.
@@ -96,11 +99,13 @@ export class PortForwarder {
       { accepted, target, clock, prng },
       () => this.#connections.delete(connection),
     );
-    // A tunnel's stream can be aborted without an error.
+    // Treat a close before the end of the data as a reset, because a tunnel's stream can be aborted without
+    // an error.
     target.on('close', () => {
       if (!target.readableEnded) connection.reset();
     });
-    // A socket defers its reset until it has connected, which may take minutes.
+    // Destroy a target socket that is still connecting. It would defer a reset until it has connected, which
+    // may take minutes.
     accepted.on('close', () => {
       if (target instanceof Socket && target.connecting) target.destroy();
     });

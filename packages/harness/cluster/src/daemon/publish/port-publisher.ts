@@ -32,7 +32,10 @@ export type PortPublisherOptions = {
 
 /** Polling notices a node that reboots by itself, and a port that another program has released. */
 const pollIntervalMs = 250;
-/** Finding the program that holds a port is slow. */
+/**
+ * How long to wait before retrying a port that was taken. Each failure looks up the program that holds the
+ * port, which is slow.
+ */
 const bindRetryMs = 2_000;
 
 type Entry = {
@@ -44,7 +47,10 @@ type Entry = {
 export class PortPublisher implements PublishedRelays {
   readonly #options: PortPublisherOptions;
   readonly #entries = new Map<string, Entry>();
-  /** By node name. They also apply to ports that are published later. */
+  /**
+   * The link rules for each node's published ports, by node name. They also apply to ports that are published
+   * later.
+   */
   readonly #rules = new Map<string, PortRules>();
   #reserve: DescriptorReserve | undefined;
   #lastTask: Promise<unknown> = Promise.resolve();

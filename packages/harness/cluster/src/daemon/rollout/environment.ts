@@ -8,11 +8,14 @@ export type RolloutEvent = Progress;
 
 /** The debuggers that are attached to the nodes' programs and to the discovery service. */
 export interface Debuggers {
-  /** Names the programs that are paused, for example at a breakpoint. A store has its node's name. */
+  /**
+   * Returns the names of the programs that are paused, for example at a breakpoint. A node's etcd is listed
+   * under the node's name.
+   */
   listPaused(): readonly string[];
   /**
-   * Keeps debuggers off a node, or only off its `unit`, while `work` stops or restarts it. A paused
-   * program ignores SIGTERM, and Node does not exit while a debugger is attached.
+   * Runs `work`, which stops or restarts a node or one `unit`, while the debuggers of that node or unit are
+   * disconnected. A paused program ignores SIGTERM, and Node does not exit while a debugger is attached.
    */
   whileDetached<T>(node: string, work: () => Promise<T>, unit?: string): Promise<T>;
 }

@@ -28,7 +28,7 @@ export type RolloutNodeResult = {
 };
 
 export type RolloutResult = {
-  /** In rollout order. */
+  /** The result for each node, in rollout order. */
   readonly nodes: readonly RolloutNodeResult[];
   readonly skipped: readonly { readonly node: string; readonly why: string }[];
   readonly ms: number;
@@ -42,8 +42,8 @@ export type RolloutScope = {
 };
 
 /**
- * Throws ClusterError E_CONFIG, E_FAILED or E_NO_QUORUM if it fails before changing a node, and
- * `change.errorCode` afterwards.
+ * Applies `change` to the selected nodes, one at a time. Throws ClusterError E_CONFIG, E_FAILED or
+ * E_NO_QUORUM if it fails before changing a node, and `change.errorCode` afterwards.
  */
 export async function runRollout(
   change: NodeChange,
@@ -71,7 +71,7 @@ export async function runRollout(
   for (const node of nodes) {
     await waitForDebuggers(rolloutEnv);
     if (signal.aborted) break;
-    // A build may have removed a source while the previous nodes rebooted.
+    // Check again, because a build on the host may have removed a mount's source while the previous nodes rebooted.
     if (nodesToReboot.includes(node)) rolloutEnv.requireBootable(node.name);
     if (!nodesToChange.includes(node)) rollout.recordUnchanged(node);
     else if (!(await rollout.changeNode(node))) break;
@@ -83,7 +83,10 @@ function rebootsNode(change: NodeChange): boolean {
   return change.rebootsNode ?? change.bootUnit !== undefined;
 }
 
-/** First waits for slow members to respond, or the baseline would look less healthy than the cluster is. */
+/**
+ * Returns the status with which the rollout compares the cluster's health after each step. First waits for
+ * slow members to respond, or the baseline would look less healthy than the cluster is.
+ */
 async function readBaselineStatus({
   status,
   quickStatus,
@@ -133,7 +136,10 @@ class Rollout {
     this.results.push({ node: name, was: version, now: version, ms: 0 });
   }
 
-  /** Returns false if the rollout was aborted before the node was changed. */
+  /**
+   * Applies the change to one node and waits until it is healthy, or else rolls back and throws. Returns
+   * false if the rollout was aborted before the node was changed.
+   */
   async changeNode({ name, state, units }: NodeStatus): Promise<boolean> {
     const change = this.#change;
     const { clock, emit, getHandle } = this.#env;
@@ -230,7 +236,10 @@ class Rollout {
     );
   }
 
-  /** Returns the crash of one of `failedNodes`, or else the end of the log of `node`. */
+  /**
+   * Returns the log lines of a crash on one of `failedNodes`. Without a crash, returns the stack trace of
+   * `cause`, or else the end of the log of `node`.
+   */
   async #explainFailure(
     node: NodeHandle,
     failedNodes: readonly string[],
@@ -244,7 +253,8 @@ class Rollout {
         if (crash !== undefined) return name === node.plan.name ? crash : [`on ${name}:`, ...crash];
       }
     }
-    // On a process node, coreos-cloudinit runs in the daemon.
+    // Prefer the error's stack trace. On a process node, coreos-cloudinit runs inside the daemon, so its
+    // crash arrives as an exception.
     return errorFields(cause).stack?.split('\n') ?? node.lastLogLines(10, unit);
   }
 

@@ -8,7 +8,7 @@ import type { NodeChange } from './node-change.js';
 import { isCentral } from '../../model/status/status.js';
 
 export type NodeSelection = {
-  /** In rollout order. */
+  /** The selected nodes, in rollout order. */
   readonly nodes: readonly NodeStatus[];
   /** The nodes that are skipped because they are not running, or because the change does not apply to them. */
   readonly skipped: readonly { readonly node: string; readonly why: string }[];
@@ -37,7 +37,7 @@ export function selectNodes(
   }
   const findSkipReason = (node: NodeStatus): string | undefined => {
     if (node.removed === true) return 'was removed from the member list';
-    // New code may repair a node that earlier development code keeps from starting.
+    // Do not skip a node that fails to start with earlier development code, because the new code may repair it.
     const mayBeRepaired = node.damage?.kind === 'start' && Object.keys(node.dev).length > 0;
     if (node.damage !== undefined && !mayBeRepaired) return `is damaged (${node.damage.cause})`;
     return node.state === 'running' ? change.skipReason(node) : `is ${node.state}`;

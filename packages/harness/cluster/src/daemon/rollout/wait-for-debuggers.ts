@@ -4,7 +4,7 @@ import type { RolloutEnvironment } from './environment.js';
 
 const intervalMs = 50;
 
-/** Returns whether it had to wait. Also returns when the rollout is aborted. */
+/** Waits until no program is paused in a debugger, or the rollout is aborted. Returns whether it had to wait. */
 export async function waitForDebuggers({
   debuggers,
   emit,

@@ -18,7 +18,10 @@ import type { RolloutEnvironment } from './environment.js';
 import { waitForDebuggers } from './wait-for-debuggers.js';
 import { isCentral } from '../../model/status/status.js';
 
-/** Short, because after an abort the user is waiting for the command to exit. */
+/**
+ * How long a node gets to become healthy after an abort. It is short, because the user is waiting for the
+ * command to exit.
+ */
 const abortTimeoutMs = 2_000;
 
 export type HealthExpectation = {
@@ -60,7 +63,7 @@ export async function waitUntilHealthy(
   for (let current = firstStatus; ; current = await quickStatus()) {
     let problem = await findProblem(handle, before, current, targetIndex, rolloutEnv);
     if (await waitForDebuggers(rolloutEnv)) {
-      // The change cannot be verified, so the node keeps it.
+      // The rollout was aborted during a pause in a debugger. The change cannot be verified, so the node keeps it.
       if (signal.aborted) return current;
       startedAt = clock.now();
       continue;
@@ -110,7 +113,10 @@ function checkSameProcess(
   throw new ClusterError('E_FAILED', `${unitLabel} exited again (${reason ?? 'it was restarted'})`);
 }
 
-/** Units that fleet has moved to other nodes are no longer listed, so they do not count as broken. */
+/**
+ * Describes a unit that was active before the change, and has now failed or is still starting. Units that
+ * fleet has moved to other nodes are no longer listed, so they do not count as broken.
+ */
 function describeBrokenUnit(
   before: readonly UnitStatus[],
   { units }: NodeInfo,

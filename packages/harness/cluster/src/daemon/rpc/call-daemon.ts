@@ -7,7 +7,10 @@ import { createDaemonWait } from './daemon-wait.js';
 import type { DaemonWaitOptions } from './daemon-wait.js';
 import { explainUnknownFault } from './unknown-fault.js';
 
-/** The interruptible calls either change nothing, or are completed without their caller. */
+/**
+ * The default wait options of each call. A call is interruptible only if it changes nothing, or if the daemon
+ * completes it even after the caller has gone.
+ */
 const waitOptionsByCall: Partial<Record<CallName, DaemonWaitOptions>> = {
   status: { isInterruptible: true, goal: 'to report the status of the nodes' },
   faults: { isInterruptible: true, goal: 'to list the faults' },
@@ -27,13 +30,14 @@ export type DaemonCallOptions<C extends CallName> = {
   readonly onEvent?: ((event: DaemonCalls[C]['event']) => void) | undefined;
   /** Aborting tells the daemon that the caller has gone away. */
   readonly signal?: AbortSignal | undefined;
-  /** Overrides the defaults of the call. */
+  /** Overrides the call's default wait options in `waitOptionsByCall`. */
   readonly wait?: DaemonWaitOptions;
 };
 
 /**
- * Rethrows the daemon's errors. Throws ClusterError E_KEEPER_GONE if no daemon is running, and
- * `UnresponsiveDaemonError` if it has stopped responding.
+ * Sends a call to the cluster's daemon and returns its result. Rethrows the daemon's errors. Throws
+ * ClusterError E_KEEPER_GONE if no daemon is running, and `UnresponsiveDaemonError` if it has stopped
+ * responding.
  */
 export async function callDaemon<C extends CallName>(
   state: ClusterState,

@@ -67,7 +67,10 @@ export type DaemonCalls = {
     // An older daemon returns nothing for a one-shot fault.
     FaultRecord | OneShotResult | undefined
   >;
-  /** A call of its own, because the `inject` of an older daemon would ignore `unit` and hit the whole node. */
+  /**
+   * Injects a fault into one unit. This is a separate call, because the `inject` of an older daemon would
+   * ignore `unit` and hit the whole node.
+   */
   readonly injectIntoUnit: CallSignature<
     { readonly spec: FaultSpec; readonly forMs: number },
     FaultRecord | OneShotResult
@@ -94,7 +97,10 @@ export type DaemonCalls = {
     string,
     Progress
   >;
-  /** A call of its own, because an older daemon would ignore an unknown parameter of `addNode`. */
+  /**
+   * Adds a node with its own cloud-config. This is a separate call, because an older daemon would ignore an
+   * unknown parameter of `addNode`.
+   */
   readonly addNodeWithCloudConfig: CallSignature<
     DaemonCalls['addNode']['words'] & NodeFileRequest,
     string,
@@ -109,7 +115,10 @@ export type DaemonCalls = {
     {
       readonly component: ComponentName;
       readonly text: string | undefined;
-      /** Holds the rest of `text`, which is too large for a call. */
+      /**
+       * A file with the source map, which the daemon appends to `text`. The map is too large to send in the
+       * call.
+       */
       readonly sourceMapFile?: string | undefined;
       readonly nodes: readonly string[] | undefined;
       readonly bootLater: readonly string[];
@@ -117,7 +126,10 @@ export type DaemonCalls = {
     CodeRolloutReport,
     Progress
   >;
-  /** A call of its own, because an older daemon would ignore an unknown parameter of `dev`. */
+  /**
+   * Like `dev`, but also opens inspectors. This is a separate call, because an older daemon would ignore an
+   * unknown parameter of `dev`.
+   */
   readonly devWithInspector: DaemonCalls['dev'];
   /** Rolls out `--set` options. */
   readonly set: CallSignature<
@@ -261,7 +273,7 @@ export function parseCallName(name: string): CallName {
   );
 }
 
-/** Throws ClusterError E_CONFIG if the parameters are invalid. */
+/** Parses a call's parameters and runs its handler. Throws ClusterError E_CONFIG if the parameters are invalid. */
 export async function dispatchCall<C extends CallName>(
   handlers: CallHandlers,
   call: C,

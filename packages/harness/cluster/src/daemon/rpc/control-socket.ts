@@ -26,12 +26,15 @@ import { createSecret } from './revision.js';
 /** A healthy daemon authenticates itself well within this time, even on a busy host. */
 const authTimeoutMs = 10_000;
 const reconnectIntervalMs = 50;
-/** An exiting process closes its listener at most this long after its connections. */
+/** When a daemon exits, its listening socket closes at most this long after its connections do. */
 const exitTimeoutMs = 2_000;
 /** An upper bound on the space that the secret takes in a serialized call, including its field name. */
 const secretLengthMax = 64;
 
-/** Rejects with EADDRINUSE if another daemon already manages the cluster. */
+/**
+ * Takes the cluster's lock, listens on the control socket, and writes a new secret. Rejects with EADDRINUSE
+ * if another daemon already manages the cluster.
+ */
 export async function serveControlSocket(
   state: ClusterState,
   handler: CallHandler,
@@ -66,8 +69,9 @@ export async function serveControlSocket(
 type CallOptions = Pick<NonNullable<Parameters<typeof sendCall>[2]>, 'onEvent' | 'signal'>;
 
 /**
- * Throws ClusterError E_KEEPER_GONE if no daemon is running. If another program is listening on the
- * socket, throws E_FAILED without revealing the call or the secret.
+ * Sends a call over the control socket and returns its result. Throws ClusterError E_KEEPER_GONE if no daemon
+ * is running. If another program is listening on the socket, throws E_FAILED without revealing the call or
+ * the secret.
  */
 export async function sendControlCall(
   state: ClusterState,
@@ -103,8 +107,8 @@ export async function sendControlCall(
     // If nothing listens any more, the daemon exited before it could authenticate itself.
     if (daemonSocket === undefined)
       throw (await isDaemonListening(state)) ? foreignListenerError(state) : daemonGoneError(state);
-    // A suspended daemon would carry out a queued call when it resumes, even if the caller has
-    // given up long before.
+    // Wait until the daemon responds before sending the call. A suspended daemon would carry out a queued
+    // call when it resumes, even if the caller has given up long before.
     await probeDaemon(state.dir, options.signal);
     const prepareForVerifiedDaemon = (): Call => {
       // Check again after connecting. If the listening socket is still the same, the connection
@@ -126,7 +130,10 @@ export async function sendControlCall(
   }
 }
 
-/** A daemon drops connections when it exits, but also when it has no file descriptor to accept them with. */
+/**
+ * Whether the daemon is still running after it dropped a connection. A daemon drops connections when it
+ * exits, but also when it has no file descriptor to accept them with.
+ */
 async function keepsRunning(state: ClusterState): Promise<boolean> {
   const secret = tryOrUndefined(() => state.secret());
   const deadline = systemClock.now() + exitTimeoutMs;
@@ -137,7 +144,10 @@ async function keepsRunning(state: ClusterState): Promise<boolean> {
   return false;
 }
 
-/** Retries a refused connection while a daemon holds the lock. That daemon is starting, exiting or overloaded. */
+/**
+ * Sends a call, and retries a refused connection while a daemon holds the cluster's lock. Such a daemon is
+ * starting, exiting or overloaded.
+ */
 async function sendWhenReachable(
   state: ClusterState,
   prepare: () => Call,
@@ -163,12 +173,19 @@ async function sendWhenReachable(
   }
 }
 
-/** The fallback for daemons that are too old or too busy to authenticate themselves. */
+/**
+ * Identifies the listening socket if its process is verified to be this cluster's daemon, and otherwise
+ * returns undefined. This is the fallback for daemons that are too old or too busy to authenticate
+ * themselves.
+ */
 function findTrustedDaemonSocket({ dir }: ClusterState): string | undefined {
   return daemonLock(dir).verifyListener((pid) => readProcessArgs(pid)?.[2] === dir);
 }
 
-/** Also true if the listener is some other program, or if a daemon may be there but cannot be reached at the moment. */
+/**
+ * Whether a daemon listens on the cluster's control socket. Also true if the listener is some other program,
+ * or if a daemon may be there but cannot be reached at the moment.
+ */
 export async function isDaemonListening(state: ClusterState): Promise<boolean> {
   const lock = daemonLock(state.dir);
   return (await mayBeListening(lock.socketPath)) || lock.findUnreachableHolder() !== undefined;

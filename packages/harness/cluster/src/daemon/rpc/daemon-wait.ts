@@ -7,14 +7,23 @@ import { WaitInterruptedError } from '@corral/kit/internal';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import { daemonLiveness, findDaemonPid } from './liveness.js';
 
-/** Even on an overloaded machine, a daemon's event loop runs far more often than this. */
+/**
+ * How long a daemon may ignore a probe before a wait fails. Even on an overloaded machine, a daemon's event
+ * loop runs far more often than this.
+ */
 const defaultSilenceMsMax = 120_000;
-/** For commands that visit all clusters, which one daemon must not hold up. */
+/**
+ * A shorter `silenceMsMax` for commands that visit all clusters, so that one unresponsive daemon does not
+ * hold them up.
+ */
 export const briefSilenceMsMax = 10_000;
 const slowAfterMs = 10_000;
 
 export type DaemonWaitOptions = {
-  /** Reported if a responsive daemon is slow, as in "to exit". Omit it if the command shows progress. */
+  /**
+   * What the daemon is expected to do, such as "to exit". It is shown to the user if the daemon responds but
+   * is slow. Omit it if the command shows its own progress.
+   */
   readonly goal?: string | undefined;
   readonly isInterruptible?: boolean;
   /** How long the daemon may ignore a probe before the wait fails with `UnresponsiveDaemonError`. */

@@ -1,4 +1,4 @@
-// Tells a daemon that does not respond at all from one that works on a long call. A second
+// Distinguishes a daemon that does not respond at all from a daemon that is working on a long call. A second
 // connection probes the daemon, which handles the probe as soon as its event loop runs.
 import { connect } from 'node:net';
 import { daemonLock, readProcessArgs, systemClock, systemErrorCode } from '@corral/kit';
@@ -8,7 +8,10 @@ const tickMs = 250;
 const probeIntervalMs = 1_000;
 const unresponsiveAfterMs = 3_000;
 
-/** Shared by all waits for a daemon, because a suspended daemon can queue only a few connections. */
+/**
+ * One `Liveness` for each state directory. All waits for a daemon share it, because a suspended daemon can
+ * queue only a few connections.
+ */
 const livenessByDir = new Map<string, Liveness>();
 
 export class Liveness {
@@ -22,7 +25,10 @@ export class Liveness {
     this.#probe = probe;
   }
 
-  /** The age of the pending probe. It is counted in ticks, to omit any time in which this process did not run. */
+  /**
+   * How long the current probe has had no response. The time is counted in timer ticks, to omit any period in
+   * which this process did not run.
+   */
   get silentMs(): number {
     return this.#silentMs;
   }
@@ -45,7 +51,7 @@ export class Liveness {
   }
 }
 
-/** `dir` is the cluster's state directory. */
+/** Returns the shared `Liveness` for the daemon of the cluster whose state directory is `dir`. */
 export function daemonLiveness(dir: string): Liveness {
   const liveness = livenessByDir.get(dir) ?? new Liveness(systemClock, () => probeDaemon(dir));
   livenessByDir.set(dir, liveness);
@@ -53,8 +59,8 @@ export function daemonLiveness(dir: string): Liveness {
 }
 
 /**
- * Resolves when the daemon reacts or is gone, and does not keep this process alive. The daemons of
- * all releases close a connection on which they receive a line without the secret.
+ * Sends the daemon a line without the secret, to which the daemons of all releases react by closing the
+ * connection. Resolves when the daemon reacts or is gone. The probe does not keep this process alive.
  */
 export async function probeDaemon(dir: string, signal?: AbortSignal): Promise<void> {
   const lock = daemonLock(dir);
@@ -76,10 +82,14 @@ export async function probeDaemon(dir: string, signal?: AbortSignal): Promise<vo
   }
 }
 
-/** Returns undefined unless the process that holds the cluster's lock is verified to be its daemon. */
+/**
+ * Returns the PID of the process that holds the cluster's lock, if that process is verified to be the
+ * cluster's daemon.
+ */
 export function findDaemonPid(dir: string): number | undefined {
   const lock = daemonLock(dir);
-  // Only a lock directory names its holder. On Linux, the holder is the socket's listener.
+  // Where the lock is a directory, it records the holder's PID. On Linux, the holder is the process that
+  // listens on the socket.
   let pid = lock.findUnreachableHolder();
   const listener = lock.verifyListener((candidate) => {
     pid = candidate;

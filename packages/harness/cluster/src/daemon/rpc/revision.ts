@@ -1,5 +1,6 @@
-// A daemon's revision tells a command whether it can work with that daemon. It is the prefix of the
-// daemon's secret: every release rewrites the secret at its start, so a stale revision is impossible.
+// A daemon's revision is a number that tells a command whether it can work with that daemon. The number is
+// stored as the prefix of the daemon's secret. It is never stale, because the daemons of all releases write a
+// new secret when they start.
 import { randomBytes } from 'node:crypto';
 
 /**
@@ -14,7 +15,10 @@ export function createSecret(): string {
   return `${revision}-${randomBytes(secretLength / 2).toString('hex')}`.slice(0, secretLength);
 }
 
-/** The secrets of the first releases have no prefix. */
+/**
+ * Whether a daemon with an older revision wrote `secret`. The secrets of the first releases have no revision
+ * prefix, and count as outdated.
+ */
 export function isOutdatedSecret(secret: string): boolean {
   return Number(/^(\d+)-/.exec(secret)?.[1] ?? 0) < revision;
 }

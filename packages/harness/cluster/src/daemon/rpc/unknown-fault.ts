@@ -2,7 +2,10 @@
 import { ClusterError, errorMessage } from '@corral/kit';
 import { faultKinds } from '@corral/check/internal/faults';
 
-/** Returns any other error unchanged. */
+/**
+ * Converts an older daemon's "invalid fault" error to E_FAULT_UNAVAILABLE, with a remedy. Returns any other
+ * error unchanged.
+ */
 export function explainUnknownFault(error: unknown, cluster: string): unknown {
   const [, kind] =
     /^invalid fault: "kind" must be one of .*, but got "(.*)"$/.exec(errorMessage(error)) ?? [];

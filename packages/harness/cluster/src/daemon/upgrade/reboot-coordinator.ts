@@ -91,12 +91,15 @@ export class RebootCoordinator {
     return false;
   }
 
-  /** Does nothing if the lock has already been released. */
+  /** Releases the node's reboot lock. Does nothing if the lock has already been released. */
   async unlock({ machineId }: NodePlan, group: string): Promise<void> {
     await this.#getLock(group).unlock(machineId);
   }
 
-  /** Returns undefined if the store does not support the lock. */
+  /**
+   * Returns the status of the reboot lock of the node's group, or undefined if the store does not support the
+   * lock.
+   */
   async lockStatus(node: NodePlan): Promise<LockStatus | undefined> {
     return this.hasLock ? this.#getLock(getLockGroup(node)).status() : undefined;
   }

@@ -28,7 +28,7 @@ export type NewSystem = System & {
 
 export type SystemChangeOptions = {
   readonly system: NewSystem;
-  /** By node name. */
+  /** The system that each node has before the upgrade, by node name. */
   readonly currentSystems: ReadonlyMap<string, System>;
   readonly coordinator: RebootCoordinator;
   readonly rolloutEnv: RolloutEnvironment;
@@ -160,7 +160,7 @@ export async function rollBackSystem(node: NodeHandle, rolloutEnv: StopContext):
   await startNode(node, rolloutEnv.clock);
 }
 
-/** The node must be down. */
+/** Reinstalls the system that the node had before its last upgrade. The node must be down. */
 export async function restorePreviousSystem(node: NodeHandle): Promise<void> {
   const record = readSystemRecord(node);
   if (record?.before == null) return;

@@ -10,7 +10,10 @@ import type { Version } from '../rollout/node-change.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 
 export type System = {
-  /** Undefined for process nodes. In the target of an upgrade, undefined means that each node keeps its image. */
+  /**
+   * The container image. Undefined for process nodes. In the target of an upgrade, undefined means that each
+   * node keeps its image.
+   */
   readonly image?: string | undefined;
   /** A combined hash of the overriding programs, or null if only installed programs run. */
   readonly code: Version;
@@ -20,7 +23,7 @@ export function systemVersion({ image, code }: System): Version {
   return code ?? image ?? null;
 }
 
-/** Returns null if `dir` has no programs. */
+/** Returns a combined hash of the programs in `dir`, or null if there are none. */
 export function hashPrograms(dir: string): Version {
   const programs = Object.entries(listCode(dir));
   if (programs.length === 0) return null;
@@ -28,7 +31,10 @@ export function hashPrograms(dir: string): Version {
   return createHash('sha256').update(lines.join('')).digest('hex').slice(0, 12);
 }
 
-/** If `from` is undefined, removes all programs in `dir`. */
+/**
+ * Replaces the programs in `dir` with the programs in the directory `from`. If `from` is undefined, removes
+ * all programs in `dir`.
+ */
 export function replaceCode(dir: string, from: string | undefined): void {
   const newPrograms = from === undefined ? [] : Object.keys(listCode(from));
   for (const program of Object.keys(listCode(dir))) {
@@ -61,7 +67,7 @@ export type SystemRecord = {
 
 type NodeLocation = Pick<NodeHandle, 'devDir'>;
 
-/** Returns undefined for a node that was never upgraded. */
+/** Reads a node's system.json. Returns undefined for a node that was never upgraded. */
 export function readSystemRecord(node: NodeLocation): SystemRecord | undefined {
   const path = recordPath(node);
   return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as SystemRecord) : undefined;

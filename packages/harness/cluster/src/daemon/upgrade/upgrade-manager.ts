@@ -34,7 +34,7 @@ export class UpgradeManager {
     return this.#withLocks(plan, rolloutEnv, (context) => planUpgrade(system, context));
   }
 
-  /** Deletes the new system's directory afterwards. */
+  /** Runs an upgrade and tracks its progress. Deletes the new system's directory afterwards. */
   async run(
     request: UpgradeRequest,
     plan: ClusterPlan,

@@ -44,8 +44,8 @@ export type UpgradeContext = {
 };
 
 /**
- * Throws ClusterError E_CONFIG, E_FAILED or E_NO_QUORUM if it fails before changing a node, and
- * E_UPGRADE_WORSE afterwards.
+ * Upgrades the running nodes to `system`. Throws ClusterError E_CONFIG, E_FAILED or E_NO_QUORUM if it fails
+ * before changing a node, and E_UPGRADE_WORSE afterwards.
  */
 export async function upgradeNodes(
   { system, isNamed: isExplicitlyRequested }: UpgradeRequest,

@@ -35,7 +35,7 @@ export type UpgradePlan = {
   readonly lock: string | null;
 };
 
-/** Changes nothing. Throws ClusterError E_NO_QUORUM. */
+/** Returns what an upgrade to `system` would do, without changing anything. Throws ClusterError E_NO_QUORUM. */
 export async function planUpgrade(
   system: NewSystem,
   context: UpgradeContext,
@@ -72,7 +72,7 @@ export async function planUpgrade(
   };
 }
 
-/** Returns null if the lock that the first node needs is available. */
+/** Describes who holds the reboot lock that the first node needs. Returns null if the lock is available. */
 async function describeLockHolders(
   { plan, rolloutEnv, getLock }: UpgradeContext,
   firstNodeName: string | undefined,
