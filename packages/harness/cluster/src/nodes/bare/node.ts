@@ -188,8 +188,8 @@ export class BareNode implements NodeHandle {
         logger.warn(errorMessage(error), { node: this.plan.name });
         // Try again later. The restart can fail because the node is paused, or because another program holds
         // one of its ports.
-        const isOn = this.#state === 'running' || this.#state === 'paused';
-        if (isOn && this.#member?.pid === undefined) this.#scheduleRestart();
+        const isPoweredOn = this.#state === 'running' || this.#state === 'paused';
+        if (isPoweredOn && this.#member?.pid === undefined) this.#scheduleRestart();
       });
     });
   }

@@ -31,7 +31,7 @@ type Unit = ReadonlyMap<string, string>;
  * stopped, because stopping it would move its units to other nodes. A timer resumes fleetd after two minutes,
  * in case the cluster's daemon dies.
  */
-const listScript = `if systemctl --quiet is-active fleet.service; then
+const pauseFleetAndListScript = `if systemctl --quiet is-active fleet.service; then
   systemd-run --quiet --collect --unit=corral-resume-fleet --on-active=120 systemctl kill --signal=CONT fleet.service
   systemctl kill --signal=STOP fleet.service
 fi
@@ -115,7 +115,7 @@ export class ContainerApplication implements ApplicationControl {
   }
 
   async stop(): Promise<void> {
-    const units = parseProperties(await this.#run('list the units', listScript)).filter(
+    const units = parseProperties(await this.#run('list the units', pauseFleetAndListScript)).filter(
       needsRestart,
     );
     // Record the units to start again. Transient units (from `systemd-run`) are left out, because systemd
@@ -162,11 +162,11 @@ export class ContainerApplication implements ApplicationControl {
 
   async start(): Promise<void> {
     const userData = getUserData(this.#node.plan);
-    const configured = userData.kind === 'cloud-config' ? userData.config.units : [];
+    const configuredUnits = userData.kind === 'cloud-config' ? userData.config.units : [];
     // Skip the units for which the cloud-config has a command, because the cloud-config is applied below. A
     // oneshot unit would otherwise run twice.
     const units = this.#stoppedUnits.filter(
-      (unit) => !configured.some(({ name, command }) => name === unit && command !== ''),
+      (unit) => !configuredUnits.some(({ name, command }) => name === unit && command !== ''),
     );
     const containers = this.#stoppedContainers;
     [this.#stoppedUnits, this.#stoppedContainers] = [[], ''];

@@ -88,7 +88,7 @@ const logTimeoutMs = 5_000;
  * opened at the end of the boot, because the first status query would be slow if it had to open one on every
  * node.
  */
-const lazySessionsMax = 10;
+const lazySessionNodesMax = 10;
 
 export class DockerNode implements NodeHandle {
   readonly cluster: string;
@@ -670,7 +670,7 @@ export class DockerNode implements NodeHandle {
     const isStoreDown = store !== undefined && /^(failed|.*activating)$/.test(store.state);
     if (!(readiness instanceof Error) && result.code === 0 && !isStoreDown) {
       this.#unitCache.set(result.stdout);
-      if (this.#options.nodes().length > lazySessionsMax)
+      if (this.#options.nodes().length > lazySessionNodesMax)
         this.#unitSession.run().catch(() => undefined);
       return;
     }

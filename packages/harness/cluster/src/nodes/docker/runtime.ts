@@ -86,7 +86,7 @@ export class DockerRuntime implements NodeRuntime {
   #image: Promise<string> | undefined;
   #network: Promise<void> | undefined;
   #isDiscoveryUp = false;
-  #pace: PaceStart = (_node, start) => start();
+  #scheduleStart: PaceStart = (_node, start) => start();
   #onShutdown: (node: string) => void = () => undefined;
   #onStoreChange: (node: NodePlan) => Promise<void> = () => Promise.resolve();
 
@@ -243,7 +243,7 @@ export class DockerRuntime implements NodeRuntime {
   }
 
   paceRestarts(pace: PaceStart): void {
-    this.#pace = pace;
+    this.#scheduleStart = pace;
   }
 
   watchPowerActions(onShutdown: (node: string) => void): void {
@@ -355,7 +355,7 @@ export class DockerRuntime implements NodeRuntime {
       for (const [node, handle] of this.#nodes) {
         // Look the node up again, because it may be replaced or removed while its restart is queued.
         const restart = async (): Promise<void> => this.#nodes.get(node)?.restartIfLeftDown();
-        this.#pace(handle.plan, restart).catch((error: unknown) => {
+        this.#scheduleStart(handle.plan, restart).catch((error: unknown) => {
           logger.warn('cannot restart a node that stopped with the Docker daemon', {
             node,
             error: errorMessage(error),

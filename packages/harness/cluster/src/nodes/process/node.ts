@@ -319,7 +319,7 @@ export class ProcessNode implements NodeHandle {
         mounts: this.#mounts,
         mapEnvironment: (environment, cwd) =>
           advertiseClientProxy(
-            { ...mapEnvironment(environment, location, cwd), ...this.#selectPlanned(environment) },
+            { ...mapEnvironment(environment, location, cwd), ...this.#selectPlannedVariables(environment) },
             location,
           ),
         passOn: (environment, path) =>
@@ -379,7 +379,7 @@ export class ProcessNode implements NodeHandle {
    * Returns the variables in `environment` that still have the value from the node's plan. Such values
    * already refer to the host, so they must not be translated like the node's other addresses and paths.
    */
-  #selectPlanned(environment: Readonly<Record<string, string>>): Record<string, string> {
+  #selectPlannedVariables(environment: Readonly<Record<string, string>>): Record<string, string> {
     const planned = Object.entries(this.plan.environment);
     return Object.fromEntries(planned.filter(([name, value]) => environment[name] === value));
   }
@@ -457,7 +457,7 @@ export class ProcessNode implements NodeHandle {
       },
       mapUrls: (environment) =>
         advertiseClientProxy(
-          { ...mapAddresses(environment, node.address), ...this.#selectPlanned(environment) },
+          { ...mapAddresses(environment, node.address), ...this.#selectPlannedVariables(environment) },
           { address: node.address, proxyAddress: this.#advertisedProxyAddress },
         ),
     });

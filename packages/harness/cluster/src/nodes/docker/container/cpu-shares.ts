@@ -19,12 +19,12 @@ export async function updateCpuShares(
   engine: Engine,
   key: ClusterKey,
   nodes: readonly NodePlan[],
-  started: string,
+  startedNode: string,
 ): Promise<void> {
   const central = nodes.filter(({ role }) => role === 'central');
   const workerCount = nodes.length - central.length;
   if (workerCount < workersMin) return;
-  const targets = central.filter(({ name }) => [name, nodes.at(-1)?.name].includes(started));
+  const targets = central.filter(({ name }) => [name, nodes.at(-1)?.name].includes(startedNode));
   // Failures are harmless. A rootless engine may have no CPU controller.
   await Promise.allSettled(
     targets.map(({ name }) =>

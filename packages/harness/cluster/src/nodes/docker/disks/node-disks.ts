@@ -43,7 +43,7 @@ export class NodeDisks {
    * Set if the disks are still in a failed state although the fault has been healed. The value is the
    * container's start time, which identifies the boot in which the disks failed.
    */
-  #failedBoot: string | undefined;
+  #failedBootStartTime: string | undefined;
 
   constructor(options: NodeDisksOptions) {
     this.#options = options;
@@ -58,8 +58,8 @@ export class NodeDisks {
     if (this.paths.length === 0) return;
     this.#mayBeLimited ||= isSlow;
     await this.#enqueue(async () => {
-      const boot = await this.#readBoot();
-      this.#failedBoot = (await this.#run('apply')) === 'failed' ? boot : undefined;
+      const boot = await this.#readStartTime();
+      this.#failedBootStartTime = (await this.#run('apply')) === 'failed' ? boot : undefined;
       this.#mayBeLimited = isSlow;
     });
   }
@@ -81,7 +81,7 @@ export class NodeDisks {
    * after all its users have exited.
    */
   async needsReboot(): Promise<boolean> {
-    return this.#failedBoot !== undefined && this.#failedBoot === (await this.#readBoot());
+    return this.#failedBootStartTime !== undefined && this.#failedBootStartTime === (await this.#readStartTime());
   }
 
   /**
@@ -92,7 +92,7 @@ export class NodeDisks {
     if (this.paths.length === 0) return action();
     return this.#enqueue(async () => {
       if (!this.#mayBeLimited) return action();
-      await this.#lift();
+      await this.#liftLimit();
       await action().finally(() => this.#run('apply'));
     });
   }
@@ -106,7 +106,7 @@ export class NodeDisks {
     const killOnly = (): Promise<undefined> => kill().then(() => undefined);
     if (this.paths.length === 0) return killOnly();
     return this.#enqueue(async () => {
-      if ((await this.#readBoot()) === undefined) return killOnly();
+      if ((await this.#readStartTime()) === undefined) return killOnly();
       try {
         await this.#stopInit();
         return parseUnsyncedBytes(await this.#run('power-off'), this.paths);
@@ -138,7 +138,7 @@ export class NodeDisks {
   ): Promise<DamagedFile | CorruptionObstacle> {
     return this.#enqueue(async () => {
       try {
-        if ((await this.#readBoot()) === undefined) return 'not-mounted';
+        if ((await this.#readStartTime()) === undefined) return 'not-mounted';
         await this.#stopInit();
         const output = await this.#run('corrupt', [files, mode, String(seed)]);
         const [, offset, hexPath] = /^(\d+) ([\da-f]+)$/.exec(output) ?? [];
@@ -198,21 +198,21 @@ export class NodeDisks {
     } catch (error) {
       // The tool may have failed because the node was killed from outside. Docker can report an exit late, so
       // wait briefly for it.
-      if (this.#mayBeLimited) await this.#lift();
+      if (this.#mayBeLimited) await this.#liftLimit();
       await waitAtMost(clock, exitTimeoutMs, (abortSignal) => getContainer().wait({ abortSignal }));
       const changesData = command === 'power-off' || command === 'corrupt';
-      if (changesData || (await this.#readBoot()) === info.State.StartedAt) throw error;
+      if (changesData || (await this.#readStartTime()) === info.State.StartedAt) throw error;
       return '';
     }
   }
 
-  async #lift(): Promise<void> {
+  async #liftLimit(): Promise<void> {
     const { engine, key, inspect } = this.#options;
     const info = await inspect();
     if (info !== undefined) await liftDiskLimit(engine, key, info);
   }
 
-  async #readBoot(): Promise<string | undefined> {
+  async #readStartTime(): Promise<string | undefined> {
     const state = (await this.#options.inspect())?.State;
     return state?.Running === true && !state.Restarting ? state.StartedAt : undefined;
   }

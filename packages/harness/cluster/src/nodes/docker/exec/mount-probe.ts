@@ -68,7 +68,7 @@ export class MountProbe {
             key,
             replaced:
               cached?.replaced ?? notObserved(`no response within ${queryTimeoutMs / 1000} s`),
-            done: this.#compare(sources).then(
+            done: this.#queryReplacedMounts(sources).then(
               (replaced) => void (query.replaced = observed(replaced)),
               (error: unknown) => {
                 query.hasFailed = true;
@@ -82,7 +82,7 @@ export class MountProbe {
     return query.replaced;
   }
 
-  async #compare(sources: readonly (BigIntStats | undefined)[]): Promise<readonly MountRule[]> {
+  async #queryReplacedMounts(sources: readonly (BigIntStats | undefined)[]): Promise<readonly MountRule[]> {
     const { mounts, isEngineInVm, exec } = this.#options;
     const paths = mounts.map(({ path }) => path);
     const { code, stdout, stderr } = await exec(['sh', '-c', statScript, 'sh', ...paths]);

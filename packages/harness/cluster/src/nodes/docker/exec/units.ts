@@ -31,24 +31,24 @@ exit 0`;
 /** The prefix of a line that reports a cloud-config failure instead of a unit. */
 const failurePrefix = '!\t';
 
-const factLinePattern = /^unit-(restarts|uptime|global) (\S+) (\S*).*\n?/gm;
+const unitDetailPattern = /^unit-(restarts|uptime|global) (\S+) (\S*).*\n?/gm;
 
 /**
  * Parses the unit list: each unit's state, restart count and uptime, and whether it is a global fleet unit.
  * Older node images report only the states.
  */
 export function parseUnits(text: string): readonly NodeUnitInfo[] {
-  const facts = new Map(
-    [...text.matchAll(factLinePattern)].map(([, kind, name, value]) => [`${kind} ${name}`, value]),
+  const details = new Map(
+    [...text.matchAll(unitDetailPattern)].map(([, kind, name, value]) => [`${kind} ${name}`, value]),
   );
-  return parseStates(text.replace(factLinePattern, '')).map((unit) => {
-    const restarts = facts.get(`restarts ${unit.name}`);
-    const uptime = facts.get(`uptime ${unit.name}`);
+  return parseStates(text.replace(unitDetailPattern, '')).map((unit) => {
+    const restarts = details.get(`restarts ${unit.name}`);
+    const uptime = details.get(`uptime ${unit.name}`);
     return {
       ...unit,
       ...(restarts !== undefined && { restarts: Number(restarts) }),
       ...(uptime !== undefined && { uptimeMs: Number(uptime) * 1_000 }),
-      ...(isGlobalValue(facts.get(`global ${unit.name}`)) && { isGlobal: true }),
+      ...(isGlobalValue(details.get(`global ${unit.name}`)) && { isGlobal: true }),
     };
   });
 }
@@ -124,7 +124,7 @@ export function parseStoreProcess(text: string): StoreProcess | undefined {
  * remain.
  */
 export function withoutStoreProcess(text: string): string {
-  return text.replace(storeLinePattern, '').replace(factLinePattern, '');
+  return text.replace(storeLinePattern, '').replace(unitDetailPattern, '');
 }
 
 const cacheTtlMs = 1_000;
@@ -142,8 +142,8 @@ export class UnitCache {
     | undefined;
   #text = '';
   /** Queries are numbered in the order in which they start. */
-  #lastNumber = 0;
-  #textNumber = 0;
+  #lastSequence = 0;
+  #cachedSequence = 0;
   #failure: MissingObservation | undefined;
 
   constructor(clock: Clock, query: () => Promise<ExecResult>) {
@@ -163,11 +163,11 @@ export class UnitCache {
 
   /** Caches a unit list that came with the node's boot report, or with the output of another command. */
   set(text: string): void {
-    [this.#text, this.#textNumber] = [text, ++this.#lastNumber];
+    [this.#text, this.#cachedSequence] = [text, ++this.#lastSequence];
     this.#failure = undefined;
     this.#lastQuery = {
       startedAt: this.#clock.now(),
-      number: this.#lastNumber,
+      number: this.#lastSequence,
       done: Promise.resolve(),
     };
   }
@@ -194,15 +194,15 @@ export class UnitCache {
       this.#lastQuery === undefined ||
       this.#clock.now() - this.#lastQuery.startedAt > cacheTtlMs
     ) {
-      const number = ++this.#lastNumber;
+      const number = ++this.#lastSequence;
       this.#lastQuery = { startedAt: this.#clock.now(), number, done: this.#runQuery(number) };
     }
     const { number, done } = this.#lastQuery;
-    const textNumberBefore = this.#textNumber;
+    const cachedSequenceBefore = this.#cachedSequence;
     await waitAtMost(this.#clock, queryTimeoutMs, () => done);
     // Report a timeout only if no unit list arrived during the wait. On a busy host, the response to an
     // earlier query may arrive instead, and that response is recent enough.
-    if (this.#textNumber === textNumberBefore && this.#textNumber < number)
+    if (this.#cachedSequence === cachedSequenceBefore && this.#cachedSequence < number)
       this.#failure ??= notObserved(`no response within ${queryTimeoutMs / 1000} s`);
   }
 
@@ -213,8 +213,8 @@ export class UnitCache {
       stderr: errorMessage(error),
     }));
     // A slow query must not replace the result of a later one.
-    if (number < this.#textNumber) return;
-    if (code === 0) [this.#text, this.#textNumber, this.#failure] = [stdout, number, undefined];
+    if (number < this.#cachedSequence) return;
+    if (code === 0) [this.#text, this.#cachedSequence, this.#failure] = [stdout, number, undefined];
     else this.#failure = notObserved(stderr.trim() || `exit code ${code}`);
   }
 }

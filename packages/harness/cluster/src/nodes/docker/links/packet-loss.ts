@@ -41,8 +41,8 @@ export function lossRules(rules: readonly PeerRules[], nodeAddress: string): rea
     ...rules.flatMap((rule) => [
       ...tunnelRules(rule),
       ...directPortRules(rule),
-      ...drop(`${chain} -o ${device} -d ${toBlock(rule)}`, rule.out),
-      ...(rule.isHost === true ? drop(`${inboundChain} -s ${toBlock(rule)}`, rule.in) : []),
+      ...randomDropRules(`${chain} -o ${device} -d ${toBlock(rule)}`, rule.out),
+      ...(rule.isHost === true ? randomDropRules(`${inboundChain} -s ${toBlock(rule)}`, rule.in) : []),
       ...forwardedRules(rule),
     ]),
     // Drop incoming packets from other nodes only if they are not addressed to this node itself. The sender
@@ -50,7 +50,7 @@ export function lossRules(rules: readonly PeerRules[], nodeAddress: string): rea
     ...rules
       .filter(({ isHost }) => isHost !== true)
       .flatMap((rule) =>
-        drop(`${inboundChain} ! -d ${nodeAddress}/32 ${matchMacAddress(rule.peer)}`, rule.in),
+        randomDropRules(`${inboundChain} ! -d ${nodeAddress}/32 ${matchMacAddress(rule.peer)}`, rule.in),
       ),
   ];
 }
@@ -62,8 +62,8 @@ function tunnelRules({ published }: PeerRules): readonly string[] {
     // Mark the tunnel's connections here too, because the user's saved iptables rules may have replaced the
     // rule that `tunnelWrapper` added.
     `-A ${chain} ${markTunnel}`,
-    ...drop(`${chain} ${matchDirection} ORIGINAL`, published.in),
-    ...drop(`${inboundChain} ${matchDirection} REPLY`, published.out),
+    ...randomDropRules(`${chain} ${matchDirection} ORIGINAL`, published.in),
+    ...randomDropRules(`${inboundChain} ${matchDirection} REPLY`, published.out),
   ];
 }
 
@@ -82,7 +82,7 @@ function directPortRules(host: PeerRules): readonly string[] {
         // Match the connection's original port, because NAT may have changed the packet's port to that of a
         // container.
         const match = `${selectors[direction]} ${toBlock(host)} -p tcp -m conntrack --ctorigsrc ${host.peer} --ctorigdstport ${port}`;
-        return [...drop(match, published[direction]), `-A ${match} -j RETURN`];
+        return [...randomDropRules(match, published[direction]), `-A ${match} -j RETURN`];
       }),
     );
 }
@@ -91,8 +91,8 @@ function forwardedRules({ forwarded, in: incoming, out }: PeerRules): readonly s
   if (forwarded === undefined) return [];
   const { subnet, ports } = forwarded;
   return ports.flatMap((port) => [
-    ...drop(`${inboundChain} -i ${device} ! -s ${subnet} -p tcp --dport ${port}`, incoming),
-    ...drop(`${chain} -o ${device} ! -d ${subnet} -p tcp --sport ${port}`, out),
+    ...randomDropRules(`${inboundChain} -i ${device} ! -s ${subnet} -p tcp --dport ${port}`, incoming),
+    ...randomDropRules(`${chain} -o ${device} ! -d ${subnet} -p tcp --sport ${port}`, out),
   ]);
 }
 
@@ -100,7 +100,7 @@ function forwardedRules({ forwarded, in: incoming, out }: PeerRules): readonly s
  * Returns an iptables rule that drops each matching packet independently, with the probability
  * `rule.lossRatio`. Returns no rule if there is no loss. (iptables-extensions(8), statistic)
  */
-function drop(chainAndMatch: string, rule: LinkRule | undefined): readonly string[] {
+function randomDropRules(chainAndMatch: string, rule: LinkRule | undefined): readonly string[] {
   if (rule === undefined || !isLossy(rule)) return [];
   return [
     `-A ${chainAndMatch} -m statistic --mode random --probability ${rule.lossRatio.toFixed(6)} -j DROP`,

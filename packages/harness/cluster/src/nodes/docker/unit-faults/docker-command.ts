@@ -103,8 +103,8 @@ function parseDocker(args: readonly string[], dockerHost: string): readonly Dock
  * to the container's program.
  */
 function parseRun(args: readonly string[]): Omit<DockerStart, 'command'> {
-  const certain = readOptions(args, dockerSwitches.run);
-  let { options, rest } = certain;
+  const leadingArgs = readOptions(args, dockerSwitches.run);
+  let { options, rest } = leadingArgs;
   let wordAfterName: string | undefined;
   while (isUnexpanded(rest[0])) {
     const next = readOptions(rest.slice(1), dockerSwitches.run);
@@ -113,8 +113,8 @@ function parseRun(args: readonly string[]): Omit<DockerStart, 'command'> {
   }
   // These are the values that Go's strconv.ParseBool reads as true.
   const isAttachedRun = !/^(1|t|true)$/i.test(findValue(options, 'd', 'detach') ?? '');
-  const certainName = findValue(certain.options, 'name');
-  if (certainName !== undefined) return { names: [certainName], isAttachedRun };
+  const leadingName = findValue(leadingArgs.options, 'name');
+  if (leadingName !== undefined) return { names: [leadingName], isAttachedRun };
   const name = findValue(options, 'name');
   if (name === undefined || wordAfterName === undefined) return { names: [], isAttachedRun };
   // Only the text before a variable or a command substitution is known.

@@ -70,26 +70,26 @@ export function parseInventory(output: string): {
     const read = (key: string): string => readProperty(block, key);
     if (!['active', 'activating', 'reloading'].includes(read('ActiveState'))) return [];
     const cgroup = read('ControlGroup');
-    const own = processes.filter(({ path }) => cgroup !== '' && path.startsWith(`${cgroup}/`));
-    const ownClients = clients.filter((client) => own.some(({ pid }) => pid === client.pid));
+    const unitProcesses = processes.filter(({ path }) => cgroup !== '' && path.startsWith(`${cgroup}/`));
+    const unitClients = clients.filter((client) => unitProcesses.some(({ pid }) => pid === client.pid));
     return {
       service: { name: read('Id'), invocation: read('InvocationID'), cgroup },
-      hasProcess: own.length > 0,
-      attachedIds: ownClients.map(({ id }) => id),
+      hasProcess: unitProcesses.length > 0,
+      attachedIds: unitClients.map(({ id }) => id),
       starts: [
         ...listConfiguredStarts(readUnitRecord(output, block)),
         // If a client's container ID is unknown, use its command line instead. A node without SYS_PTRACE may
         // be unable to read a client's memory.
-        ...ownClients.flatMap(({ id, starts }) => (id === '' ? starts : [])),
+        ...unitClients.flatMap(({ id, starts }) => (id === '' ? starts : [])),
       ],
     };
   });
   const containers = listContainers(output, processes).map(({ image, ...container }) => {
-    const namesContainer = ({ names, imagePrefix = '' }: DockerStart): boolean =>
+    const matchesContainer = ({ names, imagePrefix = '' }: DockerStart): boolean =>
       names.includes(container.name) && image.startsWith(imagePrefix);
     const owners = clients.some(({ id }) => id === container.id)
       ? units.filter(({ attachedIds }) => attachedIds.includes(container.id))
-      : units.filter(({ starts }) => starts.some(namesContainer));
+      : units.filter(({ starts }) => starts.some(matchesContainer));
     return { container, owner: owners.length === 1 ? owners[0] : undefined };
   });
   const listOwned = (unit: (typeof units)[number] | undefined): readonly Container[] =>
@@ -124,7 +124,7 @@ export function readUnitRecord(output: string, block: string): Omit<UnitRecord, 
   const id = readProperty(block, 'Id');
   return (
     readRecords(output, 'unit').find(({ name }) => name === id) ?? {
-      commands: listShownCommands(block),
+      commands: parseSystemctlCommands(block),
       environment: readProperty(block, 'Environment').split(' '),
     }
   );
@@ -161,7 +161,7 @@ function listConfiguredStarts({
 }
 
 /** Returns each command in a unit's block of `systemctl show` as one word, which is parsed as a script. */
-function listShownCommands(block: string): UnitRecord['commands'] {
+function parseSystemctlCommands(block: string): UnitRecord['commands'] {
   return [...block.matchAll(/ argv\[\]=(.*?) ; ignore_errors=/gs)].map((match) => match.slice(1));
 }
 

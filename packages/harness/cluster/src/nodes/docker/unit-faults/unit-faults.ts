@@ -29,7 +29,7 @@ export class ContainerUnitFaults implements UnitFaultControl {
   }
 
   async listTargets(): Promise<readonly UnitTarget[]> {
-    const output = await this.#runWithoutLimit('list the units', inventoryScript, []);
+    const output = await this.#runWithoutDiskLimit('list the units', inventoryScript, []);
     const { services, unknownContainers } = parseInventory(output);
     return services.map((service) => ({
       name: service.name,
@@ -91,11 +91,11 @@ export class ContainerUnitFaults implements UnitFaultControl {
     return this.#enqueue(async () => {
       this.#paused.set(name, invocation);
       const args = [name, invocation, cgroup, ...containers.map(({ id }) => id)];
-      await this.#runWithoutLimit(`${verb} ${name}`, script, args);
+      await this.#runWithoutDiskLimit(`${verb} ${name}`, script, args);
     });
   }
 
-  async #runWithoutLimit(action: string, script: string, args: readonly string[]): Promise<string> {
+  async #runWithoutDiskLimit(action: string, script: string, args: readonly string[]): Promise<string> {
     let output = '';
     await this.#disks.withoutLimit(async () => {
       output =

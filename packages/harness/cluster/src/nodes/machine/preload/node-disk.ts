@@ -84,7 +84,7 @@ export class NodeDisk {
     this.#now = now;
     this.#log = new UndoLog(location.undoDir);
     this.#suspensionFile = join(location.undoDir, suspensionFileName);
-    this.#record(() => this.#log.recover());
+    this.#tryUpdateLog(() => this.#log.recover());
   }
 
   get syncDelayMs(): number {
@@ -98,7 +98,7 @@ export class NodeDisk {
     if (path === undefined || ((flags & O_APPEND) !== 0 && this.#isLog(path))) return undefined;
     const stats = statEntry(path);
     if (stats !== undefined && (!stats.isFile() || (flags & O_EXCL) !== 0)) return undefined;
-    this.#record(() => this.#log.refresh());
+    this.#tryUpdateLog(() => this.#log.refresh());
     let change: Operation | undefined;
     if (stats === undefined && (flags & O_CREAT) !== 0) change = this.create('open', path);
     else if ((flags & O_TRUNC) !== 0) change = this.truncate(path, 0);
@@ -145,7 +145,7 @@ export class NodeDisk {
       // Reads may have moved the file offset as far as the end of the file.
       return [offset, ((flags & O_RDWR) === 0 ? offset : Math.max(offset, size)) + length];
     };
-    const onEnd = this.#changeData(file, toRange, { extent });
+    const onEnd = this.#startDataChange(file, toRange, { extent });
     return { onSuccess, onEnd, onSynced: isDurable ? this.#prepareSync(inode) : undefined };
   }
 
@@ -154,7 +154,7 @@ export class NodeDisk {
     if (file === undefined) return undefined;
     this.#throwIfFaulty('ftruncate', false);
     const toRange = (size: number) => [Math.min(size, length), Math.max(size, length)] as const;
-    return { onEnd: this.#changeData(file, toRange) };
+    return { onEnd: this.#startDataChange(file, toRange) };
   }
 
   copy(source: string, target: string): Operation | undefined {
@@ -162,22 +162,22 @@ export class NodeDisk {
     if (file !== undefined) {
       this.#throwIfFaulty('copyfile', true);
       const length = Number(statEntry(source)?.size ?? 0);
-      return { onEnd: this.#changeData(file, (size) => [0, Math.max(size, length)]) };
+      return { onEnd: this.#startDataChange(file, (size) => [0, Math.max(size, length)]) };
     }
     const creation = this.create('copyfile', target);
     const onSuccess = (): void => {
       creation?.onSuccess?.(undefined);
       const copy = this.#findFile(target);
-      if (copy !== undefined) this.#changeData(copy, (size) => [0, size], { isNew: true })();
+      if (copy !== undefined) this.#startDataChange(copy, (size) => [0, size], { isNew: true })();
     };
     return creation && { onSuccess, onEnd: creation.onEnd };
   }
 
   sync(fd: number): Operation | undefined {
-    const stats = attempt(() => fstatSync(fd, { bigint: true }));
+    const stats = tryOrUndefined(() => fstatSync(fd, { bigint: true }));
     if (stats === undefined || !(stats.isFile() || stats.isDirectory())) return undefined;
     this.#throwIfFaulty('fsync', false);
-    this.#record(() => this.#log.refresh());
+    this.#tryUpdateLog(() => this.#log.refresh());
     return { onSynced: this.#prepareSync(String(stats.ino)) };
   }
 
@@ -194,11 +194,11 @@ export class NodeDisk {
     const newPaths = [path];
     let dir = dirname(path);
     for (; statEntry(dir) === undefined; dir = dirname(dir)) newPaths.unshift(dir);
-    const linked = source === undefined ? undefined : this.#resolve(source, false);
-    const onEnd = this.#change(linked === undefined ? [dir] : [dir, linked]);
+    const linkSource = source === undefined ? undefined : this.#resolve(source, false);
+    const onEnd = this.#startChange(linkSource === undefined ? [dir] : [dir, linkSource]);
     const onSuccess = (result: unknown): void => {
       const paths = syscall === 'mkdtemp' ? [join(dir, basename(String(result)))] : newPaths;
-      for (const to of paths) this.#record(() => this.#recordCreation(to));
+      for (const to of paths) this.#tryUpdateLog(() => this.#recordCreation(to));
     };
     return { onSuccess, onEnd };
   }
@@ -211,7 +211,7 @@ export class NodeDisk {
     // The undo log saves a backup of the removed entry. Track the entry's inode only for a regular file,
     // because only a file's backup (a hard link) has the same inode.
     const paths = statEntry(from)?.isFile() === true ? [dirname(from), from] : [dirname(from)];
-    const endChange = this.#change(paths, ([owner = '', subject = owner]) => {
+    const endChange = this.#startChange(paths, ([owner = '', subject = owner]) => {
       const record = { owners: [owner], subjects: [subject], deleted: from };
       return [this.#log.keptPath(this.#log.add({ change: { kind: 'entry', from }, ...record }))];
     });
@@ -230,7 +230,7 @@ export class NodeDisk {
     this.#throwIfFaulty('rename', false);
     const replaced = statEntry(to);
     const paths = [dirname(from), dirname(to), from, ...(replaced?.isFile() === true ? [to] : [])];
-    const onEnd = this.#change(paths, (inodes) => {
+    const onEnd = this.#startChange(paths, (inodes) => {
       const sequence = this.#log.add({
         change: { kind: 'entry', from, to },
         owners: inodes.slice(0, 2),
@@ -242,7 +242,7 @@ export class NodeDisk {
     const onSuccess = (): void => {
       for (const file of this.#files.values())
         if (isWithin(file.path, from)) file.path = to + file.path.slice(from.length);
-      this.#record(() => this.#log.moveStamps(from, to));
+      this.#tryUpdateLog(() => this.#log.moveStamps(from, to));
     };
     return { onSuccess, onEnd };
   }
@@ -253,15 +253,15 @@ export class NodeDisk {
    */
   suspendRecording(): void {
     this.#suspendedUntil = this.#now() + suspensionMs;
-    attempt(() => this.#log.refresh());
-    attempt(() => this.#log.clear());
-    attempt(() => closeSync(openSync(this.#suspensionFile, 'w', 0o600)));
+    tryOrUndefined(() => this.#log.refresh());
+    tryOrUndefined(() => this.#log.clear());
+    tryOrUndefined(() => closeSync(openSync(this.#suspensionFile, 'w', 0o600)));
   }
 
   #resumeIfDue(): void {
     if (this.#suspendedUntil === undefined || this.#now() < this.#suspendedUntil) return;
     this.#suspendedUntil = undefined;
-    attempt(() => unlinkSync(this.#suspensionFile));
+    tryOrUndefined(() => unlinkSync(this.#suspensionFile));
   }
 
   /** Returns the real path, or undefined if it is not on the node's disk. */
@@ -306,7 +306,7 @@ export class NodeDisk {
    */
   #prepareSync(inode: string): () => void {
     const { lastSequence } = this.#log;
-    return () => this.#record(() => this.#log.markDurable(inode, lastSequence));
+    return () => this.#tryUpdateLog(() => this.#log.markDurable(inode, lastSequence));
   }
 
   /** Registers a write as in flight. Returns a function that unregisters it. */
@@ -320,7 +320,7 @@ export class NodeDisk {
    * `toRange` computes the changed range from the file's size. With `isNew`, the file counts as empty before
    * the change. `extent` covers all bytes that the change may touch.
    */
-  #changeData(
+  #startDataChange(
     file: Pick<OpenFile, 'inode' | 'path'>,
     toRange: (size: number) => Range,
     { isNew = false, extent = wholeFile } = {},
@@ -332,7 +332,7 @@ export class NodeDisk {
     const mayOverlap = pending.some(({ extent: [from, to] }) => from < extent[1] && extent[0] < to);
     const pendingEnd = mayOverlap ? 0 : Math.max(0, ...pending.map((write) => write.extent[1]));
     const endWrite = this.#startWrite({ inode, extent });
-    const endChange = this.#record(() => {
+    const endChange = this.#tryUpdateLog(() => {
       this.#log.startChange(inode, file.path);
       const stats = statEntry(file.path);
       const size = Math.max(Number(stats?.size ?? 0), pendingEnd);
@@ -348,7 +348,7 @@ export class NodeDisk {
           before: readRange(file.path, position, replacedBytes),
         });
       }
-      return () => this.#record(() => this.#log.endChange(inode, [file.path]));
+      return () => this.#tryUpdateLog(() => this.#log.endChange(inode, [file.path]));
     });
     return () => {
       endWrite();
@@ -360,16 +360,16 @@ export class NodeDisk {
    * Starts a change to the inodes at `paths`, and returns the function that ends it. `addRecords`
    * returns the paths to which the change may move them.
    */
-  #change(
+  #startChange(
     paths: readonly string[],
     addRecords?: (inodes: readonly string[]) => readonly string[],
   ): (() => void) | undefined {
-    return this.#record(() => {
+    return this.#tryUpdateLog(() => {
       const entries = paths.map((path) => ({ path, inode: readInode(path) }));
       for (const { inode, path } of entries) this.#log.startChange(inode, addRecords && path);
       const newPaths = addRecords?.(entries.map(({ inode }) => inode)) ?? [];
       return () =>
-        this.#record(() => {
+        this.#tryUpdateLog(() => {
           for (const { inode, path } of entries) this.#log.endChange(inode, [path, ...newPaths]);
         });
     });
@@ -379,7 +379,7 @@ export class NodeDisk {
    * Runs an update of the undo log, unless recording is suspended. A failure must not affect the program, so
    * it only suspends recording. All changes then count as durable.
    */
-  #record<T>(update: () => T): T | undefined {
+  #tryUpdateLog<T>(update: () => T): T | undefined {
     this.#resumeIfDue();
     if (this.#suspendedUntil !== undefined) return undefined;
     try {
@@ -397,7 +397,7 @@ function readInode(path: string): string {
 
 /** Resolves the symlinks in a path, even if its last components do not exist. */
 function toRealPath(path: string): string {
-  const realPath = existsSync(path) ? attempt(() => realpathSync.native(path)) : undefined;
+  const realPath = existsSync(path) ? tryOrUndefined(() => realpathSync.native(path)) : undefined;
   return realPath ?? (path === '/' ? path : join(toRealPath(dirname(path)), basename(path)));
 }
 
@@ -417,7 +417,7 @@ function readRange(path: string, position: number, length: number): Buffer {
  * A copy of `tryOrUndefined` from @corral/kit. Importing it would add much of that package to the preloaded
  * bundle.
  */
-function attempt<T>(action: () => T): T | undefined {
+function tryOrUndefined<T>(action: () => T): T | undefined {
   try {
     return action();
   } catch {

@@ -165,15 +165,15 @@ function chooseLoss(count: number, prng: Prng): (index: number, range: Range) =>
  * Undoes the creation, removal or renaming of a directory entry. Does nothing if the change is not visible on
  * disk, for example because the process died before making it.
  */
-function undoEntry({ from, to, owners, subjects }: EntryUndo, kept: string, root: string): void {
-  const isInOwner = (path: string | undefined): boolean =>
+function undoEntry({ from, to, owners, subjects }: EntryUndo, backupPath: string, root: string): void {
+  const isInRecordedDir = (path: string | undefined): boolean =>
     path === undefined ||
     (isConfined(path, root) && owners.includes(String(statEntry(dirname(path))?.ino)));
-  if (!isInOwner(from) || !isInOwner(to)) return;
+  if (!isInRecordedDir(from) || !isInRecordedDir(to)) return;
   if (from !== undefined && statEntry(from) !== undefined) return;
-  const hasKept = statEntry(kept) !== undefined;
+  const hasBackup = statEntry(backupPath) !== undefined;
   if (to === undefined) {
-    if (from !== undefined && hasKept) renameSync(kept, from);
+    if (from !== undefined && hasBackup) renameSync(backupPath, from);
     return;
   }
   const stats = statEntry(to);
@@ -183,5 +183,5 @@ function undoEntry({ from, to, owners, subjects }: EntryUndo, kept: string, root
   // Keep a directory that is not empty. Its remaining entries were synced, or belong to another program.
   else if (readdirSync(to).length > 0) return;
   else rmdirSync(to);
-  if (hasKept) renameSync(kept, to);
+  if (hasBackup) renameSync(backupPath, to);
 }

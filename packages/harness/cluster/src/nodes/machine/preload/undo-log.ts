@@ -109,9 +109,9 @@ export class UndoLog {
     const inodes = this.#records.flatMap(({ owners, subjects }) => [...owners, ...subjects]);
     for (const inode of new Set(inodes)) if (this.locate(inode) === undefined) this.forget(inode);
     this.#removeUnusedStamps();
-    const keptNames = new Set(this.#records.map(({ sequence }) => `${sequence}.kept`));
+    const backupNames = new Set(this.#records.map(({ sequence }) => `${sequence}.kept`));
     for (const name of readdirSync(this.#dir))
-      if (name.endsWith('.kept') && !keptNames.has(name)) deleteKept(join(this.#dir, name));
+      if (name.endsWith('.kept') && !backupNames.has(name)) deleteBackup(join(this.#dir, name));
   }
 
   /** Returns the inode's path, or undefined if it is gone or another program has changed it. */
@@ -170,12 +170,12 @@ export class UndoLog {
   /** Writes an undo record, and returns its sequence number. */
   add({ change, owners, subjects, before = Buffer.alloc(0), deleted }: NewRecord): number {
     const sequence = (this.#lastSequence += 1);
-    const keptBytes = deleted === undefined ? 0 : this.#keep(deleted, sequence);
-    if (keptBytes === undefined) {
+    const backupBytes = deleted === undefined ? 0 : this.#saveBackup(deleted, sequence);
+    if (backupBytes === undefined) {
       for (const owner of owners) this.markDurable(owner, sequence);
       return sequence;
     }
-    const bytes = before.length + keptBytes;
+    const bytes = before.length + backupBytes;
     const name = `${sequence}_${bytes}_${owners.join('-')}_${subjects.join('-')}`;
     this.#records.push({ name, sequence, bytes, owners, subjects });
     const content = Buffer.concat([Buffer.from(`${JSON.stringify(change)}\n`), before]);
@@ -229,11 +229,11 @@ export class UndoLog {
    * Saves a backup of a file or tree with hard links. Returns its size, or undefined if it cannot be linked,
    * for example because it is on another file system.
    */
-  #keep(path: string, sequence: number): number | undefined {
+  #saveBackup(path: string, sequence: number): number | undefined {
     try {
       return linkTree(path, this.keptPath(sequence));
     } catch {
-      deleteKept(this.keptPath(sequence));
+      deleteBackup(this.keptPath(sequence));
       return undefined;
     }
   }
@@ -259,7 +259,7 @@ export class UndoLog {
       deleteFile(join(this.#dir, name));
       const kept = subjects.length > 0 ? statEntry(this.keptPath(sequence)) : undefined;
       if (kept === undefined) continue;
-      deleteKept(this.keptPath(sequence));
+      deleteBackup(this.keptPath(sequence));
       this.markDurable(String(kept.ino), Infinity);
     }
     this.#removeUnusedStamps();
@@ -348,7 +348,7 @@ function linkTree(from: string, to: string): number {
   return stats.size;
 }
 
-function deleteKept(path: string): void {
+function deleteBackup(path: string): void {
   if (statEntry(path)?.isDirectory() === true) rmSync(path, { recursive: true, force: true });
   else deleteFile(path);
 }

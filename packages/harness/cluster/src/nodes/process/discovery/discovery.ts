@@ -37,7 +37,7 @@ export type ClusterDiscoveryOptions = {
 const dataDirName = 'discovery';
 const program = 'discovery-service';
 /** The last octet of the loopback address for the discovery service's inspector. No node has this number. */
-const addressNumber = 250;
+const inspectorAddressOctet = 250;
 const restartDelays = { firstMs: 1_000, maxMs: 10_000 };
 
 const respondDown: RequestListener = (_request, response) =>
@@ -81,7 +81,7 @@ export class ClusterDiscovery implements DiscoveryHandle {
     this.canStartAfterNodes = usesProxy && !existsSync(join(clusterDir, dataDirName));
     if (plan.portBlock === undefined)
       this.inspectorAccess = hostInspectorAccess(
-        nodeAddress('process', plan.number, addressNumber),
+        nodeAddress('process', plan.number, inspectorAddressOctet),
       );
   }
 

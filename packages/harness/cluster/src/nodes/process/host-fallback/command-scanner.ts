@@ -20,10 +20,10 @@ export type ScannerOptions = {
   readonly knownDirs: readonly string[];
 };
 
-const elevators = ['sudo', 'doas', 'pkexec', 'su', 'runuser'];
+const sudoLikePrograms = ['sudo', 'doas', 'pkexec', 'su', 'runuser'];
 /** Programs and shell keywords that are followed by another command. */
 const wrappers = new Set([
-  ...elevators,
+  ...sudoLikePrograms,
   ...'builtin command corral env exec flock nice nohup setsid stdbuf time timeout watch xargs'.split(
     ' ',
   ),
@@ -78,7 +78,7 @@ export class CommandScanner {
   *scanCommand(words: readonly string[], inheritsElevation = false): Generator<Reference> {
     const { prefix, program, args } = splitAtProgram(words);
     const isElevated =
-      inheritsElevation || prefix.some((word) => elevators.includes(basename(word)));
+      inheritsElevation || prefix.some((word) => sudoLikePrograms.includes(basename(word)));
     const name = basename(program);
     // `command -v` only looks the program up.
     if (!/\bcommand -[vV]\b/.test(prefix.join(' ')))
@@ -147,7 +147,7 @@ export function readsScriptFromStdin(words: readonly string[]): boolean {
   const script = words[findScriptIndex(words)];
   if (script !== undefined)
     return splitCommands(script).some((command) => readsScriptFromStdin(command.words));
-  if (program === '') return prefix.some((word) => elevators.includes(basename(word)));
+  if (program === '') return prefix.some((word) => sudoLikePrograms.includes(basename(word)));
   const hasScriptFile = args.some(
     (arg, index) =>
       /^(?![-+]|\/dev\/(stdin|fd\/0)$)./.test(arg) && !/^-\w*o$/.test(args[index - 1] ?? ''),
@@ -187,7 +187,7 @@ function splitAtProgram(words: readonly string[]): {
 function takesValue(prefix: readonly string[]): boolean {
   const [previous = '', last = ''] = ['', '', ...prefix].slice(-2);
   return (
-    valueFollowsPattern.test(last) && !(last === '-s' && elevators.includes(basename(previous)))
+    valueFollowsPattern.test(last) && !(last === '-s' && sudoLikePrograms.includes(basename(previous)))
   );
 }
 
