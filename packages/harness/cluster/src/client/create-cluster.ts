@@ -99,12 +99,12 @@ export async function checkPorts(home: string, spec: ClusterSpec): Promise<void>
   if (spec.ports === undefined && spec.publish === undefined) return;
   if (spec.ports !== undefined) checkSpec({ ...spec, set: undefined });
   const hostPorts = (spec.publish ?? []).flatMap((text) => parsePublishRule(text).hostPort ?? []);
-  const unchecked = new Set([...(spec.ports ?? []), ...hostPorts]);
+  const uncheckedPorts = new Set([...(spec.ports ?? []), ...hostPorts]);
   for (const { name, ports = [], publishedPorts = [] } of readPlans(home)) {
-    const held = [...ports, ...publishedPorts.map(({ hostPort }) => hostPort)].filter((port) =>
-      unchecked.has(port),
+    const heldPorts = [...ports, ...publishedPorts.map(({ hostPort }) => hostPort)].filter((port) =>
+      uncheckedPorts.has(port),
     );
-    const [port] = held;
+    const [port] = heldPorts;
     if (port === undefined || !(await new DaemonClient(new ClusterState(home, name)).isListening()))
       continue;
     if (name !== spec.name) {
@@ -120,8 +120,8 @@ export async function checkPorts(home: string, spec: ClusterSpec): Promise<void>
         },
       );
     }
-    for (const ownPort of held) unchecked.delete(ownPort);
+    for (const ownPort of heldPorts) uncheckedPorts.delete(ownPort);
   }
-  await requireLocalPorts(spec.ports?.filter((port) => unchecked.has(port)));
-  await requirePublishedPorts(hostPorts.filter((port) => unchecked.has(port)));
+  await requireLocalPorts(spec.ports?.filter((port) => uncheckedPorts.has(port)));
+  await requirePublishedPorts(hostPorts.filter((port) => uncheckedPorts.has(port)));
 }

@@ -69,7 +69,7 @@ export abstract class FaultShorthands {
     { unit, ...options }: UnitFaultOptions = {},
   ): Promise<FaultRecord | undefined> {
     return this.#injectWith(
-      { kind: 'kill', node: toList(node), ...(unit !== undefined && { unit }) },
+      { kind: 'kill', node: joinTargets(node), ...(unit !== undefined && { unit }) },
       options,
     );
   }
@@ -80,7 +80,7 @@ export abstract class FaultShorthands {
     { unit, ...options }: UnitFaultOptions = {},
   ): Promise<FaultRecord | undefined> {
     return this.#injectWith(
-      { kind: 'pause', node: toList(node), ...(unit !== undefined && { unit }) },
+      { kind: 'pause', node: joinTargets(node), ...(unit !== undefined && { unit }) },
       options,
     );
   }
@@ -91,7 +91,7 @@ export abstract class FaultShorthands {
     options: FaultOptions & { readonly seed?: number } = {},
   ): Promise<FaultRecord | undefined> {
     return this.#injectWith(
-      { kind: 'power-loss', node: toList(node), seed: options.seed },
+      { kind: 'power-loss', node: joinTargets(node), seed: options.seed },
       options,
     );
   }
@@ -99,7 +99,7 @@ export abstract class FaultShorthands {
   /** Kills a node, and flips a bit in a file on its disks or truncates the file. The result's `damage` says where. */
   corrupt(node: Targets, options: CorruptOptions = {}): Promise<FaultRecord | undefined> {
     const { files, mode, seed } = options;
-    return this.#injectWith({ kind: 'corrupt', node: toList(node), files, mode, seed }, options);
+    return this.#injectWith({ kind: 'corrupt', node: joinTargets(node), files, mode, seed }, options);
   }
 
   /** Makes each sync on a node take `delayMs`, which is approximate on a real disk. */
@@ -108,19 +108,19 @@ export abstract class FaultShorthands {
     options: FaultOptions & { readonly delayMs: number },
   ): Promise<FaultRecord | undefined> {
     return this.#injectWith(
-      { kind: 'disk', node: toList(node), delayMs: options.delayMs },
+      { kind: 'disk', node: joinTargets(node), delayMs: options.delayMs },
       options,
     );
   }
 
   /** Fails a node's writes with ENOSPC. */
   fillDisk(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    return this.#injectWith({ kind: 'disk', node: toList(node), full: true }, options);
+    return this.#injectWith({ kind: 'disk', node: joinTargets(node), full: true }, options);
   }
 
   /** Fails a node's writes with EIO. */
   failDisk(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
-    return this.#injectWith({ kind: 'disk', node: toList(node), error: true }, options);
+    return this.#injectWith({ kind: 'disk', node: joinTargets(node), error: true }, options);
   }
 
   /** Adds `offsetMs`, which may be negative, to the wall clock of Corral's programs on a node. */
@@ -129,7 +129,7 @@ export abstract class FaultShorthands {
     options: FaultOptions & { readonly offsetMs: number },
   ): Promise<FaultRecord | undefined> {
     return this.#injectWith(
-      { kind: 'clock', node: toList(node), offsetMs: options.offsetMs },
+      { kind: 'clock', node: joinTargets(node), offsetMs: options.offsetMs },
       options,
     );
   }
@@ -260,6 +260,6 @@ export abstract class FaultShorthands {
   }
 }
 
-function toList(targets: Targets): string {
+function joinTargets(targets: Targets): string {
   return [targets].flat().join(',');
 }

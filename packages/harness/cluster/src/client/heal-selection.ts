@@ -50,7 +50,7 @@ export async function resolveHealTargets(
 }
 
 async function toTarget(selector: unknown, { plan, isKnownId }: HealContext): Promise<HealTarget> {
-  if (typeof selector !== 'string' && typeof selector !== 'number') return readObject(selector);
+  if (typeof selector !== 'string' && typeof selector !== 'number') return parseObjectSelector(selector);
   const text = String(selector);
   const digits = /^#?(\d+)$/.exec(text)?.[1];
   if (digits !== undefined) {
@@ -64,7 +64,7 @@ async function toTarget(selector: unknown, { plan, isKnownId }: HealContext): Pr
   return text === 'all' && plan().nodes.every(({ name }) => name !== text) ? {} : { node: text };
 }
 
-function readObject(selector: unknown): HealTarget {
+function parseObjectSelector(selector: unknown): HealTarget {
   // Reject objects such as promises. A promise has no keys, and would be mistaken for `{}`, which heals all faults.
   if (Object.prototype.toString.call(selector) !== '[object Object]')
     throw createSelectorError(selector);

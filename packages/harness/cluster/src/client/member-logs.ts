@@ -43,8 +43,8 @@ export async function readMemberLogs(
 
 export function findCrashes(lines: readonly LogLine[]): readonly Crash[] {
   return lines.flatMap(({ node, text }, index) => {
-    const isUnaskedCleanExit = cleanExitPattern.test(text) && !isFollowedByStop(lines, index);
-    const exit = isUnaskedCleanExit ? 'code=exited, status=0' : exitPattern.exec(text)?.[1];
+    const isUnrequestedCleanExit = cleanExitPattern.test(text) && !isFollowedByStop(lines, index);
+    const exit = isUnrequestedCleanExit ? 'code=exited, status=0' : exitPattern.exec(text)?.[1];
     if (exit === undefined) return [];
     const earlierLines = lines.slice(0, index).filter((line) => line.node === node);
     return { node, exit, lastLines: earlierLines.slice(-lastLineCount).map((line) => line.text) };

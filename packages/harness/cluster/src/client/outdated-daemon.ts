@@ -74,10 +74,10 @@ export async function holdReplacementLock(
 ): Promise<void> {
   const lock = daemonLock(join(state.dir, 'replacement'));
   const server = createServer((socket) => socket.destroy());
-  let held: { release(): void } | undefined;
+  let heldLock: { release(): void } | undefined;
   const tryAcquire = async (): Promise<boolean> => {
     try {
-      held = lock.acquire();
+      heldLock = lock.acquire();
       await once(server.listen({ path: lock.socketPath }), 'listening');
       return true;
     } catch (error) {
@@ -91,7 +91,7 @@ export async function holdReplacementLock(
     await work();
   } finally {
     await once(server.close(), 'close');
-    held?.release();
+    heldLock?.release();
   }
 }
 
@@ -105,7 +105,7 @@ async function findOutdatedDaemon(state: ClusterState): Promise<number | undefin
   // Read the secret again after this call, because a starting daemon listens before it writes its new secret.
   // A daemon that responds with an error is still replaced. A suspended daemon is not replaced, because it
   // would act on SIGTERM only later, when no command is left to start its successor.
-  const isLeaving = await isShuttingDown(state).catch(rethrowAbandonedWait);
-  if (isLeaving || !hasOutdatedSecret(state)) return undefined;
+  const isExiting = await isShuttingDown(state).catch(rethrowAbandonedWait);
+  if (isExiting || !hasOutdatedSecret(state)) return undefined;
   return findDaemonPid(state.dir);
 }

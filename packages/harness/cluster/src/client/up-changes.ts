@@ -74,8 +74,8 @@ export async function planUp(
   if (state.exists && !recreate) return planUpdate(cluster, state, options);
   // The boot validates the spec and prints the warnings itself. Validate it here only for a dry run, and for
   // `recreate`, where the old cluster would already be deleted when the boot finds an error.
-  const checking = dryRun || recreate ? checkNewCluster(options) : Promise.resolve([]);
-  const warnings = await checking.catch((error: unknown) => {
+  const validation = dryRun || recreate ? checkNewCluster(options) : Promise.resolve([]);
+  const warnings = await validation.catch((error: unknown) => {
     throw editUpCommands(error, ({ extraArgs }) =>
       recreate ? { extraArgs: ['--recreate', ...extraArgs] } : {},
     );

@@ -82,10 +82,10 @@ export class LogLimiter {
     this.#hasRotated = false;
     this.#previouslyFailedPaths = this.#failedPaths;
     this.#failedPaths = new Set();
-    this.#attempt(state.dir, () => {
+    this.#tryOrWarn(state.dir, () => {
       this.#limitBytes(measureLog(state.daemonLog));
       for (const dir of state.listNodeLogDirs().filter(needsCheck))
-        this.#attempt(dir, () => this.#limitNode(dir));
+        this.#tryOrWarn(dir, () => this.#limitNode(dir));
     });
   }
 
@@ -106,14 +106,14 @@ export class LogLimiter {
   #limitBytes(logs: readonly LogSize[]): void {
     const bytesMax = findBytesMax(logs, this.#limits);
     for (const { path } of logs.filter(({ bytes }) => bytes > bytesMax)) {
-      this.#attempt(path, () => {
+      this.#tryOrWarn(path, () => {
         rotateLog(path, Math.floor(bytesMax / 2));
         this.#hasRotated = true;
       });
     }
   }
 
-  #attempt(path: string, action: () => void): void {
+  #tryOrWarn(path: string, action: () => void): void {
     try {
       action();
     } catch (error) {

@@ -56,7 +56,7 @@ export async function listOutdatedCode(
   };
   // Cache the searches for changed sources, because nodes share their code and components share packages.
   const results = new Map<string, string | undefined>();
-  const once = (key: string, find: () => string | undefined): string | undefined => {
+  const findCached = (key: string, find: () => string | undefined): string | undefined => {
     if (!results.has(key)) results.set(key, find());
     return results.get(key);
   };
@@ -79,9 +79,9 @@ export async function listOutdatedCode(
       const file =
         hash === undefined
           ? dirs
-              .map((dir) => once(`${dir} ${builtAt}`, () => findSourceNewerThan(dir, builtAt)))
+              .map((dir) => findCached(`${dir} ${builtAt}`, () => findSourceNewerThan(dir, builtAt)))
               .find(Boolean)
-          : once(hash, () => findEditedSource(readCode(devDir, program) ?? '', dirs));
+          : findCached(hash, () => findEditedSource(readCode(devDir, program) ?? '', dirs));
       return file === undefined ? [] : [{ node, file }];
     });
     const [first] = changes;
@@ -92,7 +92,7 @@ export async function listOutdatedCode(
       `${name}${location} is older than ${relative(tree, first.file)}; to deploy the working tree: corral dev ${name}${nameFlag(status.name)}`,
     ];
   });
-  return [...warnings, ...listUnbuiltCommand(tree, buildTime)];
+  return [...warnings, ...listOutdatedCliWarnings(tree, buildTime)];
 }
 
 /**
@@ -119,7 +119,7 @@ export async function isBuildCurrent(
   }
 }
 
-function listUnbuiltCommand(tree: string, buildTime: number): readonly Hint[] {
+function listOutdatedCliWarnings(tree: string, buildTime: number): readonly Hint[] {
   const file = ['packages/cli', 'packages/harness/cluster']
     .map((dir) => tryOrUndefined(() => findSourceNewerThan(join(tree, dir), buildTime)))
     .find(Boolean);

@@ -68,8 +68,8 @@ export function toFleetStatus(snapshot: Snapshot, nodes: readonly FleetNode[]): 
       const { name, targetState } = job;
       // Look for duplicates only if fleet has launched the unit. Otherwise, a running unit of the same name
       // may come from the cloud-config.
-      const isSingle = targetState === 'launched' && !job.requirements.isGlobal;
-      const hosts = isSingle ? running.filter((node) => runsUnit(node, name)) : [];
+      const shouldRunOnOneNode = targetState === 'launched' && !job.requirements.isGlobal;
+      const hosts = shouldRunOnOneNode ? running.filter((node) => runsUnit(node, name)) : [];
       const isUnplaced = placements.length === 0 && targetState !== 'inactive';
       return {
         name,

@@ -30,7 +30,7 @@ export type UnitWaitOptions = WaitOptions & {
   readonly state?: string | undefined;
 };
 
-const stackUnitPattern = /^(etcd2?|fleet|flanneld|locksmithd|update-engine|docker)\./;
+const coreosUnitPattern = /^(etcd2?|fleet|flanneld|locksmithd|update-engine|docker)\./;
 const describedUnitsMax = 5;
 
 export class ServiceWaiter extends ClusterWaiter<ClusterStatus> {
@@ -108,7 +108,7 @@ export class ServiceWaiter extends ClusterWaiter<ClusterStatus> {
     const { units } = await this.#cluster.resolve(node);
     const suspects = new Set([
       ...units.filter(({ state }) => state === 'failed'),
-      ...units.filter(({ name }) => !stackUnitPattern.test(name)),
+      ...units.filter(({ name }) => !coreosUnitPattern.test(name)),
     ]);
     return Promise.all(
       [...suspects]

@@ -60,16 +60,16 @@ export class BootRoster {
    * The nodes that the boot does not wait for. A node stays excluded until the boot ends. A removed node may
    * reappear in the member list if a member was added with the same peer URL, but the node is still down.
    */
-  readonly #leftOut: Set<string>;
+  readonly #excludedNodes: Set<string>;
   /** The excluded nodes that may be healthy but could not be verified. Maps each node's name to the reason. */
-  readonly #unverified = new Map<string, string>();
+  readonly #unverifiedReasons = new Map<string, string>();
   readonly #unreachable = new Set<string>();
   readonly #startErrors = new Map<string, ClusterError>();
   #isPaced = true;
 
   constructor(context: RosterContext) {
     this.#context = context;
-    this.#leftOut = new Set(context.plan.nodes.map(({ name }) => name).filter(context.isRemoved));
+    this.#excludedNodes = new Set(context.plan.nodes.map(({ name }) => name).filter(context.isRemoved));
   }
 
   /** The nodes that the boot still waits for. */
@@ -79,7 +79,7 @@ export class BootRoster {
   }
 
   get warnings(): readonly string[] {
-    return [...this.#unverified].map(([name, reason]) => `${name} was not verified: it ${reason}`);
+    return [...this.#unverifiedReasons].map(([name, reason]) => `${name} was not verified: it ${reason}`);
   }
 
   /** Whether a member was excluded because Corral cannot query it, and not because it failed a check. */
@@ -88,13 +88,13 @@ export class BootRoster {
   }
 
   includes(name: string): boolean {
-    return !this.#leftOut.has(name) && !this.#context.isRemoved(name);
+    return !this.#excludedNodes.has(name) && !this.#context.isRemoved(name);
   }
 
   /** Excludes a node from the boot's verification. `reason` completes the warning "n1 was not verified: it ...". */
   skipVerification(name: string, reason: string): void {
-    this.#leftOut.add(name);
-    this.#unverified.set(name, reason);
+    this.#excludedNodes.add(name);
+    this.#unverifiedReasons.set(name, reason);
   }
 
   skipUnreachable(name: string, reason: string): void {
@@ -106,7 +106,7 @@ export class BootRoster {
   start(node: NodePlan): Promise<void> {
     const { name } = node;
     const { pacer } = this.#context;
-    const start = (): Promise<void> => this.#startOrLeaveOut(name);
+    const start = (): Promise<void> => this.#startOrExclude(name);
     // Members bypass the limit on concurrent starts, because no member becomes ready without the others.
     const starting =
       this.#starts.get(name) ??
@@ -142,11 +142,11 @@ export class BootRoster {
       reportsProgress = false;
       const isPending = ({ name }: Pick<NodePlan, 'name'>): boolean =>
         this.includes(name) && !this.#started.has(name);
-      const canGoOn =
+      const canContinue =
         hasBooted === true &&
         hasErrorCode(error, 'E_TIMEOUT') &&
         (await this.#context.status()).leader !== null;
-      if (!canGoOn) throw await explainTimeout(error, this.handles);
+      if (!canContinue) throw await explainTimeout(error, this.handles);
       for (const { name } of nodes.filter(isPending))
         this.skipVerification(name, 'is still starting');
     }
@@ -167,7 +167,7 @@ export class BootRoster {
     }
     for (const { name, damage, unreachable, clientUrls } of status.nodes) {
       if (!this.includes(name)) continue;
-      if (damage !== undefined && hasBooted) this.#leftOut.add(name);
+      if (damage !== undefined && hasBooted) this.#excludedNodes.add(name);
       // A new cluster only tolerates an unreachable node that requires a client certificate. Any other cause
       // is a mistake in the cloud-config.
       else if (
@@ -186,14 +186,14 @@ export class BootRoster {
    */
   async runWithRemainingNodes<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { clock, detectRemoval } = this.#context;
-    const ended = new AbortController();
-    const signal = AbortSignal.any([this.#context.signal, ended.signal]);
+    const attemptAbort = new AbortController();
+    const signal = AbortSignal.any([this.#context.signal, attemptAbort.signal]);
     const waitForChange = async (): Promise<undefined> => {
       for (;;) {
         await clock.sleep(checkIntervalMs, { signal });
         const names = this.handles.map(({ plan }) => plan.name);
         for (const name of names) {
-          if (await detectRemoval(name).catch(() => false)) this.#leftOut.add(name);
+          if (await detectRemoval(name).catch(() => false)) this.#excludedNodes.add(name);
           signal.throwIfAborted();
         }
         await this.refresh();
@@ -203,11 +203,11 @@ export class BootRoster {
     const result = await Promise.race([
       work(signal).then((value) => ({ value })),
       waitForChange(),
-    ]).finally(() => ended.abort());
+    ]).finally(() => attemptAbort.abort());
     return result === undefined ? this.runWithRemainingNodes(work) : result.value;
   }
 
-  async #startOrLeaveOut(name: string): Promise<void> {
+  async #startOrExclude(name: string): Promise<void> {
     const { start, detectRemoval, signal, hasBooted, isShuttingDown } = this.#context;
     // The boot may have been aborted while the node was queued. If the node started now, nothing would stop it.
     signal.throwIfAborted();
@@ -223,7 +223,7 @@ export class BootRoster {
         if (hasBooted !== true || !isStartFailure(error)) throw error;
         this.#startErrors.set(name, error);
       }
-      this.#leftOut.add(name);
+      this.#excludedNodes.add(name);
     }
   }
 

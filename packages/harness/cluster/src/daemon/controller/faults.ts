@@ -145,7 +145,7 @@ export class FaultManager {
     const { runtime, clock } = this.#options;
     if ('node' in request && request.unit !== undefined) {
       const { unit } = request;
-      return this.#unitPauses.enqueue(unit, () => this.#hitUnit(request, unit, forMs));
+      return this.#unitPauses.enqueue(unit, () => this.#injectIntoUnit(request, unit, forMs));
     }
     const { spec, facts } = await this.check(request);
     if (spec.kind === 'corrupt') {
@@ -398,7 +398,7 @@ export class FaultManager {
    * Kills or pauses `unit` on the fault's nodes. A pause that fails on one node is undone on the others. A
    * kill is recorded where it succeeded.
    */
-  async #hitUnit(
+  async #injectIntoUnit(
     spec: NodeFault,
     unit: string,
     forMs: number,
@@ -466,7 +466,7 @@ export class FaultManager {
     if (!('links' in spec)) return;
     const links = spec.links.filter((link) => !involvesNode(node)(link));
     if (links.length === 0) this.#deactivate(id);
-    else narrow(fault, { ...spec, links });
+    else narrowFault(fault, { ...spec, links });
     await this.#applyLinks(
       this.#affectedLinks({ ...spec, links: spec.links.filter(involvesNode(node)) }),
     );
@@ -495,7 +495,7 @@ export class FaultManager {
       this.#deactivate(id, replacedAt);
       return;
     }
-    narrow(fault, withNodes(spec, remaining));
+    narrowFault(fault, withNodes(spec, remaining));
     const event = {
       kind: 'healed',
       fault: id,
@@ -564,7 +564,7 @@ export class FaultManager {
 }
 
 /** Reduces a partly healed fault to `spec`. */
-function narrow(fault: ActiveFault, spec: Fault): void {
+function narrowFault(fault: ActiveFault, spec: Fault): void {
   const { record, facts } = fault;
   fault.record = { ...record, spec, reach: decideReach(spec, facts) };
 }

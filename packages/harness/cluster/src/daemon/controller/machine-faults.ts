@@ -35,9 +35,9 @@ export class MachineFaults {
   /** The last change to each node's machine. A node must not start while one is in progress. */
   readonly #changes = new Map<string, Promise<unknown>>();
   /** The nodes whose member may not have recovered from a disk fault yet, even if the fault is already healed. */
-  readonly #affected = new Set<string>();
+  readonly #unrecoveredNodes = new Set<string>();
   /** The nodes whose disks are currently filled by a fault. */
-  readonly #filled = new Set<string>();
+  readonly #fullDiskNodes = new Set<string>();
   readonly #restarting = new Set<string>();
   readonly #rebooting = new Set<string>();
 
@@ -58,9 +58,9 @@ export class MachineFaults {
   update(node: string, injected?: Fault): Promise<void> {
     return this.#enqueue(node, async () => {
       const rule = combineMachineRule(this.#options.listFaults(), node);
-      if (rule.diskError !== undefined || rule.syncDelayMs > 0) this.#affected.add(node);
-      const wasFilled = this.#filled.delete(node);
-      if (rule.diskError === 'ENOSPC') this.#filled.add(node);
+      if (rule.diskError !== undefined || rule.syncDelayMs > 0) this.#unrecoveredNodes.add(node);
+      const wasFilled = this.#fullDiskNodes.delete(node);
+      if (rule.diskError === 'ENOSPC') this.#fullDiskNodes.add(node);
       const { machine } = this.#options.getHandle(node);
       await machine?.setRule(rule);
       if (wasFilled && injected !== undefined && getMachineEffect(injected)?.diskError === 'ENOSPC')
@@ -127,7 +127,7 @@ export class MachineFaults {
     await this.#rebootIfNeeded(node);
     const deadline = clock.now() + recoveryTimeoutMs;
     let isRestarted = false;
-    while (this.#affected.has(node) && clock.now() < deadline) {
+    while (this.#unrecoveredNodes.has(node) && clock.now() < deadline) {
       const { diskError, syncDelayMs } = combineMachineRule(listFaults(), node);
       if (diskError !== undefined) return;
       const { state, units } = await getHandle(node).inspect({ units: true, fresh: true });
@@ -138,7 +138,7 @@ export class MachineFaults {
         isRestarted = true;
         this.#restartStore(node);
       } else if ((store?.state === 'inactive' && !isRestarted) || (await hasRecovered(node))) {
-        if (syncDelayMs === 0) this.#affected.delete(node);
+        if (syncDelayMs === 0) this.#unrecoveredNodes.delete(node);
         return;
       }
       await clock.sleep(pollIntervalMs);

@@ -34,7 +34,7 @@ export function planNewMember(
   if (tlsMembers.length > 0) requirePeerTlsSettings(node, tlsMembers);
   const { protocol, hostname } = new URL(peerUrl);
   const certFile = settings.get('ETCD_PEER_CERT_FILE');
-  if (protocol === 'https:' && certFile !== undefined && !mayCoverHost(node, certFile, hostname)) {
+  if (protocol === 'https:' && certFile !== undefined && !mayBeValidForHost(node, certFile, hostname)) {
     throw cannotJoinError(node, `writes a certificate ${certFile} that is not for ${hostname}`, [
       `add ${hostname} to the alternative names of the certificate`,
     ]);
@@ -77,7 +77,7 @@ function requirePeerTlsSettings(node: NodePlan, tlsMembers: readonly NodeStatus[
  * Whether the certificate in `certFile` may be valid for `host`. If the cloud-config does not contain the
  * certificate, the result is true, because a unit may create it during the boot.
  */
-function mayCoverHost(node: NodePlan, certFile: string, host: string): boolean {
+function mayBeValidForHost(node: NodePlan, certFile: string, host: string): boolean {
   const data = getUserData(node);
   const files = data.kind === 'cloud-config' ? data.config.writeFiles : [];
   const file = files.findLast(({ path }) => path === certFile);

@@ -38,7 +38,7 @@ export class DamageTracker {
    * For each member whose settings were changed on its node, the data directory that it used when it last
    * responded. The key is the node's name.
    */
-  readonly #servedDirs = new Map<string, string>();
+  readonly #lastWorkingDataDirs = new Map<string, string>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -57,10 +57,10 @@ export class DamageTracker {
     // Record only failures of the node itself. Other errors are about the host, or about a start that was canceled.
     if (!isStartFailure(error)) return;
     const { state, units } = await handle.inspect({ units: true });
-    const logged = state === 'running' ? await this.#readExitCause(handle) : undefined;
+    const loggedDamage = state === 'running' ? await this.#readExitCause(handle) : undefined;
     const unit = units.map(toUnitStatus).find(({ name }) => name === storeUnit);
     const unitProblem = unit?.state === 'failed' ? unit.reason : undefined;
-    this.#record(handle, logged ?? { kind: 'start', cause: unitProblem ?? error.message });
+    this.#record(handle, loggedDamage ?? { kind: 'start', cause: unitProblem ?? error.message });
   }
 
   /**
@@ -74,22 +74,22 @@ export class DamageTracker {
   ): Promise<NodeDamage | undefined> {
     const { name } = handle.plan;
     if (info.isGone === true)
-      return withReplacement({ kind: 'data', cause: 'its container no longer exists' }, handle);
-    const known = this.#records.get(name);
-    if (info.state !== 'running') return known?.damage;
+      return withReplacementInfo({ kind: 'data', cause: 'its container no longer exists' }, handle);
+    const lastRecord = this.#records.get(name);
+    if (info.state !== 'running') return lastRecord?.damage;
     if (view.raft !== null || view.slowToAnswer === true) {
       // Remember the data directory only if the node's settings differ from its plan. Finding the planned
       // directory takes a scan of the cloud-config, which is too slow for each poll.
-      if (handle.plan.observedSettings === undefined) this.#servedDirs.delete(name);
-      else this.#servedDirs.set(name, currentDataDirs(handle.plan).dataDir);
+      if (handle.plan.observedSettings === undefined) this.#lastWorkingDataDirs.delete(name);
+      else this.#lastWorkingDataDirs.set(name, currentDataDirs(handle.plan).dataDir);
       this.forget(name);
       return undefined;
     }
-    const needsUnits = info.units.length === 0 && (known !== undefined || isCentral(handle.plan));
+    const needsUnits = info.units.length === 0 && (lastRecord !== undefined || isCentral(handle.plan));
     const { units } = needsUnits ? await handle.inspect({ units: true }) : info;
     const unit = units.find((candidate) => candidate.name === storeUnit);
-    if (unit === undefined) return known?.damage;
-    const ageMs = this.#clock.now() - (known?.at ?? -Infinity);
+    if (unit === undefined) return lastRecord?.damage;
+    const ageMs = this.#clock.now() - (lastRecord?.at ?? -Infinity);
     const { state, reason = '' } = toUnitStatus(unit);
     if (state !== 'failed') {
       const hasRecovered =
@@ -97,17 +97,17 @@ export class DamageTracker {
       if (hasRecovered) this.forget(name);
       return this.#records.get(name)?.damage;
     }
-    if (ageMs < logCacheMs) return known?.damage;
-    const logged = await this.#readExitCause(handle);
+    if (ageMs < logCacheMs) return lastRecord?.damage;
+    const loggedDamage = await this.#readExitCause(handle);
     // An etcd that was merely killed by a signal is not damaged, and restarts by itself.
-    if (logged === undefined && /SIG[A-Z]|signal/.test(reason)) return known?.damage;
+    if (loggedDamage === undefined && /SIG[A-Z]|signal/.test(reason)) return lastRecord?.damage;
     // Fall back to the known damage, because the log shows no cause while etcd is starting again.
-    return this.#record(handle, logged ?? known?.damage ?? { kind: 'start', cause: reason });
+    return this.#record(handle, loggedDamage ?? lastRecord?.damage ?? { kind: 'start', cause: reason });
   }
 
   async #readExitCause(handle: NodeHandle): Promise<NodeDamage | undefined> {
     const { plan } = handle;
-    const dataDir = this.#servedDirs.get(plan.name) ?? storeVariables(plan)?.get('ETCD_DATA_DIR');
+    const dataDir = this.#lastWorkingDataDirs.get(plan.name) ?? storeVariables(plan)?.get('ETCD_DATA_DIR');
     const damage = findExitCause(await handle.lastLogLines(logLineCount).catch(() => []), dataDir);
     // On a worker, report any cause as a failed start. It has no data to lose, even if it is trying to join
     // as a member.
@@ -115,7 +115,7 @@ export class DamageTracker {
   }
 
   #record(handle: NodeHandle, cause: NodeDamage): NodeDamage {
-    const damage = withReplacement(cause, handle);
+    const damage = withReplacementInfo(cause, handle);
     this.#records.set(handle.plan.name, { damage, at: this.#clock.now() });
     return damage;
   }
@@ -145,10 +145,10 @@ export function listDamageWarnings(status: ClusterStatus): readonly string[] {
 /** Throws ClusterError E_NO_QUORUM if no leader can be elected before a member has been repaired. */
 export function requirePossibleQuorum(status: ClusterStatus): void {
   if (canFormQuorum(status)) return;
-  const isSound = (name: string): boolean =>
+  const isUndamaged = (name: string): boolean =>
     status.nodes.some((node) => node.name === name && node.damage === undefined);
   const { missing } = explainMissing({ status, faults: [], wallTime: 0 });
-  const lost = missing.filter(({ node }) => !isSound(node));
+  const lost = missing.filter(({ node }) => !isUndamaged(node));
   const lines = lost.map(({ node, why }) => `\n  ${node} ${why}`).join('');
   const message = `"${status.name}" cannot reach a quorum. Its nodes stay up, so that you can repair them:${lines}`;
   // List the remedies that replace a member last, because they only work once the other members have been repaired.
@@ -180,7 +180,7 @@ export function withRepairRemedy(error: ClusterError, status: ClusterStatus): Cl
 }
 
 /** Adds the facts that are needed to suggest a replacement for the node, such as the path of its cloud-config. */
-function withReplacement(damage: NodeDamage, { plan, peerUrls }: NodeHandle): NodeDamage {
+function withReplacementInfo(damage: NodeDamage, { plan, peerUrls }: NodeHandle): NodeDamage {
   const { ownCloudConfig, cloudConfig, observedRole } = plan;
   // Do not suggest the cloud-config of a worker that was promoted to a member, because it describes a proxy.
   const path = ownCloudConfig && observedRole === undefined ? cloudConfig.path : undefined;

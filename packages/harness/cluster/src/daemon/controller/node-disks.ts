@@ -71,14 +71,14 @@ export async function findDiskProblem(
     injected?.problem ??
     (view.disk === 'stalled' || injected?.isError === true ? view.disk : undefined);
   if (injected !== undefined && injectedProblem !== undefined) {
-    const { path } = locate(injectedProblem, handle.plan, root);
+    const { path } = toDiskProblem(injectedProblem, handle.plan, root);
     return { problem: injectedProblem, path, fault: injected.fault, remedy: injected.remedy };
   }
-  if (view.disk !== undefined) return locate(view.disk, handle.plan, root);
+  if (view.disk !== undefined) return toDiskProblem(view.disk, handle.plan, root);
   // A member exits on an I/O error and cannot report it, so look for the error in its log.
   const hasExited = root !== null && view.raft === null && view.slowToAnswer !== true;
   const hasFailed = hasExited && (await findLoggedProblem(handle)) === 'failed';
-  return hasFailed ? locate('failed', handle.plan, root) : undefined;
+  return hasFailed ? toDiskProblem('failed', handle.plan, root) : undefined;
 }
 
 export function findDiskFault(
@@ -183,24 +183,24 @@ export async function withDiskWatch<T>(
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const { nodes, clock, signal } = options;
-  const giveUp = new AbortController();
+  const diskAbort = new AbortController();
   let wasBlocked = false;
   const check = async (): Promise<void> => {
     const blocked = (await nodes()).filter(
       ({ disk }) =>
         disk?.fault === undefined && (disk?.problem === 'full' || disk?.problem === 'read-only'),
     );
-    if (wasBlocked && blocked.length > 0) giveUp.abort(diskError(blocked));
+    if (wasBlocked && blocked.length > 0) diskAbort.abort(diskError(blocked));
     wasBlocked = blocked.length > 0;
   };
   const timer = clock.every(watchIntervalMs, () => void check().catch(() => undefined), {
     background: true,
   });
   try {
-    return await work(AbortSignal.any([signal, giveUp.signal]));
+    return await work(AbortSignal.any([signal, diskAbort.signal]));
   } catch (error) {
     if (signal.aborted) throw error;
-    giveUp.signal.throwIfAborted();
+    diskAbort.signal.throwIfAborted();
     const disks = mayBeDiskError(error) ? await diagnose(options).catch(() => []) : [];
     throw disks.length === 0 ? error : diskError(disks, error);
   } finally {
@@ -216,12 +216,12 @@ async function diagnose({ nodes, getHandle }: DiskWatchOptions): Promise<readonl
   const results = await Promise.all(
     (await nodes()).map(async ({ name, state, root, raft, disk: reported }) => {
       const handle = getHandle(name);
-      const isSilent = state === 'running' && raft === null;
-      const logged = isSilent ? await findLoggedProblem(handle) : undefined;
+      const isUnresponsive = state === 'running' && raft === null;
+      const loggedProblem = isUnresponsive ? await findLoggedProblem(handle) : undefined;
       const disk =
         reported ??
         checkNodeDirs(handle.plan, root) ??
-        (logged === undefined ? undefined : locate(logged, handle.plan, root));
+        (loggedProblem === undefined ? undefined : toDiskProblem(loggedProblem, handle.plan, root));
       return disk === undefined ? [] : [{ name, disk }];
     }),
   );
@@ -256,7 +256,7 @@ async function findLoggedProblem(handle: NodeHandle): Promise<Problem | undefine
 }
 
 /** Builds the `DiskProblem` for a problem that the member reported. Its path is the directory of the Raft log. */
-function locate(problem: Problem, plan: NodePlan, root: string | null): DiskProblem {
+function toDiskProblem(problem: Problem, plan: NodePlan, root: string | null): DiskProblem {
   const [dir] = listMemberDirs(plan);
   if (root === null) return { problem, path: dir };
   const path = toHostPath(root, dir);

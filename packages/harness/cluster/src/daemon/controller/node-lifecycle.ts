@@ -43,7 +43,7 @@ export class NodeLifecycle {
    * the stop.
    */
   readonly #healableNodes = new Set<string>();
-  #healCount = 0;
+  #pendingHealCount = 0;
 
   constructor(
     options: NodeSetOptions,
@@ -62,9 +62,9 @@ export class NodeLifecycle {
       readBusyCpuMs: () => readBusyCpuMs(clock),
       isLoadingImages: () => nodes.list().some(({ isLoadingImages }) => isLoadingImages === true),
       countServingNodes: () =>
-        this.#healCount === 0
+        this.#pendingHealCount === 0
           ? 0
-          : countFleetNodes(nodes.list().map(({ plan }) => plan)) - this.#healCount,
+          : countFleetNodes(nodes.list().map(({ plan }) => plan)) - this.#pendingHealCount,
     });
     runtime.paceRestarts?.((node, start) =>
       isCentral(node) ? this.#pacer.runNow(start) : this.#pacer.run(start),
@@ -144,11 +144,11 @@ export class NodeLifecycle {
 
   /** Starts or resumes a node whose fault has ended, unless it is taken down again while it waits for its turn. */
   heal(name: string): Promise<void> {
-    this.#healCount += 1;
-    return this.#healInTurn(name).finally(() => (this.#healCount -= 1));
+    this.#pendingHealCount += 1;
+    return this.#healWithPacing(name).finally(() => (this.#pendingHealCount -= 1));
   }
 
-  async #healInTurn(name: string): Promise<void> {
+  async #healWithPacing(name: string): Promise<void> {
     const start = async (): Promise<void> => {
       await this.startUnlessRemoved(name, () => this.start(name, { isHealing: true }));
     };

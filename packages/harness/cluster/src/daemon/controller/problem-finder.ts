@@ -32,7 +32,7 @@ export type ProblemFinderOptions = {
   readonly getPlan: () => ClusterPlan;
 };
 
-type Survey = {
+type CheckContext = {
   readonly observations: readonly NodeObservation[];
   readonly nodes: readonly NodeStatus[];
   /** Whether to also run the checks that take extra requests or time. */
@@ -52,7 +52,7 @@ type Findings = Required<Pick<NodeStatus, 'problems' | 'unconfirmed'>>;
 const recoveryMs = 10_000;
 const probeTimeoutMs = 2_000;
 /** A proxy that forwards a request within this time needs no second probe. */
-const promptResponseMs = 250;
+const fastResponseMs = 250;
 const resampleIntervalMs = 20;
 
 export class ProblemFinder {
@@ -96,14 +96,14 @@ export class ProblemFinder {
       );
     // Members that Corral cannot query do not count as a disturbance. They may well have a quorum, which the
     // services on the nodes would see.
-    const isUnknown = nodes.some(({ unreachable }) => unreachable !== undefined);
+    const hasUnreachableNode = nodes.some(({ unreachable }) => unreachable !== undefined);
     const hasFaults = nodes.some(({ faults }) => faults.length > 0);
-    if (!isUndisturbed && (hasFaults || !isUnknown)) this.markDisturbed();
+    if (!isUndisturbed && (hasFaults || !hasUnreachableNode)) this.markDisturbed();
     const hasRecovered = this.#options.clock.now() - this.#disturbedAtMs >= recoveryMs;
-    const survey = { observations, nodes, isThorough, isUndisturbed, hasRecovered };
+    const context = { observations, nodes, isThorough, isUndisturbed, hasRecovered };
     return Promise.all(
       nodes.map(async (node) => {
-        const { problems, unconfirmed } = await this.#findProblems(node, survey);
+        const { problems, unconfirmed } = await this.#findProblems(node, context);
         return {
           ...node,
           ...(problems.length > 0 && { problems }),
@@ -113,8 +113,8 @@ export class ProblemFinder {
     );
   }
 
-  async #findProblems(node: NodeStatus, survey: Survey): Promise<Findings> {
-    const observation = survey.observations.find(({ handle }) => handle.plan.name === node.name);
+  async #findProblems(node: NodeStatus, context: CheckContext): Promise<Findings> {
+    const observation = context.observations.find(({ handle }) => handle.plan.name === node.name);
     if (observation === undefined || node.state !== 'running') {
       this.#stalls.forget(node.name);
       this.#brokenServices.delete(node.name);
@@ -127,21 +127,21 @@ export class ProblemFinder {
         ? []
         : findServiceProblems(this.#options.getPlan(), handle.plan, info.units);
     const storeProblem = isCentral(node)
-      ? await this.#checkMember(node, result, survey)
+      ? await this.#checkMember(node, result, context)
       : serviceProblems.some(({ service }) => service === storeUnit)
         ? undefined
-        : await this.#checkProxy(node, survey);
+        : await this.#checkProxy(node, context);
     const brokenBefore = this.#brokenServices.get(node.name) ?? [];
     const candidates = [...(storeProblem === undefined ? [] : [storeProblem]), ...serviceProblems];
-    const excused = candidates.filter(
+    const unconfirmedCandidates = candidates.filter(
       ({ service, mayBeTransient, isUnconfirmed }) =>
         isUnconfirmed === true ||
-        (mayBeTransient === true && !survey.hasRecovered && !brokenBefore.includes(service)),
+        (mayBeTransient === true && !context.hasRecovered && !brokenBefore.includes(service)),
     );
     const problems = candidates
-      .filter((candidate) => !excused.includes(candidate))
+      .filter((candidate) => !unconfirmedCandidates.includes(candidate))
       .map(({ mayBeTransient: _mayBeTransient, ...problem }) => problem);
-    if (survey.isThorough)
+    if (context.isThorough)
       this.#brokenServices.set(
         node.name,
         problems.flatMap(({ service, isLimit, isUnchecked }) =>
@@ -152,26 +152,26 @@ export class ProblemFinder {
     const { missingUnits } = info;
     const allProblems = [
       ...problems,
-      ...(await findMountProblems(this.#options.getPlan(), handle, survey.isThorough)),
+      ...(await findMountProblems(this.#options.getPlan(), handle, context.isThorough)),
       ...(missingUnits === undefined ? [] : [uncheckedProblem('units', missingUnits)]),
     ];
     // During a disturbance, omit the checks that could not be completed. The cluster is not healthy anyway,
     // and the disturbance may be why they failed.
-    if (!survey.isUndisturbed)
+    if (!context.isUndisturbed)
       return {
         problems: allProblems.filter(({ isUnchecked }) => isUnchecked !== true),
         unconfirmed: [],
       };
     return {
       problems: allProblems,
-      unconfirmed: excused.map(({ service, cause }) => ({ service, cause })),
+      unconfirmed: unconfirmedCandidates.map(({ service, cause }) => ({ service, cause })),
     };
   }
 
   async #checkMember(
     node: NodeStatus,
     result: PollResult,
-    survey: Survey,
+    context: CheckContext,
   ): Promise<ProblemCandidate | undefined> {
     const cluster = this.#options.getPlan().name;
     const remedy = unitLogsCommand(cluster, node.name, storeUnit);
@@ -182,7 +182,7 @@ export class ProblemFinder {
         ? { service: storeUnit, cause: 'is a learner that is not responding', remedy }
         : undefined;
     }
-    const leadsOtherCluster = await this.#leadsOtherCluster(node, result, survey);
+    const leadsOtherCluster = await this.#leadsOtherCluster(node, result, context);
     if (leadsOtherCluster.kind === 'missing') return uncheckedProblem(storeUnit, leadsOtherCluster);
     if (leadsOtherCluster.value) {
       return {
@@ -191,7 +191,7 @@ export class ProblemFinder {
         remedy: `corral node stop ${node.name}${nameFlag(cluster)}  # unless its data is the one to keep`,
       };
     }
-    const stall = await this.#findStall(node, result, survey);
+    const stall = await this.#findStall(node, result, context);
     return stall && { ...stall, remedy };
   }
 
@@ -202,19 +202,19 @@ export class ProblemFinder {
   async #leadsOtherCluster(
     node: NodeStatus,
     member: RaftStatus,
-    { nodes }: Survey,
+    { nodes }: CheckContext,
   ): Promise<Observation<boolean>> {
     if (member.role !== 'leader') return observed(false);
-    const rival = leaderOf(nodes.filter(({ name }) => name !== node.name));
-    if (rival === undefined) return observed(false);
+    const otherLeader = leaderOf(nodes.filter(({ name }) => name !== node.name));
+    if (otherLeader === undefined) return observed(false);
     const list = await this.#options.store.listMembers(node.clientUrls[0] ?? '', probeTimeoutMs);
     const ids = list?.kind === 'done' ? list.value.map(({ id }) => id) : undefined;
-    if (ids?.includes(rival.memberId ?? '') === false) return observed(true);
+    if (ids?.includes(otherLeader.memberId ?? '') === false) return observed(true);
     // A removed node that still leads has its own cluster, unless it has a fault. A leader that a fault has
     // cut off has just not learned of its removal, and cannot commit anything.
     if (node.removed === true) return observed(node.faults.length === 0);
-    return ids === undefined && rival.raft?.term === member.term
-      ? notObserved(`${rival.name} is the leader too, and the member list cannot be read`)
+    return ids === undefined && otherLeader.raft?.term === member.term
+      ? notObserved(`${otherLeader.name} is the leader too, and the member list cannot be read`)
       : observed(false);
   }
 
@@ -225,7 +225,7 @@ export class ProblemFinder {
   async #findStall(
     node: NodeStatus,
     first: RaftStatus,
-    { nodes, isThorough, isUndisturbed, hasRecovered }: Survey,
+    { nodes, isThorough, isUndisturbed, hasRecovered }: CheckContext,
   ): Promise<ProblemCandidate | undefined> {
     const { store, clock } = this.#options;
     const commit = leaderOf(nodes)?.raft?.commit;
@@ -234,8 +234,8 @@ export class ProblemFinder {
       return undefined;
     }
     // A leader may take a while to reconnect to a member that was down.
-    const isExcused = !hasRecovered && first.applied >= first.commit;
-    if (isExcused && this.#brokenServices.get(node.name)?.includes(storeUnit) !== true)
+    const mayBeReconnecting = !hasRecovered && first.applied >= first.commit;
+    if (mayBeReconnecting && this.#brokenServices.get(node.name)?.includes(storeUnit) !== true)
       return undefined;
     for (let member: PollResult = first; isRaftStatus(member);) {
       const progress = this.#stalls.record(node.name, member, commit);
@@ -251,26 +251,26 @@ export class ProblemFinder {
     );
   }
 
-  async #checkProxy(node: NodeStatus, survey: Survey): Promise<ProblemCandidate | undefined> {
+  async #checkProxy(node: NodeStatus, context: CheckContext): Promise<ProblemCandidate | undefined> {
     const [url] = node.clientUrls;
     const isActive = node.units.some(({ name, state }) => name === storeUnit && state === 'active');
     // Probe the proxy only in an undisturbed cluster. During an outage, the probe would make the proxy avoid
     // the failed member, and so hide an error that a client would otherwise get.
-    if (url === undefined || !isActive || !survey.isThorough || !survey.isUndisturbed)
+    if (url === undefined || !isActive || !context.isThorough || !context.isUndisturbed)
       return undefined;
     const { clock, getPlan } = this.#options;
     const { name: cluster, etcd } = getPlan();
     const get = (path: string) =>
       httpProbeWithReason(`${url}${path}`, { clock, timeoutMs: probeTimeoutMs });
     const forwarded = get('/version');
-    const prompt = { hasResponse: false };
-    await waitAtMost(clock, promptResponseMs, async () => {
-      prompt.hasResponse = typeof (await forwarded) !== 'string';
+    const firstProbe = { hasResponse: false };
+    await waitAtMost(clock, fastResponseMs, async () => {
+      firstProbe.hasResponse = typeof (await forwarded) !== 'string';
     });
     // If the forwarded request is slow or fails, check whether the proxy responds at all. Corral's proxy
     // serves this path without forwarding it. The gateway of a real etcd has no such path.
     const localResponse =
-      etcd === undefined && !prompt.hasResponse ? await get('/v2/config/local/proxy') : undefined;
+      etcd === undefined && !firstProbe.hasResponse ? await get('/v2/config/local/proxy') : undefined;
     if (localResponse === 'late' || localResponse === 'none') {
       const remedy = startUnitCommand(cluster, node.name, storeUnit);
       return { service: storeUnit, cause: `is running, but does not respond at ${url}`, remedy };

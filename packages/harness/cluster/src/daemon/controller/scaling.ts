@@ -156,8 +156,8 @@ async function readMembershipView(
   const { clock } = options;
   const deadline = clock.now() + electionWaitMs;
   let status = await nodes.status({ units: false });
-  const canSeeAll = status.nodes.every(({ unreachable }) => unreachable === undefined);
-  while (canSeeAll && isElecting(status) && clock.now() < deadline) {
+  const areAllReachable = status.nodes.every(({ unreachable }) => unreachable === undefined);
+  while (areAllReachable && isElecting(status) && clock.now() < deadline) {
     await clock.sleep(pollIntervalMs);
     status = await nodes.status({ units: false });
   }

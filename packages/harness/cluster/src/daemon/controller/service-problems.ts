@@ -24,7 +24,7 @@ type Cluster = Pick<ClusterPlan, 'name' | 'runtime' | 'etcd'>;
 const locksmithUnit = 'locksmithd.service';
 const dockerUnit = 'docker.service';
 const v2Services = ['fleet.service', locksmithUnit, 'flanneld.service'];
-const stackServices = [...v2Services, 'update-engine.service', dockerUnit];
+const coreosServices = [...v2Services, 'update-engine.service', dockerUnit];
 
 /**
  * Returns the problems of a node's CoreOS services. `units` is empty if the runtime did not read them. The
@@ -36,12 +36,12 @@ export function findServiceProblems(
   units: readonly NodeUnitInfo[],
 ): readonly ProblemCandidate[] {
   if (units.length === 0) return [];
-  const services = isCentral(node) ? stackServices : [storeUnit, ...stackServices];
+  const services = isCentral(node) ? coreosServices : [storeUnit, ...coreosServices];
   return services.flatMap((service) => {
     const unit = units.find(({ name }) => name === service);
-    const problem = judgeUnit(cluster, node, service, unit);
+    const problem = findUnitProblem(cluster, node, service, unit);
     if (problem === undefined) return [];
-    const limit = findLimit(cluster, problem, unit);
+    const limit = findKnownLimitation(cluster, problem, unit);
     return [limit === undefined ? problem : { service, cause: limit, isLimit: true }];
   });
 }
@@ -58,7 +58,7 @@ export function startUnitCommand(cluster: string, node: string, unit: string): R
  * Returns the problem of one service, if any. systemd may forget a unit that has stopped, so a missing `unit`
  * counts as inactive.
  */
-function judgeUnit(
+function findUnitProblem(
   cluster: Cluster,
   node: NodePlan,
   service: string,
@@ -87,7 +87,7 @@ function judgeUnit(
 }
 
 /** Returns the cause to show, if the problem is a documented limit of the runtime or of the chosen etcd. */
-function findLimit(
+function findKnownLimitation(
   { runtime, etcd }: Cluster,
   { service, cause }: NodeProblem,
   unit: NodeUnitInfo | undefined,

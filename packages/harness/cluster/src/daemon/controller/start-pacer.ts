@@ -74,11 +74,11 @@ export class StartPacer {
     const finished = new Promise<void>((resolve) => {
       this.#queue.push(() => resolve(this.runNow(start)));
     });
-    this.#admit();
+    this.#startQueued();
     if (this.#queue.length > 0 && this.#checkTimer === undefined) {
       this.#lastProgressAt = this.#options.clock.now();
       this.#scheduleCheck();
-      void this.#fitToCores();
+      void this.#updateCoreCount();
     }
     return finished;
   }
@@ -94,19 +94,19 @@ export class StartPacer {
       this.#usedSlots.delete(slot);
       this.#lastProgressAt = clock.now();
       this.#extraSlots = 0;
-      this.#admit();
+      this.#startQueued();
     }
   }
 
   /** Runs all queued starts at once. */
   flush(): void {
     for (const start of this.#queue.splice(0)) start();
-    this.#admit();
+    this.#startQueued();
   }
 
-  async #fitToCores(): Promise<void> {
+  async #updateCoreCount(): Promise<void> {
     this.#cores = await this.#options.countCores().catch(() => 1);
-    this.#admit();
+    this.#startQueued();
   }
 
   #scheduleCheck(): void {
@@ -119,7 +119,7 @@ export class StartPacer {
       else if (now - this.#lastProgressAt >= stallTimeoutMs) this.#freeSlots(now);
       else if (load < saturatedLoad) this.#freeSlots(now - slotTimeoutMs);
       this.#scheduleCheck();
-      this.#admit();
+      this.#startQueued();
     });
   }
 
@@ -131,7 +131,7 @@ export class StartPacer {
     }
   }
 
-  #admit(): void {
+  #startQueued(): void {
     while (this.#queue.length > 0 && this.hasFreeSlot) this.#queue.shift()?.();
     if (this.#queue.length > 0) return;
     this.#checkTimer?.cancel();

@@ -139,10 +139,10 @@ export class StatusCollector {
     );
     const alarms = collectAlarms(views);
     // Report an unreadable member list only if the cluster is otherwise healthy. If not, it is merely a symptom.
-    const needsList =
+    const reportsMissingList =
       isThorough && assessHealth(checkedNodes, otherMembers, alarms).state === 'healthy';
     const nodes = checkedNodes.map((node) =>
-      needsList && node === (leaderOf(checkedNodes) ?? checkedNodes[0])
+      reportsMissingList && node === (leaderOf(checkedNodes) ?? checkedNodes[0])
         ? withMissingList(node, missingList)
         : node,
     );

@@ -125,7 +125,7 @@ export async function sendControlCall(
     }
     const errorCode = systemErrorCode(error) ?? '';
     if (['ECONNRESET', 'EPIPE'].includes(errorCode))
-      throw (await keepsRunning(state)) ? droppedCallError(state) : daemonGoneError(state);
+      throw (await isDaemonStillRunning(state)) ? droppedCallError(state) : daemonGoneError(state);
     throw ['ECONNREFUSED', 'ENOENT'].includes(errorCode) ? daemonGoneError(state) : error;
   }
 }
@@ -134,7 +134,7 @@ export async function sendControlCall(
  * Whether the daemon is still running after it dropped a connection. A daemon drops connections when it
  * exits, but also when it has no file descriptor to accept them with.
  */
-async function keepsRunning(state: ClusterState): Promise<boolean> {
+async function isDaemonStillRunning(state: ClusterState): Promise<boolean> {
   const secret = tryOrUndefined(() => state.secret());
   const deadline = systemClock.now() + exitTimeoutMs;
   while (secret !== undefined && state.matchesSecret(secret) && (await isDaemonListening(state))) {

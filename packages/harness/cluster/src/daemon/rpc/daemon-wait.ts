@@ -46,7 +46,7 @@ export function createDaemonWait(
     findStall(elapsedMs, isInterrupted = false) {
       liveness.refresh();
       if (liveness.isUnresponsive) {
-        silence ??= describeSilence(state, advice);
+        silence ??= describeUnresponsiveDaemon(state, advice);
         const { silentMs } = liveness;
         return { ...silence, silentMs, failsWhen: silentMs >= silenceMsMax ? 'now' : 'ending' };
       }
@@ -66,7 +66,7 @@ export function rethrowAbandonedWait(error: unknown): false {
   return false;
 }
 
-function describeSilence({ name, dir }: ClusterState, advice?: string): Omit<Stall, 'failsWhen'> {
+function describeUnresponsiveDaemon({ name, dir }: ClusterState, advice?: string): Omit<Stall, 'failsWhen'> {
   const pid = tryOrUndefined(() => findDaemonPid(dir));
   const daemon = `the cluster daemon of "${name}"${pid === undefined ? '' : ` (process ${pid})`}`;
   const subject = `${daemon}, which does not respond`;
