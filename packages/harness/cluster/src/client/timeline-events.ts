@@ -115,8 +115,8 @@ function takeFaultEnd({ at, spec }: EventOf<'healed'>, healings: NodeHealing[]):
 
 /**
  * Returns the nodes that the timeline shows as hit by a fault. For a link fault, that is the smaller side of
- * the partition, or the first side if both are equal. Workers that are cut from central nodes count as hit
- * even if they are the larger side. If the links do not form two sides, all their nodes count.
+ * the partition, or the first side if both are equal. A larger first side also counts as hit if it has only
+ * workers and the second side has only central nodes. If the links do not form two sides, all their nodes count.
  */
 function listHitNodes(spec: Fault, centralNodes: readonly string[]): readonly string[] {
   if (!('links' in spec)) return getAffectedNodes(spec);

@@ -135,8 +135,8 @@ function measureLog(path: string): readonly LogSize[] {
 }
 
 /**
- * Returns the size of a log file without the hole at its start, if the file is sparse. Counting only the
- * allocated blocks would underestimate the size on a file system that compresses.
+ * Returns the size of a log file, without the hole that a rotation can leave in it (see log-hole.ts). Counting
+ * only the allocated blocks would underestimate the size on a file system that compresses.
  */
 function measureWithoutHole(path: string, { size, blocks }: Stats): number {
   const diskBytes = blocks * 512;
