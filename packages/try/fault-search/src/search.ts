@@ -34,7 +34,8 @@ export async function runSearch(options: SearchOptions): Promise<Findings> {
     const notice = displaced.formatNotice();
     if (notice !== undefined) warn(notice);
   };
-  // A second Ctrl-C exits at once, possibly after files were restored.
+  // Also print the notice about restored files on exit, because a second Ctrl-C ends the process without running
+  // the `finally` block.
   process.once('exit', printNotice);
   try {
     return await searchUntil(deadline, options, { scratchDir, displaced });
@@ -61,7 +62,8 @@ async function searchUntil(
   const environment = await open();
   const monitor = new ConnectionMonitor(environment, options);
   const isShard = (shard?.count ?? 1) > 1;
-  // The pools run one after another, so they share their additional test environments.
+  // The test environments that were opened for parallel jobs. A search may run several worker pools, one after
+  // another, and each pool reuses these environments.
   const additional: Promise<TestEnvironment>[] = [];
   const runPool = async (list: TestList): Promise<CommandSearch> => {
     let count = 0;
@@ -72,7 +74,8 @@ async function searchUntil(
   const search = async (suite: Suite | undefined, whole: TestList): Promise<CommandSearch> => {
     const dependencies = { environment, monitor, deadline, scratchDir, whole };
     const list = await listTests({ ...options, suite }, dependencies);
-    // A command that no runner has adapted writes its reports in every run.
+    // Runs `work`, and then restores the user's report files. This is needed if Corral runs the user's command
+    // unchanged, because the command then overwrites its reports in every run.
     const guard = <T>(work: () => Promise<T>): Promise<T> => {
       const typed = suite ?? options.suite;
       if (typed === undefined) return work();

@@ -24,7 +24,7 @@ export type Assessment = {
 
 const strictNote = 'Only --only and --strict report this as a finding.';
 
-/** A failure that no rule of the protocol explains is a finding. */
+/** The fallback rule, which reports a finding for any failed test that the protocol's rules do not explain. */
 const testFailed: Rule = {
   name: 'test-failed',
   check: ({ run }) => (run.code === 0 ? undefined : { category: 'finding', message: '' }),
@@ -77,11 +77,15 @@ function diagnose(evidence: Evidence, rules: readonly Rule[]): RuleMatch {
   return match.category === 'undecided' ? { ...match, category: 'to-review' } : match;
 }
 
-/** Makes a failed run a finding. A run to review keeps its rule, so that `--only` agrees with the search. */
+/**
+ * Turns the diagnosis of a failed run into a finding, for `--strict` and `--only`. If a specific rule has marked
+ * the run for review, the finding keeps that rule's name, so that `--only` names the same rule as the full
+ * search.
+ */
 function promoteToFinding(match: RuleMatch): RuleMatch {
   const { cause: _cause, ...withoutCause } = match;
   const message = `${match.message} ${strictNote}`;
-  // Keep an urgent run, because it may let an undecided rule identify the bug.
+  // Keep the rule's request for an urgent follow-up run, because that run may let the rule identify the bug.
   const next = match.next?.isUrgent === true ? match.next : undefined;
   const finding = { category: 'finding', message, next } as const;
   if (match.category !== 'to-review' && match.category !== 'undecided')
@@ -104,7 +108,8 @@ function countOccurrences(
     return { tries, failed: isReportable(category) ? occurrences : 0 };
   }
   // In a held run, Corral delays the end of the test. That may change the test's result, so the statistics leave
-  // held runs out. In strict mode, the same goes for paused runs, which only serve to name the rule.
+  // held runs out. In strict mode, they also leave out paused runs, whose only purpose there is to find out
+  // which rule applies.
   const heldRuns = repetitions.filter(({ isHeld }) => isHeld === true);
   const counted = repetitions.filter(
     ({ isHeld, pause }) => isHeld !== true && !(isStrict && pause !== undefined),

@@ -40,14 +40,17 @@ export type Classification = {
   readonly proof?: readonly Proof[] | undefined;
   /** Outcomes with the same cause are reported together, even from different tests. */
   readonly cause?: string | undefined;
-  /** The checks that could not be made. A run that has any never counts as survived. */
+  /**
+   * The checks that were skipped because their data was missing. A run with a skipped check never counts as
+   * survived.
+   */
   readonly skippedChecks?: readonly SkippedCheck[] | undefined;
 };
 
 export type SkippedCheck = {
   /** The name of the rule that lacked its evidence, such as `leaked-lock`. */
   readonly rule: string;
-  /** Why the evidence is missing, as a clause for the user. */
+  /** Why the rule's data is missing. The text is inserted into a message for the user. */
   readonly reason: string;
 };
 
@@ -77,7 +80,7 @@ export type Difference = {
   readonly key: string;
   /** The object that differs, such as `Order tea in shop`. Parts that vary between runs are replaced with `*`. */
   readonly object: string;
-  /** The path of a field, or the name of what was counted. */
+  /** What differs: the path of a field, or the name of a count, such as `created`. */
   readonly what: string;
   readonly expected: string;
   readonly actual: string;

@@ -49,9 +49,15 @@ export type Diagnosis = {
   /** The run that shows the problem best. Default: the first run with the fault. */
   readonly run?: TestRun;
   readonly differences?: readonly Difference[];
-  /** The checks whose evidence is missing. The category of a passed run is then `undecided`. */
+  /**
+   * The checks that were skipped because their data is missing. If there are any, a run that passed gets the
+   * category `undecided`.
+   */
   readonly skippedChecks?: readonly SkippedCheck[] | undefined;
-  /** Set by `skipCheck`. The later rules then still apply. */
+  /**
+   * Why the rule could not make its check. `skipCheck` sets this field, and `applyRules` then continues with the
+   * next rule.
+   */
   readonly missingEvidence?: MissingObservation;
   /** The number of runs with the fault that show the problem. Only used if the first run passed. Default: 1. */
   readonly occurrences?: number;
@@ -60,13 +66,19 @@ export type Diagnosis = {
    * not turn the failed run into a finding.
    */
   readonly isSenderInDoubt?: boolean;
-  /** The requests whose callers could have received the fault's error. Default: those that the fault failed. */
+  /**
+   * The requests through which the fault's error could have reached calling code. By default, these are the
+   * requests that failed because of the fault.
+   */
   readonly errorSources?: readonly (RecordedRequest | undefined)[];
   /** Whether one run proves the bug, so that no repetition has to confirm it. */
   readonly isProven?: boolean;
   /** The run that the rule needs next. Until then, the diagnosis is provisional. */
   readonly next?: FollowUp | undefined;
-  /** In strict mode, a run that can only change the rule's name. It is made after the finding is confirmed. */
+  /**
+   * A follow-up run for strict mode, where the failed test is a finding in any case. The run can only change
+   * which rule is named in the report, so it is made after the finding has been confirmed.
+   */
   readonly refinement?: FollowUp;
 };
 
@@ -87,7 +99,10 @@ export type FollowUp = (
 
 export type RuleMatch = Diagnosis & { readonly rule: string };
 
-/** What a rule returns if it might apply, but the evidence that would show that is missing. */
+/**
+ * Creates the diagnosis for a rule that might apply, but cannot tell because the data that it needs was not
+ * recorded.
+ */
 export function skipCheck(missingEvidence: MissingObservation): Diagnosis {
   const message = 'Corral lacks the evidence for a check.';
   return { category: 'undecided', message, missingEvidence };

@@ -24,10 +24,11 @@ const connectionAdvice: NonNullable<Protocol['unreachable']> = {
 
 /** Faults in lower tiers are tried first. They have exposed the most bugs, and take the least time. */
 const tiers: Readonly<Record<RequestFaultKind<'etcd'>, number>> = {
-  // These two are only planned with `--kill`.
+  // Process kills are only planned with `--kill`.
   'killed-before': 1,
   'killed-after': 1,
-  // No client library recovers from these two by itself, so they reach code that rarely runs.
+  // No client library recovers from an expired lease or a compacted watch by itself, so these faults reach
+  // application code that rarely runs.
   'lease-expired': 1,
   'watch-compacted': 1,
   'answer-lost': 2,

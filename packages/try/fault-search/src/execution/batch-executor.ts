@@ -1,4 +1,4 @@
-// Executes runs in the process of a batch.
+// Runs the tests of a batch one after another in a single process (see `TestBatch`).
 import { randomUUID } from 'node:crypto';
 import { stripVTControlCharacters } from 'node:util';
 import { systemClock } from '@corral/kit';
@@ -13,11 +13,14 @@ import { BatchProgress } from './batch-progress.js';
 import { toTestRun } from './executor.js';
 import type { ExecutionContext } from './executor.js';
 
-/** Ginkgo keeps the reports of all runs in memory, so a process is replaced after this many. */
+/** The number of runs after which the process is replaced, because Ginkgo keeps the reports of all runs in memory. */
 const runsMax = 100;
 /** How long the suite's setup may take beyond the timeout of the run, and how long its teardown may take. */
 const timeoutsMs = { setup: 60_000, teardown: 30_000 };
-/** The lines of the runner's log are cut to the same length as those that a process prints. */
+/**
+ * The maximum length of a line in the log that the test runner has captured. It matches the limit for lines of
+ * stdout.
+ */
 const lineLengthMax = 2_000;
 
 type Ending = 'ready' | 'exited' | 'timed-out';
@@ -45,12 +48,13 @@ export class BatchExecutor {
     this.#process = process;
     this.#context = context;
     const signal = AbortSignal.any([context.signal, this.#killed.signal]);
-    // Ginkgo cannot react to SIGTERM while it waits for its next test.
+    // On abort, also tell the process to finish, because Ginkgo cannot react to SIGTERM while it waits for its
+    // next test.
     signal.addEventListener('abort', () => process.finish(), { once: true });
     const { invocation, inspector } = process;
     const onSplit = (splitter: RunSplitter): void => void (this.#splitter = splitter);
     this.#exit = environment.run({ invocation, inspector, onSplit, limitMs: Infinity, signal });
-    // `execute` or `close` reports the error.
+    // Clean up when the process exits. An error is ignored here, because `execute` or `close` reports it.
     this.#exit
       .catch(() => undefined)
       .finally(() => {
@@ -69,15 +73,19 @@ export class BatchExecutor {
     return new BatchExecutor(environment, members, process, context);
   }
 
-  /** Undefined once a test has failed, because it may have left the process in a state that fails later tests. */
+  /**
+   * Describes which tests the process can still run. Undefined if the process must be replaced, for example
+   * after a failed test, which may have left it in a state that fails later tests.
+   */
   get running(): RunningBatch | undefined {
     const isWorn = this.#runCount >= runsMax && this.#progress.sequence === undefined;
     return this.#isUsable && !isWorn ? this.#progress : undefined;
   }
 
   /**
-   * Runs the test, after the tests that precede it in its sequence. If one of those fails, its run is returned instead.
-   * Returns undefined if the run has to be made in a new process, or if the search was stopped.
+   * Runs the test, after the tests that precede it in its sequence. If a preceding test fails, the run of that
+   * test is returned instead. Returns undefined if the run has to be made in a new process, or if the search was
+   * stopped.
    */
   async execute(spec: RunSpec, test: Test): Promise<CompletedRun | undefined> {
     const startedAt = this.#runCount === 0 ? systemClock.now() : undefined;
@@ -99,7 +107,10 @@ export class BatchExecutor {
     await this.#exit.finally(() => timer.cancel());
   }
 
-  /** `startedAt` is set if the process was started for the current call of `execute`. */
+  /**
+   * Runs one test in the process. `startedAt` is the time at which the process started. It is only set if the
+   * process was started for the current call of `execute`.
+   */
   async #runTest(
     spec: RunSpec,
     test: Test,
@@ -136,7 +147,10 @@ export class BatchExecutor {
     return { ...run, batch: { processId: this.#processId, startupMs } };
   }
 
-  /** Kills the process, unless it has exited. Its exit code is never 0, because it has not finished its test. */
+  /**
+   * Kills the process if it is still running, and returns its result. An exit code of 0 is changed to 1, because
+   * the process has not finished its test.
+   */
   async #kill(): Promise<RunResult> {
     this.#killed.abort();
     const exit = await this.#exit;
@@ -153,7 +167,10 @@ export class BatchExecutor {
     ]).finally(() => timer.cancel());
   }
 
-  /** The runner does not record when it captured a line, so all lines get the time `at`. */
+  /**
+   * Returns the output that the test runner has captured for the current test. The runner does not record when
+   * it captured a line, so all lines get the time `at`.
+   */
   #readLog(at: number): readonly OutputLine[] {
     const tail = new OutputTail(keptOutputLines, { keepsPanics: true });
     for (const line of stripVTControlCharacters(this.#process.readLog()).split('\n')) {

@@ -1,4 +1,5 @@
-// Tracks which tests the process of a batch can still run. It can run a test of a sequence only once, and only in order.
+// Tracks which tests a batch process can still run. The process can run the tests of a sequence (see
+// `Test.sequence`) only once, and only in order.
 import type { Test } from '../runners/runner.js';
 import type { RunningBatch } from '../scheduler/costs.js';
 

@@ -1,5 +1,5 @@
-// Finds the files that a command writes, from its text alone. This serves commands that run as a whole, whose
-// arguments Corral cannot change.
+// Finds the files that a command writes, by looking only at its command line. This is needed when Corral runs
+// the user's command as a whole, and cannot remove its output flags.
 import { resolve } from 'node:path';
 import { parseManagerCall } from '../runners/javascript/package-managers.js';
 import type { RunnerContext } from '../runners/runner.js';
@@ -17,17 +17,29 @@ const reportFlag = new RegExp(
   ].join('|')})(?:=(.*))?$`,
   's',
 );
-/** Other programs use these flags for their input, which a restore must not revert. */
+/**
+ * Matches flags that name a report for pytest or cargo, but may name an input file for other programs. Corral
+ * must not undo changes to an input file.
+ */
 const ambiguousFlag = /^--?(?:html|logfile)(?:=|$)/;
 const snapshotFlag = /^--(test-update-snapshots|snapshot-update)$/;
-/** These flags only update snapshots if they follow the name of jest or vitest. */
+/**
+ * Matches the flags with which jest and vitest update snapshots. They only count after the name of one of these
+ * runners.
+ */
 const shortSnapshotFlag = /^(-u|--update|--update-?[sS]napshot)(=true|=all)?$/;
 
-/** Matches the start of a pipeline whose output is a report. Other redirections may write source files. */
+/**
+ * Matches a shell pipeline that starts with a test or coverage command, so that its redirected output is a
+ * report. The redirections of other commands may write source files.
+ */
 const reportingCommand =
   /^[^|>]*?(?<![^\s/])((go|cargo|mvn|npm|yarn|pnpm|\$ ?\S+) (run )?test|--test|tool cover|py\.?test|unittest|jest|vitest|mocha|ginkgo|gotestsum)( |$)/;
 
-/** Returns the paths of the reports and profiles that the command's flags name, or that get a runner's output. */
+/**
+ * Returns the paths of the reports and profiles that the command writes. These are the files that its flags
+ * name, and the files to which it redirects a test runner's output.
+ */
 export function findReportFiles(command: Command): readonly string[] {
   const words = listWords(command);
   const hasRunner = words.some(({ text }) => /(^|\/)(pytest|cargo)$/.test(text));
@@ -45,7 +57,10 @@ export function removeReportFlags(words: readonly string[]): readonly string[] {
   return words.filter((word, i) => !reportFlag.test(word) && !isValue(words[i - 1]));
 }
 
-/** A file that is appended to keeps its contents, so it is not returned. */
+/**
+ * Returns the files that receive a test runner's output through `>` or `tee`. Files that are only appended to
+ * are left out, because they keep their contents.
+ */
 function findRedirections(words: readonly Word[]): readonly string[] {
   let pipeline = '';
   return words.flatMap(({ text, cwd }, i) => {
@@ -76,7 +91,10 @@ function listWords({ words, cwd, env }: Command): readonly Word[] {
   return expand([...fromVariables, ...words], cwd, []);
 }
 
-/** Inserts the words of `sh -c` scripts and of package scripts. `scriptStack` ends a recursion among the latter. */
+/**
+ * Expands a command line with the words of the `sh -c` scripts and package.json scripts that it runs.
+ * `scriptStack` lists the package scripts that are being expanded, to stop a script that calls itself.
+ */
 function expand(words: readonly string[], cwd: string, scriptStack: readonly string[]): Word[] {
   return words.flatMap((text, i) => {
     if (/^-[a-z]*c$/.test(words[i - 1] ?? '')) return expand(splitText(text), cwd, scriptStack);

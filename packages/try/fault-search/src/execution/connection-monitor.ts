@@ -29,7 +29,10 @@ const portPattern =
 export class ConnectionMonitor implements TestEnvironment {
   readonly #environment: TestEnvironment;
   readonly #options: SearchOptions;
-  /** Why tests have skipped themselves. Such a message often names the variable that they need. */
+  /**
+   * The messages with which tests have skipped themselves. They often name an environment variable that the
+   * tests need.
+   */
   readonly #skipMessages = new Set<string>();
   /** The tests that were repeated with the default port, because one of their connections was refused. */
   readonly #repeatedTests = new Set<string>();
@@ -40,7 +43,10 @@ export class ConnectionMonitor implements TestEnvironment {
   #portRequest: Promise<boolean> | undefined;
   #hasDefaultPort = false;
   #hasPrintedPortAdvice = false;
-  /** Whether other test environments may run tests, which must not reach this one through the default port. */
+  /**
+   * Whether tests may also be running in other test environments. If so, the default port must stay closed, so
+   * that those tests do not connect to this environment.
+   */
   #isParallel = false;
   /** Whether another program listened on the default port at the last check. */
   #isPortInUse = false;
@@ -56,7 +62,10 @@ export class ConnectionMonitor implements TestEnvironment {
     return this.#isConnected;
   }
 
-  /** Suggests a `corral run` command that serves the same addresses. It does not open the default port by itself. */
+  /**
+   * Suggests a `corral run` command that runs the tests without faults. If this search has opened the default
+   * port, the command includes `--port`, because `corral run` does not open that port by itself.
+   */
   suggestBaselineRun(tests: 'it' | 'them', ...args: readonly string[]): Suggestion {
     const prefix = `make ${tests} pass without faults first: ` as const;
     const extraArgs = this.#hasDefaultPort
@@ -81,8 +90,9 @@ export class ConnectionMonitor implements TestEnvironment {
   async run(options: RunOptions): Promise<RunResult> {
     if (this.#isConnected) return this.#environment.run(options);
     const isAborted = (): boolean => options.signal?.aborted === true;
-    // The test environment watches the connections of the tests, but not those of a container that they start. So
-    // the whole command must not run after runs that may all have used another program on the default port.
+    // No run has reached the cluster so far. If another program listens on the default port, the tests may have
+    // been using that program, so do not go on to run the whole command. The test environment cannot rule this
+    // out: it watches the connections of the tests, but not those of a container that they start.
     const isWholeCommand = options.invocation === undefined;
     if (isWholeCommand && this.#hasRun && (await this.#checkPortInUse()))
       throw this.createNoRequestError('');
@@ -98,8 +108,8 @@ export class ConnectionMonitor implements TestEnvironment {
   }
 
   /**
-   * Like `run`, but for a command that may not need a server, such as one that lists the tests. A build may be
-   * silent for minutes, so it causes no advice.
+   * Like `run`, but for a command that may not need a server, such as one that lists the tests. With `isBuild`,
+   * no advice on how to connect is printed, because a build may run for minutes without sending a request.
    */
   async observe(options: RunOptions, { isBuild = false } = {}): Promise<RunResult> {
     if (this.#isConnected) return this.#environment.run(options);
@@ -125,14 +135,16 @@ export class ConnectionMonitor implements TestEnvironment {
   }
 
   /**
-   * Opens the default port if a baseline run was refused a connection, and returns whether that run must be repeated.
-   * This serves suites that use both addresses, such as one whose fixture runs `etcdctl`.
+   * Opens the default port if a baseline run was refused a connection, and returns whether that run must be
+   * repeated. This is needed for suites that use both Corral's address and the default port, for example because
+   * a fixture runs `etcdctl`.
    */
   async handleRefusedConnection(run: TestRun): Promise<boolean> {
     const port = this.#environment.usualPort?.number;
     const name = run.test ?? 'the command';
     const wasRepeated = this.#repeatedTests.has(name);
-    // An open port blocks the user's own etcd, and exposes unrelated clients to the faults.
+    // Close the default port again if the repeated test did not use it. While it is open, it blocks the user's
+    // own etcd, and exposes unrelated clients to the faults.
     if (wasRepeated && this.#releaseUnusedPort()) {
       this.#portRequest = undefined;
       this.#options.say(`${name} did not use localhost:${port}, so that port is closed again\n`);
@@ -240,7 +252,10 @@ export class ConnectionMonitor implements TestEnvironment {
   }
 }
 
-/** Many clients do not say which address has refused them, so only a line that names another port is ruled out. */
+/**
+ * Whether an output line may report a failed connection to `port`. Many clients do not print the address, so any
+ * connection error counts unless it only names other ports.
+ */
 function mayBeConnectionErrorOf(port: number, line: string): boolean {
   if (!connectErrorPattern.test(line)) return false;
   const ports = [...line.matchAll(portPattern)].map(([, digits]) => Number(digits));

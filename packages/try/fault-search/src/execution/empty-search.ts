@@ -24,7 +24,8 @@ export function rejectEmptySearch(
 ): void {
   if (signal.aborted) return;
   const runs = tests.flatMap(({ baselines }) => baselines);
-  // The tests that send requests may all belong to other shards.
+  // A shard whose tests send no requests is not an error, because the tests that do may all belong to other
+  // shards.
   const hasOtherTests = (shard?.count ?? 1) > 1 && settings.ownsFault === undefined;
   if (hasOtherTests && tests.every(isIdle)) return;
   if (!monitor.isConnected && protocol.unreachable !== undefined) {

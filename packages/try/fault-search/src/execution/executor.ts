@@ -15,7 +15,10 @@ const signalExitCodeBase = 128;
 
 export type ExecutionContext = { readonly protocol: ProtocolName; readonly signal: AbortSignal };
 
-/** Returns undefined if `signal` was aborted, because a run that was cut short proves nothing. */
+/**
+ * Runs the test that `spec` describes, and returns the recorded run. Returns undefined if `execution.signal` was
+ * aborted, because a run that was cut short proves nothing.
+ */
 export async function executeRun(
   environment: TestEnvironment,
   spec: RunSpec,
@@ -42,14 +45,15 @@ export async function executeRun(
   });
   if (signal.aborted) return undefined;
   if (rawRun.isToRepeat === true) return await executeRun(environment, spec, execution);
-  // If Corral had to kill a process that outlived its tests, the runner's result counts instead.
+  // If Corral had to kill a process that outlived its tests, ignore its exit code and use the test runner's
+  // result.
   const wasLingering = lingering.signal.aborted && rawRun.code > signalExitCodeBase;
   const run = toTestRun(rawRun, spec, execution, (exit) => prepared?.read(exit));
   if (!wasLingering) return run;
   return { ...run, code: normalizeExitCode({ code: 0, isHung: false }, run.result), isHung: false };
 }
 
-/** Completes what the test environment has recorded with the runner's result. */
+/** Builds a `TestRun` from the test environment's recording and the result that the test runner has reported. */
 export function toTestRun(
   rawRun: RunResult,
   { test, pause, hold, planned }: RunSpec,
@@ -72,7 +76,10 @@ export function toTestRun(
   };
 }
 
-/** Aborts its signal if the process is still alive shortly after its runner has finished. */
+/**
+ * Returns a signal that is aborted if the process is still alive `exitGraceMs` after its test runner has
+ * finished.
+ */
 function watchForLingering(
   prepared: PreparedRun | undefined,
 ): Disposable & { readonly signal: AbortSignal } {

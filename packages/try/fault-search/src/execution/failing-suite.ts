@@ -9,8 +9,9 @@ import type { ListDependencies } from './list-tests.js';
 import type { SearchOptions } from './options.js';
 
 /**
- * If the tests share one failure when they run alone, runs them once as a whole, and returns whether they passed.
- * Otherwise returns undefined. `guard` protects the user's reports during that run.
+ * Checks whether tests that all fail individually for the same reason pass when the whole command runs. Returns
+ * undefined without running anything if there is no such common failure, or if it is a hang. `guard` protects
+ * the user's report files during the run.
  */
 export async function checkWholeCommand(
   state: SearchState,
@@ -30,7 +31,7 @@ export async function checkWholeCommand(
   return code === 0 && !deadline.hasPassed;
 }
 
-/** Throws ClusterError E_FAILED if the tests share one failure. */
+/** Throws ClusterError E_FAILED if all tests, or all sampled tests, fail without a fault for the same reason. */
 export function rejectFailingSuite(
   state: SearchState,
   { protocol, signal }: SearchOptions,

@@ -23,7 +23,10 @@ export type ListDependencies = {
   readonly monitor: ConnectionMonitor;
   readonly deadline: Deadline;
   readonly scratchDir: string;
-  /** The list in which the whole command is the only test. */
+  /**
+   * The fallback for a command whose tests cannot run individually: a list in which the whole command is the
+   * only test.
+   */
   readonly whole: TestList;
 };
 
@@ -63,7 +66,10 @@ export async function listTests(
   }
 }
 
-/** `--test` and `--only` serve to reproduce a result, so they always run the test in a process of its own. */
+/**
+ * Whether tests should share a process (see `TestBatch`). They never do with `--test` or `--only`, because those
+ * flags are used to reproduce a result.
+ */
 function wantsBatches({ protocol, suite, only }: SearchOptions): boolean {
   return protocol.hasSlowRuns === true && suite?.test === undefined && only.length === 0;
 }

@@ -20,11 +20,14 @@ export type SearchOptions = {
   readonly open: () => Promise<TestEnvironment>;
   /** The command whose tests are run one at a time. If undefined, the whole command counts as one test. */
   readonly suite?: Suite | undefined;
-  /** Where to put temporary files, which include programs. The default is the system's temporary directory. */
+  /**
+   * The directory for temporary files, some of which are executables. The default is the system's temporary
+   * directory.
+   */
   readonly tempDir?: string;
   /**
-   * Where to keep the versions of files that a restore overwrites or removes. They are never deleted. The default is
-   * the system's temporary directory.
+   * The directory for copies of the files that Corral overwrites or removes when it restores the user's reports.
+   * The copies are never deleted. The default is the system's temporary directory.
    */
   readonly displacedDir?: string;
   /** The maximum number of test environments. */

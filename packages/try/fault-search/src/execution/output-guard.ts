@@ -1,5 +1,6 @@
-// Protects the user's reports and snapshots from a wrapper, and from a command that runs as a whole. For individual
-// tests, the runners turn these outputs off instead.
+// Keeps a search from overwriting the user's reports and snapshots. This is needed for a wrapper such as
+// `make test`, and for a command that runs as a whole. When tests run individually, Corral turns these outputs
+// off instead.
 import { ClusterError } from '@corral/kit';
 import type { ShimCall } from '../wrapper/shim-server.js';
 import { findReportFiles, findSnapshotFlag } from './command-outputs.js';
@@ -9,7 +10,7 @@ import { saveFiles } from './saved-files.js';
 import type { FileStorage, Restore } from './saved-files.js';
 import { listScriptLines } from './script-lines.js';
 
-/** Also matches a variable such as `$(CORRAL)`. */
+/** Matches a call of `corral try` or `corral run` in a script, also through a variable such as `$(CORRAL)`. */
 const corralCall = /\bcorral[)}"']*\s(.*\s)?(try|run)\s/i;
 
 /** Throws ClusterError E_USAGE if the command would store the results of a run with a fault as its snapshots. */
@@ -23,12 +24,16 @@ export function rejectSnapshotUpdate(command: Command): void {
   );
 }
 
-/** Prepares for runs of the commands with faults. */
+/**
+ * Saves the reports and snapshots that the commands may overwrite, and returns the function that restores them.
+ * Throws ClusterError E_USAGE if a command has a flag that updates snapshots.
+ */
 export function guardOutputs(commands: readonly Command[], storage: FileStorage): Restore {
   for (const command of commands) rejectSnapshotUpdate(command);
   const guessed = commands.flatMap((command) => {
     const lines = listTestLines(command);
-    // Such a line is no reason to reject the command, because it may belong to another target of a Makefile.
+    // If a line of a script updates snapshots, save the snapshots instead of rejecting the command. The line may
+    // belong to a Makefile target that does not run.
     const mayUpdate = lines.some((line) => findSnapshotFlag(line) !== undefined);
     const reports = lines.flatMap(findReportFiles);
     return mayUpdate ? [...reports, ...listSnapshotFiles(command)] : reports;
@@ -37,16 +42,19 @@ export function guardOutputs(commands: readonly Command[], storage: FileStorage)
 }
 
 export type WrapperReports = {
-  /** For a wrapper that has run as a whole, and may therefore have written any of its reports. */
+  /**
+   * Restores all saved reports. Call it if the wrapper has run as a whole, and may therefore have written any of
+   * them.
+   */
   restoreAll(): void;
   /**
-   * For a wrapper whose test commands were all searched through shims. No run with a fault has written a report, so
-   * this only restores what the wrapper's own steps may have destroyed.
+   * Restores only the reports that the wrapper's own steps may have destroyed. Call it if Corral has intercepted
+   * all of the wrapper's test commands (`calls`), so that no run with a fault has written a report.
    */
   restoreAround(calls: readonly ShimCall[]): void;
 };
 
-/** Saves the reports that a wrapper and its scripts name. */
+/** Saves the report files that are named in a wrapper command such as `make test`, or in the scripts that it runs. */
 export function saveReports(command: Command, storage: FileStorage): WrapperReports {
   const lines = listTestLines(command);
   const [certain, guessed] = [findReportFiles(command), lines.flatMap(findReportFiles)];
@@ -57,7 +65,8 @@ export function saveReports(command: Command, storage: FileStorage): WrapperRepo
     restoreAround(calls) {
       const reports = calls.flatMap(findReportFiles);
       const redirected = calls.flatMap(({ output }) => output.files);
-      // A shim cannot tell where its pipe leads.
+      // If a test command's output goes into a pipe, Corral cannot tell which file it ends up in. In that case,
+      // restore the files of all pipelines.
       const isPiped = calls.some(({ output }) => output.isCaptured && output.files.length === 0);
       restore((path, current) => {
         if (certain.includes(path) || (isPiped && pipelineFiles.includes(path))) return true;
@@ -68,7 +77,10 @@ export function saveReports(command: Command, storage: FileStorage): WrapperRepo
   };
 }
 
-/** The output of a line that starts Corral is the log of a search, not a report. */
+/**
+ * Returns the lines of the command's scripts, except for lines that start Corral. The output of such a line is
+ * the log of a search, and must not be restored like a report.
+ */
 function listTestLines(command: Command): readonly Command[] {
   return listScriptLines(command).filter(({ words }) => !corralCall.test(words.join(' ')));
 }

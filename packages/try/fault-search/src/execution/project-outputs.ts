@@ -1,4 +1,5 @@
-// Finds the reports and snapshots in the user's project by their file names. This serves outputs that no command names.
+// Finds the reports and snapshots in the user's project by their file names. This is needed for output files
+// whose paths do not appear in the test command.
 import { fstatSync, readdirSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { tryOrUndefined } from '@corral/kit';
@@ -10,7 +11,10 @@ type Project = Pick<RunnerContext, 'cwd' | 'env'>;
 const snapshotName = /\.(snap|snapshot|ambr)$/;
 const reportName = /\.(xml|out|json|html|txt|log|tap|trx|info|lcov|cov|prof|coverprofile|golden)$/;
 const skippedDirectory = /^(\..*|node_modules|vendor|venv|__pycache__|corral-work\..*)$/;
-/** Keeps the walk below a second, even in a home directory. */
+/**
+ * The maximum number of files and directories to visit. It keeps the scan under a second, even in a home
+ * directory.
+ */
 const entriesMax = 50_000;
 const listedFilesMax = 5;
 
@@ -20,7 +24,8 @@ export function listSnapshotFiles(project: Project): readonly string[] {
 
 /** Lists the reports and snapshots that were modified after the wall-clock time `sinceMs`. */
 export function listChangedOutputs(project: Project, sinceMs: number): readonly string[] {
-  // The user may have redirected Corral's own output into the project.
+  // Leave out the files that receive Corral's own stdout and stderr, which the user may have redirected into the
+  // project.
   const ownOutputs = [1, 2].map((fd) => fstatSync(fd));
   return listFiles(project).filter((path) => {
     const stats = reportName.test(path) || snapshotName.test(path) ? tryStat(path) : undefined;
@@ -37,7 +42,10 @@ export function describeChangedOutputs(paths: readonly string[], cwd: string): s
   return `the search may have left wrong results in files that Corral cannot restore: ${names.slice(0, listedFilesMax).join(', ')}${rest}. If your tests write them, run the tests again before you use them\n`;
 }
 
-/** Walks breadth first, so that the limit only cuts off the deepest files. */
+/**
+ * Lists the project's files. It scans breadth first, so that `entriesMax` only cuts off the most deeply nested
+ * files.
+ */
 function listFiles({ cwd, env }: Project): readonly string[] {
   const ownDirs = [env['CORRAL_HOME'], env['TMPDIR']].map((dir = '.') => resolve(cwd, dir));
   const [dirs, files] = [[cwd], [] as string[]];

@@ -1,5 +1,5 @@
-// Saves files and puts them back. Any change may be the user's own, so a file is only restored after its current
-// version has been copied.
+// Saves files before a search, and restores them afterward. The user may have edited a file in the meantime, so
+// its current version is always copied before it is restored.
 import { randomUUID } from 'node:crypto';
 import { copyFileSync, lstatSync, mkdirSync, readFileSync, rmSync, utimesSync } from 'node:fs';
 import type { Stats } from 'node:fs';
@@ -11,7 +11,7 @@ import { isSameFile, listOwnOutputs } from './file-stats.js';
 export type FileState = Stats | 'missing';
 
 export type FileStorage = {
-  /** Holds the saved versions, and is removed after the search. */
+  /** The directory for the saved versions of the files. It is removed after the search. */
   readonly scratchDir: string;
   readonly displaced: DisplacedFiles;
 };
@@ -32,7 +32,8 @@ export function saveFiles(
     return before === undefined ? [] : { path, copy, before };
   });
   return (isSelected = () => true) => {
-    // Restoring such a file would destroy the user's log of the search.
+    // Skip the files that receive Corral's own output. Restoring them would destroy the user's log of the
+    // search.
     const ownOutputs = backups.length === 0 ? [] : listOwnOutputs();
     for (const backup of backups) {
       const after = inspect(backup.path);
@@ -57,7 +58,8 @@ function restoreFile(backup: Backup, after: FileState, displaced: DisplacedFiles
     else copyInPlace(copy, path, before);
     displaced.record(before === 'missing' ? 'removed' : 'restored', path, details.join('; '));
   } catch (error) {
-    // The saved version would otherwise be removed with the scratch directory.
+    // The restore has failed. Keep a copy of the saved version, which would otherwise be removed with the
+    // scratch directory.
     const original =
       before === 'missing' ? undefined : tryOrUndefined(() => displaced.keep(path, copy));
     if (original !== undefined) details.push(`earlier version: ${original}`);
@@ -81,14 +83,20 @@ function isModifiedSince(path: string, earlier: FileState): boolean {
   return current.ctimeMs !== earlier.ctimeMs || current.size !== earlier.size;
 }
 
-/** Unlike `cpSync`, this keeps the inode of the target, which another process may have open. */
+/**
+ * Overwrites `target` with the contents of `source`, and sets its timestamps. Unlike `cpSync`, this keeps the
+ * inode of the target, which another process may have open.
+ */
 function copyInPlace(source: string, target: string, { atime, mtime }: Stats): void {
   mkdirSync(dirname(target), { recursive: true });
   copyFileSync(source, target);
   utimesSync(target, atime, mtime);
 }
 
-/** Returns undefined for anything but a regular file, such as /dev/stdout, which is left alone. */
+/**
+ * Returns the stats of a regular file, or `missing` if the path does not exist. Returns undefined for anything
+ * else, such as /dev/stdout, so that it is neither saved nor restored.
+ */
 function inspect(path: string): FileState | undefined {
   try {
     const stats = lstatSync(path, { throwIfNoEntry: false });

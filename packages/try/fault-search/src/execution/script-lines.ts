@@ -9,7 +9,10 @@ import { tryStat } from './file-stats.js';
 
 const scriptBytesMax = 256 * 1024;
 const scriptsMax = 100;
-/** Definitions that refer to each other could otherwise grow exponentially. */
+/**
+ * The maximum length of a variable's value. Without a limit, variables that refer to each other could grow
+ * exponentially.
+ */
 const valueLengthMax = 1_000;
 const recipeFiles: readonly (readonly [tool: RegExp, names: readonly string[]])[] = [
   [/^g?make$/, ['GNUmakefile', 'makefile', 'Makefile']],
@@ -21,7 +24,10 @@ const shellShebang = /^#!.*\b(ba|da|k|z)?sh\b/;
 const definition = /^\s*(?:export\s+)?(\w+)\s*[:?]?=\s*(["']?)(.*)\2\s*$/;
 const reference = /\$(?:\((\w+)\)|\{(\w+)\}|(\w+))/g;
 
-/** Returns each line of the command's scripts, and of the scripts that those name, as a command of its own. */
+/**
+ * Reads the scripts that the command names, and recursively the scripts that they name. Returns each of their
+ * lines as a separate command.
+ */
 export function listScriptLines(command: Command): readonly Command[] {
   const commands = [command];
   const visited = new Set<string>();

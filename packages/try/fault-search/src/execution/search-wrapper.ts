@@ -1,5 +1,6 @@
-// Searches a command that no runner recognizes, such as `make test`. Each test command that it starts is searched
-// as if the user had typed it. If it starts none, or if its other steps use the store, it counts as one test.
+// Runs a search on a wrapper, which is a command that no runner recognizes, such as `make test`. Each test
+// command that the wrapper starts is searched as if the user had typed it. The whole wrapper counts as one test
+// if it starts no test command, or if its other steps use the store.
 import { ClusterError, systemClock } from '@corral/kit';
 import type { RunResult } from '../runs/test-environment.js';
 import { getOutputLines } from '../runs/test-run.js';
@@ -18,12 +19,18 @@ import { isBuildTool, usesStore } from './wrapper-steps.js';
 type Options = SearchOptions & { readonly suite: Suite };
 type Dependencies = PassDependencies & FileStorage;
 
-/** With one of these flags, a runner runs no tests, and the wrapper may need its output. */
+/**
+ * Matches the flags with which a test runner runs no tests. Such a call is not intercepted, because the wrapper
+ * may need its output.
+ */
 const queryFlag = /^(-h|--(help|version|collect-only|co|listTests|showConfig|clearCache))$/;
 const outputLinesMax = 10;
 const interruptedExitCode = 130;
 
-/** Returns undefined if the command is a test runner itself, or must run as a whole. */
+/**
+ * Creates the `Wrapper` that intercepts the test commands which the user's command starts. Returns undefined if
+ * the command is a test runner itself, or must run as a whole.
+ */
 export function createWrapper(
   { suite, only }: SearchOptions,
   scratchDir: string,
@@ -39,14 +46,18 @@ export function createWrapper(
   });
 }
 
-/** Resolves after the wrapper has exited. Throws ClusterError E_USAGE if no test command has the `--test`. */
+/**
+ * Searches each test command that the wrapper starts, and resolves after the wrapper has exited. Throws
+ * ClusterError E_USAGE if none of these commands has the test that `--test` names.
+ */
 export async function searchWrapper(
   options: Options,
   dependencies: Dependencies,
 ): Promise<CommandSearch> {
   const { suite, signal, say: print, warn = print } = options;
   const startedAt = systemClock.wallTime();
-  // A shell empties the file of a redirection before it starts the shim, so the files must be saved now.
+  // Save the reports before the wrapper starts. For `go test >report.txt`, the shell empties the file before
+  // Corral can intercept the test command.
   const reports = saveReports({ ...suite, words: suite.command }, dependencies);
   let code = 1;
   let pass: Pass | undefined;
@@ -71,7 +82,11 @@ export async function searchWrapper(
   }
 }
 
-/** Most wrappers need no output of their tests, and a suite may be slow. So a second pass follows only on demand. */
+/**
+ * Runs the wrapper once or twice. In the first pass, its test commands normally produce no output, because most
+ * wrappers need none and a suite may be slow. A second pass with output only follows if the wrapper seems to
+ * have needed it.
+ */
 async function runPasses(options: Options, dependencies: Dependencies): Promise<Pass> {
   const { suite, signal, say: print } = options;
   const [name] = suite.command;
@@ -121,7 +136,8 @@ async function conclude(
     const reason = explainWholeCommand(name, pass);
     if (!deadline.hasPassed) print(`each run executes the whole command (see --list): ${reason}\n`);
     const whole = await search(undefined, wholeCommand);
-    // The results of the earlier test commands must not outweigh the rest of the wrapper.
+    // If the whole wrapper has never passed, report the search as incomplete. Otherwise, the results of its
+    // first test commands would hide that the rest was not searched.
     if (results.length > 0 && !hasPassingRun(whole)) {
       gap = deadline.hasPassed
         ? createTimeoutError(`the rest of ${name}`)
@@ -155,7 +171,10 @@ function createIncompleteError(cause: string, run: RunResult | undefined): Clust
   });
 }
 
-/** Lists the files that the wrapper may have derived from an output that it did not get. */
+/**
+ * Lists the files that may be incomplete, because the wrapper built them from test output that Corral has
+ * suppressed.
+ */
 function listIncompleteFiles(pass: Pass, suite: Suite, sinceMs: number): readonly string[] {
   const outputs = pass.silentCalls.map(({ output }) => output);
   const emptied = outputs.flatMap(({ files }) => files).filter((path) => tryStat(path)?.size === 0);

@@ -90,7 +90,8 @@ export class WorkerPool {
     if (spec === undefined || (spec.isExclusive && running.length > 0)) return false;
     this.#idle.shift();
     for (const job of this.#jobs) job.wasConcurrent = true;
-    // The idle process of a batch still runs its operator, and holds its ports.
+    // Find the idle workers that still have a batch process. Such a process keeps running its operator and holds
+    // its ports, so it must be stopped before an exclusive run.
     const occupied = this.#idle.filter(({ hasProcess }) => hasProcess);
     const start =
       spec.isExclusive && occupied.length > 0
@@ -114,11 +115,11 @@ export class WorkerPool {
     const { spec, worker, wasConcurrent } = job;
     this.#jobs.delete(job);
     if ('completed' in result || this.#deadline.hasPassed) {
-      // The same worker gets the next run, because it may have the process of the test's batch.
+      // Put this worker first in line, because the next run may be able to reuse its batch process.
       this.#idle.unshift(worker);
       const completed = 'completed' in result ? result.completed : undefined;
       if (completed === undefined) return true;
-      // The scheduler repeats a run that is missing from the log.
+      // If the run must be repeated, leave it out of the log. The scheduler then requests it again.
       const mustRepeat =
         spec.purpose === 'baseline' && (await this.#monitor.handleRefusedConnection(completed.run));
       if (!mustRepeat) this.#append({ ...completed, wasConcurrent });
@@ -181,7 +182,8 @@ export class WorkerPool {
     state: TestState,
   ): Promise<string | undefined> {
     const spec = createParallelCheckSpec(this.#state, state);
-    // Use new processes, because a test may also fail when it is repeated in the same one.
+    // Stop the batch processes first. A test may fail just because it runs twice in one process, which would
+    // look like a collision.
     await stopBatches(workers);
     const pending = workers.map((worker) => worker.execute(spec, this.#state));
     // Wait for all runs before an error is thrown, so that none is left in progress.
@@ -208,7 +210,10 @@ export class WorkerPool {
   }
 }
 
-/** An error in a suite's teardown is ignored, because its tests already have their results. */
+/**
+ * Stops the batch process of each worker. An error in a suite's teardown is ignored, because its tests already
+ * have their results.
+ */
 async function stopBatches(workers: readonly Worker[]): Promise<void> {
   await Promise.allSettled(workers.map((worker) => worker.stopBatch()));
 }

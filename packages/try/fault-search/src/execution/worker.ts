@@ -27,8 +27,8 @@ export class Worker {
   }
 
   /**
-   * Returns the run, or that of an earlier test in its sequence if that test failed. Returns undefined if the
-   * search was stopped during the run.
+   * Executes the run that `spec` describes. If an earlier test of the same sequence has to run first and fails,
+   * the run of that test is returned instead. Returns undefined if the search was stopped during the run.
    */
   async execute(spec: RunSpec, search: SearchState): Promise<CompletedRun | undefined> {
     const { test, isBatched = false } = spec;

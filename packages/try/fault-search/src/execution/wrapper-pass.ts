@@ -1,5 +1,6 @@
-// Runs a wrapper from its start to its end, and searches each test command that it starts. In the first pass, a test
-// command writes no reports. If the wrapper's steps turn out to need them, a second pass provides them.
+// Makes one pass through a wrapper such as `make test`: runs it from start to end, and searches each test
+// command that it starts. In the first pass, a test command writes no reports. If the wrapper's steps turn out
+// to need them, a second pass provides them.
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { ClusterError, systemClock } from '@corral/kit';
@@ -23,26 +24,36 @@ export type PassDependencies = StepDependencies & {
 };
 
 export type Pass = {
-  /** The wrapper's last steps. They have a `call` if the pass has stopped at that test command. */
+  /**
+   * What the wrapper did last. `steps.call` is set if the pass stopped at a test command, before the wrapper had
+   * exited.
+   */
   readonly steps: Steps;
-  /** The duration of all steps, without the test commands. */
+  /** The time that the wrapper spent on its own steps, not counting its test commands. */
   readonly stepsMs: number;
-  /** The test commands that have been searched. A second pass includes those of the first, as it does in `results`. */
+  /**
+   * The test commands that have been searched. In a second pass, `calls` and `results` also include the entries
+   * of the first pass.
+   */
   readonly calls: readonly ShimCall[];
   readonly results: readonly CommandSearch[];
-  /** The error of the first test command that does not have the `--test`. */
+  /** The error from the first test command that does not contain the test named by `--test`. */
   readonly selectionError: ClusterError | undefined;
-  /** The first test command that exited with 1, because none of its tests had passed. */
+  /** The first test command in which no test passed. Corral has reported exit code 1 to the wrapper for it. */
   readonly failedCall: ShimCall | undefined;
-  /** The test commands that exited without having printed or written anything. */
+  /** The test commands for which the wrapper received no output and no report files. */
   readonly silentCalls: readonly ShimCall[];
-  /** A report that a later step has mentioned, although it was not written. */
+  /** The name of a report file that was not written, but appears in the output of a later step of the wrapper. */
   readonly missedReport: string | undefined;
 };
 
 type MissingReport = { readonly name: string; readonly since: number };
 
-/** If `first` is given, each test command also runs without faults, and only the new ones are searched. */
+/**
+ * Runs the wrapper once, and searches its test commands. For a second pass, `first` is the result of the first.
+ * Each test command then also runs without faults to produce its output, and is only searched if the first pass
+ * did not reach it.
+ */
 export async function runPass(
   options: SearchOptions,
   dependencies: PassDependencies,
@@ -109,7 +120,10 @@ export function isSettled(
   return deadline.hasPassed && results.some(hasFinding);
 }
 
-/** Returns the error if the command does not have the `--test`, because another test command may have it. */
+/**
+ * Searches one test command of the wrapper. If the command lacks the test that `--test` names, the error is
+ * returned instead of thrown, because another test command may have that test.
+ */
 async function searchCall(
   call: ShimCall,
   { suite, say: print }: SearchOptions,
@@ -127,8 +141,8 @@ async function searchCall(
 }
 
 /**
- * Whether a run without faults is worth it before any step has failed. A search that has finished in time has run
- * every test repeatedly, so one more run adds little.
+ * Whether it is cheap enough to run the test command once more, just in case the wrapper needs its output. A
+ * search that has finished in time has already run every test repeatedly, so one more run adds little.
  */
 function isCheap(
   call: ShimCall,
@@ -139,7 +153,10 @@ function isCheap(
   return !deadline.hasPassed && hasHung === false && findSnapshotFlag(call) === undefined;
 }
 
-/** Leaves out what differs between two passes: the paths of reports, and the names from `mktemp`. */
+/**
+ * Returns a key that identifies a test command across two runs of the wrapper. It leaves out the parts that may
+ * differ: the paths of reports, and the names that `mktemp` generates.
+ */
 function identifyCall(call: ShimCall): string {
   const words = removeReportFlags(call.words);
   return JSON.stringify([call.cwd, ...words]).replace(/\btmp\.\w{10}\b/g, '');

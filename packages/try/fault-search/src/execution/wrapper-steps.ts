@@ -1,5 +1,6 @@
-// Runs the parts of a wrapper that get no faults, each within its time limit: the steps between its test commands,
-// and a test command whose output those steps need.
+// Runs the parts of a wrapper such as `make test` that get no faults, and enforces their time limits. These
+// parts are the steps between the wrapper's test commands, and the extra run of a test command whose output
+// those steps need.
 import { basename } from 'node:path';
 import { systemClock } from '@corral/kit';
 import { observeKeys } from '../runs/final-state.js';
@@ -18,7 +19,7 @@ export type StepDependencies = {
   readonly deadline: Deadline;
 };
 
-/** The limit for work that does not count against `--time`, so that a hanging test ends. */
+/** The timeout for work that does not count against `--time`. Without it, a hanging test would never end. */
 const uncountedTimeMaxMs = 15 * 60_000;
 const pollIntervalMs = 100;
 
@@ -27,9 +28,10 @@ export function isBuildTool({ suite }: SearchOptions): boolean {
 }
 
 /**
- * Lets the wrapper run until its next test command. It is terminated if that takes until `graceMs` after the
- * deadline. The time counts against `--time` only if no test command follows, because the steps may then be the test.
- * A build tool's first steps are presumed to compile, until a request reaches the cluster.
+ * Lets the wrapper run until its next test command, and terminates it if it is still running `graceMs` after the
+ * deadline. The time only counts against `--time` if no test command follows, because the wrapper's steps may
+ * then be the tests themselves. A build tool such as `make` is assumed to be compiling until a request reaches
+ * the cluster, and that time does not count either.
  */
 export async function advance(
   options: SearchOptions,
@@ -61,7 +63,10 @@ export async function advance(
   return steps;
 }
 
-/** Runs the waiting test command as the wrapper wrote it, so that the next steps get its output and its reports. */
+/**
+ * Runs the intercepted test command unchanged and without faults, so that the wrapper's next steps get its
+ * output and its reports.
+ */
 export async function runWithoutFaults(
   call: ShimCall,
   { signal, say: print, warn = print }: SearchOptions,
@@ -78,8 +83,8 @@ export async function runWithoutFaults(
 }
 
 /**
- * Whether steps of a wrapper did more than check or empty the store. They may then prepare data or start a service
- * for the tests, or be tests themselves.
+ * Whether the wrapper's own steps did more with the store than read from it or delete keys. If so, they may
+ * prepare data or start a service for the tests, or be tests themselves.
  */
 export function usesStore(run: RunResult): boolean {
   const { hasOwnServer, seen: requests, usesDirect } = run;

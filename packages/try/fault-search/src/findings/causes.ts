@@ -6,12 +6,18 @@ import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { maskIds } from '../runs/request-shapes.js';
 
-/** Longer field values are not compared. They are probably error messages, which differ for each fault. */
+/**
+ * Field values above this length are ignored when outcomes are grouped. They are probably error messages, which
+ * differ for each fault.
+ */
 const comparedValueLengthMax = 24;
-/** These names only say that no rule has explained the failure. */
+/** The catch-all rules, which match if no other rule has explained the failure. They do not identify a bug. */
 const fallbackRules = new Set(['test-failed', 'unexplained']);
 
-/** What tells two bugs apart, however alike their symptoms are. A field is undefined if it is unknown. */
+/**
+ * The properties that distinguish two bugs even if their symptoms are the same. A field is undefined if it is
+ * unknown.
+ */
 type Identity = {
   readonly rule: string | undefined;
   /** The line of the application that sent the request. */
@@ -21,7 +27,7 @@ type Identity = {
 const identityFields = ['rule', 'source'] as const;
 
 type Symptoms = Identity & {
-  /** Undefined if the rule names no cause. */
+  /** The identifier that the matching rule gave to the bug (see `Diagnosis.cause`), if any. */
   readonly cause: string | undefined;
   readonly category: Category;
   readonly isConfirmedFinding: boolean;
@@ -43,7 +49,10 @@ export function haveSameCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boole
   return covers(first, second) && areAlike(first, second);
 }
 
-/** Whether `b`, which its rule has not decided yet, could only turn out to be the same bug as `a`. */
+/**
+ * Whether the undecided outcome `b` is suspected of the same bug as `a`, so that deciding it could reveal
+ * nothing new.
+ */
 export function haveSameSuspectedCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
   return a.classification.cause === b.classification.cause && covers(identify(a), identify(b));
 }
@@ -57,7 +66,8 @@ export function groupByCause(outcomes: readonly ClassifiedOutcome[]): readonly R
   // compare each outcome only with a group's anchors. The anchors are the group's first member, and the members
   // whose rule names a cause.
   const anchors: { readonly symptoms: Symptoms; readonly group: Group }[] = [];
-  // A group takes on the rule and the source of its members, so a member that lacks them cannot link two bugs.
+  // Track the rule and the source line of each group, taken from the first members that have them. Otherwise, a
+  // member for which they are unknown could draw two different bugs into one group.
   const identities = new Map<Group, Identity>();
   for (const outcome of outcomes) {
     const symptoms = extractSymptoms(outcome);
@@ -94,8 +104,9 @@ function areDistinct(a: Identity, b: Identity): boolean {
 }
 
 /**
- * Whether `a` has every field that `b` has, with the same value. If `a` lacks one, its group may take on another value
- * from a third outcome, and `b` then gets its own entry.
+ * Whether every field that is known in `b` has the same value in `a`. An unknown field in `a` does not count as
+ * a match: the group of `a` may get a different value from a third outcome, and `b` would then be reported
+ * separately.
  */
 function covers(a: Identity, b: Identity): boolean {
   return identityFields.every((field) => b[field] === undefined || a[field] === b[field]);
@@ -103,9 +114,11 @@ function covers(a: Identity, b: Identity): boolean {
 
 function identify({ shown: run, classification }: ClassifiedOutcome): Identity {
   const { evidence: rule } = classification;
-  // The Kubernetes rules name symptoms, of which one bug can have several.
+  // For Kubernetes, the rule does not identify the bug. Each rule detects a symptom, and one bug can have
+  // several.
   if (run.protocol === 'kubernetes') return { rule: undefined, source: undefined };
-  // A client that does not fail over is misconfigured, whichever line sends the request.
+  // Ignore the source line for `no-failover`. That bug is in the client's configuration, whichever line sends
+  // the request.
   const [frame] = rule === 'no-failover' ? [] : findBlamedFrames(run, classification);
   return {
     rule: fallbackRules.has(rule) ? undefined : rule,

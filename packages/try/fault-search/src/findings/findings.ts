@@ -42,16 +42,16 @@ export type Exclusion = {
 };
 
 export type Coverage = {
-  /** Undefined if the whole command ran as a single test. */
+  /** The name of the test runner. Undefined if the whole command ran as a single test. */
   readonly runner: string | undefined;
   /** Whether the counts describe only one shard. */
   readonly isShard: boolean;
-  /** Whether `--only` selected the faults. It cannot be combined with `--shard`. */
+  /** Whether the user selected the faults with `--only`. That flag cannot be combined with `--shard`. */
   readonly hasSelectedFaults?: boolean;
   readonly tests: number;
   /** The number of tests that a fault was injected into. */
   readonly faulted: number;
-  /** The number of passing tests that send no request of their own. */
+  /** The number of passing tests that send no requests, apart from the setup and cleanup that the tests share. */
   readonly idle: number;
   /** The number of `idle` tests that sent requests, but in which no operator was detected. */
   readonly withoutOperator?: number;
@@ -78,32 +78,35 @@ export type Coverage = {
 
 export type Findings = {
   readonly findings: readonly Finding[];
-  /** The runs to review, with the most likely bugs first. */
+  /** The suspicious runs that the user should review, with the most likely bugs first. */
   readonly toReview: readonly Finding[];
-  /** The test failed with the injected error. */
+  /** The outcomes in which the test failed with the injected error. */
   readonly passedUp: readonly Outcome[];
   /**
-   * The test failed for a harmless reason: it observed the direct effect of the fault, or it did not wait for the
-   * application to recover.
+   * The outcomes in which the test failed for a harmless reason: it observed the direct effect of the fault, or
+   * it did not wait for the application to recover.
    */
   readonly expected?: readonly Outcome[];
   readonly survived: readonly Outcome[];
-  /** The test passed, but it ended before a rule could decide, or a rule lacked its evidence. */
+  /**
+   * The outcomes in which the test passed, but a rule could not decide, because the test ended too early or the
+   * rule's data was missing.
+   */
   readonly undecided?: readonly Outcome[];
-  /** The test skipped itself after the fault. */
+  /** The outcomes in which the test skipped itself after the fault. */
   readonly skipped?: readonly Outcome[];
-  /** The test passed, but the faulted request may have come from the test code. */
+  /** The outcomes in which the test passed, but the faulted request may have come from the test code. */
   readonly unattributed: readonly Outcome[];
   /**
-   * The runs do not prove that the fault caused the failure. If they at least suggest it, the outcome is also in
-   * `toReview`.
+   * The outcomes whose runs do not prove that the fault caused the failure. If the runs at least suggest it, the
+   * outcome is also in `toReview`.
    */
   readonly unclear: readonly Outcome[];
-  /** The fault was not injected. */
+  /** The outcomes in which the fault was not injected. */
   readonly missed: readonly Outcome[];
   /** The faults for which there was no time. */
   readonly untried: readonly UntriedFault[];
-  /** The untried faults on requests that resemble ones that were tried. */
+  /** The faults that were not tried because a fault on a similar request had priority. */
   readonly similar: readonly UntriedFault[];
   /**
    * The faults that were skipped because they would most likely repeat a known result. Two faults on the same kind
@@ -118,7 +121,10 @@ export type Findings = {
   readonly failsAlone: boolean;
   /** The errors that occurred in test environments. Each error stopped the search in its environment. */
   readonly problems: readonly Error[];
-  /** A run without a fault. Reports compare a faulted run with it if that run has no baseline run of its own. */
+  /**
+   * The default baseline run, which has no fault. Reports use it for comparison if a run with a fault has no
+   * `baseline` of its own.
+   */
   readonly plain?: TestRun;
   readonly coverage?: Coverage;
 };
@@ -172,7 +178,7 @@ export function isNew(finding: Finding): boolean {
   return !finding.isAccepted;
 }
 
-/** Returns the unclear outcomes that are not part of a run to review. */
+/** Returns the outcomes in `unclear` that do not also appear in `toReview`. */
 export function listInconclusive({ unclear, toReview }: Findings): readonly Outcome[] {
   const reviewed = new Set(toReview.flatMap(listOutcomes));
   return unclear.filter((outcome) => !reviewed.has(outcome));

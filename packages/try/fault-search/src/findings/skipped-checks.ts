@@ -4,7 +4,10 @@ import { groupBy } from '../runs/collections.js';
 import { listInconclusive, listOutcomes } from './findings.js';
 import type { Findings } from './findings.js';
 
-/** The headline names every skipped check, but gives only this many reasons. */
+/**
+ * The maximum number of reasons for skipped checks in the report's headline. The checks themselves are always
+ * named.
+ */
 const headlineReasonsMax = 3;
 
 /** A skipped check, with the number of faults for which it was skipped. */
@@ -16,7 +19,10 @@ export function getSkippedChecks(
   return outcome.classification?.skippedChecks ?? [];
 }
 
-/** Includes the faults that caused a finding, because a skipped check might have explained the failure differently. */
+/**
+ * Counts for how many faults each check was skipped. Faults that caused a finding are included, because the
+ * skipped check might have explained the failure differently.
+ */
 export function countSkippedChecks(result: Findings): readonly SkippedCheckCount[] {
   const { undecided = [], expected = [], passedUp, unattributed, findings, toReview } = result;
   const grouped = [...findings, ...toReview].flatMap(listOutcomes);
@@ -30,7 +36,10 @@ export function countSkippedChecks(result: Findings): readonly SkippedCheckCount
   return [...counts.values()];
 }
 
-/** Returns a sentence without its period, such as `Skipped checks: a, b (the reason)`. Undefined if there are none. */
+/**
+ * Describes the skipped checks in a sentence without a final period, such as
+ * `Skipped checks: a, b (the reason)`. Returns undefined if `checks` is empty.
+ */
 export function describeSkippedChecks(checks: readonly SkippedCheck[]): string | undefined {
   if (checks.length === 0) return undefined;
   const shownReasons = [...new Set(checks.map(({ reason }) => reason))].slice(

@@ -28,7 +28,10 @@ export function getVerdict(result: Findings): Verdict {
 
 type ExplainedVerdict = { readonly verdict: Verdict; readonly headline: string };
 
-/** Skipped checks appear in the headline, but do not change the verdict. */
+/**
+ * Returns the overall verdict, and the headline that reports show for it. Skipped checks appear in the headline,
+ * but do not change the verdict.
+ */
 export function explainVerdict(result: Findings): ExplainedVerdict {
   const { verdict, headline } = decideVerdict(result);
   const skippedChecks = describeSkippedChecks(countSkippedChecks(result));
@@ -114,7 +117,8 @@ function describeDoubt(result: Findings): string | undefined {
   const planned = countPlanned(result);
   // An `overtaken` fault needs a competing request. If there was none, the missed fault is not a gap in coverage.
   const withoutRace = missed.filter(({ failure }) => failure.kind === 'overtaken').length;
-  // For etcd, a stack trace proves that a request comes from the test code, so its faults are no gap either.
+  // Faults on requests from the test code are not a gap in coverage either. This only applies to etcd, where a
+  // stack trace proves who sent the request.
   const testRequestFaults = hasEtcdTestRequests(result) ? result.ofTest.length : 0;
   const openFaults = planned - results - withoutRace - testRequestFaults;
   const uncheckedTests = countUncheckedTests(result);

@@ -82,7 +82,7 @@ export function kubernetesProtocol({
       };
     },
     unreachable: bypassHelp,
-    // The tests may have to boot an API server first.
+    // Wait longer than usual for the first request, because the tests may have to boot an API server first.
     silenceMs: 30_000,
     // Spend less time than the default on running new tests without a fault. Each test needs more such runs later,
     // to compare its objects.
@@ -178,7 +178,10 @@ function createNoOperatorError(
   });
 }
 
-/** Returns a text for `--operator` that would give the search faults to try, if there is one. */
+/**
+ * Finds a client that acts like an operator, but was not detected as one. Returns its program name, which the
+ * user can pass to `--operator` to get faults to try.
+ */
 function findUnwatchingOperator(requests: readonly KubernetesRequestRecord[]): string | undefined {
   const programs = new Set(requests.map(({ caller }) => caller.program).filter(Boolean));
   return [...programs].find((program) => {

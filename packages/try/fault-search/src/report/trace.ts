@@ -15,7 +15,7 @@ export const shortTrace: TraceSize = { before: 1, after: 3 };
 
 export const faultLabel = 'injected fault';
 
-/** Consecutive requests that look the same share a row. */
+/** One row of a printed trace. It stands for `count` consecutive requests that look the same. */
 type Row = { readonly first: RecordedRequest; last: RecordedRequest; count: number };
 
 export function formatTrace(

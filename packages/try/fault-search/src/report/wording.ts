@@ -158,7 +158,7 @@ export function describeResponse({ answer, failure }: RecordedRequest, run: Test
   return [response, fault].filter(Boolean).join(', ') || 'no response';
 }
 
-/** Returns the application's calls that sent the request which an entry is about, innermost first. */
+/** Returns the application's stack frames, innermost first, for the request that is most relevant to the finding. */
 export function findSource({ outcome, ranking }: Finding): RequestCaller['frames'] {
   return findSourceFrames(outcome.shown, ranking);
 }

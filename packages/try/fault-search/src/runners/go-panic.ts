@@ -11,7 +11,7 @@ export type Goroutine = {
   readonly id: string;
   /** The goroutine that started this one. Go prints it since version 1.21. */
   readonly creatorId: string | undefined;
-  /** Innermost first. The last frame is the `go` statement that started the goroutine. */
+  /** The stack frames, innermost first. The last frame is the `go` statement that started the goroutine. */
   readonly frames: readonly Frame[];
 };
 

@@ -42,9 +42,9 @@ export type RunnerContext = {
   readonly scratch: string;
   /** Whether the tests are those of a Kubernetes operator. */
   readonly isOperatorSuite?: boolean;
-  /** Tells the user about a limit of the search that they may be able to remove. */
+  /** Prints a warning about something that limits the search, and that the user may be able to fix. */
   readonly warn?: (message: string) => void;
-  /** Whether the search can use `Test.batch`. */
+  /** Whether the runner should group its tests into batches that share a process (see `Test.batch`). */
   readonly wantsBatches?: boolean;
   /**
    * Runs a process that executes the user's code, for example to list the tests. Its duration
@@ -92,7 +92,7 @@ export type Test = {
    * on its own, Corral runs the parent instead.
    */
   readonly parent?: Test | undefined;
-  /** Set if the test can share a process with other tests. */
+  /** The batch that this test belongs to. It is only set if the test can share a process with other tests. */
   readonly batch?: TestBatch | undefined;
   /**
    * Tests of a batch with the same value form a sequence, such as Ginkgo's Ordered container. A process runs each of
@@ -117,9 +117,12 @@ export type PreparedRun = {
    * detect a process that is done, but is kept alive by leftover threads or handles.
    */
   hasFinished?(): boolean;
-  /** Set if the running process can report what its test is doing. */
+  /** Reports what the test is doing while it runs. It is only set if the test process supports that. */
   readonly inspector?: Inspector;
-  /** Set if the running process can tell which code has sent a request that is still in flight. */
+  /**
+   * Identifies the code that has sent a request, while that request is still in flight. It is only set if the
+   * test process supports that.
+   */
   readonly findCaller?: (request: RecordedRequest) => RequestCaller;
 };
 
@@ -178,7 +181,7 @@ export type Activity = {
 export type TestResult = {
   /** Whether the run included a setup or teardown hook that runs once for several tests, such as Ginkgo's BeforeAll. */
   readonly hasSharedHook?: boolean;
-  /** When those setup hooks ran, in milliseconds since the epoch. */
+  /** The start and end times of the shared setup hooks, such as BeforeAll, in milliseconds since the epoch. */
   readonly sharedSetups?: readonly { readonly from: number; readonly to: number }[];
   /**
    * `not-run` means that the runner did not find the test, or exited before reporting its result.
@@ -225,11 +228,15 @@ export type TestFailure = {
    */
   readonly mayIgnoreErrors?: boolean;
   /**
-   * True if a hold pauses the test at this failure, and false if it cannot pause the test in time at all. By default,
-   * a hold pauses the test before its cleanup.
+   * Whether Corral can delay the test to let the application recover (see `Hold`). True means that the test is
+   * delayed at this failure, and false means that it cannot be delayed in time. If undefined, the test is
+   * delayed before its cleanup.
    */
   readonly isHoldable?: boolean;
-  /** The locations of all calls that led to the failed check. They tell apart the failures in one helper. */
+  /**
+   * The source locations of all calls that led to the failed check. They distinguish failures that occur in the
+   * same helper function.
+   */
   readonly stack?: string;
   /**
    * The file in which the test failed, as a relative path if it is inside the working directory.

@@ -5,7 +5,8 @@ import { TestListingError } from './runner.js';
 const quoted = String.raw`'[^']*'|"(?:\\[^]|[^"\\])*"|\\[^]`;
 const substitution = String.raw`\$\((?:${quoted}|[^()'"\\])*\)|\x60[^\x60]*\x60`;
 const word = String.raw`(?:${quoted}|${substitution}|[^\s'"\\\x60&|;<>()])+`;
-// Corral reads stdout and stderr together, so `2>&1` changes nothing.
+// Matches one token: `2>&1`, `&&`, a word, or any other operator. `2>&1` is matched separately so that it can be
+// ignored, because Corral reads stdout and stderr together anyway.
 const tokenPattern = new RegExp(String.raw`(2>&1)|(&&)|(${word})|(\|\||>>|\n|\S)`, 'g');
 
 const descriptionByOperator: Readonly<Record<string, string>> = {

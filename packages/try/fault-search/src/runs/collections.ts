@@ -1,6 +1,6 @@
 // Groups, counts and sums the items of a list.
 
-/** The groups, and the items in each group, keep their original order. */
+/** Groups the items by their key. The groups, and the items in each group, keep their original order. */
 export function groupBy<Item, Key>(
   items: readonly Item[],
   getKey: (item: Item) => Key,

@@ -1,18 +1,24 @@
-// The contents of etcd at the end of a run. Rules read them through this file, which makes them handle the case
-// that the contents are unknown.
+// Reads the contents of etcd at the end of a run. Rules must use `observeKeys` for this, because its result
+// forces them to handle a run whose final contents are unknown.
 import { singleKeyRange } from '@corral/fault-proxy';
 import type { KeyRange } from '@corral/fault-proxy';
 import { notObserved, observed } from '@corral/kit/internal';
 import type { Observation } from '@corral/kit/internal';
 import type { FinalState, StoredKey } from './test-run.js';
 
-/** The fields of a `TestRun` that describe the contents. A test environment of an earlier release only sets `store`. */
+/**
+ * The fields of a `TestRun` that hold the final contents of etcd. A test environment that was written for an
+ * earlier release only sets `store`.
+ */
 type RecordedState = {
   readonly finalState?: Observation<FinalState> | undefined;
   readonly store?: readonly StoredKey[] | undefined;
 };
 
-/** Returns the final keys for which `isRelevant` is true. They are missing if a relevant range has an unknown state. */
+/**
+ * Returns the keys that etcd held at the end of the run, filtered by `isRelevant`. The result has the kind
+ * `missing` if the contents of a relevant key range are unknown.
+ */
 export function observeKeys(
   { finalState, store }: RecordedState,
   isRelevant: (range: KeyRange) => boolean,

@@ -8,7 +8,10 @@ export const panicMarker = 'Observed a panic';
 /** How many lines a logged panic may take, including its stack trace. */
 export const panicLinesMax = 80;
 
-/** Keeps the last `linesMax` lines. With `keepsPanics`, it also keeps as many earlier lines of logged panics. */
+/**
+ * Keeps the last `linesMax` lines of a run's output. With `keepsPanics`, it also keeps up to `linesMax` older
+ * lines that are part of logged panics.
+ */
 export class OutputTail {
   readonly #linesMax: number;
   readonly #keepsPanics: boolean;
@@ -35,7 +38,7 @@ export class OutputTail {
     this.#append(this.#panicLines, dropped);
   }
 
-  /** Returns the line that had to make room, if any. */
+  /** Appends `line` to `lines`. If the list then exceeds the limit, removes its oldest line and returns it. */
   #append(lines: OutputLine[], line: OutputLine): OutputLine | undefined {
     return lines.push(line) > this.#linesMax ? lines.shift() : undefined;
   }

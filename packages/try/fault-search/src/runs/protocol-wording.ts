@@ -44,7 +44,10 @@ export interface ProtocolWording {
    * `*`, unless the pattern would then match other requests.
    */
   toNamePattern(name: string, run: TestRun): string;
-  /** Whether the request is routine. A trace only shows such requests if it has room left. */
+  /**
+   * Whether the request is routine, such as a read that an operator repeats all the time. A report leaves such
+   * requests out of a trace unless there is room for them.
+   */
   isRoutine?(request: RecordedRequest): boolean;
   /**
    * Returns the trace events for a fault that targets no request, such as `late-start`. The first event is the

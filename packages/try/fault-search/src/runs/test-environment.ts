@@ -15,7 +15,10 @@ export interface TestEnvironment {
 
 export type RunResult = Omit<TestRun, 'protocol'> &
   Partial<Pick<TestRun, 'protocol'>> & {
-    /** Whether the run must be repeated, because it started before the cluster listened on the default port. */
+    /**
+     * Whether the run must be repeated. It is set if the run started before the cluster listened on the default
+     * port, so that the test may have been unable to connect.
+     */
     readonly isToRepeat?: boolean;
   };
 
@@ -34,25 +37,33 @@ export interface DefaultPort {
 }
 
 export type RunOptions = {
-  /** Default: the user's whole command. */
+  /** The process to start. By default, this is the user's whole command. */
   readonly invocation?: Invocation | undefined;
-  /** The test that the invocation runs, for messages. */
+  /** The ID of the test that `invocation` runs. It is used in messages. */
   readonly testId?: string | undefined;
   readonly inspector?: Inspector | undefined;
   readonly findCaller?: PreparedRun['findCaller'] | undefined;
-  /** Whether the command prepares the tests. The daemons that it starts then live until the search ends. */
+  /**
+   * Whether the command prepares the tests, as a build does. Daemons that such a command starts keep running
+   * until the search ends.
+   */
   readonly isSetupStep?: boolean;
   /**
-   * Changes to the user's environment, such as those of a Makefile's recipe. Unlike `invocation.env`, they do not
-   * override the variables that lead to the cluster, or that protect the user's files.
+   * Changes to the user's environment variables, such as the variables that a Makefile's recipe sets. Unlike
+   * `invocation.env`, they do not override the variables that Corral sets to point clients at the cluster or to
+   * protect the user's files.
    */
   readonly userVariables?: RunnerContext['env'] | undefined;
   /**
-   * Keeps the coverage data of a run without faults in this directory, for a wrapper's later steps. Such a run also
-   * follows the output variables in `userVariables`. By default, coverage data is discarded.
+   * The directory in which a run without faults keeps its coverage data, so that the later steps of a wrapper
+   * such as `make test` can read it. Such a run also respects the output paths in `userVariables`. By default,
+   * coverage data is discarded.
    */
   readonly outputDir?: string | undefined;
-  /** Called instead of starting the command. The run ends when it resolves, even if a process lives on. */
+  /**
+   * If set, the test environment calls this function instead of starting the command. The run ends when the
+   * returned promise resolves, even if a process is still running.
+   */
   readonly intercept?: ((launch: Launch) => Promise<CommandResult>) | undefined;
   /** Whether a test that starts a server must get a new one, instead of one from an earlier run. */
   readonly needsNewServer?: boolean;
@@ -63,7 +74,10 @@ export type RunOptions = {
   readonly spares?: TestRequestFilter | undefined;
   readonly pause?: Pause | undefined;
   readonly hold?: Hold | undefined;
-  /** Called before the command starts, if the command runs many tests that must be recorded separately. */
+  /**
+   * Set this callback if the command runs many tests that must be recorded separately. It receives the
+   * `RunSplitter` before the command starts.
+   */
   readonly onSplit?: ((splitter: RunSplitter) => void) | undefined;
   /** The timeout. A slower run is killed and reported as hung. */
   readonly limitMs?: number;
@@ -78,15 +92,15 @@ export type Launch = {
   readonly invocation: Invocation;
   /** The command's environment, without the variables of `invocation`. */
   readonly env: RunnerContext['env'];
-  /** Resolves when the process has exited. */
+  /** Starts the process, and resolves when it has exited. */
   readonly start: (invocation: Invocation) => Promise<CommandResult>;
 };
 
-/** Splits the run of a batch process into one run for each test. */
+/** Records a separate run for each test, when several tests share one process (see `TestBatch`). */
 export interface RunSplitter {
   /**
-   * Restores the server's state after the suite's setup, unless `keepsObjects` is set, and starts recording. Returns
-   * false if the process is not fit for another test.
+   * Starts recording the next test. Unless `keepsObjects` is set, it first resets the server to the state that
+   * it had after the suite's setup. Returns false if the process cannot be used for another test.
    */
   startTest(
     options: Pick<RunOptions, 'failure' | 'vocabulary' | 'spares' | 'pause'> & {
@@ -106,7 +120,7 @@ export type TestRequestFilter = (request: object) => boolean;
  * plug-ins also delay the test's cleanup (see `holdFileVariable`).
  */
 export type Hold = {
-  /** In a run without a fault, the request that starts the hold. */
+  /** The request that starts the hold. It is used in runs that have no fault to start it. */
   readonly trigger?: Pick<RequestFault, 'name' | 'count'> | undefined;
   /** The request to delay, which the test sends after the fault. It is identified by its name and occurrence. */
   readonly request?: Pick<RequestFault, 'name' | 'count'> | undefined;

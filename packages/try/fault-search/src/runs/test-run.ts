@@ -18,10 +18,13 @@ export type StoredKey = {
   readonly revision: number;
 };
 
-/** The contents of etcd at the end of a run. Of an etcd that the test started, it has the keys that the run wrote. */
+/**
+ * The contents of etcd at the end of a run. If the test started its own etcd, only the keys that the run wrote
+ * are included.
+ */
 export type FinalState = {
   readonly keys: readonly StoredKey[];
-  /** The key ranges whose contents are unknown, each with the reason as a clause for the user. */
+  /** The key ranges whose contents are unknown. `reason` says why, and is inserted into a message for the user. */
   readonly gaps: readonly { readonly range: KeyRange; readonly reason: string }[];
 };
 
@@ -47,9 +50,12 @@ export type TestRun = {
   readonly hasReusedServer?: boolean;
   /** The contents of etcd when the run ended, or why they are unknown. Read them with `observeKeys`. */
   readonly finalState?: Observation<FinalState> | undefined;
-  /** Why `seen` lacks the messages of a stream, such as a watch. Undefined if it lacks none. */
+  /**
+   * The reason why the proxy did not record the messages of a stream, such as a watch, in `seen`. Undefined if
+   * all streams were recorded.
+   */
   readonly unrecordedStream?: string | undefined;
-  /** @deprecated Use `finalState`. This field only counts if a test environment does not set that one. */
+  /** @deprecated Use `finalState`. `store` is only read if the test environment does not set `finalState`. */
   readonly store?: readonly StoredKey[] | undefined;
   /** The changes to the objects in a Kubernetes API server, in order. */
   readonly objectChanges?: Observation<readonly ObjectChange[]>;
@@ -103,8 +109,8 @@ export function wasTargetSent({ failure: fault, seen: requests }: TestRun): bool
 }
 
 /**
- * Says why a fault was not injected, if the run does not simply lack the targeted request. For example, `no-leader`
- * does not affect the creation of a watch.
+ * Explains why the run's fault was not injected. For example, `no-leader` has no effect on the creation of a
+ * watch. Returns undefined if the only reason is that the targeted request was never sent.
  */
 export function findInjectionProblem(run: TestRun): string | undefined {
   const problem = run.seen.find((request) => request.problem !== undefined)?.problem;

@@ -5,20 +5,25 @@ import type { Trial } from '../state/trials.js';
 import { estimateStartupMs, measureEntryMs } from './costs.js';
 
 /**
- * With quick runs, confirmations have priority until they have used `fraction` of the time limit. They get priority
- * again during the last `finalFraction` of the time limit.
+ * The time budget for confirming findings if runs are quick. Confirmations have priority over new faults until
+ * they have used `fraction` of the time limit. They get priority again during the last `finalFraction` of the
+ * time limit.
  */
 const quickRuns = { fraction: 1 / 4, finalFraction: 1 / 6 };
 /**
- * With slow runs, confirmations get priority when the remaining time is just enough for them. One takes about `runs`
- * runs, and `waitMs` of waiting for the application. Together they get at most `fraction` of the time limit.
+ * The time budget for confirming findings if runs are slow. Confirmations get priority when the remaining time
+ * is just enough for them. Each confirmation is estimated at `runs` runs, plus `waitMs` of waiting for the
+ * application. At most `fraction` of the time limit is reserved for them.
  */
 const slowRuns = { runs: 7, waitMs: 45_000, fraction: 1 / 2 };
 
 /** Once the hung runs of one fault have used this fraction of the time limit, its repetitions lose their priority. */
 const hangFractionMax = 1 / 3;
 
-/** Whether the trial's next run would hang again, and has to wait until the primary faults have been tried. */
+/**
+ * Whether a fault that makes its test hang has used up its share of the time. Further repetitions would hang
+ * too, so they wait until the primary faults have been tried.
+ */
 export function isHangOverBudget(
   { settings }: SearchState,
   { run, outcome, next }: Trial,
@@ -29,7 +34,7 @@ export function isHangOverBudget(
   );
 }
 
-/** Whether to confirm the `suspects` before anything new is tried. */
+/** Whether the unconfirmed findings in `suspects` should be confirmed now, before any new fault is tried. */
 export function isTimeToConfirm(
   search: SearchState,
   suspects: readonly Trial[],

@@ -4,9 +4,9 @@ import type { LogEntry } from '../state/run-log.js';
 import type { SearchState } from '../state/search-state.js';
 import type { TestState } from '../state/test-state.js';
 
-/** The process of a batch that is waiting for its next test. */
+/** A process that runs a batch of tests (see `TestBatch`), and is waiting for its next test. */
 export type RunningBatch = {
-  /** The sequence that the process is in the middle of. */
+  /** The sequence of ordered tests (see `Test.sequence`) that the process has started but not finished, if any. */
   readonly sequence: Test['sequence'];
   canRun(test: Test): boolean;
 };
@@ -20,7 +20,7 @@ export function estimateStartupMs({ log }: SearchState): number {
   return log.findLast(({ run }) => (run.batch?.startupMs ?? 0) > 0)?.run.batch?.startupMs ?? 0;
 }
 
-/** Whether a run of the test has to start the process of its batch, or to end that of another batch. */
+/** Whether running this test next would require starting a new batch process, or stopping the running one. */
 export function switchesBatch(
   { test, isolated }: TestState,
   runningBatch: RunningBatch | undefined,

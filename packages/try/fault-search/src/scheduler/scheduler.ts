@@ -25,8 +25,9 @@ const baselineHeadStart = { ms: 10_000, fraction: 1 / 10 };
 type OpenTrial = Trial & { readonly state: TestState };
 
 /**
- * Returns the run to start next, or undefined if none can start now. If none is running either, the search is
- * complete. `runningBatch` is the process that the run could use without starting one.
+ * Returns the run to start next, or undefined if none can start now. If the result is undefined and `running` is
+ * empty, the search is complete. `runningBatch` is the idle batch process, if any, that the next run could
+ * reuse.
  */
 export function scheduleRun(
   search: SearchState,
@@ -97,7 +98,10 @@ export function scheduleRun(
   );
 }
 
-/** Whether the trial's next run is in a sequence. It then waits for the next pass, although it is urgent. */
+/**
+ * Whether the trial needs an urgent run that has to wait, because its test is part of a sequence (see
+ * `Test.sequence`). The run is made during the next pass through that sequence.
+ */
 function waitsForPass({ state, run, next }: OpenTrial): boolean {
   return next?.isUrgent === true && run.batch !== undefined && getSequence(state) !== undefined;
 }
@@ -108,8 +112,9 @@ function isStarted({ baselines, needsExclusiveRuns }: TestState): boolean {
 
 /**
  * Whether the fault can start while `running` is in progress. Faults of the same test only run in parallel once
- * the test has had enough baseline runs. Before that, another run could still change the names of its requests. A
- * sequence takes that risk, because its process would otherwise have to run the test without a fault.
+ * the test has had enough baseline runs. Before that, another run could still change the names of its requests.
+ * Tests in a sequence are exempt, because their process cannot skip them, and would otherwise have to run them
+ * without a fault.
  */
 function canStart({ state, planned }: Candidate, running: readonly RunSpec[]): boolean {
   const allowsParallelFaults =

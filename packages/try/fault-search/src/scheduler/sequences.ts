@@ -1,5 +1,6 @@
-// Schedules the tests of a sequence (see `Test.sequence`). A process makes one pass through a sequence, so each pass
-// gives one run to every test that needs one.
+// Schedules the tests of a sequence, such as Ginkgo's Ordered container (see `Test.sequence`). A process can run
+// these tests only once and in order, which is called a pass. Each pass therefore makes one run for every test
+// that still needs runs.
 import type { Test } from '../runners/runner.js';
 import type { RunSpec } from '../state/run-log.js';
 import type { SearchState } from '../state/search-state.js';
@@ -10,14 +11,15 @@ import { createBaselineSpec } from './run-specs.js';
 
 export type BatchMember = RunSpec & { readonly test: Test };
 
-/** Returns the test's sequence, unless the test has left its batch. */
+/** Returns the sequence that the test belongs to. Returns undefined if it has none, or no longer runs in a batch. */
 export function getSequence({ test, isolated }: TestState): Test['sequence'] {
   return isolated === undefined ? undefined : test?.sequence;
 }
 
 /**
- * Returns the run that a test needs next, if any. `due` only accepts a run that is worth its time now. `new` also
- * accepts the first baseline of a test, and `any` also accepts a fault with a low priority.
+ * Returns the run that a test needs next, if any. `accepts` says which runs qualify. `due` only accepts the runs
+ * that currently have priority. `new` also accepts a test's first baseline run, and `any` also accepts a fault
+ * with a low priority.
  */
 type SelectRun = (state: TestState, accepts: 'due' | 'new' | 'any') => RunSpec | undefined;
 
@@ -36,15 +38,23 @@ export class PassPlanner {
     this.#selectRun = selectRun;
   }
 
-  /** Returns the next run of the pass that the running process is in the middle of. */
+  /**
+   * If the running process has started a sequence, returns the next run to make in that sequence, if any is
+   * needed.
+   */
   continue(): RunSpec | undefined {
     const batch = this.#runningBatch;
     const tests = batch?.sequence === undefined ? [] : this.#listTests(batch.sequence, batch);
-    // The process cannot skip a test, so the tests before one that is due might as well get a useful run.
+    // Only continue if a remaining test has a run that is due. The process cannot skip the tests before that
+    // test, so give them any useful run, even one with a low priority.
     return this.#selectFirst(tests, 'due') && this.#selectFirst(tests, 'any');
   }
 
-  /** Returns `best`, or a run of an earlier test of its sequence, because the process cannot return to that test. */
+  /**
+   * Returns the run to make first, given that the scheduler prefers `best`. If an earlier test of the same
+   * sequence also needs a run, that run is returned instead, because the process cannot go back to an earlier
+   * test.
+   */
   begin(best: RunSpec | undefined): RunSpec | undefined {
     const test = best?.isBatched === true ? best.test : undefined;
     if (best === undefined || test?.sequence === undefined) return best;
@@ -56,7 +66,10 @@ export class PassPlanner {
     );
   }
 
-  /** Without a `batch`, a new process starts, which can run every test of the sequence. */
+  /**
+   * Returns the tests of the sequence that the process `batch` can still run. If `batch` is undefined, a new
+   * process will start, so all tests of the sequence are returned.
+   */
   #listTests(sequence: symbol, batch: RunningBatch | undefined): readonly TestState[] {
     return this.#tests.filter(
       (state) => getSequence(state) === sequence && !(batch && switchesBatch(state, batch)),
@@ -76,11 +89,13 @@ export class PassPlanner {
 }
 
 /**
- * Selects the tests for a new process that first runs `target`. Each comes with its run without a fault, which the
- * process makes if it has to pass the test on the way to a later one.
+ * Selects the tests for a new batch process, which is started in order to run `target`. Returns a baseline run
+ * for each test. The process makes that run if it has to get past the test to reach a later test of the same
+ * sequence.
  *
- * A test without pending runs is left out of its sequence, unless it runs a hook that the sequence shares. That hook
- * would otherwise move into another test, whose runs would then differ from its baselines.
+ * A test without pending runs is left out of its sequence, unless it runs a hook that the sequence shares, such
+ * as BeforeAll. That hook would otherwise move into another test, whose runs would then differ from its
+ * baselines.
  */
 export function selectBatchMembers(search: SearchState, target: Test): readonly BatchMember[] {
   const withFaults = new Set(search.candidates.map(({ state }) => state));

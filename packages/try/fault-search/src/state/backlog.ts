@@ -10,8 +10,8 @@ import type { TestState } from './test-state.js';
 import type { Trial } from './trials.js';
 
 /**
- * Once this many faults on one kind of request have propagated their error to the test, the remaining faults with
- * the same kind of request and error are skipped.
+ * Limits repeated results. Once a test has simply failed with the injected error for this many faults, the
+ * search skips the other faults that cause the same kind of error at the same kind of request.
  */
 const propagationsMax = 2;
 
@@ -25,7 +25,7 @@ export type Candidate = {
 export type Backlog = {
   /** The faults that a complete search would still try. */
   readonly candidates: readonly Candidate[];
-  /** The faults that are skipped, because their error would most likely be propagated again. */
+  /** The faults that are skipped, because similar faults have only made a test fail with the injected error. */
   readonly redundant: readonly Candidate[];
 };
 

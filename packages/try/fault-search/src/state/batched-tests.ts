@@ -1,6 +1,7 @@
-// Combines the runs that a test had in its batch with those in a process of its own. A batch is only trusted to
-// show that a fault is harmless. Any other result is a suspect, which must be reproduced in isolation, because earlier
-// runs in the same process may be its real cause.
+// A test can run in a batch, where it shares a process with other tests, or in isolation, where it has its own
+// process. This file combines the results of both. A run in a batch is only trusted to show that a fault is
+// harmless. Any other result is a "suspect", which must be reproduced in isolation, because earlier runs in the
+// same process may be its real cause.
 import { applyVocabulary } from '@corral/fault-proxy';
 import type { RecordedRequest } from '@corral/fault-proxy';
 import { isInformerRequest } from '@corral/fault-proxy/kubernetes';
@@ -15,9 +16,15 @@ import type { TestState } from './test-state.js';
 import { showsNoHarm } from './trials.js';
 import type { IsolatedRun, Trial } from './trials.js';
 
-/** No further test starts in a batch once this many runs in batches, and this fraction of them, have been useless. */
+/**
+ * A run in a batch is useless if the test did not run, or failed without a fault. Once the useless runs reach
+ * both this `count` and this `fraction` of all batched runs, no further test starts in a batch.
+ */
 const uselessRunsMax = { count: 3, fraction: 1 / 4 };
-/** A run in isolation may be useless too, for example because it only shows that a name is random. */
+/**
+ * The maximum number of attempts to repeat a suspicious fault in isolation. One may not be enough: for example,
+ * an attempt may only reveal that the name of the targeted request is random.
+ */
 const isolatedAttemptsMax = 4;
 
 export const isIsolated = ({ spec }: LogEntry): boolean => spec.isBatched !== true;
@@ -48,8 +55,10 @@ export function combineStates(batched: TestState, isolated: TestState, entries: 
       if (repeat !== undefined) return chooseResult(trial, repeat);
       if (!isReportable(trial.outcome.classification.rank))
         return hasLeft ? { ...trial, next: undefined } : trial;
-      // A passing test leaves its process running, so its follow-up runs are much quicker in the batch. In a sequence,
-      // each of them takes another pass, which is only worthwhile for the runs that may clear the suspicion.
+      // Decide whether the follow-up run stays in the batch. After a passing test, the batch's process keeps
+      // running, so further runs are much quicker there. However, a test in a sequence (see `Test.sequence`)
+      // needs another pass through that sequence for each run. That only pays off for urgent runs, which may
+      // show that the fault is harmless.
       const isQuick = batched.test?.sequence === undefined || trial.next?.isUrgent === true;
       const staysInBatch = trial.run.code === 0 && trial.next !== undefined && isQuick && !hasLeft;
       const next = staysInBatch ? trial.next : planIsolatedRun(trial.planned, isolated, entries);
@@ -58,7 +67,8 @@ export function combineStates(batched: TestState, isolated: TestState, entries: 
     ...isolated.trials.filter(({ planned }) => planned.originId === undefined),
   ];
   if (!hasLeft) return { ...batched, trials, isolated };
-  // Leave out the suspects as well, which get their runs as follow-ups.
+  // The test has left its batch. Do not plan the faults that were tried there again. This includes the
+  // suspicious ones, which are repeated in isolation as follow-up runs.
   const triedIds = new Set(batched.trials.map(({ planned }) => formatFaultId(planned.fault)));
   const pending = isolated.pending.filter(({ fault }) => !triedIds.has(formatFaultId(fault)));
   return { ...isolated, trials, pending };
@@ -72,7 +82,10 @@ function markUnconfirmed(trial: Trial): Trial {
   return { ...trial, outcome: { ...trial.outcome, verdict: 'unclear' } };
 }
 
-/** Chooses between a suspect from a batch and its repetition in isolation. */
+/**
+ * Chooses the result to report for a fault that looked harmful in a batch (`suspect`), and was then tried again
+ * in a process of its own (`repeat`).
+ */
 function chooseResult(suspect: Trial, repeat: Trial): Trial {
   const { failure: fault, classification, differences = [] } = repeat.outcome;
   const hitsInformer = ({ run }: Trial): boolean =>
@@ -110,9 +123,9 @@ function planIsolatedRun(
 }
 
 /**
- * Finds the request that a fault from a batch targets, in a baseline run that had its own process. Its name differs
- * if a part of it is chosen once for each process, and its count differs if the setup of the suite or of its sequence
- * sends it too.
+ * Takes a fault that was planned in a batch, and finds its target request in a baseline run that had its own
+ * process. The request's name may differ there, if a part of it is generated once per process. Its occurrence
+ * count may differ too, if the setup of the suite or of the test's sequence sends the same request.
  */
 function findSameRequest(
   { fault, request, context }: PlannedFault,
@@ -150,7 +163,10 @@ function listTargets(
   );
 }
 
-/** Returns the lists that fill the informers' caches. They belong to the setup, but may arrive after it has ended. */
+/**
+ * Returns the `list` requests with which Kubernetes informers fill their caches. These requests belong to the
+ * suite's setup, but may arrive after the setup has ended.
+ */
 function listInformerStarts(run: TestRun): readonly RecordedRequest[] {
   const requests = getRequests(run);
   return requests.filter((list) => list.verb === 'list' && isInformerRequest(list, requests));

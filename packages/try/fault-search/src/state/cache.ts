@@ -1,4 +1,4 @@
-// The state of a search is derived again after every run, so the expensive steps are cached.
+// A cache for the expensive steps of `deriveState`, which recomputes the state of the search after every run.
 
 type Cache<T> = (key: object, inputs: readonly unknown[], compute: () => T) => T;
 

@@ -1,24 +1,31 @@
-// Detects that all tests fail without a fault for one reason, such as a missing tool or a broken suite setup. The
-// first tests may be the only broken ones, so the evidence is a sample from the whole suite.
+// Detects that all tests fail without a fault for one reason, such as a missing tool or a broken suite setup.
+// The first tests may be the only broken ones, so Corral runs a sample from the whole suite before it draws that
+// conclusion.
 import { summarizeFailure } from '../runs/failure-summary.js';
 import type { TestRun } from '../runs/test-run.js';
 import { hasPassed } from './test-history.js';
 import type { TestState } from './test-state.js';
 
-/** How many tests must have failed repeatedly before the sample is taken. */
+/** How many tests must have been excluded for failing without a fault before Corral runs a sample of the others. */
 const excludedTestsMin = 2;
-/** The sample has this many evenly spaced tests, and one test from each of this many evenly spaced groups. */
+/**
+ * The size of the sample. It takes `tests` tests at even intervals from the whole suite. It also takes `groups`
+ * test groups at even intervals, and adds one test from each.
+ */
 const sampleSize = { tests: 8, groups: 16 };
 
 export type CommonFailure = {
-  /** A run that shows the reason. */
+  /** One of the failed runs, as an example of the common failure. */
   readonly run: TestRun;
   readonly failedCount: number;
   /** The next test of the sample to run. Undefined once the whole sample has failed. */
   readonly nextSample: TestState | undefined;
 };
 
-/** Returns undefined if a test has passed, if the reasons differ, or if too few tests have failed. */
+/**
+ * Returns the failure that all failed tests have in common. Returns undefined if any test has passed, if the
+ * tests failed for different reasons, or if too few have failed.
+ */
 export function findCommonFailure(tests: readonly TestState[]): CommonFailure | undefined {
   if (tests.some(({ baselines }) => baselines.some(hasPassed))) return undefined;
   const failed = tests.filter(({ baselines }) => baselines.some(({ code }) => code !== 0));
@@ -35,7 +42,7 @@ export function findCommonFailure(tests: readonly TestState[]): CommonFailure | 
   return { run, failedCount: failed.length, nextSample };
 }
 
-/** Compares the messages without the parts that vary between tests: their names, paths and numbers. */
+/** Whether all runs failed with the same message, ignoring test names, paths and numbers. */
 function haveSameReason(runs: readonly TestRun[]): boolean {
   const nameWords = new Set(runs.flatMap(({ test = '' }) => splitWords(test)));
   const reasons = runs.map((run) => {
@@ -59,7 +66,7 @@ function selectSample(tests: readonly TestState[]): readonly TestState[] {
   ];
 }
 
-/** Includes the first and the last item. */
+/** Picks up to `count` evenly spaced items, including the first and the last. */
 function pickEvenly<T>(items: readonly T[], count: number): readonly T[] {
   const step = (items.length - 1) / (count - 1);
   const indexes = new Set(Array.from({ length: count }, (_, i) => Math.round(i * step)));

@@ -28,9 +28,9 @@ export interface Protocol {
   /** The fraction of the time to spend on running new tests without a fault. Default: 1/2. */
   readonly baselineTimeFraction?: number;
   /**
-   * Set if runs are slow, and confirming a finding means minutes of waiting. The search then runs tests in batches
-   * where it can, prefers quick tests, and confirms findings after its first pass. The test environment must support
-   * `RunOptions.onSplit`.
+   * Whether runs are so slow that confirming a finding takes minutes. The search then runs tests in batches
+   * where it can, prefers quick tests, and confirms findings after its first pass. The test environment must
+   * support `RunOptions.onSplit`.
    */
   readonly hasSlowRuns?: boolean;
   /** Explains how to stop tests from listening on a well-known fixed port. */
@@ -42,7 +42,10 @@ export interface Protocol {
 export type FaultSelection = {
   /** One fault for each class of similar requests, the most promising first. */
   readonly cases: readonly RequestFault[];
-  /** The faults for the requests that are similar to one in `cases`. They are only tried if time is left. */
+  /**
+   * The faults for the other requests of each class, which `cases` leaves out. They are only tried if time is
+   * left.
+   */
   readonly similar: readonly RequestFault[];
   /** All faults that reorder concurrent requests (`overtaken`). A flaky test gets only these. */
   readonly races: readonly RequestFault[];
@@ -52,7 +55,10 @@ export type FaultSelection = {
   readonly lacksOperator?: boolean;
   /** Identifies the test's own requests, which get no faults. */
   readonly spares?: TestRequestFilter;
-  /** Whether a fault is worth trying even at a request from the test code. Default: false. */
+  /**
+   * Whether a fault affects all clients, as an outage does. Such a fault is worth trying even if the request
+   * that triggers it comes from the test code. Default: false.
+   */
   readonly affectsAllClients?: (fault: RequestFault) => boolean;
   /** Returns a fault's priority, from 0 (most likely to find a bug) to about 10. Default: its index in `cases`. */
   readonly tierOf?: (fault: RequestFault, request: RecordedRequest | undefined) => number;

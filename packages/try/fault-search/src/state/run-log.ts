@@ -62,7 +62,7 @@ export type PlannedFault = {
    */
   readonly errorClass: { readonly byShape: string; readonly byOperation: string } | undefined;
   readonly context: NamingContext;
-  /** If this fault repeats one that was suspicious in a batch, the ID of that fault. */
+  /** The ID of the original fault, if this fault repeats in isolation a fault that looked harmful in a batch. */
   readonly originId?: string;
 };
 

@@ -47,7 +47,8 @@ export function deriveState(settings: SearchSettings, log: RunLog): SearchState 
     expandSubtests({ test, parent: test?.parent }, getHistory, settings.selectedTest),
   );
   const testCount = units.length;
-  // Shards that divide the faults need the same request names on every machine, which takes separate processes.
+  // Do not use batches if the shards divide the faults among them. Request names must then be the same on every
+  // machine, and that requires a separate process for each run.
   const startsBatches = settings.ownsFault === undefined && areBatchesUseful(log);
   const getState = (test: Test | undefined): TestState => {
     const derive = (history: TestHistory): TestState =>

@@ -66,8 +66,8 @@ export function readHistory(entries: RunLog): TestHistory {
 }
 
 /**
- * Whether another baseline run could show that a part of a name is random. Some parts are chosen once for each
- * process, so they only vary between runs in different processes.
+ * Whether adding this run to `baselines` could reveal that a part of a request name is random. Some parts are
+ * generated once per process, so they only vary between runs in different processes.
  */
 function mayChangeNames({ batch }: TestRun, baselines: readonly TestRun[]): boolean {
   if (baselines.length < baselinesForStableNames) return true;

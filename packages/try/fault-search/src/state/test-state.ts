@@ -44,7 +44,10 @@ export type TestState = TestHistory & {
   readonly testFaults: readonly RequestFault[];
   /** The duration of a run without a fault. */
   readonly durationMs: number;
-  /** Set while the test runs in its batch. It is the state of the runs that confirm suspects in isolation. */
+  /**
+   * The state that results from the test's runs in a process of its own, which confirm suspicious results from
+   * its batch. It is only set while the test runs in a batch.
+   */
   readonly isolated?: TestState;
 };
 

@@ -111,7 +111,10 @@ export function countFailures(runs: readonly TestRun[]): Tally {
   return { total: counted.length, failed: counted.filter(({ code }) => code !== 0).length };
 }
 
-/** Whether the test passed, and no rule found a problem. Unlike `survived`, this allows for skipped checks. */
+/**
+ * Whether the test passed, and no rule found a problem. Unlike the category `survived`, this is also true if
+ * some checks were skipped.
+ */
 export function showsNoHarm({ outcome }: Trial): boolean {
   const { rank: category, skippedChecks = [] } = outcome.classification;
   return category === 'survived' || (category === 'undecided' && skippedChecks.length > 0);
@@ -137,7 +140,10 @@ function selectRuns(entries: RunLog, purpose: LogEntry['spec']['purpose']): read
   );
 }
 
-/** A hold may change the test's result and its timing, so such a run is no baseline. */
+/**
+ * Whether the entry is a run without a fault in which Corral delayed the test (see `Hold`). The delay may change
+ * the test's result and its timing, so such a run is not used as a baseline.
+ */
 function isHeldControl({ spec }: LogEntry): boolean {
   return spec.purpose === 'control' && spec.hold !== undefined;
 }

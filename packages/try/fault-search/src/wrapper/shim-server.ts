@@ -1,4 +1,5 @@
-// Receives the calls of the shims. A call that runs tests is queued, and its shim waits until it is released.
+// The server to which the shims report their calls. A shim is a script on PATH that replaces a test runner (see
+// shims.ts). A call that runs tests is queued, and its shim waits until Corral releases it.
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { createServer } from 'node:net';
@@ -11,16 +12,19 @@ export type ShimCall = Pick<RunnerContext, 'cwd' | 'env'> & {
   readonly words: readonly string[];
   /** Where the wrapper sends the command's stdout and stderr. */
   readonly output: {
-    /** Whether one of them goes to a file or a pipe. */
+    /** Whether stdout or stderr goes to a file or a pipe. */
     readonly isCaptured: boolean;
-    /** Whether both go to the same place. */
+    /** Whether stdout and stderr have the same destination. */
     readonly isMerged: boolean;
-    /** The paths of the files. They are only known on Linux. */
+    /** The paths of the files to which stdout and stderr are redirected. They are only known on Linux. */
     readonly files: readonly string[];
   };
 };
 
-/** The shim prints the contents of the files, and exits with the code. */
+/**
+ * Tells a waiting shim how to finish: it prints the contents of `stdoutFile` and `stderrFile`, and exits with
+ * `code`.
+ */
 export type ShimResponse = {
   readonly code: number;
   readonly stdoutFile?: string;
@@ -29,9 +33,9 @@ export type ShimResponse = {
 
 export type WaitingShim = {
   readonly call: ShimCall;
-  /** False once the shim has been released or killed. */
+  /** Whether the shim is still waiting for its response. It no longer is once it has been released or killed. */
   isWaiting(): boolean;
-  /** Has no effect on a shim that no longer waits. */
+  /** Sends the response that lets the shim exit. It has no effect if the shim is no longer waiting. */
   release(response: ShimResponse): void;
 };
 
@@ -59,7 +63,10 @@ export class ShimServer {
     return writeShims(dir, { env, port, secret: this.#secret });
   }
 
-  /** Resolves with the next shim that waits. There is more than one if a wrapper runs its tests in parallel. */
+  /**
+   * Resolves to the next shim that is waiting with a test command. Several may be queued if the wrapper runs its
+   * test commands in parallel.
+   */
   async next(): Promise<WaitingShim> {
     for (;;) {
       const shim = this.#queue.shift();

@@ -1,5 +1,6 @@
-// Writes the shims that a wrapper finds on PATH in place of the test runners. A shim asks Corral about a call that
-// may run tests. It passes any other call to the real program, without starting another process.
+// Writes the shims, which are scripts that a wrapper such as `make test` finds on PATH in place of the test
+// runners. If a call may run tests, the shim asks Corral what to do. It passes any other call to the real
+// program, without starting another process.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { findTool, shellQuote, listDirOrEmpty } from '@corral/kit';
@@ -36,8 +37,9 @@ export function writeShims(dir: string, { env, port, secret }: ShimOptions): str
 }
 
 /**
- * The shim first removes its directory from PATH. Otherwise a version manager such as pyenv, which also looks for
- * the next program on PATH, would call the shim again. The client gets the shim's stdout as descriptor 3.
+ * Returns the shell script of one shim. The script first removes its own directory from PATH. Otherwise a
+ * version manager such as pyenv, which also looks for the next program on PATH, would call the shim again.
+ * `client` is the Node script that contacts Corral. It gets the shim's stdout as file descriptor 3.
  */
 function renderShim(name: string, argsPattern: string, binDir: string, client: string): string {
   const entry = shellQuote(`:${binDir}:`);

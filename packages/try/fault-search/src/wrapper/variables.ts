@@ -1,25 +1,38 @@
-// Carries the variables and arguments that a wrapper gives its test runner over to the runs of a search. The wrapper
-// has seen only the first cluster, so whatever it has derived from that cluster's addresses is updated in each run.
+// A wrapper such as `make test` passes variables and arguments to its test runner. This file applies them to
+// each run of the search. They may contain addresses of the first cluster, which is the only one that the
+// wrapper has seen. Each run replaces these addresses with those of its own cluster.
 import { delimiter } from 'node:path';
 import type { Invocation, RunnerContext } from '../runners/runner.js';
 
 type Environment = RunnerContext['env'];
 
 export type WrapperVariables = {
-  /** The changes that do not depend on the cluster. An undefined value removes the variable. */
+  /**
+   * The variables that the wrapper has changed, and that contain no cluster address. An undefined value removes
+   * the variable.
+   */
   readonly fixed: Environment;
-  /** Adds the other changes, and replaces the first cluster's addresses with those in `runEnv`. */
+  /**
+   * Adds the wrapper's variables that contain cluster addresses to `invocation`. In these variables and in the
+   * arguments, it replaces the first cluster's addresses with those in `runEnv`.
+   */
   applyDerived(invocation: Invocation, runEnv: Environment): Invocation;
 };
 
-/** Variables that describe the wrapper's own process, such as make's job server, or that belong to Corral. */
+/**
+ * Matches the variables that are not passed on to the runs. They either describe the wrapper's own process, such
+ * as make's job server, or belong to Corral.
+ */
 const ignoredName = /^(_|SHLVL|OLDPWD|MAKEFLAGS|MFLAGS|MAKELEVEL|CORRAL_.*)$/;
-/** Matches `host:port`, a port alone, and the cluster's name, which is part of the paths of its files. */
+/**
+ * Matches the values that differ between clusters: `host:port`, a port alone, and the cluster's name, which
+ * appears in file paths.
+ */
 const addressPattern = /[\w.]+:\d{4,5}\b|\b\d{4,5}\b|\btry-[\da-f]{6}\b/g;
 
 /**
- * Compares three environments: the user's, the one in which Corral started the wrapper, and the one in which the
- * wrapper called its test runner.
+ * Finds the variables that the wrapper has changed. It compares three environments: the user's, the one in which
+ * Corral started the wrapper, and the one in which the wrapper called its test runner.
  */
 export function diffVariables(
   userEnv: Environment,
@@ -73,13 +86,19 @@ function mapAddresses(
   );
 }
 
-/** A number in one of Corral's paths is not a port. It may be the process ID in the name of a temporary directory. */
+/**
+ * Lists the cluster addresses in a variable that Corral has set. If the value is a path, only the cluster's name
+ * counts. A number in a path is not a port, but may be the process ID in the name of a temporary directory.
+ */
 function listCorralAddresses(value = ''): readonly string[] {
   const addresses = listAddresses(value);
   return value.startsWith('/') ? addresses.filter((text) => text.startsWith('try-')) : addresses;
 }
 
-/** Lists each port a second time without its host, because a wrapper may have split the address. */
+/**
+ * Lists the addresses in a text. For `host:port`, it also lists the port alone, because a wrapper may have split
+ * the address.
+ */
 function listAddresses(text = ''): readonly string[] {
   return (text.match(addressPattern) ?? []).flatMap((address) => [
     address,
@@ -87,7 +106,10 @@ function listAddresses(text = ''): readonly string[] {
   ]);
 }
 
-/** Each run adds the directories of its own cluster again. */
+/**
+ * Removes the directories that Corral has added to PATH for the first cluster. Each run adds those of its own
+ * cluster.
+ */
 function removeCorralDirs(
   path: string | undefined,
   userPath = '',

@@ -1,5 +1,6 @@
-// Runs a wrapper: a command such as `make test` that starts the real test commands. The wrapper runs with
-// shims on PATH. It waits in a shim while that test command is searched, and then continues with its next steps.
+// Runs a wrapper: a command such as `make test` that starts the real test commands. Corral intercepts each test
+// command with a shim on PATH. The shim blocks while Corral searches that command, and the wrapper then
+// continues with its next steps.
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, shellQuote, systemClock } from '@corral/kit';
@@ -23,15 +24,18 @@ export type WrapperOptions = Pick<RunnerContext, 'env' | 'scratch'> & {
 /** What a wrapper did until it started its next test command, or exited. */
 export type Steps = {
   readonly run: RunResult;
-  /** The test command that now waits. Undefined if the wrapper has exited. */
+  /**
+   * The test command that the wrapper has started, and whose shim is now waiting. Undefined if the wrapper has
+   * exited.
+   */
   readonly call: ShimCall | undefined;
-  /** Whether Corral has ended the wrapper. Its exit code may still be 0. */
+  /** Whether Corral has terminated the wrapper. The wrapper's exit code may be 0 even then. */
   readonly isTerminated: boolean;
 };
 
 type Execute = (options: RunOptions) => Promise<RunResult>;
 
-/** One start of the wrapper. */
+/** The state of one execution of the wrapper. `reset` creates a new session. */
 type Session = {
   readonly dir: string;
   readonly server: ShimServer;
@@ -54,7 +58,10 @@ export class Wrapper {
   readonly #options: WrapperOptions;
   #session: Session;
   #current: WaitingCommand | undefined;
-  /** A run of the wrapper in which no shim waited. It serves as the first baseline run of the whole command. */
+  /**
+   * The wrapper's run, if it exited without starting a test command. It is reused as the first baseline run of
+   * the whole command.
+   */
   #completeRun: RunResult | undefined;
 
   constructor(options: WrapperOptions) {
@@ -63,8 +70,9 @@ export class Wrapper {
   }
 
   /**
-   * Starts the wrapper, or lets it continue as if the waiting test command had exited with `code`. Its steps form one run in a
-   * test environment, so that their requests are served and recorded.
+   * Starts the wrapper, or lets it continue as if the waiting test command had exited with `code`. Resolves when
+   * the wrapper starts its next test command or exits. Everything up to then is one run in a test environment,
+   * so that the wrapper's requests are served and recorded.
    */
   async advance(execute: Execute, code: number): Promise<Steps> {
     const [session, previous] = [this.#session, this.#current];
@@ -114,15 +122,15 @@ export class Wrapper {
     current.output = output.isMerged ? { stdoutFile } : { stdoutFile, stderrFile };
   }
 
-  /** Makes the next `advance` start the wrapper again. It must have exited. */
+  /** Makes the next call of `advance` start the wrapper from the beginning. The wrapper must have exited. */
   reset(): void {
     this.#session.server.close();
     this.#session = this.#createSession();
   }
 
   /**
-   * Returns a view of the environment. While a test command waits, that command with its directory and variables
-   * takes the place of the user's command.
+   * Wraps a test environment. While an intercepted test command is waiting, the returned environment runs that
+   * command, with its directory and variables, instead of the user's command.
    */
   adapt(environment: TestEnvironment): Required<TestEnvironment> {
     return {
@@ -142,7 +150,7 @@ export class Wrapper {
     server.releaseAll(code);
     this.#current = undefined;
     const timer = systemClock.setTimer(teardownTimeoutMs, () => this.terminate());
-    // `advance` has already reported a wrapper that could not start.
+    // Ignore an error here. If the wrapper could not start, `advance` has already reported that.
     await child?.exit.catch(() => undefined);
     timer.cancel();
     server.close();

@@ -3,7 +3,10 @@ import type { EtcdRequestRecord, RequestCaller } from '@corral/fault-proxy';
 import type { Classification } from '../../classifier/outcome.js';
 import type { TestRun } from '../../runs/test-run.js';
 
-/** Returns the request that created an event's watch or a request's lease, or else the request itself. */
+/**
+ * For a watch event, returns the request that opened the watch. For a request that uses a lease, returns the
+ * request that created the lease. Otherwise, returns the request itself.
+ */
 export function findOrigin({ seen }: TestRun, request: EtcdRequestRecord): EtcdRequestRecord {
   const lease = request.lease ?? request.writes?.[0]?.lease;
   const isOrigin = (other: EtcdRequestRecord): boolean =>
@@ -31,7 +34,10 @@ export function isSentInBackground({ caller }: EtcdRequestRecord): boolean {
   return caller !== undefined && caller.errorPath === undefined;
 }
 
-/** Returns the application's calls that sent the request which an outcome is about, innermost first. */
+/**
+ * Returns the application's stack frames, innermost first, for the request that is most relevant to the
+ * classification. Reports show them as the location of the problem.
+ */
 export function findSourceFrames(
   run: TestRun,
   classification: Classification,
@@ -43,8 +49,9 @@ export function findSourceFrames(
 }
 
 /**
- * Like `findSourceFrames`, but ignores a faulted request that has only started an outage or an expiry. Any other
- * request could have started it too, so its line does not identify a bug.
+ * Returns the stack frames that identify a bug. Unlike `findSourceFrames`, this ignores the faulted request if
+ * it only triggered an outage or a lease expiry. Any other request could have been the trigger, so its source
+ * line says nothing about the bug.
  */
 export function findBlamedFrames(
   run: TestRun,

@@ -143,7 +143,10 @@ export function findSuccessfulRetry(
   return hasSucceeded(next) ? next : findSuccessfulRetry(trace, next);
 }
 
-/** Returns the final state of the first key that the request wrote: one entry if it still exists, and otherwise none. */
+/**
+ * Looks up the first key that the request wrote in the final contents of etcd. The list has one entry if the key
+ * still exists, and is empty otherwise.
+ */
 export function observeWrittenKey(
   run: TestRun,
   { writes = [] }: EtcdRequestRecord,

@@ -55,8 +55,9 @@ export function findRelease(
 }
 
 /**
- * Returns the first request that deals with the key of an acquisition whose response was lost. It either tries to
- * release the key, or accesses it, as a client does that takes over its own key.
+ * Finds the client's reaction after it has acquired a lock but lost the response. This is the first later
+ * request that tries to release the lock's key, or that successfully reads or writes the key, as a client does
+ * when it finds that it already owns the lock.
  */
 export function findReleaseOrTakeover(
   requests: readonly EtcdRequestRecord[],

@@ -15,7 +15,10 @@ export const recoveryMs = 5_500;
  * differences between runs.
  */
 const holdMs = recoveryMs + 1_000;
-/** A watch or lease that ends this close to the end of the run was still in use when the process exited. */
+/**
+ * The time that a process is assumed to need for exiting. If a watch or a lease ends within this time before the
+ * end of the run, it counts as in use until the exit.
+ */
 export const exitMs = 300;
 
 export type RecoveryCheck = {
@@ -27,7 +30,10 @@ export type RecoveryCheck = {
    * the component is never shut down.
    */
   readonly stoppedInBaselineAt?: number | undefined;
-  /** Whether the component is still running at the given time of a run without a fault. */
+  /**
+   * Whether the component that has to recover is still running at the time `at` of `control`, a run without a
+   * fault.
+   */
   readonly isRunning?: (control: TestRun, at: number) => boolean;
 };
 
@@ -70,7 +76,8 @@ export function checkRecovery(evidence: Evidence, check: RecoveryCheck): Recover
   if (heldRun !== undefined) {
     const held = readTrace(heldRun);
     if (hasRecovered(held)) return { status: 'late' };
-    // The plug-in also holds a test that fails in a callback, which blocks the application.
+    // Check that the application was able to recover while the test was held. For example, the runner's plug-in
+    // also holds a test that fails in a callback of the application, and that blocks the application itself.
     const { isHoldable, at: reportedAt } = heldRun.result?.failure ?? {};
     const isConclusive =
       (isHoldable !== false || reportedAt === undefined) &&
@@ -90,14 +97,16 @@ export function checkRecovery(evidence: Evidence, check: RecoveryCheck): Recover
   return { status: 'unknown', next: { purpose: 'repetition', hold, isUrgent: true } };
 }
 
-/** Whether Corral can hold the test at its failure or at its end. */
+/** Whether Corral can delay the test (see `Hold`), either at the moment when it fails or just before it ends. */
 export function canHold(trace: FaultTrace, stoppedAt = Infinity): boolean {
   return trace.run.result?.failure?.isHoldable === true || canHoldAtEnd(trace, stoppedAt);
 }
 
 /**
- * A hold proves nothing if the test has stopped the application before it, or if a deadline of the test does so
- * meanwhile. The component must therefore outlast the same hold in a run without the fault.
+ * Verifies that a component which did not recover while the test was held was still running at that time. The
+ * test may have stopped it before the hold, or a deadline in the test may have stopped it during the hold. To
+ * rule that out, this requests the same hold in a run without the fault, and checks that the component keeps
+ * running.
  */
 function checkControl(
   { run, heldControl }: Evidence,
@@ -126,8 +135,9 @@ function checkControl(
 }
 
 /**
- * Without the fault, a test that failed before it stopped the component would go on to stop it. Returns a request
- * next to the failure, at which it can be held instead.
+ * Returns the request at which to hold the test in the run without a fault, close to where the test failed with
+ * the fault. Holding the test at its end would be too late, because a passing test has stopped the component by
+ * then. Returns undefined unless the test failed before that stop.
  */
 function findStepAtFailure(trace: FaultTrace, stoppedAt: number): EtcdRequestRecord | undefined {
   if (trace.run.code === 0 || stoppedAt === Infinity || !hasFailedBeforeStop(trace, stoppedAt))
@@ -138,8 +148,9 @@ function findStepAtFailure(trace: FaultTrace, stoppedAt: number): EtcdRequestRec
 }
 
 /**
- * Whether the test failed before the step at which it stops the component. If so, the baseline run has a write before
- * that stop which this run had not reached.
+ * Whether the test failed before the step at which it stops the component that has to recover. The baseline run
+ * reaches that step at `stoppedAt`. The test has failed earlier if it never got to one of the writes that the
+ * baseline run sends before that time.
  */
 function hasFailedBeforeStop(trace: FaultTrace, stoppedAt: number): boolean {
   return (

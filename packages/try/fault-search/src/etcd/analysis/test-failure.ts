@@ -32,7 +32,7 @@ const leaseErrors = [
 const errorPatterns: Readonly<Record<FaultEffect, RegExp | undefined>> = {
   error: matchAny(connectionErrors),
   'closed-stream': matchAny([...connectionErrors, 'compacted']),
-  // A short lease may expire during an outage.
+  // Include the lease errors, because a short lease may expire during an outage.
   outage: matchAny([...connectionErrors, ...outageErrors, ...leaseErrors]),
   'lease-loss': matchAny(leaseErrors),
   interleaving: undefined,
@@ -152,7 +152,8 @@ function hasUnhandledError(trace: FaultTrace): boolean {
   if (effect === 'error') return findAbandonedRequest(trace) !== undefined;
   if (effect === 'lease-loss')
     return [faulted ?? [], later].flat().some((request) => getServerError(request));
-  // A test may go on after its first failure.
+  // Check whether requests had succeeded again by the time the test failed. Later responses do not count,
+  // because a test may keep running after its first failure.
   const hasResumed = later.some(
     (request) =>
       hasSucceeded(request) &&

@@ -29,8 +29,9 @@ export type Change = {
 export type UndeliveredChanges = {
   readonly changes: readonly Change[];
   /**
-   * Set if the final contents of etcd are unknown, so that a write which bypassed the proxy would not be in `changes`.
-   * It describes the latest such write that the client could have missed.
+   * A hypothetical change that the client may have missed. It is set if the final contents of etcd are unknown,
+   * because `changes` then lacks any write that bypassed the proxy. It has the latest revision at which the
+   * client could have missed such a write.
    */
   readonly possibleChange?: Change & { readonly missingEvidence: MissingObservation };
 };
@@ -62,7 +63,8 @@ function isOfOtherClient(
   watch: EtcdRequestRecord,
   other: EtcdRequestRecord,
 ): boolean {
-  // A client may reconnect under a new identity, so the baseline run must open several such watches too.
+  // A different client ID or thread is not enough, because a client may get a new one when it reconnects. Also
+  // require that the baseline run opens several such watches.
   const usualCount = countNamed(trace.baseline, other);
   const [first, second] = [watch.caller?.entry, other.caller?.entry];
   if (first !== undefined && first.name === second?.name && first.thread !== second.thread)

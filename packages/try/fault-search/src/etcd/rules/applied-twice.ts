@@ -1,4 +1,5 @@
-// The application retried a write whose response was lost, and the write was not idempotent.
+// Detects a write that was applied twice: its response was lost, the application retried it, and it was not
+// idempotent.
 import { haveCommonKeys, singleKeyRange } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, KeyRange } from '@corral/fault-proxy';
 import { notObserved, observed } from '@corral/kit/internal';
@@ -16,13 +17,19 @@ import {
 import type { FaultTrace } from '../analysis/fault-trace.js';
 import { hasFailedOnResult } from '../analysis/test-failure.js';
 
-/** The final keys in one range, in the run with the fault and in at least one baseline run. */
+/**
+ * The keys in one range at the end of the run with the fault (`actual`), and at the end of each baseline run
+ * (`usual`, which is never empty).
+ */
 type Comparison = {
   readonly actual: readonly StoredKey[];
   readonly usual: readonly (readonly StoredKey[])[];
 };
 
-/** The cluster's own programs use these v2 directories, so they also contain the keys of earlier runs. */
+/**
+ * Matches the keys in the v2 directories that the cluster's own programs use. These directories are not cleared
+ * between runs, so they may contain keys from earlier runs.
+ */
 const keptKeyPattern = /^\/v2\/keys\/(?:_?coreos\.com|_etcd)\//;
 
 export const appliedTwice: Rule = {
@@ -114,7 +121,7 @@ function hasOtherValue(key: string, evidence: Evidence): Observation<boolean> {
 
 function hasOtherKeyCount(key: string, evidence: Evidence): Observation<boolean> {
   const directory = key.slice(0, key.lastIndexOf('/') + 1);
-  // `0` is the character after `/`.
+  // Build the range of all keys in the directory. `a/` ends at `a0`, because `0` follows `/` in ASCII.
   const range = { from: directory, ...(directory !== '' && { to: `${directory.slice(0, -1)}0` }) };
   const comparison = compareRange(range, evidence);
   if (comparison.kind === 'missing') return comparison;

@@ -1,4 +1,4 @@
-// A watch was closed and never reopened.
+// Detects a dead watch: the fault closed a watch, and the application never reopened it.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import { skipCheck } from '../../classifier/rule.js';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
@@ -19,7 +19,7 @@ import type { ClosedWatch } from '../analysis/watches.js';
  */
 const oneShotMs = 500;
 
-/** Matches if the application has missed a change. */
+/** Matches if a closed watch was not reopened, and the application has missed a change as a result. */
 export const deadWatch: Rule = {
   name: 'dead-watch',
   check(evidence) {
@@ -35,7 +35,10 @@ export const deadWatch: Rule = {
   },
 };
 
-/** Matches if no change was missed yet, but the baseline run keeps the watch until the test ends. */
+/**
+ * Matches a closed watch that was not reopened but has not missed a change yet, if the baseline run keeps the
+ * same watch open until the test ends.
+ */
 export const idleDeadWatch: Rule = {
   name: 'dead-watch',
   check(evidence) {
@@ -46,7 +49,8 @@ export const idleDeadWatch: Rule = {
     );
     const diagnosis = dead && diagnose(evidence, dead);
     if (diagnosis?.category === 'finding') return { ...diagnosis, category: 'to-review' };
-    // A failed run that stays undecided would need a review, although this watch has missed nothing.
+    // If the test failed and no further run can decide, drop the diagnosis. It would ask the user to review the
+    // run, although this watch has not missed any change.
     const isRelevant =
       evidence.run.code === 0 || diagnosis?.category === 'to-review' || diagnosis?.next;
     return isRelevant ? diagnosis : undefined;
@@ -58,7 +62,8 @@ function diagnose(evidence: Evidence, dead: ClosedWatch): Diagnosis | undefined 
   const trace = readTrace(run);
   const { watch, closedAt } = dead;
   const stoppedInBaselineAt = findBaselineWatchEnd(trace, watch);
-  // Whether the application closes a watch may depend on timing, so one baseline run that does is enough.
+  // Check whether the application closes this watch early even without a fault. That may depend on timing, so it
+  // is enough to see it in one baseline run.
   const isClosedEarly = [run.baseline, ...evidence.baselines].some(
     (baseline) =>
       baseline?.seen.some(({ name }) => name === watch.name) &&

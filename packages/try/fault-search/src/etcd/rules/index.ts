@@ -16,7 +16,10 @@ import { swallowedError } from './swallowed-error.js';
 import { requireRecordedStreams } from './unrecorded-streams.js';
 import { wrongResult } from './wrong-result.js';
 
-/** Outages and expired leases also affect the application, whichever request starts them. */
+/**
+ * Matches if the fault only hit a request or a watch of the test code. It never matches outages and expired
+ * leases, because they affect the application too, whichever request triggers them.
+ */
 const testRequest: Rule = {
   name: 'test-request',
   check({ run, isSelected }) {
@@ -42,8 +45,9 @@ const unexplained: Rule = {
 };
 
 /**
- * Wraps a rule that blames the application for not reporting an error. Its finding is only a run to review if the test
- * may have ignored that error, or if test code was hit.
+ * Wraps a rule that blames the application for not reporting an error. The wrapper downgrades the rule's finding
+ * to `to-review` if the test may have received the error and ignored it, or if the failed request came from the
+ * test code.
  */
 function requireEvidence(rule: Rule): Rule {
   return {
@@ -74,7 +78,7 @@ export const etcdRules: readonly Rule[] = [
   noFailover,
   crashed,
   injectedError,
-  // These only apply if the injected error did not reach the test.
+  // The following rules only apply if the injected error did not reach the test.
   requireEvidence(ignoredLeaseError),
   ...[lostRegistration, deadWatch, missedEvents].map(requireEvidence).map(requireRecordedStreams),
   appliedTwice,

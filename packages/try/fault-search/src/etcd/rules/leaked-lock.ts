@@ -30,7 +30,10 @@ import { haveSameFailure, isErrorPropagated } from '../analysis/test-failure.js'
 
 /** A renewal that arrives within this time after the error may have been sent before the application stopped. */
 const lastRenewalMs = 1_000;
-/** Clients renew a lease at least twice per TTL. Corral waits for half a TTL, but no longer than this. */
+/**
+ * The longest time to wait for a lease renewal. Corral normally waits for half of the TTL, because clients renew
+ * a lease at least twice per TTL.
+ */
 const renewalIntervalMaxMs = 30_000;
 
 export const leakedLock: Rule = {
@@ -49,7 +52,10 @@ export const leakedLock: Rule = {
   },
 };
 
-/** If the test passed, the requests only show a leak if the lock's key still exists at the end of the run. */
+/**
+ * Checks a suspected leak against the final contents of etcd. If the test passed, `leak` is only returned if the
+ * lock's key still exists at the end of the run.
+ */
 function requireStored(
   run: TestRun,
   acquisition: EtcdRequestRecord | undefined,
@@ -74,7 +80,8 @@ function checkLaterFailure(
 ): Diagnosis | undefined {
   const leak = diagnoseLeak(evidence, acquisition);
   if (leak === undefined || leak.next !== undefined || !isOwnedByLease(acquisition)) return leak;
-  // Letting its lease expire is a normal way to give up such a lock, so weak evidence is not worth a review.
+  // This lock is named after its lease, and letting the lease expire is a normal way to release such a lock. Do
+  // not ask the user to review a failed run in which the leak is only suspected.
   if (leak.category === 'to-review' && evidence.run.code !== 0) return undefined;
   return requireRenewal(evidence, acquisition, leak);
 }
@@ -105,19 +112,25 @@ function diagnoseLeak(
   return { ...details, category: 'finding', message };
 }
 
-/** etcd has granted a lock with a lease, but the application has received an error and does not know that. */
+/**
+ * Checks for a lock that leaked because the response to its acquisition was lost. etcd has granted the lock with
+ * a lease, but the application received an error, and does not know that it holds the lock.
+ */
 function checkLostResponse(evidence: Evidence, trace: FaultTrace): Diagnosis | undefined {
   const { run, requests, faulted: acquisition } = trace;
   if (acquisition?.failure !== 'answer-lost') return undefined;
   const releaseInBaseline = findReleaseInBaseline(trace, acquisition);
-  // etcd's recipe shows that the key is a lock, even if the test ends without releasing it.
+  // The key counts as a lock if the baseline run releases it, or if it is named after its lease, as in etcd's
+  // lock recipe. The second case covers tests that end without releasing the lock.
   const isLock =
     releaseInBaseline !== undefined || (looksLikeLock(acquisition) && isOwnedByLease(acquisition));
   const grant = findOrigin(run, acquisition);
   if (!isLock || grant.name !== 'LeaseGrant') return undefined;
-  // Other rules explain a test that failed in another way.
+  // If the test failed with anything but the injected error, leave the explanation to other rules.
   if (run.code !== 0 && !isErrorPropagated(trace)) return undefined;
-  // A cleanup that normally releases the lock has also done so here. Any other cleanup only shuts the application down.
+  // There is no leak if a later request released or took over the lock. The exception is a release in the test's
+  // cleanup, if the baseline run releases the lock earlier. The lock was then only freed because the application
+  // shut down.
   const reaction = findReleaseOrTakeover(requests, acquisition);
   const isKeptUntilShutdown =
     reaction !== undefined &&
@@ -125,8 +138,8 @@ function checkLostResponse(evidence: Evidence, trace: FaultTrace): Diagnosis | u
     (releaseInBaseline?.at ?? Infinity) < findBaselineCleanupTime(trace);
   if (reaction !== undefined && !isKeptUntilShutdown) return undefined;
 
-  // A lease that an earlier lock has used belongs to a session that outlives the call, even if the same function
-  // has requested it.
+  // Check whether an earlier lock has used the same lease. If so, the lease belongs to a session that outlives
+  // the failed call, even if the same function requested both the lease and the lock.
   const isLeaseReused = requests
     .slice(0, requests.indexOf(acquisition))
     .some((request) => getAcquiredKey(request) !== undefined && findOrigin(run, request) === grant);
@@ -135,7 +148,8 @@ function checkLostResponse(evidence: Evidence, trace: FaultTrace): Diagnosis | u
       ? suspectLeaseOwner(grant)
       : blameLeaseOwner(evidence, grant, acquisition);
   if (blame === undefined) {
-    // If the test passed, only the lease's caller can show whether the session is the application's or the test's.
+    // If the test passed, only the stack trace of the `LeaseGrant` can show whether the session belongs to the
+    // application or to the test. Without it, the check has to be skipped.
     const isOwnerUnknown = run.code === 0 && grant.caller?.isTest !== true;
     const skip = skipCheck(notObserved('it is unknown which code requested the lease of a lock'));
     return isOwnerUnknown ? requireRenewal(evidence, acquisition, skip) : undefined;
@@ -153,7 +167,10 @@ function checkLostResponse(evidence: Evidence, trace: FaultTrace): Diagnosis | u
 
 type Blame = Pick<Diagnosis, 'category' | 'next'>;
 
-/** If the call that failed has also requested the lease, its caller has no session that it could close. */
+/**
+ * Rates a leaked lock by who requested its lease. The leak is a finding if the failed application call requested
+ * the lease itself, because the caller then has no session that it could close to release the lock.
+ */
 function blameLeaseOwner(
   { run, findProbe }: Evidence,
   grant: EtcdRequestRecord,
@@ -165,7 +182,9 @@ function blameLeaseOwner(
   const suspicion = suspectLeaseOwner(grant);
   if (suspicion !== undefined) return suspicion;
   if (grant.caller?.isTest === true || summarizeFailure(run).line === undefined) return undefined;
-  // The runner does not know the caller. If a refused lease fails the test on the same line, one call sent both requests.
+  // The test runner could not identify the code that requested the lease. Request a run in which the
+  // `LeaseGrant` is rejected. If the test fails on the same line in that run, one application call requested
+  // both the lease and the lock.
   const fault = { name: grant.name, count: grant.count, kind: 'refused' } as const;
   const probe = findProbe(fault);
   if (probe === undefined)
@@ -173,14 +192,20 @@ function blameLeaseOwner(
   return haveSameFailure(run, probe) ? { category: 'finding' } : undefined;
 }
 
-/** A session that outlives the call needs a review if it is the application's, because its caller may have to close it. */
+/**
+ * Rates a leaked lock whose session may outlive the failed call. If application code requested the lease, the
+ * result is only `to-review`, because the caller may be responsible for closing the session. Otherwise, it is
+ * undefined.
+ */
 function suspectLeaseOwner({ caller }: EtcdRequestRecord): Blame | undefined {
   return caller !== undefined && caller.frames.length > 0 ? { category: 'to-review' } : undefined;
 }
 
 /**
- * A lock that is named after its lease, or whose response was lost, only leaks while the application renews the lease.
- * Most tests end before the next renewal, so this requests a run in which the test is held.
+ * Confirms `leak` by checking that the application keeps renewing the lock's lease, since the lock would
+ * otherwise expire. This is used for locks that are named after their lease, and for acquisitions whose response
+ * was lost. Most tests end before the next renewal, so this function may request a run in which the test is
+ * delayed (see `Hold`).
  */
 function requireRenewal(
   { run, repetitions }: Evidence,
@@ -188,11 +213,13 @@ function requireRenewal(
   leak: Diagnosis,
 ): Diagnosis | undefined {
   const trace = readTrace(run);
-  // After a lost response, the application may still recover its key in the background, or end its session.
+  // Allow more time if the response to the acquisition was lost. The application may still take over its key in
+  // the background, or close its session.
   const [graceMs, findEnd] = hasSucceeded(acquisition)
     ? [lastRenewalMs, findRelease]
     : [recoveryMs, findReleaseOrTakeover];
-  // The application may retry for a while before it returns the error. It needs the lease until then.
+  // Ignore the renewals before the test's failure. The application may retry for a while before it returns the
+  // error, and it needs the lease until then.
   const quietAfterMs = (run.code === 0 ? 0 : trace.testEndAt - trace.faultStartAt) + graceMs;
   const observe = (observed: TestRun): 'renewed' | 'released' | undefined => {
     const { requests, faultStartAt } = readTrace(observed);
@@ -222,7 +249,8 @@ function requireRenewal(
   const { unrecordedStream } = latest;
   if (unrecordedStream !== undefined) return skipCheck(notObserved(unrecordedStream));
   if (hasHadTime(latest)) return undefined;
-  // Without a hold, a leak looks like the normal way to give up this lock, which is not worth a review.
+  // If Corral cannot delay the failed test, it cannot tell a leak from an application that correctly lets the
+  // lease expire. Report nothing in that case.
   const isHoldable = canHold(trace);
   if (!isHoldable && run.code !== 0) return undefined;
   const hold = {
@@ -246,7 +274,10 @@ function isUnreleasedLock(trace: FaultTrace, request: EtcdRequestRecord): boolea
   return release === undefined || (trace.run.code !== 0 && isCleanup(trace, release));
 }
 
-/** Returns undefined if the request acquires no lock, or one that is not released without the fault either. */
+/**
+ * Returns the request with which the baseline run releases the lock that `request` acquires. Returns undefined
+ * if `request` acquires no lock, or if the baseline run never releases it.
+ */
 function findReleaseInBaseline(
   trace: FaultTrace,
   request: EtcdRequestRecord,

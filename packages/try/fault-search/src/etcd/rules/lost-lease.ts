@@ -1,4 +1,4 @@
-// The application ignored that it had lost a lease.
+// Rules that detect an application which ignores the loss of a lease.
 import { conditionUnmet } from '@corral/fault-proxy';
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Category } from '../../classifier/outcome.js';
@@ -19,7 +19,7 @@ import { hasFailedOnResult, isErrorLogged, isErrorPropagated } from '../analysis
 /** A client may need this long to stop its work, once etcd has told it that its lease is gone. */
 const reactionMs = 1_000;
 
-/** The application kept writing after its lock had expired. */
+/** Matches if the application kept writing after its lock had expired. */
 export const writeWithoutLease: Rule = {
   name: 'lost-lease',
   check({ run }) {
@@ -43,7 +43,10 @@ export const writeWithoutLease: Rule = {
   },
 };
 
-/** etcd rejected a write because its lease no longer existed, and the application did not report the error. */
+/**
+ * Matches if etcd rejected a write because its lease no longer existed, and the application did not report the
+ * error.
+ */
 export const ignoredLeaseError: Rule = {
   name: 'lost-lease',
   check({ run }) {
@@ -75,8 +78,9 @@ export const ignoredLeaseError: Rule = {
 };
 
 /**
- * Go's client spreads its requests over several connections, so it may have acquired a new lock unnoticed. etcd has
- * checked that if a write was conditional on the lock's key.
+ * Returns the writes that a client sent after it had lost its lease, except for those that succeeded on the
+ * condition that it held a lock. For these, etcd has verified the lock. Corral may not have noticed that the
+ * client acquired a new lock, because Go's client spreads its requests over several connections.
  */
 function findUnguardedWrites({ requests }: FaultTrace): readonly EtcdRequestRecord[] {
   const lockKeys = requests

@@ -1,4 +1,5 @@
-// The application kept a key alive with a lease, lost the lease, and never wrote the key again.
+// Detects a lost registration: the application kept a key alive with a lease, lost the lease, and never wrote
+// the key again.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { MissingObservation } from '@corral/kit/internal';
 import { skipCheck } from '../../classifier/rule.js';
@@ -16,7 +17,10 @@ import { removesKey } from '../analysis/locks.js';
 import { checkRecovery, slowRecovery } from '../analysis/recovery.js';
 import { isErrorPropagated } from '../analysis/test-failure.js';
 
-/** Corral does not hold a test for a renewal that is further away than this. */
+/**
+ * The longest time for which Corral delays a test so that the application can reach its next lease renewal, and
+ * notice that the lease has expired.
+ */
 const noticeMaxMs = 15_000;
 
 export const lostRegistration: Rule = {
@@ -32,7 +36,10 @@ export const lostRegistration: Rule = {
   },
 };
 
-/** Often stays undecided, so it must come after the rules that can prove another bug. */
+/**
+ * Matches if a key's lease expired, and the test ended before the application could notice. The result is often
+ * `undecided`, so this rule must come after the rules that can prove another bug.
+ */
 export const unnoticedLostRegistration: Rule = {
   name: 'lost-registration',
   check: (evidence) =>
@@ -86,7 +93,8 @@ function diagnose(evidence: Evidence, isAffected: typeof isLost): Diagnosis | un
 
   if (recovery.status === 'late') return run.code === 0 ? undefined : slowRecovery;
   if (recovery.status === 'unknown') return { ...undecided, next: recovery.next };
-  // An application that has not renewed its lease during the hold may have been stopped.
+  // If the application did not try to renew its lease while the test was delayed, it may already have been
+  // stopped. The run then proves nothing.
   if (isUnnoticed && heldRun?.seen.some(({ answer }) => answer === 'lease is gone') !== true)
     return undecided;
   const message =
@@ -150,7 +158,10 @@ function isLost(trace: FaultTrace, put: EtcdRequestRecord): boolean {
   return stored.kind === 'present' && stored.value.length === 0 && isAbandoned(trace, put);
 }
 
-/** Returns why it is unknown whether the key is missing at the end, if `isLost` depends on that. */
+/**
+ * Returns the reason why the key's final state is unknown, if `isLost` needs that state to decide. Otherwise,
+ * returns undefined.
+ */
 function findMissingEvidence(
   trace: FaultTrace,
   put: EtcdRequestRecord,

@@ -52,7 +52,8 @@ export const missedEvents: Rule = {
       if (recovery.status === 'unknown')
         return { ...details, category: 'undecided', next: recovery.next };
     }
-    // The test may have reopened the watch itself, after it had ignored the application's error.
+    // Name the closed watch as the source of the error. The application may have returned that error to the
+    // test, and the test may have ignored it and reopened the watch itself.
     return {
       ...details,
       category: run.code === 0 ? 'to-review' : 'finding',

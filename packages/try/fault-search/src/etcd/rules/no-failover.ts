@@ -5,7 +5,10 @@ import { getOutputLines } from '../../runs/test-run.js';
 import { findAbandonedRequest, readTrace } from '../analysis/fault-trace.js';
 import type { FaultTrace } from '../analysis/fault-trace.js';
 
-/** A live member responds within etcd's request timeout of 7 s, even if it has lost its leader. */
+/**
+ * After this time without a response, the client's etcd member is assumed to be dead. A live member responds
+ * within etcd's request timeout of 7 s, even if it has lost its leader.
+ */
 const memberResponseMs = 8_000;
 
 export const noFailover: Rule = {

@@ -1,4 +1,4 @@
-// The application crashed or hung, or the test ran into its own timeout.
+// Rules for runs in which the application crashed or hung, or the test exceeded its own timeout.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { Rule } from '../../classifier/rule.js';
 import { hasCrashedOutsideTest } from '../../runners/output.js';
@@ -85,8 +85,9 @@ export const timedOut: Rule = {
 };
 
 /**
- * Whether a client polls or watches a key that the baseline run writes at or after `abandoned`, and this run does
- * not. That client is right to wait, and the trace does not show whose code has dropped the error.
+ * Whether a client polls or watches a key that is never written in this run, although the baseline run writes it
+ * at or after the request `abandoned`. Such a client is right to keep waiting. The trace does not show whether
+ * the application or the test has dropped the error and skipped the write.
  */
 function isWaitingForSkippedWrite(trace: FaultTrace, abandoned: EtcdRequestRecord): boolean {
   const { requests, baseline, later, faultStartAt } = trace;
@@ -96,7 +97,8 @@ function isWaitingForSkippedWrite(trace: FaultTrace, abandoned: EtcdRequestRecor
       ({ sort, endedAt = Infinity }) => sort === 'watch' && endedAt > faultStartAt,
     ),
   ];
-  // Compare the keys of the baseline run with each other, because their random parts differ in this run.
+  // Look up the waiting requests in the baseline run, so that their keys can be compared with the baseline's
+  // writes. The keys in this run may have different random parts.
   const waiters = baseline.filter(({ name }) => waiting.some((request) => request.name === name));
   const startAt = findInBaseline(trace, abandoned)?.at ?? Infinity;
   const isApplied = ({ name, count }: EtcdRequestRecord): boolean =>

@@ -4,7 +4,10 @@ import { skipCheck } from '../../classifier/rule.js';
 import type { Rule } from '../../classifier/rule.js';
 import { readTrace } from '../analysis/fault-trace.js';
 
-/** Wraps a rule that finds nothing if the trace lacks a watch or a lease's renewals. */
+/**
+ * Wraps a rule that depends on recorded watch events or lease renewals. If the rule finds nothing and the proxy
+ * has failed to record a stream, the wrapper reports the check as skipped.
+ */
 export function requireRecordedStreams(rule: Rule): Rule {
   return {
     name: rule.name,
@@ -12,7 +15,7 @@ export function requireRecordedStreams(rule: Rule): Rule {
       const diagnosis = rule.check(evidence);
       const { unrecordedStream } = evidence.run;
       if (diagnosis !== undefined || unrecordedStream === undefined) return diagnosis;
-      // These faults only affect one request, or the order of two.
+      // A fault that fails one request or reorders two requests cannot have affected the unrecorded stream.
       const { effect } = readTrace(evidence.run);
       if (effect === 'error' || effect === 'interleaving') return undefined;
       return skipCheck(notObserved(unrecordedStream));

@@ -1,4 +1,4 @@
-// The application recovered from the fault, and still produced a wrong result.
+// Detects an application that recovered from the fault, but still produced a wrong result.
 import type { Rule } from '../../classifier/rule.js';
 import { sumBy } from '../../runs/collections.js';
 import {

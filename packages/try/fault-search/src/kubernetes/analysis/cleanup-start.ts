@@ -1,5 +1,6 @@
-// Checks whether a comparison depends on which write has started the test's cleanup. While the cleanup waits for a
-// mock, the proxy may attribute the operator's writes to the test. The objects are then compared before those writes.
+// Corral compares a run's objects just before the first write of the test's cleanup. It may pick the wrong
+// write: while the cleanup waits for a mock server, the proxy may attribute the operator's writes to the test,
+// and the comparison then misses them. This file checks whether such a mistake would change the result.
 import { findTestWrites } from '@corral/fault-proxy/kubernetes';
 import type { KubernetesRequestRecord } from '@corral/fault-proxy/kubernetes';
 import type { TestRun } from '../../runs/test-run.js';
@@ -7,8 +8,9 @@ import { findDifferences } from './differences.js';
 import { findCheckTime, getRequests } from './timeline.js';
 
 /**
- * Whether the run differs from its baseline runs if the cleanup really started at a later write. The last candidate
- * is the first write that certainly comes from the test, or else the end of the run.
+ * Whether the run would differ from its baseline runs if the test's cleanup had started at a later write than
+ * assumed. It tries each write up to the first one that certainly comes from the test, or else up to the end of
+ * the run.
  */
 export function dependsOnCleanupStart(run: TestRun, baselines: readonly TestRun[]): boolean {
   const checkTime = findCheckTime(run);
@@ -22,7 +24,8 @@ export function dependsOnCleanupStart(run: TestRun, baselines: readonly TestRun[
     const findTime = (other: TestRun): number =>
       listCleanupWrites(other)[index]?.at ?? other.lengthMs;
     const differences = findDifferences(run, baselines, { findTime });
-    // Nothing waits for the operator's reaction to a delete, so the operator may then lag behind in any run.
+    // Once the cleanup has deleted an object, ignore differences that only show that the operator is lagging.
+    // The test does not wait for the operator to react to the delete, so they can occur in any run.
     return (
       differences.kind === 'missing' ||
       differences.value.some(({ isMinor, isLagging }) => !isMinor && !(isLagging && hasDeleted))

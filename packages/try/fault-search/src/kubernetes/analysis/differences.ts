@@ -75,7 +75,10 @@ export function findDifferences(
   return reason === undefined ? observed(differences) : notObserved(reason);
 }
 
-/** Returns the run with its changes, if they show the state of the objects at the test's final checks. */
+/**
+ * Returns the run together with its recorded object changes. The result is `missing` if the changes were not
+ * recorded, or do not reliably show the state of the objects at the test's final checks.
+ */
 export function observeObjects(run: TestRun): Observation<RecordedRun> {
   const recorded = observeRecording(run);
   if (recorded.kind === 'missing' || findAmbiguousRequest(run) === undefined) return recorded;
@@ -83,7 +86,10 @@ export function observeObjects(run: TestRun): Observation<RecordedRun> {
   return { ...notObserved(reason), isTransient: true };
 }
 
-/** Whether the objects differ if every ambiguous request is taken at face value. This cannot show that they are equal. */
+/**
+ * Whether the objects differ from those of the baseline runs, assuming that the proxy has correctly guessed who
+ * sent each request. A result of false does not prove that the objects are equal.
+ */
 export function seemsDifferent(run: TestRun, baselines: readonly TestRun[]): boolean {
   const differences = findDifferences(run, baselines, { observe: observeRecording });
   return differences.kind === 'present' && differences.value.length > 0;

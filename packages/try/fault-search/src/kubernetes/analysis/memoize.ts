@@ -1,4 +1,5 @@
-// Each classification looks at all runs of a test again, so the analyses cache their results.
+// A cache for the results of analyses. It is needed because each classification looks at all runs of a test
+// again.
 
 /** Returns a function that calls `compute` once for each input object. */
 export function memoize<Input extends object, Result>(

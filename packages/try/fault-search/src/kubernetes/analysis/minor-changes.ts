@@ -24,9 +24,10 @@ export function isMinorChange(path: string, expected: string, actual: string): b
 }
 
 /**
- * Returns a function that tells whether a field is inside a status list that is longer than in the baseline runs.
- * Such a list is assumed to be a history, in which one new entry can shift all the others. If the list is otherwise
- * empty, it does not record success, so it is no excuse for a field with the injected error.
+ * Returns a function that tells whether a field is inside a status list that is longer than in the baseline
+ * runs. Such a list is assumed to be a history, in which one new entry can shift all the others. There is one
+ * exception: a list that is empty in the baseline runs does not record successes, so the function returns false
+ * for a field in it that contains the injected error.
  */
 export function matchLongerHistories(
   actualPaths: readonly string[],

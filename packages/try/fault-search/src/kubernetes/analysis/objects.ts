@@ -73,7 +73,8 @@ export function takeSnapshot(
   time: number,
   stableWords: ReadonlySet<string>,
 ): Snapshot {
-  // The recording may receive a run's last changes after the run has ended, so the end includes all of them.
+  // A snapshot at the end of the run includes all changes, because the last ones may be recorded after the run
+  // has ended.
   const end = time < run.lengthMs ? time : Infinity;
   const changes = selectCompared(allChanges).filter(({ at }) => at - run.from < end);
   const maskedNames = maskRandomNames(changes, stableWords);

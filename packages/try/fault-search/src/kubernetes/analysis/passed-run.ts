@@ -39,7 +39,10 @@ export type PassedRunAnalysis = {
   readonly next: FollowUp | undefined;
 };
 
-/** `unchanged` means that the objects were compared completely, and that no relevant difference lasts. */
+/**
+ * The result of analyzing a passed run. `unchanged` means that all objects were compared with those of the
+ * baseline runs, and that no relevant difference persisted.
+ */
 type PassedRunResult = Observation<PassedRunAnalysis | 'unchanged'>;
 
 type Comparison = { readonly run: TestRun; readonly differences: readonly ObjectDifference[] };
@@ -57,8 +60,8 @@ const lateFaultReason = "the fault hit after the test's final checks";
 const ambiguousCleanupReason =
   'a write during the cleanup may have come from either the test or the operator';
 /**
- * A run whose objects cannot be compared is replaced by another one. Corral gives up after more than this many such
- * repetitions, or baseline runs.
+ * How many repetitions, or how many baseline runs, may have objects that cannot be compared. Corral makes
+ * another run in place of each, and gives up once this limit is exceeded.
  */
 const uncomparedRunsMax = 2;
 
@@ -78,7 +81,7 @@ export function createPassedRunRule(
     check(evidence) {
       if (evidence.run.code !== 0) return undefined;
       const result = analyzePassedRun(evidence);
-      // The rule `uncomparedObjects` reports a missing result.
+      // If the objects could not be compared (`missing`), the rule `uncomparedObjects` reports that instead.
       if (result.kind === 'missing' || result.value === 'unchanged') return undefined;
       const diagnosis = check(result.value);
       const { longestRun, differences, occurrences, next } = result.value;
@@ -93,12 +96,16 @@ export function hasPassedAfterFault(run: TestRun): boolean {
   return run.code === 0 && (findFaultedRequest(run)?.at ?? 0) < findCheckTime(run);
 }
 
-/** Whether another run without the fault may let Corral make a comparison that is missing for `reason`. */
+/**
+ * Whether another run without the fault could make the objects comparable. `reason` says why the comparison has
+ * failed so far.
+ */
 export function needsBaseline(reason: string, { run, baselines }: Evidence): boolean {
   const comparedCount = baselines.filter(
     (baseline) => observeObjects(baseline).kind === 'present',
   ).length;
-  // A difference after the final checks may only be a value that varies between runs.
+  // A difference that appears after the test's final checks may just be a value that varies between runs. It
+  // takes several baseline runs to recognize such values.
   const isAfterChecks = reason === lateFaultReason || reason === ambiguousCleanupReason;
   const comparedMin = isAfterChecks ? maskingBaselinesMin : 1;
   return (
@@ -125,7 +132,8 @@ function analyze({ run, repetitions, baselines }: Evidence): PassedRunResult {
   if (analysis.value === 'unchanged') {
     const reason = findOmissionReason([...faultedRuns, ...comparedBaselines]);
     if (reason !== undefined) return notObserved(reason);
-    // The verdict rests on the runs that showed no difference.
+    // The result `unchanged` relies on the runs that showed no difference. Check that they were not compared too
+    // early, at a write that was mistaken for the start of the cleanup.
     const isAmbiguous = comparisons.some(
       (comparison) =>
         comparison.differences.length === 0 &&
@@ -161,7 +169,10 @@ function compareAtChecks(run: TestRun, baselines: readonly TestRun[]): Observati
   return observed({ run, differences: differences.value });
 }
 
-/** `comparisons` has one entry for each faulted run that could be compared, and starts with that of `run`. */
+/**
+ * Decides whether the differences in the objects persist across the runs with the fault. `comparisons` has one
+ * entry for each such run that could be compared. Its first entry belongs to `run`.
+ */
 function analyzeDifferences(
   run: TestRun,
   comparisons: readonly Comparison[],
@@ -229,7 +240,10 @@ function findLastingDifferences(comparisons: readonly Comparison[]): {
   return { differences: shared, runs: affected.map(({ run }) => run) };
 }
 
-/** `faultedRunCount` and `baselines` only include the runs whose objects could be compared. */
+/**
+ * Returns the next run that is needed to confirm the differences, or undefined if no further run would help.
+ * `faultedRunCount` and `baselines` only include the runs whose objects could be compared.
+ */
 function planNextRun(
   analysis: Omit<PassedRunAnalysis, 'next'>,
   run: TestRun,

@@ -3,7 +3,10 @@ import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { notObserved, observed } from '@corral/kit/internal';
 import type { Observation } from '@corral/kit/internal';
 
-/** The fields of a `TestRun` that hold its changes. A test environment from an earlier release only sets `changes`. */
+/**
+ * The fields of a `TestRun` that hold its object changes. A test environment that was written for an earlier
+ * release only sets `changes`.
+ */
 type RecordedFields = {
   readonly objectChanges?: Observation<readonly ObjectChange[]>;
   readonly changes?: readonly ObjectChange[] | undefined;
@@ -17,7 +20,10 @@ export function observeChanges({
   return changes === undefined ? notObserved('the objects were not recorded') : observed(changes);
 }
 
-/** If one of the runs has recorded only the names of some objects, returns the reason. */
+/**
+ * Returns the reason why one of the runs has recorded only the names of some objects, and not their fields.
+ * Returns undefined if no fields were omitted.
+ */
 export function findOmissionReason(runs: readonly RecordedFields[]): string | undefined {
   return runs
     .map(observeChanges)

@@ -11,11 +11,14 @@ export type RecoveredPanic = {
   readonly message: string;
   /** The line that panicked. Undefined if the log has no stack trace. */
   readonly frame: Frame | undefined;
-  /** Equal for panics with the same cause. */
+  /** Identifies the panic across runs. It is the source location, or the message if the location is unknown. */
   readonly key: string;
 };
 
-/** Captures the message in the formats of zap, klog and slog, and in that of controller-runtime before 0.19. */
+/**
+ * Captures the message of a logged panic. It supports the formats of zap, klog, slog, and controller-runtime
+ * before 0.19.
+ */
 const messagePattern =
   /\bpanic"?[:=] ?"((?:[^"\\]|\\.)*)|Observed a panic(?: in reconciler)?: (.*)/;
 const getPanics = memoize(parsePanics);
@@ -36,7 +39,10 @@ function parsePanics(output: readonly OutputLine[]): readonly RecoveredPanic[] {
   });
 }
 
-/** Whether the operator called test code, which then panicked. A reconciler that is itself in a test file is no mock. */
+/**
+ * Whether the panic occurred in a mock, that is, in test code that the operator called. A reconciler that is
+ * itself defined in a test file does not count as a mock.
+ */
 function isInMock(frames: readonly Frame[]): boolean {
   const callerIndex = frames.findIndex(({ name }) =>
     name.includes('sigs.k8s.io/controller-runtime/pkg/internal/'),
@@ -47,7 +53,10 @@ function isInMock(frames: readonly Frame[]): boolean {
   return innermost !== undefined && isInTestFile(innermost) && callers.some(isOperatorCode);
 }
 
-/** Returns a logged stack trace in the format of Go's own. Loggers indent it, or escape it as one line. */
+/**
+ * Reads the stack trace that was logged at line `start`, and converts it to the format that Go's runtime prints.
+ * Loggers either indent the trace, or escape it to fit on one line.
+ */
 function readTrace(output: readonly OutputLine[], start: number): readonly string[] {
   const lines = output.slice(start, start + panicLinesMax).map(({ text }) => text);
   const end = lines.findIndex((line, i) => i > 0 && line.includes(panicMarker));

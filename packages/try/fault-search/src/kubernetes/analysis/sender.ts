@@ -42,7 +42,8 @@ export function identifySender(
   const request = findFaultedRequest(run) as KubernetesRequestRecord | undefined;
   // If the user selected the fault with `--only`, treat the request as the operator's, whoever sent it.
   if (isSelected || request === undefined) return { sender: 'operator' };
-  // A panic of the reconciler may quote the error, and reaches the test because the test has called it.
+  // If the test called `Reconcile` directly and crashed, attribute the request to the operator. The reconciler's
+  // panic may quote the injected error, which would otherwise look as if the test had received that error.
   if (isFromDirectCall(request) && run.result?.failure?.kind === 'crash')
     return { sender: 'operator' };
   // The proxy has recorded a sender, but it may be wrong, so check who received the error. For example, a test may

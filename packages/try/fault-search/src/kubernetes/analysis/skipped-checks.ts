@@ -8,7 +8,8 @@ export function listSkippedChecks(
   { reason }: MissingObservation,
   { run, repetitions, baselines }: Evidence,
 ): readonly SkippedCheck[] {
-  // If only the fields are missing, the names of the objects were still enough to look for duplicates.
+  // If the names of the objects were recorded and only their fields were omitted, the `duplicate` check was
+  // still made.
   const hasNames = reason === findOmissionReason([run, ...repetitions, ...baselines]);
   const rules = hasNames ? ['changed-state'] : ['duplicate', 'changed-state'];
   return rules.map((rule) => ({ rule, reason }));

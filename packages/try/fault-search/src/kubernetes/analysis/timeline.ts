@@ -21,7 +21,10 @@ export function getRequests({ seen: requests }: TestRun): readonly KubernetesReq
   return requests as readonly KubernetesRequestRecord[];
 }
 
-/** Returns the number of the direct call of `Reconcile` that got the fault, if any. */
+/**
+ * If the fault hit during one of the test's direct calls of `Reconcile`, returns the sequence number of that
+ * call.
+ */
 export function findFaultedCall(run: TestRun): number | undefined {
   return (findFaultedRequest(run) as KubernetesRequestRecord | undefined)?.reconcileCall;
 }
@@ -65,8 +68,9 @@ export function findCheckTime(run: TestRun): number {
 }
 
 /**
- * Returns a request that may come from either the test or the operator, if the state at the final checks depends on
- * its sender. The proxy may have held it past the checks, or it may have been mistaken for the start of the cleanup.
+ * Finds a request that makes the state at the test's final checks unreliable, because either the test or the
+ * operator may have sent it. The proxy may have delayed the request until after the checks, or Corral may have
+ * mistaken it for the start of the test's cleanup.
  */
 export function findAmbiguousRequest(run: TestRun): KubernetesRequestRecord | undefined {
   const requests = getRequests(run);
@@ -81,8 +85,10 @@ export function findAmbiguousRequest(run: TestRun): KubernetesRequestRecord | un
 }
 
 /**
- * Whether the operator makes such writes, and the test's cleanup normally does not. A stack trace does not show which
- * server a thread is waiting for. So if the cleanup waits for a mock, the proxy attributes the operator's write to it.
+ * Whether a write that is attributed to the test looks like the operator's: the operator makes similar writes,
+ * and the test's cleanup normally does not. The attribution can be wrong, because a stack trace does not show
+ * which server a thread is waiting for. While the cleanup waits for a mock server, the proxy attributes the
+ * operator's writes to the test.
  */
 function resemblesOperatorWrite(write: KubernetesRequestRecord, run: TestRun): boolean {
   if (write.sender !== 'test' || run.baseline === undefined) return false;
@@ -114,9 +120,11 @@ export function findMatchingTime(baseline: TestRun, run: TestRun): number {
  * fault had ended and the operator was still running.
  */
 export function measureQuietMs(run: TestRun): number {
-  // Without a manager, nothing happens while the test waits. Only a paused run lets the reconciler finish its work.
+  // If the test calls `Reconcile` directly and runs no controller manager, waiting has no effect. The reconciler
+  // only finishes its work in a paused run, where Corral calls it again.
   if (hasOnlyDirectCalls(run)) return run.pause?.reconcileCall === undefined ? 0 : Infinity;
-  // The operator may only have been quiet because the proxy was holding its request.
+  // If the proxy had to guess the sender of a request, it may have delayed a request of the operator. The lack
+  // of changes then proves nothing.
   if (getRequests(run).some(({ isSenderGuessed }) => isSenderGuessed)) return 0;
   const end = Math.min(findCheckTime(run), findOperatorEnd(run));
   const faultEnd = findFaultEnd(getRequests(run));

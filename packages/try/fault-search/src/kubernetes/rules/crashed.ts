@@ -14,7 +14,10 @@ export const crashed: Rule = {
   },
 };
 
-/** A panic is a bug even if a retry succeeds, so this rule needs neither a failed test nor further runs. */
+/**
+ * Matches a panic that controller-runtime recovered from after the fault. A panic is a bug even if a retry
+ * succeeds, so this rule needs neither a failed test nor further runs.
+ */
 export const panicked: Rule = {
   name: 'crashed',
   check({ run, baselines }) {

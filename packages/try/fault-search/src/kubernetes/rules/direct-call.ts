@@ -1,5 +1,6 @@
-// Rules for faults in a test's direct call of `Reconcile`. Corral's retry may take the operator one step further than
-// the test expects, which is not a bug. The paused run without a fault shows what such extra calls do on their own.
+// Rules for faults that hit while a test calls `Reconcile` directly. After the fault, Corral calls `Reconcile`
+// again. These extra calls may take the operator further than the test expects, which is not a bug. A paused run
+// without the fault shows what the extra calls do on their own.
 import type { Evidence, Rule } from '../../classifier/rule.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { findDifferences, includesDifference, isDuplicate } from '../analysis/differences.js';
@@ -10,7 +11,10 @@ import { diagnoseUncompared } from './uncompared.js';
 
 const category = 'to-review';
 
-/** Keeps the diagnosis of `rule` provisional until the extra calls are ruled out as the cause. */
+/**
+ * Wraps a rule so that its diagnosis stays provisional until a run without the fault has shown whether Corral's
+ * extra calls of `Reconcile` cause the same problem.
+ */
 export function guardAgainstExtraCall(rule: Rule): Rule {
   return {
     name: rule.name,
@@ -25,7 +29,10 @@ export function guardAgainstExtraCall(rule: Rule): Rule {
   };
 }
 
-/** Matches if extra calls alone fail the test or create duplicates, so that the effect of the fault is unknown. */
+/**
+ * Matches if Corral's extra calls of `Reconcile` fail the test or create duplicates even without the fault. The
+ * effect of the fault is then unknown.
+ */
 export const unrepeatableCall: Rule = {
   name: 'unexplained',
   check(evidence) {
@@ -34,7 +41,8 @@ export const unrepeatableCall: Rule = {
     if (control === undefined) return undefined;
     const unpaused = baselines.filter(({ pause }) => pause === undefined);
     const comparison = findDifferences(run, unpaused);
-    // Without a comparison, a failed test can still be explained by the failure of `control`.
+    // Continue even if the objects cannot be compared. If `control` failed too, that still explains a failed
+    // test.
     const differences = comparison.kind === 'present' ? comparison.value : [];
     const duplicates = differences.filter(isDuplicate);
     const versusControl = findDifferences(run, [{ ...control, pause: undefined }]);
@@ -56,8 +64,9 @@ export const unrepeatableCall: Rule = {
 };
 
 /**
- * Matches if only a call that `Reconcile` did not ask for repairs the damage. This is not a finding, because Corral
- * cannot see whether the controller's watches and predicates would cause that call.
+ * Matches if `Reconcile` requested no retry after the error, and the state was only repaired because Corral
+ * called it again. This is not a finding, because Corral cannot see whether the controller's watches and
+ * predicates would trigger such a call.
  */
 export const swallowedError: Rule = {
   name: 'swallowed-error',

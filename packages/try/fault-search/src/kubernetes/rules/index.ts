@@ -72,7 +72,10 @@ export function createRules(roles: Roles): readonly Rule[] {
   ].map((rule) => ({ name: rule.name, check: (evidence) => rule.check(markBaselines(evidence)) }));
 }
 
-/** In strict mode, every failed test is a finding, so it must not wait for the slow runs that a rule requests. */
+/**
+ * Wraps a rule for strict mode, in which every failed test is a finding. The slow runs that the rule requests
+ * are postponed (see `Diagnosis.refinement`), so that they do not delay the finding.
+ */
 function applyStrictMode(rule: Rule): Rule {
   const check: Rule['check'] = (evidence) => {
     const diagnosis = rule.check(evidence);

@@ -28,8 +28,9 @@ export const unchangedState = createFailedRunRule(name, ({ differences, next }, 
 });
 
 /**
- * Matches if only bad timing has prevented the comparison, which might have shown that `unchangedState` applies. If a
- * suite's objects cannot be recorded at all, the failure of its test is the only evidence, and remains a finding.
+ * Matches if the test failed, and unlucky timing kept Corral from comparing its objects. The comparison might
+ * have shown that they are unchanged (see `unchangedState`). The rule does not match if the suite's objects
+ * cannot be recorded at all. The failed test is then the only evidence, and remains a finding.
  */
 export const unknownState = createFailedRunRule(name, (analysis, { baselines }) => {
   const { differences, longestRun, next } = analysis;

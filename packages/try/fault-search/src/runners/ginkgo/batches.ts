@@ -1,4 +1,4 @@
-// Divides the specs of a suite into batches, and runs the specs of a batch in one process.
+// Divides the specs of a Ginkgo suite into batches, and runs the specs of each batch in one process.
 import type { Activity, BatchProcess, Exit, Inspector, Phase, Test } from '../runner.js';
 import type { Invocation, RunnerContext, TestBatch, TestResult } from '../runner.js';
 import { Coordinator, noMoreGroups } from './coordinator.js';
@@ -14,21 +14,23 @@ import type { Spec } from './specs.js';
 
 export type BatchOptions = {
   readonly launcher: Launcher;
-  /** Returns the flags that make Ginkgo skip all other specs. */
+  /** Returns the flags that make Ginkgo run only `specs`. */
   readonly select: (specs: readonly Spec[]) => readonly string[];
   readonly isInspectable: boolean;
 };
 
 type Member = { readonly id: string; readonly spec: Spec; readonly group: number };
 
-/** Each spec of a batch adds a flag to the command line, whose length is limited. */
+/** The maximum number of specs in a batch. Each spec adds a flag to the command line, whose length is limited. */
 const specsPerBatchMax = 500;
 
 /**
- * Returns the batch of each test that can run in one. `specs` maps test IDs to specs.
+ * Assigns the tests to batches, and returns the result by test ID. Tests that cannot run in a batch are left
+ * out. `specs` maps test IDs to specs.
  *
- * A worker runs one group at a time, which is a single spec or a whole Ordered container. Only the command line can
- * skip the specs of a container, so they form a sequence.
+ * A Ginkgo worker process runs one group at a time, which is a single spec or a whole Ordered container. Once
+ * the process has started, it cannot skip a spec within a container, so those specs form a sequence (see
+ * `Test.sequence`).
  */
 export async function createBatches(
   specs: ReadonlyMap<string, Spec>,
@@ -60,8 +62,9 @@ export async function createBatches(
 }
 
 /**
- * Returns the spec keys of each group, by letting a worker skip one group after another. Ginkgo runs Serial specs
- * without asking the coordinator, so they are in no group.
+ * Returns the keys of the specs in each of Ginkgo's groups. To find them, it starts a worker that skips all
+ * specs, assigns it one group after another, and collects its reports. Serial specs are in no group, because
+ * Ginkgo runs them without asking the coordinator.
  */
 async function listGroups(launcher: Launcher, context: RunnerContext): Promise<string[][]> {
   const groups: string[][] = [];
@@ -82,7 +85,10 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
   readonly #requester = new ReportRequester();
   readonly #readyListeners: (() => void)[] = [];
   #coordinator: Coordinator | undefined;
-  /** Set while the worker waits for its next spec. In the middle of a group, it ignores the argument. */
+  /**
+   * Lets the worker process continue with the given group. It is only set while the process waits for its next
+   * spec. If the process is in the middle of a group, the argument is ignored.
+   */
   #resume: ((group: number) => void) | undefined;
   #current: Member | undefined;
   #reports: SpecReport[] = [];
@@ -137,7 +143,8 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
 
   finish(): void {
     this.#isFinishing = true;
-    // A signal would kill the process once Ginkgo has removed its handler.
+    // Stop requesting progress reports. Once Ginkgo has removed its signal handler, SIGUSR1 would kill the
+    // process.
     this.detach();
     if (this.#hasNextInGroup()) this.#coordinator?.abort();
     this.#assign(noMoreGroups);
@@ -157,7 +164,8 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
 
   async onSpecReport(report: SpecReport): Promise<void> {
     this.#reports.push(report);
-    // Ginkgo does not ask before the next spec of a group, so delay the response to this report instead.
+    // Within a group, Ginkgo starts the next spec without asking the coordinator. To make it wait, delay the
+    // response to this report.
     const isCurrent = isSpec(report) && toSpec(report).key === this.#current?.spec.key;
     if (isCurrent && this.#hasNextInGroup()) await this.#waitForTest();
   }

@@ -14,19 +14,22 @@ import type { ProgressReport, SpecReport } from './report.js';
 export type WorkerListener = {
   /** Resolves to the index of the group that the worker runs next, or to `noMoreGroups`. */
   chooseGroup(): number | Promise<number>;
-  /** The worker waits until the returned promise resolves. */
+  /** Receives the report of a finished spec or suite node. The worker waits until the returned promise resolves. */
   onSpecReport(report: SpecReport): void | Promise<void>;
   onSuiteStart?(): void;
   onProgressReport?(report: ProgressReport): void;
 };
 
-/** An index beyond the last group makes the worker run the suite's teardown and exit. */
+/**
+ * A group index that is beyond the last group of any suite. It makes the worker run the suite's teardown and
+ * exit.
+ */
 export const noMoreGroups = 2 ** 31 - 1;
 
 export class Coordinator implements Disposable {
   readonly #server: Server;
   readonly #listener: WorkerListener;
-  /** A secret prefix, so that other users of this machine cannot post reports. */
+  /** A secret prefix for all URL paths, so that other users of this machine cannot post reports. */
   readonly #prefix = `/${randomUUID()}`;
   #isAborted = false;
 
@@ -56,13 +59,13 @@ export class Coordinator implements Disposable {
       '-ginkgo.parallel.total=2',
       '-ginkgo.parallel.process=1',
       `-ginkgo.parallel.host=http://127.0.0.1:${port}${this.#prefix}`,
-      // Intercepting stdout would hide a panic that ends the process.
+      // Keep Ginkgo from intercepting stdout, which would hide a panic that ends the process.
       '-ginkgo.output-interceptor-mode=none',
     ];
     return { flags, env: { GINKGO_PARALLEL_PROTOCOL: 'HTTP' } };
   }
 
-  /** Makes the worker skip the rest of its group. It polls for this, and also asks before each spec. */
+  /** Makes the worker skip the rest of its group. The worker polls `/abort` regularly, and also before each spec. */
   abort(): void {
     this.#isAborted = true;
   }

@@ -73,7 +73,10 @@ export class ReportRequester {
     this.#nextProbe = undefined;
   }
 
-  /** Sends signals again after too many reports have been late. */
+  /**
+   * Resets the count of reports that have timed out. `request` stops sending signals once that count reaches
+   * `missesMax`.
+   */
   forgiveMisses(): void {
     this.#misses = 0;
   }

@@ -102,7 +102,8 @@ async function listTests(
     return parts.flatMap((part) => createTest(part) ?? []).map((test) => ({ ...test, parent }));
   });
   if (context.wantsBatches !== true) return tests;
-  // A batch runs the suite's setup without faults. Leave one test out, so that the setup gets its faults there.
+  // A batch runs the suite's setup without faults. Keep one test out of the batches, so that faults can be
+  // injected into the setup when that test runs.
   singleSpecs.delete(tests.at(-1)?.id ?? '');
   const batches = await createBatches(singleSpecs, { launcher, select, isInspectable }, context);
   return tests.map((test) => ({ ...test, ...batches.get(test.id) }));

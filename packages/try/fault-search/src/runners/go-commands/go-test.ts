@@ -90,7 +90,8 @@ async function listTests(
       });
     },
   });
-  // The search recognizes the specs of one container by the identity of their parent.
+  // Wrap each spec only once. The specs of one container must keep sharing the same `parent` object, because the
+  // search compares parents by identity.
   const connectedSpecs = new Map<Test, Test>();
   const connectSpec = (spec: Test): Test => {
     const connected = connectedSpecs.get(spec) ?? {
@@ -128,7 +129,8 @@ function withChannel(channel: Channel | undefined, run: PreparedRun): PreparedRu
   return {
     ...run,
     read(exit) {
-      // Without the plug-in, nothing shows what the test did with an error.
+      // Without Corral's Go plug-in, it is unknown what the test did with an error, so assume that it may have
+      // ignored one.
       const { failure, ...result } = run.read(exit);
       return { ...result, ...(failure && { failure: { ...failure, mayIgnoreErrors: true } }) };
     },

@@ -60,7 +60,8 @@ export async function buildBinaries(
   let problem: unknown;
   const tryOverlay = (dirs: readonly string[]): Promise<TestBinary[] | undefined> =>
     buildWithOverlay(parts, dirs, context).catch((error: unknown) => void (problem = error));
-  // Only a build tells which packages the command names. Guessing them from the directory usually saves a second one.
+  // The overlay needs the directories of the tested packages, but only a build reveals which packages the
+  // command names. Guess them from the working directory first, which usually saves a second build.
   const guessedDirs = selectDirs(listPackageDirs(resolveGoDir(parts, context)));
   const guessed = guessedDirs.length === 0 ? undefined : await tryOverlay(guessedDirs);
   const binaries = guessed ?? (await build(parts, context));
@@ -75,7 +76,10 @@ export async function buildBinaries(
   return isOperatorSuite ? binaries : binaries.map((binary) => ({ ...binary, hasPlugin: false }));
 }
 
-/** Builds an operator's tests with a wrapper around the direct calls of `Reconcile`, and other tests with the plug-in. */
+/**
+ * Builds the tests with a Go `-overlay` that instruments them. For an operator's tests, the overlay wraps the
+ * direct calls of `Reconcile`. For other tests, it adds Corral's plug-in to the `testing` package.
+ */
 async function buildWithOverlay(
   parts: CommandParts,
   directories: readonly string[],
@@ -87,18 +91,20 @@ async function buildWithOverlay(
   const stdoutFile = join(workDir, 'env');
   const goDir = resolveGoDir(parts, baseContext);
   const [go = 'go', ...headArgs] = parts.head;
-  // The module in the directory of -C may select another toolchain.
+  // Pass the user's -C flag to `go env` too, because the module in that directory may select another toolchain.
   const chdir = takeFlag(headArgs, 'C').value === undefined ? [] : ['-C', goDir];
   const words = [go, 'env', ...chdir, 'GOROOT', 'GOMODCACHE', 'GOFLAGS'];
   requireSuccess('go env', await compile({ words, stdoutFile }));
   const [installDir = '', moduleCache, goFlags = ''] = readOutput(stdoutFile).split('\n');
-  // Go accepts no overlay for files in its module cache, where downloaded toolchains are. A link has another path.
+  // Go rejects an overlay for files in its module cache, which is where it keeps downloaded toolchains. Use such
+  // a toolchain through a symlink, whose path is outside the cache.
   const needsLink =
     !isOperatorSuite && Boolean(moduleCache) && installDir.startsWith(`${moduleCache}/`);
   const goRoot = needsLink ? join(workDir, 'root') : installDir;
   if (needsLink) symlinkSync(installDir, goRoot);
 
-  // Go accepts only one overlay, so Corral's must include the user's. GOFLAGS may be set with `go env -w`.
+  // Go accepts only one overlay, so Corral's must include the user's. Look for it in the GOFLAGS that `go env`
+  // prints too, because that includes a value set with `go env -w`.
   const defaultFlags = [...goFlags.matchAll(/"([^"]*)"|'([^']*)'|\S+/g)].map(
     ([word, doubleQuoted, singleQuoted]) => doubleQuoted ?? singleQuoted ?? word,
   );
@@ -112,7 +118,7 @@ async function buildWithOverlay(
     userFile ? readOverlay(userFile, goDir) : {},
     scratch,
   );
-  // Some versions of vet cannot read an overlay's new files.
+  // Turn off vet, because some versions cannot read the files that an overlay adds.
   const goArgs = [`-overlay=${overlay}`, '-vet=off', ...takeFlag(rest, 'vet').rest];
   const head = needsLink ? [join(goRoot, 'bin/go'), ...headArgs] : parts.head;
   const env = needsLink ? { GOROOT: goRoot, GOTOOLCHAIN: 'local' } : {};

@@ -1,4 +1,5 @@
-// Finds the code that sent a request in a dump of all goroutines, and whether the test would notice its error.
+// Analyzes a dump of all goroutines, to find the code that sent a request, and to decide whether the test would
+// notice if that request failed.
 import { tryOrUndefined } from '@corral/kit';
 import type { RecordedRequest, RequestCaller } from '@corral/fault-proxy';
 import { readProjectFile } from '../files.js';
@@ -48,12 +49,14 @@ export function identifyCaller(
   )
     return { frames: [], isTest: true };
 
-  // An HTTP request of the test is no evidence, because it may go to the application instead of etcd.
+  // If no gRPC call matches, look for HTTP calls. Ignore those from the test code, because they may go to the
+  // application instead of etcd.
   const calls =
     isStream || rpcCalls.length > 0
       ? rpcCalls
       : findCalls(httpCall).filter((call) => !isTestOnly(call));
-  // If no call of the test has sent the request, any of its running calls may return the error.
+  // The request may come from a background goroutine, and not from a function that the test has called. In that
+  // case, any call that the test is currently making may return the request's error.
   const isBackground = calls.length === 0 || calls.some(({ entry }) => entry === undefined);
   const testGoroutines = goroutines.filter(({ frames }) => frames.some(isTestFrame));
   const mayDiscard =
@@ -77,7 +80,10 @@ export function isApplicationFrame(frame: Frame, roots: SourceRoots): boolean {
   return isOwnFrame(frame) && !isTestCode(frame, roots);
 }
 
-/** A dump does not show the calls of another process, which may have sent the same kind of request as the test. */
+/**
+ * Whether the test may have started another process. A goroutine dump does not show the calls of such a process,
+ * which may have sent the same kind of request as the test.
+ */
 function mayHaveSubprocess(dump: string, { directory }: SourceRoots): boolean {
   const importsExec = (path: string): boolean => readProjectFile(path).includes('"os/exec"');
   return (
@@ -96,8 +102,9 @@ function isTestCode(frame: Frame, roots: SourceRoots): boolean {
 }
 
 /**
- * Continues a stack with that of the goroutine that started it, if that goroutine is still in the same function. Before
- * Go 1.21, a dump names only that function, so several goroutines may match.
+ * Appends the stack of a goroutine's creator to its own stack, if the creator is still in the function that has
+ * the `go` statement. Before Go 1.21, a dump names only that function and not the creator's ID, so there may be
+ * several results.
  */
 function extendByCreators(goroutine: Goroutine, all: readonly Goroutine[]): readonly Goroutine[] {
   const { id, creatorId, frames } = goroutine;
@@ -131,7 +138,8 @@ function describeCall({ id, frames }: Goroutine, roots: SourceRoots): Call {
   const usesResult = new RegExp(
     String.raw`(?<!\b_) :?= (?!func)|\breturn |(?:\(|, )[\w.]*\b${calleeName}\(`,
   ).test(line);
-  // A goroutine of the test may only log the error, or send it to a channel that the test reads too late.
+  // Outside the test's main goroutine, an error only counts as checked if a call that fails the test follows.
+  // The goroutine may otherwise just log the error, or send it to a channel that the test reads too late.
   const isChecked = isForeground || failingCall.test(code.slice(index, index + 3).join('\n'));
   return { ...call, entry, errorPath: usesResult && isChecked ? 'checked' : 'discarded' };
 }
@@ -143,7 +151,10 @@ function readSignature(frame: Frame, roots: SourceRoots): string | undefined {
   return start === -1 ? undefined : /^.*? \{/s.exec(code.slice(start, index + 1).join('\n'))?.[0];
 }
 
-/** Prefers the frames in the user's directory to those of its dependencies. */
+/**
+ * Selects the stack frames to show in a report. Frames in dependencies are only used if there are none in the
+ * user's directory.
+ */
 function listShownFrames(frames: readonly Frame[], roots: SourceRoots): RequestCaller['frames'] {
   const located = frames.map((frame) => ({
     file: resolveLocation(frame, roots).file ?? frame.file,

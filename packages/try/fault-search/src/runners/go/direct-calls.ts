@@ -9,7 +9,10 @@ import { blankCommentsAndLiterals, listTestFiles } from './source.js';
 
 const callPattern = /\.\s*Reconcile\(/g;
 const identifierCharacter = /[\p{L}\p{N}_]/u;
-/** Go's `./...` skips these directories, except for `node_modules`, which is only large. */
+/**
+ * Matches the directories that are not searched for packages: those that Go's `./...` skips, and `node_modules`,
+ * because of its size.
+ */
 const skippedDirPattern = /^([._]|(vendor|node_modules|testdata)$)/;
 
 /** Whether a test file in the directory calls `Reconcile`. */
@@ -29,7 +32,10 @@ export function listPackageDirs(root: string): readonly string[] {
   return [root, ...subdirs.flatMap(({ name }) => listPackageDirs(join(root, name)))];
 }
 
-/** Returns the new content of each file that changes. */
+/**
+ * Rewrites the test files in `directories` to wrap their calls of `Reconcile`. Returns the content of each
+ * changed or added file, by its path.
+ */
 export function wrapDirectCalls(
   directories: readonly string[],
   readSource: (path: string) => string,
@@ -42,7 +48,8 @@ export function wrapDirectCalls(
     const [clause = '', name] =
       /\bpackage\s+([^\s;]+)/.exec(blankCommentsAndLiterals(source)) ?? [];
     files.set(path, rewritten);
-    // A directory can have two test packages, `x` and `x_test`, and each needs its own copy.
+    // Add the file that defines `corralReconcile`. A directory can have two test packages, `x` and `x_test`, and
+    // each needs its own copy.
     files.set(
       join(dirname(path), `corral_${name}_reconcile_test.go`),
       readPlugin('go/reconcile.go').replace(/^package corral$/m, clause),
@@ -67,8 +74,8 @@ export function wrapCalls(source: string): string {
 }
 
 /**
- * Turns each statement `t.Parallel()` into `_ = t.Parallel`. The requests of a parallel test would be mistaken for
- * those of another test's call, and the calls would have no fixed order.
+ * Turns each statement `t.Parallel()` into `_ = t.Parallel`. If tests ran in parallel, the requests of one test
+ * would be attributed to another test's call of `Reconcile`, and these calls would have no fixed order.
  */
 export function removeParallelism(source: string): string {
   const code = blankCommentsAndLiterals(source);

@@ -20,10 +20,16 @@ type Check = { readonly message: string; readonly location?: PrintedLocation | u
 const printedLinesMax = 10;
 /** Matches a log line from zap, logrus, slog, klog or the standard `log` package. */
 const logLine = /"level":"|\blevel=\w|^\W*\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:|^[IWE]\d{4} \d\d:/;
-/** These frameworks run all their cases, and only then fail the Go test. */
+/**
+ * Matches the entry functions of gocheck and Ginkgo. These frameworks run all their cases, and only then fail
+ * the Go test.
+ */
 const suiteRunner = /check\S*\.TestingT$|\/ginkgo\S*\.RunSpecs/;
 
-/** Returns the first failure that the plug-in has reported, unless that was Go's own reaction to a panic. */
+/**
+ * Returns the first test failure that Corral's Go plug-in has reported. Returns undefined if Go only marked the
+ * test as failed because of a panic, or if the failure just sums up a gocheck or Ginkgo suite.
+ */
 export function findReportedFailure(
   [first, ...later]: readonly PluginEvent[],
   output: Output,
@@ -35,12 +41,14 @@ export function findReportedFailure(
   const own = frames.filter(isProjectFrame);
   const check = toCheck(first, output);
   const failure = toFailure(check, roots, first.message === '' ? check.location : own[0]);
-  // The test may have checked the value that a call returned before it checked the call's error.
+  // Check whether a later failure reports an error. The test may have checked a call's return value before its
+  // error.
   const hasLaterError = later.some((event) => {
     const { message } = toCheck(event, output);
     return classifyCheck(event.frames.find(isProjectFrame), message, roots).kind === 'error';
   });
-  // If the application has called the failing code, holding the test there would block the application.
+  // Check whether the test failed in a callback from the application. Delaying the test there would block the
+  // application.
   const callers = own.slice(Math.max(0, own.findIndex(isInTestFile)));
   const isInCallback = callers.some((frame) => isApplicationFrame(frame, roots));
   const isOnTestGoroutine = first.frames.some(({ name }) => name === 'testing.tRunner');
@@ -48,7 +56,8 @@ export function findReportedFailure(
     ...failure,
     ...(hasLaterError && { mayIgnoreErrors: true }),
     ...(isOnTestGoroutine && { isHoldable: !isInCallback }),
-    // The plug-in does not hold a test in a bubble, and the bubble's goroutines have ended by the test's cleanup.
+    // A test in a `testing/synctest` bubble cannot be delayed. The plug-in does not hold it inside the bubble,
+    // and the bubble's goroutines have ended by the time of the test's cleanup.
     ...(first.isInBubble && { isHoldable: false }),
     at: first.at,
     stack: own.map(({ file, line }) => `${file}:${line}`).join('\n'),
@@ -56,8 +65,9 @@ export function findReportedFailure(
 }
 
 /**
- * Finds the failure in the output, for tests without the plug-in and for frameworks that report late. `failedTest` is
- * undefined if the process ended before Go reported a failed test.
+ * Finds the failure in the test's output. This is needed for tests that were built without Corral's plug-in, and
+ * for frameworks that only fail the Go test at the end of their suite. `failedTest` is undefined if the process
+ * ended before Go reported a failed test.
  */
 export function findPrintedFailure(
   { entries, printed }: Output,
@@ -65,7 +75,8 @@ export function findPrintedFailure(
   panic: Panic | undefined,
   roots: SourceRoots,
 ): TestFailure | undefined {
-  // `t.Log` and `t.Error` look the same. Only testify's format or the source shows a failure.
+  // Look for a log entry that is certainly a failure. `t.Log` and `t.Error` print the same format, so only
+  // testify's format or the source line can tell them apart.
   const certain = entries.find((entry) => {
     const { code = [], index = 0 } = readSourceLine(entry, roots) ?? {};
     return isTestify(entry) || /\bt\.(?:Error|Fatal)f?\(/.test(code[index] ?? '');
@@ -114,7 +125,10 @@ function toCheck({ message, location, frames }: PluginEvent, output: Output): Ch
   );
 }
 
-/** `statement` is the location of the check itself, which may be in a helper. */
+/**
+ * Converts a failed check to a `TestFailure`. `statement` is the location of the check itself, which differs
+ * from the printed `location` if the check is in a helper.
+ */
 function toFailure(
   { message, location }: Check,
   roots: SourceRoots,
@@ -133,7 +147,10 @@ function toFailure(
   };
 }
 
-/** Returns the last lines that are neither log lines nor stack frames. A Go `Example` prints its result there. */
+/**
+ * Returns the last output lines that are neither log lines nor stack frames. A Go `Example` prints its result
+ * there.
+ */
 function joinLast(printed: readonly string[]): string {
   const lines = printed.filter((line) => !logLine.test(line) && !/^\s+\/\S+\.go:\d+$/.test(line));
   return lines.slice(-printedLinesMax).join('\n');

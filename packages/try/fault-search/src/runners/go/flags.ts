@@ -20,7 +20,7 @@ const droppedFlags = [
   'mutexprofile',
   'trace',
 ];
-/** By convention, this flag makes tests overwrite their golden files. */
+/** Matches the flags that, by convention, make Go tests overwrite their golden files. */
 const goldenFlag = /^--?update(-golden)?(=true)?$/;
 const flagsWithValue = new Set(['run', 'skip', 'cpu', ...otherModes, ...droppedFlags]);
 

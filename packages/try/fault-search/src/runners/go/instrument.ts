@@ -16,7 +16,10 @@ const hooks: readonly (readonly [signature: string, statement: string])[] = [
   ['(c *common) Fatalf', 'corralFail(c, fmt.Sprintf(format, args...))'],
 ];
 
-/** Returns the new content of each file that changes. Throws if the `testing` package is not as expected. */
+/**
+ * Adds the plug-in's hooks to Go's `testing` package and to the test files in `directories`. Returns the content
+ * of each changed or added file, by its path. Throws if the `testing` package is not as expected.
+ */
 export function instrumentTests(
   goRoot: string,
   directories: readonly string[],
@@ -42,9 +45,10 @@ export function instrumentTests(
 }
 
 /**
- * Defers the plug-in's hook after each `defer` statement, so that it runs before all of them. A test method of a suite
- * also gets the hook at its start, because the suite tears down as soon as the method returns. A deferred `Unlock` gets
- * none, because the application may need that mutex during a hold.
+ * Rewrites a test file so that the plug-in can delay the test just before its cleanup. A deferred hook is
+ * inserted after each `defer` statement, so that the hook runs before all deferred calls. A test method of a
+ * suite also gets the hook at its start, because the suite tears down as soon as the method returns. No hook
+ * follows a deferred `Unlock`, because the application may need that mutex while the test is delayed.
  */
 export function deferCleanupHooks(source: string): string {
   const code = blankCommentsAndLiterals(source);
@@ -69,7 +73,10 @@ export function deferCleanupHooks(source: string): string {
     );
 }
 
-/** A deferred call ends at the first outermost `)` that ends its line or its block. */
+/**
+ * Returns the offset at which the `defer` statement at `start` ends. That is after the first `)` that closes all
+ * open brackets, and is followed by a line break, `;` or `}`.
+ */
 function findStatementEnd(code: string, start: number): number {
   let end = start;
   for (let depth = 0; end < code.length;) {

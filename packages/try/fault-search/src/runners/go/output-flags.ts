@@ -10,8 +10,9 @@ export function removeOutputFlags(args: readonly string[]): readonly string[] {
 }
 
 /**
- * Returns flags that take precedence over GOFLAGS. An empty `-coverprofile` writes no file, but still builds the
- * tests with coverage, as the user's command does.
+ * Returns the flags that turn off profiles and redirect other output files to the scratch directory, even if
+ * GOFLAGS requests them. An empty `-coverprofile` writes no file, but still builds the tests with coverage, as
+ * the user's command does.
  */
 export function overrideOutputFlags(
   args: readonly string[],

@@ -26,7 +26,7 @@ export type Output = {
   readonly beforeFailure?: LogEntry | readonly string[] | undefined;
 };
 
-/** The plug-in prints this line. */
+/** The line that Corral's Go plug-in prints at the test's first failure, if that failure has no message. */
 const firstFailureMark = '=== FIRST FAILURE';
 
 // These patterns allow text in front, because the test may have printed an unterminated line.

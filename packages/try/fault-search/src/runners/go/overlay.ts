@@ -3,10 +3,16 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { readProjectFile } from '../files.js';
 
-/** Maps each file that Go sees to the file that has its content. An empty path hides the file. */
+/**
+ * Maps the path of a source file to the path of the file that Go reads instead. An empty replacement path makes
+ * Go treat the source file as deleted.
+ */
 type Overlay = Readonly<Record<string, string>>;
 
-/** Returns the new content of each file that changes. `readSource` returns nothing for a hidden file. */
+/**
+ * A function that rewrites source files, and returns the new content of each by its path. `readSource` returns
+ * an empty string for a file that the user's overlay has deleted.
+ */
 export type Rewrite = (readSource: (path: string) => string) => ReadonlyMap<string, string>;
 
 /** Reads the file of an `-overlay` flag. Its paths are relative to `cwd`, the directory in which Go runs. */

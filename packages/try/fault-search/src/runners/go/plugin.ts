@@ -1,4 +1,5 @@
-// The channel to the plug-in in a test binary (plugins/go/testing.go). It consists of files in one directory per run.
+// Communicates with Corral's plug-in inside a Go test binary (plugins/go/testing.go). The two sides exchange
+// files in a directory that is created for each run.
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock, tryOrUndefined } from '@corral/kit';
@@ -11,11 +12,11 @@ import type { PrintedLocation, SourceRoots } from './source.js';
 
 export type PluginEvent = {
   readonly type: string;
-  /** In milliseconds since the epoch. */
+  /** The time of the event, in milliseconds since the epoch. */
   readonly at: number;
   /** The location that Go prints for a failure. It is outside the functions that call `t.Helper()`. */
   readonly location: PrintedLocation;
-  /** Empty for `t.Fail()` and `t.FailNow()`. */
+  /** The failure message. It is empty for `t.Fail()` and `t.FailNow()`. */
   readonly message: string;
   readonly frames: readonly Frame[];
   /** Whether the failure occurred in a `testing/synctest` bubble. */
@@ -27,7 +28,10 @@ export type Channel = Required<Pick<PreparedRun, 'findCaller'>> & {
   events(): readonly PluginEvent[];
 };
 
-/** Every proxy of this process waits for a dump, so a process that misses this limit is not asked again. */
+/**
+ * How long to wait for a goroutine dump. The wait blocks all fault proxies in Corral's process, so a test
+ * process that exceeds this timeout is not waited for again.
+ */
 const dumpTimeoutMs = 500;
 
 /** Creates the channel for one run. Without a `testName`, the plug-in only dumps goroutines. */

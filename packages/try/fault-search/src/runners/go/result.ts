@@ -45,7 +45,8 @@ export function toGoResult(
   const reason = exit.code > ownExitCodeMax ? [] : findExitReason(output.printed, reasonLinesMax);
   const printedFailure = findPrintedFailure(output, failedTest, panic, roots);
   const failure: TestFailure = findReportedFailure(reportedFailures, output, roots) ??
-    // The test has reported no failure when it happened, so it may have cleaned up before any hold.
+    // The plug-in did not report this failure when it happened, so the test may clean up before Corral can delay
+    // it.
     (printedFailure && {
       ...printedFailure,
       ...(panic === undefined && { isHoldable: false }),

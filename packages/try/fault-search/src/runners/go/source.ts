@@ -50,7 +50,10 @@ export function readSourceLine(
   return line >= 1 && line <= code.length ? { code, index: line - 1 } : undefined;
 }
 
-/** Whether the module has any code outside its test files. If not, the tests contain the application. */
+/**
+ * Whether the Go module has any code outside its test files. If not, the application's code must be in the test
+ * files.
+ */
 export function hasApplicationCode({ directory }: SourceRoots): boolean {
   return listModuleFiles(findModuleRoot(directory) ?? directory).length > 0;
 }
@@ -119,7 +122,10 @@ function listImportableFiles(directory: string): readonly string[] {
   }
 }
 
-/** Ignores an unreadable file. The source only adds detail to a result, so this must not end the search. */
+/**
+ * Returns the lines of a Go file, with comments removed and literals emptied. An unreadable file has no lines:
+ * the source only adds detail to a result, so a read error must not end the search.
+ */
 function readCode(path: string): readonly string[] {
   const code = tryOrUndefined(() => readProjectFile(path).toString())?.replace(
     commentOrLiteral,

@@ -21,7 +21,10 @@ export type NodeCommand = {
   readonly operands: readonly string[];
 };
 
-/** Also accepts tsx, which passes its flags on to Node. */
+/**
+ * Splits a `node` command into its flags and operands, and returns undefined for other programs. It also accepts
+ * tsx, which passes its flags on to Node.
+ */
 export function parseNodeCommand([node = '', ...args]: readonly string[]): NodeCommand | undefined {
   if (!/^(node(js|\d+)?|tsx)$/.test(basename(node))) return undefined;
   const flags: string[][] = [];

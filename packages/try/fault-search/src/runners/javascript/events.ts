@@ -22,7 +22,7 @@ export type PluginRequest = PluginOptions & { readonly path: string };
 
 export type ListedTest = {
   readonly type: 'test';
-  /** An absolute path. */
+  /** The absolute path of the test file. */
   readonly file: string;
   /**
    * The titles of the enclosing suites, followed by the test's title. A duplicate title gets a number. The list is

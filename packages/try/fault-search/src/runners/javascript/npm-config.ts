@@ -12,15 +12,24 @@ import type { Step } from './script-steps.js';
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Matches the variables that come from the configuration, and not from the command that asks for them. */
+/**
+ * Matches the environment variables that reflect npm's configuration. It excludes those that only result from
+ * the `npm exec` command with which Corral queries them.
+ */
 const configVariable =
   /^(NODE_OPTIONS|npm_(node_)?execpath|npm_config_(?!(call|local_prefix|update_notifier)$).*)$/i;
 const reportScript =
   'console.log(JSON.stringify([process.cwd(), { ...process.env, NODE_OPTIONS: process.argv[1] || undefined }]))';
-/** The user's NODE_OPTIONS may preload modules, which must not run in the reporting process. */
+/**
+ * The shell command that prints its working directory and environment as JSON. It passes NODE_OPTIONS as an
+ * argument, because that variable may preload modules of the user, which must not run in this process.
+ */
 const reportCommand = `NODE_OPTIONS= ${shellQuote(process.execPath)} -e ${shellQuote(reportScript)} -- "$NODE_OPTIONS"`;
 
-/** Adds the configuration's variables to each step, and removes the steps that `ignore-scripts` turns off. */
+/**
+ * Adds the environment variables from npm's configuration to each step. If `ignore-scripts` is set, it also
+ * removes the steps of `pre` and `post` scripts.
+ */
 export async function applyNpmConfig(
   steps: readonly Step[],
   context: RunnerContext,
@@ -28,7 +37,8 @@ export async function applyNpmConfig(
   const variablesByDir = new Map<string, Variables>();
   for (const dir of new Set(steps.flatMap(({ npmDirs }) => npmDirs)))
     variablesByDir.set(dir, await queryVariables(dir, context));
-  // An outer call of npm takes precedence, because it passes its configuration on in the environment.
+  // If npm calls are nested, the outer call's settings take precedence, because npm passes them on in the
+  // environment.
   const combine = (dirs: readonly string[]): Variables =>
     dirs.reduce((outer, dir) => ({ ...variablesByDir.get(dir), ...outer }), {});
   return steps
@@ -38,7 +48,10 @@ export async function applyNpmConfig(
     .map((step) => ({ ...step, env: { ...combine(step.npmDirs), ...step.env } }));
 }
 
-/** npm accepts the variable of a setting in either case. */
+/**
+ * Reads an npm setting from its `npm_config_` variable. npm accepts the variable's name in lowercase and in
+ * uppercase.
+ */
 export function readSetting(variables: Variables, setting: string): string | undefined {
   const name = `npm_config_${setting}`;
   return variables[name] || variables[name.toUpperCase()] || undefined;

@@ -5,7 +5,7 @@ import type { FailedEvent, PluginEvent } from './events.js';
 import { toDisplayPath } from './paths.js';
 import { findInnermostLine, findOrigin } from './stack-traces.js';
 
-/** `cwd` is the directory of the user's command. */
+/** The absolute path of the test file, and the working directory of the user's command. */
 type Paths = { readonly testFile: string; readonly cwd: string };
 
 export function toTestResult(events: readonly PluginEvent[], exit: Exit, paths: Paths): TestResult {

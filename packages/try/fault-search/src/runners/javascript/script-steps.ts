@@ -17,9 +17,12 @@ export type ShellState = {
   readonly binDirs: readonly string[];
   /** The scripts that are being resolved, each as `directory name`. Used to detect recursion. */
   readonly scriptStack: readonly string[];
-  /** The directory of each call of npm or npx that leads here, outermost first. */
+  /**
+   * The working directories of the nested npm and npx calls through which this command is started, outermost
+   * first.
+   */
   readonly npmDirs: readonly string[];
-  /** Within a `pre` or `post` script: the `npmDirs` of the call that runs it. */
+  /** The `npmDirs` of the npm call that runs the enclosing `pre` or `post` script. Undefined outside such scripts. */
   readonly hookNpmDirs?: readonly string[];
   /** An earlier command that changed the state of the shell in a way that Corral does not track. */
   readonly untrackedCommand?: string;

@@ -7,8 +7,9 @@ import { createListingError, createTests, runListing, sortByFile } from './listi
 
 const programPattern = /^vitest$/;
 /**
- * Flags that override the user's flags and configuration. `--run` turns off watch mode. Coverage is off, because a
- * single test would fail any coverage threshold. The cache of results is off, because it decides the order of the user's next run.
+ * Flags that override the user's flags and configuration. `--run` turns off watch mode. Coverage is off, because
+ * a single test would fail any coverage threshold. vitest's cache of results is off, because the search would
+ * otherwise change the order of the tests in the user's next run.
  */
 const forcedFlags = ['--run', '--coverage.enabled=false', '--no-cache'];
 const overriddenFlags = [

@@ -58,7 +58,7 @@ export function toCommandLine(
   return [
     command.program,
     '--batch-mode',
-    // JaCoCo would add the runs of a search to the user's coverage data.
+    // Turn off JaCoCo, which would add the runs of a search to the user's coverage data.
     '-Djacoco.skip=true',
     ...command.options
       .filter((option) => !Object.hasOwn(properties, parsePropertyName(option)))

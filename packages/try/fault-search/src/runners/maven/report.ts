@@ -43,7 +43,10 @@ export function takeReports(directory: string, runName: string): TestCase[] {
   }
 }
 
-/** Returns the complete test cases even of a malformed report, because Maven may be killed while it writes one. */
+/**
+ * Parses the test cases of an XML report. It tolerates malformed XML and returns the cases that are complete,
+ * because Maven may be killed while it writes the report.
+ */
 function parseTestCases(xml: string): TestCase[] {
   const testCases: TestCase[] = [];
   const openElements: Element[] = [];
@@ -71,7 +74,7 @@ type Element = {
   readonly name: string;
   readonly attributes: Readonly<Record<string, string>>;
   readonly children: Element[];
-  /** Only the text of problems is kept, because the tests' output can be large. */
+  /** The element's text. It is only kept for `<failure>` and `<error>`, because the tests' output can be large. */
   text: string;
 };
 

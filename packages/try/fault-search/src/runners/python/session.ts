@@ -9,7 +9,7 @@ import type { Phase, TestFailure } from '../runner.js';
 export type ListedTest = {
   readonly id: string;
   readonly group: string;
-  /** What the plug-in needs to find this test again. */
+  /** An opaque value that Corral passes back to the plug-in to run this test. */
   readonly selector: unknown;
 };
 
