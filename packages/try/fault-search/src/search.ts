@@ -64,10 +64,10 @@ async function searchUntil(
   const isShard = (shard?.count ?? 1) > 1;
   // The test environments that were opened for parallel jobs. A search may run several worker pools, one after
   // another, and each pool reuses these environments.
-  const additional: Promise<TestEnvironment>[] = [];
+  const extraEnvironments: Promise<TestEnvironment>[] = [];
   const runPool = async (list: TestList): Promise<CommandSearch> => {
     let count = 0;
-    const poolOptions = { ...options, open: () => (additional[count++] ??= open()) };
+    const poolOptions = { ...options, open: () => (extraEnvironments[count++] ??= open()) };
     const pool = new WorkerPool(poolOptions, createSettings(options, list), monitor, deadline);
     return { ...(await pool.run()), runner: list.runner };
   };
@@ -77,24 +77,24 @@ async function searchUntil(
     // Runs `work`, and then restores the user's report files. This is needed if Corral runs the user's command
     // unchanged, because the command then overwrites its reports in every run.
     const guard = <T>(work: () => Promise<T>): Promise<T> => {
-      const typed = suite ?? options.suite;
-      if (typed === undefined) return work();
+      const guardedSuite = suite ?? options.suite;
+      if (guardedSuite === undefined) return work();
       const calls = suite === undefined ? (wrapper?.calls ?? []) : [];
-      const restore = guardOutputs([{ ...typed, words: typed.command }, ...calls], storage);
+      const restore = guardOutputs([{ ...guardedSuite, words: guardedSuite.command }, ...calls], storage);
       const startedAt = systemClock.wallTime();
       return work().finally(() => {
         restore();
-        const warning = describeChangedOutputs(listChangedOutputs(typed, startedAt), typed.cwd);
+        const warning = describeChangedOutputs(listChangedOutputs(guardedSuite, startedAt), guardedSuite.cwd);
         if (warning !== undefined) warn(warning);
       });
     };
     if (list === whole || suite?.runner !== undefined) return guard(() => runPool(list));
     const result = await runPool(list);
     if (suite?.test !== undefined || isShard || deadline.hasPassed) return result;
-    const needsWhole =
+    const needsWholeCommand =
       (await checkWholeCommand(result.state, options, dependencies, guard)) ??
       result.state.tests.every(mayNeedOtherTests);
-    if (!needsWhole) return result;
+    if (!needsWholeCommand) return result;
     print(
       'no test that sends requests passes in isolation, so each run executes the whole command\n',
     );

@@ -102,7 +102,7 @@ export const etcdWording: ProtocolWording = {
   hasTestLibrary: true,
   describeFault(kind, request) {
     const wording = (faultWordings as Partial<Record<RequestFaultKind, FaultWording>>)[kind];
-    return wording && { ...wording, ...(request && fitToRequest(kind, request)) };
+    return wording && { ...wording, ...(request && getRequestOverrides(kind, request)) };
   },
   toNamePattern,
   explainTrace,
@@ -110,9 +110,9 @@ export const etcdWording: ProtocolWording = {
 };
 
 /** Returns the texts that must be replaced for this request. The default texts assume that the request is a write. */
-function fitToRequest(kind: RequestFaultKind, request: RecordedRequest): Partial<FaultWording> {
+function getRequestOverrides(kind: RequestFaultKind, request: RecordedRequest): Partial<FaultWording> {
   const { sort: type, answer = '' } = request;
-  if (kind === 'answer-lost') return fitLostResponse(request);
+  if (kind === 'answer-lost') return getLostResponseOverrides(request);
   if (kind === 'overtaken' && type === 'watch') {
     return {
       description: 'While this watch was in flight, another request wrote one of its keys:',
@@ -129,7 +129,7 @@ function fitToRequest(kind: RequestFaultKind, request: RecordedRequest): Partial
   return {};
 }
 
-function fitLostResponse({ sort: type, name }: RecordedRequest): Partial<FaultWording> {
+function getLostResponseOverrides({ sort: type, name }: RecordedRequest): Partial<FaultWording> {
   const retry = (advice: string): Partial<FaultWording> => ({ advice, advisesRetry: true });
   const description = 'The response to this request was lost:';
   if (type === 'read') return { description, ...retry('Retry the read.') };

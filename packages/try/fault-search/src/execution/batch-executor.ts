@@ -23,7 +23,7 @@ const timeoutsMs = { setup: 60_000, teardown: 30_000 };
  */
 const lineLengthMax = 2_000;
 
-type Ending = 'ready' | 'exited' | 'timed-out';
+type WaitResult = 'ready' | 'exited' | 'timed-out';
 
 export class BatchExecutor {
   readonly #members: readonly BatchMember[];
@@ -78,8 +78,8 @@ export class BatchExecutor {
    * after a failed test, which may have left it in a state that fails later tests.
    */
   get running(): RunningBatch | undefined {
-    const isWorn = this.#runCount >= runsMax && this.#progress.sequence === undefined;
-    return this.#isUsable && !isWorn ? this.#progress : undefined;
+    const hasReachedRunLimit = this.#runCount >= runsMax && this.#progress.sequence === undefined;
+    return this.#isUsable && !hasReachedRunLimit ? this.#progress : undefined;
   }
 
   /**
@@ -118,11 +118,11 @@ export class BatchExecutor {
   ): Promise<TestRun | undefined> {
     const { fault, pause, planned, timeoutMs } = spec;
     this.#runCount += 1;
-    let ending = await this.#waitUntilReady(timeoutMs + timeoutsMs.setup);
+    let waitResult = await this.#waitUntilReady(timeoutMs + timeoutsMs.setup);
     const { vocabulary, isTestRequest: spares } = planned?.context ?? {};
     const options = { failure: fault, vocabulary, spares, pause, keepsObjects };
     const splitter =
-      ending === 'ready' && (await this.#splitter?.startTest(options)) ? this.#splitter : undefined;
+      waitResult === 'ready' && (await this.#splitter?.startTest(options)) ? this.#splitter : undefined;
     if (splitter === undefined && startedAt === undefined) {
       this.#isUsable = false;
       return undefined;
@@ -130,12 +130,12 @@ export class BatchExecutor {
     const startupMs = startedAt === undefined ? 0 : systemClock.now() - startedAt;
     if (splitter !== undefined) {
       this.#process.startTest(test);
-      ending = await this.#waitUntilReady(timeoutMs);
+      waitResult = await this.#waitUntilReady(timeoutMs);
     }
     const recorded = await splitter?.finishTest();
-    const isHung = ending === 'timed-out';
+    const isHung = waitResult === 'timed-out';
     const rawRun: RunResult =
-      recorded !== undefined && ending === 'ready'
+      recorded !== undefined && waitResult === 'ready'
         ? { ...recorded, failure: fault, code: 0, isHung }
         : { ...(await this.#kill()), ...recorded, failure: fault, isHung };
     if (this.#context.signal.aborted) return undefined;
@@ -157,13 +157,13 @@ export class BatchExecutor {
     return { ...exit, code: exit.code || 1 };
   }
 
-  async #waitUntilReady(timeoutMs: number): Promise<Ending> {
-    let onTimeout = (_ending: Ending): void => undefined;
+  async #waitUntilReady(timeoutMs: number): Promise<WaitResult> {
+    let onTimeout = (_result: WaitResult): void => undefined;
     const timer = systemClock.setTimer(timeoutMs, () => onTimeout('timed-out'));
     return Promise.race([
-      this.#exit.then((): Ending => 'exited'),
-      this.#process.waitUntilReady().then((): Ending => 'ready'),
-      new Promise<Ending>((resolve) => (onTimeout = resolve)),
+      this.#exit.then((): WaitResult => 'exited'),
+      this.#process.waitUntilReady().then((): WaitResult => 'ready'),
+      new Promise<WaitResult>((resolve) => (onTimeout = resolve)),
     ]).finally(() => timer.cancel());
   }
 

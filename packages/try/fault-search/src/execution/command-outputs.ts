@@ -43,13 +43,13 @@ const reportingCommand =
 export function findReportFiles(command: Command): readonly string[] {
   const words = listWords(command);
   const hasRunner = words.some(({ text }) => /(^|\/)(pytest|cargo)$/.test(text));
-  const named = words.flatMap(({ text, cwd }, i) => {
+  const flagPaths = words.flatMap(({ text, cwd }, i) => {
     if (!hasRunner && ambiguousFlag.test(text)) return [];
     const match = reportFlag.exec(text);
     const path = match?.[1] ?? words[i + 1]?.text ?? '';
     return match === null || !isPath(path) ? [] : resolve(cwd, path);
   });
-  return [...named, ...findRedirections(words)];
+  return [...flagPaths, ...findRedirections(words)];
 }
 
 export function removeReportFlags(words: readonly string[]): readonly string[] {

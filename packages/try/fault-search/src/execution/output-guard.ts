@@ -30,7 +30,7 @@ export function rejectSnapshotUpdate(command: Command): void {
  */
 export function guardOutputs(commands: readonly Command[], storage: FileStorage): Restore {
   for (const command of commands) rejectSnapshotUpdate(command);
-  const guessed = commands.flatMap((command) => {
+  const scriptOutputs = commands.flatMap((command) => {
     const lines = listTestLines(command);
     // If a line of a script updates snapshots, save the snapshots instead of rejecting the command. The line may
     // belong to a Makefile target that does not run.
@@ -38,7 +38,7 @@ export function guardOutputs(commands: readonly Command[], storage: FileStorage)
     const reports = lines.flatMap(findReportFiles);
     return mayUpdate ? [...reports, ...listSnapshotFiles(command)] : reports;
   });
-  return saveFiles([...commands.flatMap(findReportFiles), ...guessed], storage);
+  return saveFiles([...commands.flatMap(findReportFiles), ...scriptOutputs], storage);
 }
 
 export type WrapperReports = {
@@ -57,9 +57,9 @@ export type WrapperReports = {
 /** Saves the report files that are named in a wrapper command such as `make test`, or in the scripts that it runs. */
 export function saveReports(command: Command, storage: FileStorage): WrapperReports {
   const lines = listTestLines(command);
-  const [certain, guessed] = [findReportFiles(command), lines.flatMap(findReportFiles)];
+  const [commandReports, scriptOutputs] = [findReportFiles(command), lines.flatMap(findReportFiles)];
   const pipelineFiles = lines.filter(hasPipe).flatMap(findReportFiles);
-  const restore = saveFiles([...certain, ...guessed], storage);
+  const restore = saveFiles([...commandReports, ...scriptOutputs], storage);
   return {
     restoreAll: () => restore(),
     restoreAround(calls) {
@@ -69,7 +69,7 @@ export function saveReports(command: Command, storage: FileStorage): WrapperRepo
       // restore the files of all pipelines.
       const isPiped = calls.some(({ output }) => output.isCaptured && output.files.length === 0);
       restore((path, current) => {
-        if (certain.includes(path) || (isPiped && pipelineFiles.includes(path))) return true;
+        if (commandReports.includes(path) || (isPiped && pipelineFiles.includes(path))) return true;
         if (current === 'missing') return reports.includes(path) || redirected.includes(path);
         return current.size === 0 || redirected.includes(path);
       });

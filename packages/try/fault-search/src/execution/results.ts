@@ -7,9 +7,9 @@ import type { Candidate } from '../state/backlog.js';
 import type { TestState } from '../state/test-state.js';
 import type { PoolResult } from './worker-pool.js';
 
-type Circumstances = Pick<Coverage, 'runner' | 'isShard' | 'isInterrupted' | 'spentMs'>;
+type SearchInfo = Pick<Coverage, 'runner' | 'isShard' | 'isInterrupted' | 'spentMs'>;
 
-export function summarizeSearch(result: PoolResult, circumstances: Circumstances): Findings {
+export function summarizeSearch(result: PoolResult, searchInfo: SearchInfo): Findings {
   const { tests, candidates, redundant, settings } = result.state;
   const required = new Set(selectRequired(tests, candidates));
   const toUntried = ({ state, planned }: Candidate): UntriedFault => ({
@@ -25,34 +25,34 @@ export function summarizeSearch(result: PoolResult, circumstances: Circumstances
     ofTest: tests.flatMap(({ testFaults }) => testFaults),
     failsAlone: triedTests.length > 0 && triedTests.every((state) => findRacyRun(state)),
     problems: result.problems,
-    coverage: measureCoverage(result, circumstances),
+    coverage: measureCoverage(result, searchInfo),
   });
 }
 
-function measureCoverage(result: PoolResult, circumstances: Circumstances): Coverage {
+function measureCoverage(result: PoolResult, searchInfo: SearchInfo): Coverage {
   const { tests, candidates, redundant } = result.state;
   const isFaulted = ({ trials }: TestState): boolean =>
     trials.some(({ outcome }) => !['missed', 'test-request'].includes(outcome.classification.rank));
   const withCandidates = new Set(candidates.map(({ state }) => state));
   const withRedundant = new Set(redundant.map(({ state }) => state));
-  const untouched = tests.filter(
+  const testsWithoutFaults = tests.filter(
     (state) =>
       state.plan && !state.exclusion && state.trials.length === 0 && !withCandidates.has(state),
   );
   return {
-    ...circumstances,
+    ...searchInfo,
     ...(result.state.settings.only.length > 0 && { hasSelectedFaults: true }),
     tests: tests.length,
     faulted: tests.filter(isFaulted).length,
-    idle: untouched.filter((state) => !withRedundant.has(state)).length,
-    withoutOperator: untouched.filter(({ plan }) => plan?.selection.lacksOperator).length,
-    redundant: untouched.filter((state) => withRedundant.has(state)).length,
+    idle: testsWithoutFaults.filter((state) => !withRedundant.has(state)).length,
+    withoutOperator: testsWithoutFaults.filter(({ plan }) => plan?.selection.lacksOperator).length,
+    redundant: testsWithoutFaults.filter((state) => withRedundant.has(state)).length,
     unrun: tests
       .filter(({ needsBaseline, trials }) => needsBaseline && trials.length === 0)
       .map(({ test }) => test?.id),
     setAside: tests.flatMap((state) => state.exclusion ?? findRacyRun(state) ?? []),
     tried: sumBy(tests, ({ trials }) => trials.length),
-    completeMs: estimateCompleteMs(result, circumstances.spentMs),
+    completeMs: estimateCompleteMs(result, searchInfo.spentMs),
   };
 }
 

@@ -27,7 +27,7 @@ export function saveFiles(
 ): Restore {
   const backups = [...new Set(paths)].sort().flatMap((path) => {
     const copy = join(scratchDir, `report-${randomUUID()}`);
-    const before = inspect(path);
+    const before = readFileState(path);
     if (typeof before === 'object') copyFileSync(path, copy);
     return before === undefined ? [] : { path, copy, before };
   });
@@ -36,7 +36,7 @@ export function saveFiles(
     // search.
     const ownOutputs = backups.length === 0 ? [] : listOwnOutputs();
     for (const backup of backups) {
-      const after = inspect(backup.path);
+      const after = readFileState(backup.path);
       if (after === undefined || !isSelected(backup.path, after)) continue;
       if (after !== 'missing' && ownOutputs.some((output) => isSameFile(output, after))) continue;
       restoreFile(backup, after, displaced);
@@ -78,7 +78,7 @@ function hasChanged({ path, copy, before }: Backup, after: FileState): boolean {
 }
 
 function isModifiedSince(path: string, earlier: FileState): boolean {
-  const current = inspect(path);
+  const current = readFileState(path);
   if (typeof current !== 'object' || earlier === 'missing') return current !== earlier;
   return current.ctimeMs !== earlier.ctimeMs || current.size !== earlier.size;
 }
@@ -97,7 +97,7 @@ function copyInPlace(source: string, target: string, { atime, mtime }: Stats): v
  * Returns the stats of a regular file, or `missing` if the path does not exist. Returns undefined for anything
  * else, such as /dev/stdout, so that it is neither saved nor restored.
  */
-function inspect(path: string): FileState | undefined {
+function readFileState(path: string): FileState | undefined {
   try {
     const stats = lstatSync(path, { throwIfNoEntry: false });
     if (stats === undefined) return 'missing';

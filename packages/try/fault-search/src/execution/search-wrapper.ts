@@ -68,7 +68,7 @@ export async function searchWrapper(
   };
   try {
     pass = await runPasses(options, dependencies);
-    const result = await conclude(pass, options, { ...dependencies, search });
+    const result = await finishSearch(pass, options, { ...dependencies, search });
     if (result.problems.length === 0) code = 0;
     return result;
   } finally {
@@ -112,7 +112,7 @@ function mayLackOutput({ steps, silentCalls, missedReport }: Pass): boolean {
 }
 
 /** Searches the wrapper as a whole if that is necessary, and merges the results. */
-async function conclude(
+async function finishSearch(
   pass: Pass,
   { suite, signal, say: print }: Options,
   { wrapper, deadline, search }: Dependencies,
@@ -123,14 +123,14 @@ async function conclude(
   const needsWholeCommand = calls.length === 0 || usesStore(steps.run);
   if (results.length === 0 && suite.test !== undefined && !deadline.hasPassed) {
     if (selectionError !== undefined && !needsWholeCommand)
-      throw findGap(pass, name, false) ?? selectionError;
+      throw findIncompleteSearchError(pass, name, false) ?? selectionError;
     const reason = explainWholeCommand(name, pass);
     throw new ClusterError(
       'E_USAGE',
       `cannot list the tests: ${reason}${formatFailure(steps.run)}`,
     );
   }
-  let gap: Error | undefined;
+  let incompleteError: Error | undefined;
   if (results.length === 0 || (needsWholeCommand && suite.test === undefined)) {
     await wrapper.close(signal.aborted ? interruptedExitCode : Number(deadline.hasPassed));
     const reason = explainWholeCommand(name, pass);
@@ -139,19 +139,19 @@ async function conclude(
     // If the whole wrapper has never passed, report the search as incomplete. Otherwise, the results of its
     // first test commands would hide that the rest was not searched.
     if (results.length > 0 && !hasPassingRun(whole)) {
-      gap = deadline.hasPassed
+      incompleteError = deadline.hasPassed
         ? createTimeoutError(`the rest of ${name}`)
         : createIncompleteError(`${name} fails as a whole`, whole.state.log.at(-1)?.run);
     }
     results.push(whole);
   } else if (suite.test === undefined && results.every(({ problems }) => problems.length === 0)) {
-    gap = findGap(pass, name, deadline.hasPassed);
+    incompleteError = findIncompleteSearchError(pass, name, deadline.hasPassed);
   }
-  return mergeResults(results, signal.aborted || gap === undefined ? [] : [gap]);
+  return mergeResults(results, signal.aborted || incompleteError === undefined ? [] : [incompleteError]);
 }
 
 /** Returns an error if the wrapper has, or may have, a test command that was not searched. */
-function findGap(pass: Pass, name: string, isTimeUp: boolean): ClusterError | undefined {
+function findIncompleteSearchError(pass: Pass, name: string, isTimeUp: boolean): ClusterError | undefined {
   const { steps, failedCall } = pass;
   if (steps.call !== undefined) return createTimeoutError(`"${formatCall(steps.call)}"`);
   if (steps.isTerminated || (failedCall !== undefined && isTimeUp))

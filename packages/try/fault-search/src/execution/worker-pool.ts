@@ -92,16 +92,16 @@ export class WorkerPool {
     for (const job of this.#jobs) job.wasConcurrent = true;
     // Find the idle workers that still have a batch process. Such a process keeps running its operator and holds
     // its ports, so it must be stopped before an exclusive run.
-    const occupied = this.#idle.filter(({ hasProcess }) => hasProcess);
+    const idleWithProcess = this.#idle.filter(({ hasProcess }) => hasProcess);
     const start =
-      spec.isExclusive && occupied.length > 0
-        ? stopBatches(occupied).then(() => worker.execute(spec, this.#state))
+      spec.isExclusive && idleWithProcess.length > 0
+        ? stopBatches(idleWithProcess).then(() => worker.execute(spec, this.#state))
         : worker.execute(spec, this.#state);
     const result = start.then(
       (completed) => ({ completed }),
       (error: unknown) => ({ error }),
     );
-    const wasConcurrent = !spec.isExclusive && running.length + occupied.length > 0;
+    const wasConcurrent = !spec.isExclusive && running.length + idleWithProcess.length > 0;
     this.#jobs.add({ spec, worker, result, wasConcurrent });
     return true;
   }

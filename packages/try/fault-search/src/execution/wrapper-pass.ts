@@ -87,7 +87,7 @@ export async function runPass(
     if (hasFailed) failedCall ??= call;
     const wantsOutput =
       first === undefined
-        ? call.output.isCaptured && suite?.test === undefined && isCheap(call, result, dependencies)
+        ? call.output.isCaptured && suite?.test === undefined && isExtraRunCheap(call, result, dependencies)
         : !isSettled(results, options, dependencies);
     if (wantsOutput && !hasFailed) await runWithoutFaults(call, options, dependencies);
     else {
@@ -114,9 +114,9 @@ export function isSettled(
   { deadline }: StepDependencies,
 ): boolean {
   if (suite?.test !== undefined) return results.length > 0;
-  const circumstances = { runner: undefined, isShard: false, isInterrupted: false, spentMs: 0 };
+  const searchInfo = { runner: undefined, isShard: false, isInterrupted: false, spentMs: 0 };
   const hasFinding = (result: CommandSearch): boolean =>
-    getVerdict(summarizeSearch(result, circumstances)) === 'broken';
+    getVerdict(summarizeSearch(result, searchInfo)) === 'broken';
   return deadline.hasPassed && results.some(hasFinding);
 }
 
@@ -144,7 +144,7 @@ async function searchCall(
  * Whether it is cheap enough to run the test command once more, just in case the wrapper needs its output. A
  * search that has finished in time has already run every test repeatedly, so one more run adds little.
  */
-function isCheap(
+function isExtraRunCheap(
   call: ShimCall,
   result: CommandSearch | undefined,
   { deadline }: StepDependencies,

@@ -49,7 +49,7 @@ export function isAccepted(accepted: ReadonlySet<string>, outcome: Outcome): boo
   if (accepted.has(encodeEntry(toAcceptedFault(outcome)))) return true;
   const { shown: run } = outcome;
   const entries = [...accepted];
-  if (run.test === undefined && coverFailedTests(entries, outcome)) return true;
+  if (run.test === undefined && areFailedTestsAccepted(entries, outcome)) return true;
   const testLists = findTestLists(entries, run);
   if (testLists.some((list) => matchesTestList(list, run))) return true;
   // The file lists the tests that may fail at this request, and this test is not one of them. Reject the failure,
@@ -63,7 +63,7 @@ export function isAccepted(accepted: ReadonlySet<string>, outcome: Outcome): boo
  * runs if the user passes `--only` without `--test`. Its output only has short test names such as `TestQueue`, so
  * these are matched word by word against test IDs such as `shop.TestQueue`.
  */
-function coverFailedTests(entries: readonly string[], outcome: Outcome): boolean {
+function areFailedTestsAccepted(entries: readonly string[], outcome: Outcome): boolean {
   const { request, fault } = toAcceptedFault(outcome);
   const splitWords = (text: string): readonly string[] => text.match(/[\p{L}\p{N}_]+/gu) ?? [];
   const testIds = entries

@@ -46,7 +46,7 @@ type Group = [ClassifiedOutcome, ...ClassifiedOutcome[]];
  */
 export function haveSameCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
   const [first, second] = [extractSymptoms(a), extractSymptoms(b)];
-  return covers(first, second) && areAlike(first, second);
+  return coversIdentity(first, second) && areAlike(first, second);
 }
 
 /**
@@ -54,7 +54,7 @@ export function haveSameCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boole
  * nothing new.
  */
 export function haveSameSuspectedCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
-  return a.classification.cause === b.classification.cause && covers(identify(a), identify(b));
+  return a.classification.cause === b.classification.cause && coversIdentity(identify(a), identify(b));
 }
 
 /**
@@ -108,7 +108,7 @@ function areDistinct(a: Identity, b: Identity): boolean {
  * a match: the group of `a` may get a different value from a third outcome, and `b` would then be reported
  * separately.
  */
-function covers(a: Identity, b: Identity): boolean {
+function coversIdentity(a: Identity, b: Identity): boolean {
   return identityFields.every((field) => b[field] === undefined || a[field] === b[field]);
 }
 

@@ -180,8 +180,8 @@ export function isNew(finding: Finding): boolean {
 
 /** Returns the outcomes in `unclear` that do not also appear in `toReview`. */
 export function listInconclusive({ unclear, toReview }: Findings): readonly Outcome[] {
-  const reviewed = new Set(toReview.flatMap(listOutcomes));
-  return unclear.filter((outcome) => !reviewed.has(outcome));
+  const outcomesToReview = new Set(toReview.flatMap(listOutcomes));
+  return unclear.filter((outcome) => !outcomesToReview.has(outcome));
 }
 
 /** Returns the faults that target requests from the test code and were never tried. */
@@ -209,7 +209,7 @@ function groupOutcomes(
   return groupByCause([...credible, ...rare])
     .filter(([first]) => isCredible(first))
     .map(([outcome, ...others]) => {
-      const ranking = rankGroup(outcome);
+      const ranking = classifyGroup(outcome);
       const alike = ranking.rank === 'finding' ? others : others.filter(isCredible);
       // The group is accepted if the user has accepted each member that has the same category as its first outcome.
       // For example, a suspicious run in a finding's group needs no entry of its own in corral-try.json.
@@ -242,16 +242,16 @@ function rateEvidence(outcome: ClassifiedOutcome): number {
   return 3 * certainty + specificity;
 }
 
-function rankGroup(outcome: ClassifiedOutcome): Classification {
+function classifyGroup(outcome: ClassifiedOutcome): Classification {
   const { classification } = outcome;
   const { rank: category, evidence: rule, said: message } = classification;
   if (category !== 'finding' || isConfirmed(outcome)) return classification;
-  const doubt = `This looks like a bug (${rule}), but there were too few runs to confirm that the fault is the cause.`;
+  const caveat = `This looks like a bug (${rule}), but there were too few runs to confirm that the fault is the cause.`;
   return {
     ...classification,
     rank: 'to-review',
     evidence: 'unconfirmed',
-    said: `${message} ${doubt}`.trimStart(),
+    said: `${message} ${caveat}`.trimStart(),
   };
 }
 

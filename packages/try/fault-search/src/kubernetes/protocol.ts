@@ -72,7 +72,7 @@ export function kubernetesProtocol({
         ],
         spares: (request) => isTestRequest(roles, request as KubernetesRequestRecord),
         tierOf: (fault, request) =>
-          rateFault(
+          getFaultTier(
             fault,
             request as KubernetesRequestRecord | undefined,
             requests,
@@ -131,7 +131,7 @@ function describeRoles(
   ];
 }
 
-function rateFault(
+function getFaultTier(
   { kind, name }: RequestFault,
   request: KubernetesRequestRecord | undefined,
   requests: readonly KubernetesRequestRecord[],
@@ -163,7 +163,7 @@ function createNoOperatorError(
     operator === undefined
       ? 'Corral detected no operator: no client both watches objects and acts on them'
       : `the clients that match --operator ${operator} sent no request for the operator, only for the test code or envtest`;
-  const candidate = operator === undefined ? findUnwatchingOperator(requests) : undefined;
+  const candidate = operator === undefined ? findOperatorWithoutWatches(requests) : undefined;
   const message = `the command passed, but ${reason}. These clients sent requests:${clients}`;
   const remedy =
     'start the manager in your tests, or call Reconcile from a _test.go file that Corral compiles with go test or ginkgo';
@@ -182,7 +182,7 @@ function createNoOperatorError(
  * Finds a client that acts like an operator, but was not detected as one. Returns its program name, which the
  * user can pass to `--operator` to get faults to try.
  */
-function findUnwatchingOperator(requests: readonly KubernetesRequestRecord[]): string | undefined {
+function findOperatorWithoutWatches(requests: readonly KubernetesRequestRecord[]): string | undefined {
   const programs = new Set(requests.map(({ caller }) => caller.program).filter(Boolean));
   return [...programs].find((program) => {
     const roles = inferRoles(requests, { usesDirect: false, word: program });

@@ -62,12 +62,12 @@ export function listTriedRows(result: Findings): readonly TriedRow[] {
 /** Groups the untried faults by the reason why they were not tried. Empty rows are omitted. */
 export function listUntriedRows(result: Findings): readonly UntriedRow[] {
   const { findings, untried, similar, redundant = [], coverage } = result;
-  const later = findings.some(isNew)
+  const postponedNote = findings.some(isNew)
     ? ' (Corral tries these once the findings are fixed or accepted)'
     : '';
   return [
     { reason: describeEarlyEnd(coverage), faults: untried },
-    { reason: `a similar request has priority${later}`, faults: similar },
+    { reason: `a similar request has priority${postponedNote}`, faults: similar },
     {
       reason:
         'the same kind of request had already propagated its error twice (--strict tries them)',

@@ -9,13 +9,13 @@ import { estimateStartupMs, measureEntryMs } from './costs.js';
  * they have used `fraction` of the time limit. They get priority again during the last `finalFraction` of the
  * time limit.
  */
-const quickRuns = { fraction: 1 / 4, finalFraction: 1 / 6 };
+const quickRunBudget = { fraction: 1 / 4, finalFraction: 1 / 6 };
 /**
  * The time budget for confirming findings if runs are slow. Confirmations get priority when the remaining time
  * is just enough for them. Each confirmation is estimated at `runs` runs, plus `waitMs` of waiting for the
  * application. At most `fraction` of the time limit is reserved for them.
  */
-const slowRuns = { runs: 7, waitMs: 45_000, fraction: 1 / 2 };
+const slowRunBudget = { runs: 7, waitMs: 45_000, fraction: 1 / 2 };
 
 /** Once the hung runs of one fault have used this fraction of the time limit, its repetitions lose their priority. */
 const hangFractionMax = 1 / 3;
@@ -42,14 +42,14 @@ export function isTimeToConfirm(
 ): boolean {
   const { timeMs, protocol } = search.settings;
   if (protocol.hasSlowRuns === true) {
-    const neededMs = Math.min(estimateNeededMs(search, suspects), timeMs * slowRuns.fraction);
+    const neededMs = Math.min(estimateNeededMs(search, suspects), timeMs * slowRunBudget.fraction);
     return timeMs - elapsedMs <= neededMs;
   }
   const spentMs = search.log
     .filter(({ spec }) => spec.purpose === 'repetition' || spec.purpose === 'control')
     .reduce((total, entry) => total + measureEntryMs(entry), 0);
   return (
-    spentMs < timeMs * quickRuns.fraction || elapsedMs > timeMs * (1 - quickRuns.finalFraction)
+    spentMs < timeMs * quickRunBudget.fraction || elapsedMs > timeMs * (1 - quickRunBudget.finalFraction)
   );
 }
 
@@ -57,6 +57,6 @@ function estimateNeededMs(search: SearchState, suspects: readonly Trial[]): numb
   const startupMs = estimateStartupMs(search);
   return groupByCause(suspects.map(({ outcome }) => outcome)).reduce((total, [{ shown: run }]) => {
     const runMs = run.lengthMs + (run.batch === undefined ? 0 : startupMs);
-    return total + slowRuns.runs * runMs + slowRuns.waitMs;
+    return total + slowRunBudget.runs * runMs + slowRunBudget.waitMs;
   }, 0);
 }

@@ -32,14 +32,14 @@ export function createBaselineSpec(search: SearchState, state: TestState): RunSp
     baselineTimeout.minMs,
     settings.timeMs * baselineTimeout.fraction,
   );
-  const isReuseHopeless =
+  const startsWithNewServer =
     isFirstRun &&
     state.isolated === undefined &&
     tests.filter(({ needsNewServer }) => needsNewServer).length >= newServerTestsMin;
   return {
     ...createCommonFields(search, state),
     purpose: 'baseline',
-    needsNewServer: state.needsNewServer || state.serverToCheck === 'new' || isReuseHopeless,
+    needsNewServer: state.needsNewServer || state.serverToCheck === 'new' || startsWithNewServer,
     timeoutMs: fixedTimeoutMs ?? (tests.length === 1 ? Infinity : suiteTimeoutMs),
   };
 }

@@ -177,13 +177,13 @@ function selectNewTest(
   runningBatch: RunningBatch | undefined,
 ): TestState | undefined {
   const waiting = new Set(idleTests.filter(({ needsBaseline }) => needsBaseline));
-  const visits = countBy(
+  const countStartedTests = countBy(
     tests.filter((state) => !waiting.has(state)),
     ({ test }) => test?.group,
   );
   const inBatch =
     runningBatch && [...waiting].filter((state) => !switchesBatch(state, runningBatch));
-  return minBy(inBatch?.length ? inBatch : [...waiting], ({ test }) => visits(test?.group));
+  return minBy(inBatch?.length ? inBatch : [...waiting], ({ test }) => countStartedTests(test?.group));
 }
 
 /**

@@ -43,30 +43,30 @@ export function areBatchesUseful(log: RunLog): boolean {
  * another reason than the fault.
  */
 export function combineStates(batched: TestState, isolated: TestState, entries: RunLog): TestState {
-  const findRepeat = (trial: Trial): Trial | undefined =>
+  const findIsolatedTrial = (trial: Trial): Trial | undefined =>
     isolated.trials.find(({ planned }) => planned.originId === formatFaultId(trial.planned.fault));
-  const hasLeft =
+  const hasLeftBatch =
     entries.some((entry) => !isIsolated(entry) && !isUsableBatchedRun(entry)) ||
-    batched.trials.some((trial) => trial.run.code !== 0 && isHarmless(findRepeat(trial))) ||
+    batched.trials.some((trial) => trial.run.code !== 0 && isHarmless(findIsolatedTrial(trial))) ||
     isolated.exclusion !== undefined;
   const trials = [
     ...batched.trials.map((trial) => {
-      const repeat = findRepeat(trial);
+      const repeat = findIsolatedTrial(trial);
       if (repeat !== undefined) return chooseResult(trial, repeat);
       if (!isReportable(trial.outcome.classification.rank))
-        return hasLeft ? { ...trial, next: undefined } : trial;
+        return hasLeftBatch ? { ...trial, next: undefined } : trial;
       // Decide whether the follow-up run stays in the batch. After a passing test, the batch's process keeps
       // running, so further runs are much quicker there. However, a test in a sequence (see `Test.sequence`)
       // needs another pass through that sequence for each run. That only pays off for urgent runs, which may
       // show that the fault is harmless.
       const isQuick = batched.test?.sequence === undefined || trial.next?.isUrgent === true;
-      const staysInBatch = trial.run.code === 0 && trial.next !== undefined && isQuick && !hasLeft;
+      const staysInBatch = trial.run.code === 0 && trial.next !== undefined && isQuick && !hasLeftBatch;
       const next = staysInBatch ? trial.next : planIsolatedRun(trial.planned, isolated, entries);
       return { ...markUnconfirmed(trial), next };
     }),
     ...isolated.trials.filter(({ planned }) => planned.originId === undefined),
   ];
-  if (!hasLeft) return { ...batched, trials, isolated };
+  if (!hasLeftBatch) return { ...batched, trials, isolated };
   // The test has left its batch. Do not plan the faults that were tried there again. This includes the
   // suspicious ones, which are repeated in isolation as follow-up runs.
   const triedIds = new Set(batched.trials.map(({ planned }) => formatFaultId(planned.fault)));

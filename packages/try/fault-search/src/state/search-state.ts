@@ -37,8 +37,8 @@ const cachedTestState = createCache<TestState>();
 /** Computes the state of a search. Throws ClusterError E_USAGE if `--test` names a subtest that does not exist. */
 export function deriveState(settings: SearchSettings, log: RunLog): SearchState {
   const entriesByTest = groupBy(log, ({ spec }) => spec.test?.id);
-  const getHistory = (test: Test | undefined, selects = isIsolated): TestHistory => {
-    const entries = (entriesByTest.get(test?.id) ?? []).filter(selects);
+  const getHistory = (test: Test | undefined, entryFilter = isIsolated): TestHistory => {
+    const entries = (entriesByTest.get(test?.id) ?? []).filter(entryFilter);
     const last = entries.at(-1);
     if (last === undefined) return emptyHistory;
     return cachedHistory(last, entries, () => readHistory(entries));

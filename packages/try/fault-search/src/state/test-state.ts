@@ -62,12 +62,12 @@ export function deriveTestState(
 ): TestState {
   const { baselines, serverToCheck } = history;
   // Ignore the duration of the first run if there are others, because it may include compilation.
-  const timed = baselines.length > 1 ? baselines.slice(1) : baselines;
-  const durationMs = Math.max(0, ...timed.map(({ lengthMs }) => lengthMs));
+  const timedRuns = baselines.length > 1 ? baselines.slice(1) : baselines;
+  const durationMs = Math.max(0, ...timedRuns.map(({ lengthMs }) => lengthMs));
   const base = { ...history, test, durationMs, trials: [], pending: [], testFaults: [] };
   const last = baselines.at(-1);
   if (last === undefined || serverToCheck !== undefined) return { ...base, needsBaseline: true };
-  const reason = findUnsuitability(last);
+  const reason = findExclusionReason(last);
   if (reason) return { ...base, needsBaseline: false, exclusion: { reason, shown: last } };
   if (needsAnotherBaseline(history, durationMs, testCount, settings)) {
     return { ...base, needsBaseline: true };
@@ -85,7 +85,7 @@ export function deriveTestState(
   return { ...base, ...untried, needsBaseline: false, plan, trials, exclusion, pending };
 }
 
-function findUnsuitability({
+function findExclusionReason({
   result,
   code,
   isHung,

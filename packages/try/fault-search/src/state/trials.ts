@@ -54,7 +54,7 @@ export function collectTrials(
 ): readonly Trial[] {
   const controls = selectRuns(faultEntries, 'control');
   const tally = countFailures([...baselines, ...controls]);
-  const compared = [...baselines, ...controls].filter(
+  const comparedBaselines = [...baselines, ...controls].filter(
     ({ code, pause }, i) =>
       pause !== undefined || (code === 0 && i < comparedBaselinesMax + tally.failed),
   );
@@ -80,7 +80,7 @@ export function collectTrials(
     const evidence = {
       run,
       repetitions: selectRuns(entries, 'repetition').filter(wasFaultInjected),
-      baselines: compared,
+      baselines: comparedBaselines,
       heldControl: entries.find(isHeldControl)?.run,
       findProbe,
       isSelected: settings.only.length > 0,

@@ -23,7 +23,7 @@ export type WrapperVariables = {
  * Matches the variables that are not passed on to the runs. They either describe the wrapper's own process, such
  * as make's job server, or belong to Corral.
  */
-const ignoredName = /^(_|SHLVL|OLDPWD|MAKEFLAGS|MFLAGS|MAKELEVEL|CORRAL_.*)$/;
+const ignoredNamePattern = /^(_|SHLVL|OLDPWD|MAKEFLAGS|MFLAGS|MAKELEVEL|CORRAL_.*)$/;
 /**
  * Matches the values that differ between clusters: `host:port`, a port alone, and the cluster's name, which
  * appears in file paths.
@@ -47,7 +47,7 @@ export function diffVariables(
   const derived: Record<string, string> = {};
   for (const name of Object.keys({ ...startEnv, ...callEnv })) {
     const value = callEnv[name];
-    if (value === startEnv[name] || ignoredName.test(name)) continue;
+    if (value === startEnv[name] || ignoredNamePattern.test(name)) continue;
     const isDerived = listAddresses(value).some((address) => startAddresses.has(address));
     if (name === 'PATH') fixed[name] = removeCorralDirs(value, userEnv[name], startEnv[name]);
     else if (value !== undefined && isDerived) derived[name] = value;

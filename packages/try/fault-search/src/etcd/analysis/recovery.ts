@@ -70,8 +70,8 @@ export function checkRecovery(evidence: Evidence, check: RecoveryCheck): Recover
   const next = trace.later.find(
     (request) => isReadOrWrite(request) && request.at > possibleAt && request.at < trace.testEndAt,
   );
-  const isUsualStep = next && findInBaseline(trace, next) && !isAfterStop(trace, next);
-  const request = isUsualStep ? next : undefined;
+  const isBaselineStep = next && findInBaseline(trace, next) && !isAfterStop(trace, next);
+  const request = isBaselineStep ? next : undefined;
   const heldRun = repetitions.find(({ isHeld }) => isHeld === true);
   if (heldRun !== undefined) {
     const held = readTrace(heldRun);

@@ -51,14 +51,14 @@ export function findClosedWatches(trace: FaultTrace): readonly ClosedWatch[] {
           other.at >= faultStartAt &&
           other.answer === 'watching' &&
           coversKey(other, range) &&
-          !isOfOtherClient(trace, watch, other),
+          !belongsToOtherClient(trace, watch, other),
       );
     return { watch, closedAt, replacement };
   });
 }
 
 /** Whether `other` belongs to another client or to the test's next case, and so does not replace `watch`. */
-function isOfOtherClient(
+function belongsToOtherClient(
   trace: FaultTrace,
   watch: EtcdRequestRecord,
   other: EtcdRequestRecord,

@@ -30,7 +30,7 @@ type Comparison = {
  * Matches the keys in the v2 directories that the cluster's own programs use. These directories are not cleared
  * between runs, so they may contain keys from earlier runs.
  */
-const keptKeyPattern = /^\/v2\/keys\/(?:_?coreos\.com|_etcd)\//;
+const unclearedKeyPattern = /^\/v2\/keys\/(?:_?coreos\.com|_etcd)\//;
 
 export const appliedTwice: Rule = {
   name: 'applied-twice',
@@ -41,7 +41,7 @@ export const appliedTwice: Rule = {
     const retry = findAppliedRetry(trace);
     if (!faulted || !retry || isIdempotent(faulted, retry)) return undefined;
     const key = faulted.writes?.[0]?.keys.from ?? '';
-    if (faulted.isToOwnServer !== true && keptKeyPattern.test(key))
+    if (faulted.isToOwnServer !== true && unclearedKeyPattern.test(key))
       return skipCheck(notObserved('the key is in a directory that is not cleared between runs'));
     const differs = retry.writes?.[0]?.keys.from === key ? hasOtherValue : hasOtherKeyCount;
     const isDifferent = differs(key, evidence);

@@ -167,12 +167,12 @@ function findMissingEvidence(
   put: EtcdRequestRecord,
 ): MissingObservation | undefined {
   const stored = observeWrittenKey(trace.run, put);
-  const matters =
+  const needsFinalState =
     !isWrittenAgain(trace, put) &&
     trace.effect !== 'interleaving' &&
     findExpiryNotice(trace, put) === undefined &&
     isAbandoned(trace, put);
-  return matters && stored.kind === 'missing' ? stored : undefined;
+  return needsFinalState && stored.kind === 'missing' ? stored : undefined;
 }
 
 /**

@@ -21,15 +21,15 @@ export const swallowedError: Rule = {
     const { run } = evidence;
     const trace = readTrace(run);
     const request = findAbandonedRequest(trace);
-    const isMistranslated = isReportedAsMissing(trace);
+    const isReportedAsNotFound = isReportedAsMissing(trace);
     if (request === undefined || request.at > trace.testEndAt) return undefined;
-    if (!isMistranslated && !hasFailedOnResult(run)) return undefined;
+    if (!isReportedAsNotFound && !hasFailedOnResult(run)) return undefined;
     const details = {
       advice: 'Return the error, or retry. If the fallback is deliberate, record it with --accept.',
       proof: [{ request, label: 'failed, and not retried' }],
       cause: identifyHandler(trace, request),
     };
-    if (isMistranslated) {
+    if (isReportedAsNotFound) {
       return {
         ...details,
         category: 'finding',

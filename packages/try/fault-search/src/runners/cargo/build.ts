@@ -30,27 +30,27 @@ type Artifact = {
   };
 };
 
-const recordEnvironment = 'env -0 >"$CORRAL_CARGO_STARTS/before"; exec "$@"';
+const recordEnvironmentScript = 'env -0 >"$CORRAL_CARGO_STARTS/before"; exec "$@"';
 // This script records each start of a binary in numbered files. Cargo starts one binary at a time, so two scripts
 // never pick the same number.
-const recordStart = [
+const recordStartScript = [
   'set -e; n=0',
   'while [ -e "$CORRAL_CARGO_STARTS/$n.env" ]; do n=$((n + 1)); done',
   'env -0 >"$CORRAL_CARGO_STARTS/$n.env"',
   'printf "%s\\0" "$PWD" "$0" "$@" >"$CORRAL_CARGO_STARTS/$n.words"',
 ].join('; ');
-const setByShell = ['_', 'SHLVL', 'OLDPWD'];
+const shellVariables = ['_', 'SHLVL', 'OLDPWD'];
 
 export async function buildBinaries(
   command: Command,
   context: RunnerContext,
 ): Promise<TestBinary[]> {
-  const starts = mkdtempSync(join(context.scratch, 'cargo-'));
-  const stdoutFile = join(starts, 'messages');
+  const recordsDir = mkdtempSync(join(context.scratch, 'cargo-'));
+  const stdoutFile = join(recordsDir, 'messages');
   const cargo = [
     ...command.head,
     '--message-format=json-render-diagnostics',
-    `--config=target."cfg(all())".runner=${JSON.stringify(['/bin/sh', '-c', recordStart])}`,
+    `--config=target."cfg(all())".runner=${JSON.stringify(['/bin/sh', '-c', recordStartScript])}`,
     ...command.options,
     // Pass `--list` as a safeguard. If the user has configured a Cargo runner, Cargo uses it instead of the
     // recording script, and the tests would otherwise run.
@@ -59,8 +59,8 @@ export async function buildBinaries(
     ...command.harnessArgs,
   ];
   const exit = await context.compile({
-    words: ['/bin/sh', '-c', recordEnvironment, 'sh', ...cargo],
-    env: { CORRAL_CARGO_STARTS: starts },
+    words: ['/bin/sh', '-c', recordEnvironmentScript, 'sh', ...cargo],
+    env: { CORRAL_CARGO_STARTS: recordsDir },
     stdoutFile,
   });
   const isProgress = (line: string): boolean => /^ +(?:Compiling|Download(?:ing|ed)) /.test(line);
@@ -70,10 +70,10 @@ export async function buildBinaries(
     .split('\n')
     .filter((line) => line.startsWith('{"reason":"compiler-artifact"'))
     .map((line) => JSON.parse(line) as Artifact);
-  const before = readEnvironment(join(starts, 'before'));
+  const before = readEnvironment(join(recordsDir, 'before'));
   const binaries: TestBinary[] = [];
-  for (let n = 0; existsSync(join(starts, `${n}.words`)); n += 1) {
-    binaries.push(readStart(join(starts, String(n)), artifacts, before));
+  for (let n = 0; existsSync(join(recordsDir, `${n}.words`)); n += 1) {
+    binaries.push(readStart(join(recordsDir, String(n)), artifacts, before));
   }
   if (binaries.length === 0 && artifacts.some(({ profile }) => profile.test)) {
     throw new TestListingError(
@@ -101,7 +101,7 @@ function readStart(
   const prepend: Record<string, string> = {};
   for (const [variable, value] of after) {
     const old = before.get(variable);
-    if (value === old || setByShell.includes(variable)) continue;
+    if (value === old || shellVariables.includes(variable)) continue;
     if (old && value.endsWith(delimiter + old)) prepend[variable] = value.slice(0, -old.length - 1);
     else env[variable] = value;
   }

@@ -12,7 +12,7 @@ export type Command = {
   readonly harnessArgs: readonly string[];
 };
 
-const selectsTargets = /^--(?:lib|all-targets|bins?|tests?|examples?|bench(?:es)?)(?:=|$)/;
+const targetFlagPattern = /^--(?:lib|all-targets|bins?|tests?|examples?|bench(?:es)?)(?:=|$)/;
 const otherModeFlags = ['--no-run', '--doc', '--help', '-h', '--list'];
 
 export function parseCommand(command: readonly string[]): Command | undefined {
@@ -33,7 +33,7 @@ export function parseCommand(command: readonly string[]): Command | undefined {
       (arg, i, all) => !arg.startsWith('--message-format') && all[i - 1] !== '--message-format',
     );
   // `--tests` selects the same targets as the default, except for doctests.
-  const targets = options.some((arg) => selectsTargets.test(arg)) ? [] : ['--tests'];
+  const targets = options.some((arg) => targetFlagPattern.test(arg)) ? [] : ['--tests'];
   return { head: command.slice(0, verb + 1), options: [...targets, ...options], harnessArgs };
 }
 

@@ -27,7 +27,7 @@ const panicForms = [
   /^'(?<message>[^]*)', (?<file>.+):(?<line>\d+):(?<column>\d+)$/m,
 ];
 /** Matches the errors of `recv_timeout` and of Tokio's `timeout`. */
-const expiredWait = /: (?:Timeout|Elapsed\(\(\)\))$/;
+const timeoutErrorPattern = /: (?:Timeout|Elapsed\(\(\)\))$/;
 const testPath = /^(?!\/)(?:.*\/)?tests(?:\/|\.rs$)/;
 const testAttribute = /#\[(?:cfg\((?:all\()?test\b|(?:\w+::)?test\b)/g;
 const literalOrComment = /r(#+)"[^]*?"\1|"(?:\\[^]|[^"\\])*"|'\\?.'|\/\/.*|\/\*[^]*?\*\//g;
@@ -101,12 +101,12 @@ function toFailure(panic: Panic, { workspace, cwd }: SourceRoots): TestFailure {
   const kind = classifyPanic(panic, code);
   // Only a crash or a timeout can originate in the test code. Any other error that the test unwraps
   // is assumed to come from the application.
-  const mayBeOwn = kind === 'crash' || (kind === 'error' && expiredWait.test(panic.message));
-  const isOwn = mayBeOwn && (testPath.test(panic.file) || endsInTestItem(before));
+  const mayBeFromTest = kind === 'crash' || (kind === 'error' && timeoutErrorPattern.test(panic.message));
+  const isFromTest = mayBeFromTest && (testPath.test(panic.file) || endsInTestItem(before));
   return {
     kind,
     ...(kind === 'error' && { origin: 'application' }),
-    ...(isOwn && { origin: 'test' }),
+    ...(isFromTest && { origin: 'test' }),
     message: panic.message,
     ...toSourceLocation(file, panic.line, cwd),
   };

@@ -39,13 +39,13 @@ export async function createBatches(
 ): Promise<ReadonlyMap<string, Pick<Test, 'batch' | 'sequence'>>> {
   const groups = specs.size === 0 ? [] : await listGroups(options.launcher, context);
   const groupsByKey = new Map(groups.flatMap((keys, i) => keys.map((key) => [key, i] as const)));
-  const all = [...specs].flatMap(([id, spec]) => {
+  const unassignedMembers = [...specs].flatMap(([id, spec]) => {
     const group = groupsByKey.get(spec.key);
     return group === undefined ? [] : [{ id, spec, group }];
   });
   const fields = new Map<string, Pick<Test, 'batch' | 'sequence'>>();
-  while (all.length > 0) {
-    const members = all.splice(0, specsPerBatchMax);
+  while (unassignedMembers.length > 0) {
+    const members = unassignedMembers.splice(0, specsPerBatchMax);
     const batch: TestBatch = {
       start(tests) {
         const ids = new Set(tests.map(({ id }) => id));

@@ -23,8 +23,8 @@ export class Launcher {
   readonly roots: SourceRoots;
   readonly #options: LauncherOptions;
   readonly #context: RunnerContext;
-  readonly #reports: string;
-  #runs = 0;
+  readonly #reportsDir: string;
+  #runCount = 0;
 
   constructor(entry: string, options: LauncherOptions, context: RunnerContext) {
     this.entry = entry;
@@ -32,7 +32,7 @@ export class Launcher {
     this.roots = { directory: options.binary.directory, cwd: context.cwd };
     this.#options = options;
     this.#context = context;
-    this.#reports = mkdtempSync(join(context.scratch, 'ginkgo-'));
+    this.#reportsDir = mkdtempSync(join(context.scratch, 'ginkgo-'));
   }
 
   createInvocation(flags: readonly string[], variables?: Invocation['env']): Invocation {
@@ -56,8 +56,8 @@ export class Launcher {
 
   /** Like `createInvocation`, but Ginkgo also writes its report to a new file. */
   prepare(flags: readonly string[]): { invocation: Invocation; file: string } {
-    this.#runs += 1;
-    const file = join(this.#reports, `${this.#runs}.json`);
+    this.#runCount += 1;
+    const file = join(this.#reportsDir, `${this.#runCount}.json`);
     return { invocation: this.createInvocation([`-ginkgo.json-report=${file}`, ...flags]), file };
   }
 

@@ -63,10 +63,10 @@ export async function buildBinaries(
   // The overlay needs the directories of the tested packages, but only a build reveals which packages the
   // command names. Guess them from the working directory first, which usually saves a second build.
   const guessedDirs = selectDirs(listPackageDirs(resolveGoDir(parts, context)));
-  const guessed = guessedDirs.length === 0 ? undefined : await tryOverlay(guessedDirs);
-  const binaries = guessed ?? (await build(parts, context));
+  const guessedBinaries = guessedDirs.length === 0 ? undefined : await tryOverlay(guessedDirs);
+  const binaries = guessedBinaries ?? (await build(parts, context));
   const dirs = selectDirs(binaries.map(({ directory }) => directory));
-  if (dirs.every((dir) => guessed !== undefined && guessedDirs.includes(dir))) return binaries;
+  if (dirs.every((dir) => guessedBinaries !== undefined && guessedDirs.includes(dir))) return binaries;
   const rebuilt = await tryOverlay(dirs);
   if (rebuilt !== undefined) return rebuilt;
   const notice = isOperatorSuite

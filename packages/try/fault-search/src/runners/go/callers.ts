@@ -77,7 +77,7 @@ export function identifyCaller(
 
 /** Returns whether a frame is the application's. The others are test code, or part of a framework or client. */
 export function isApplicationFrame(frame: Frame, roots: SourceRoots): boolean {
-  return isOwnFrame(frame) && !isTestCode(frame, roots);
+  return isUserFrame(frame) && !isTestCode(frame, roots);
 }
 
 /**
@@ -92,12 +92,12 @@ function mayHaveSubprocess(dump: string, { directory }: SourceRoots): boolean {
   );
 }
 
-function isOwnFrame(frame: Frame): boolean {
+function isUserFrame(frame: Frame): boolean {
   return isProjectFrame(frame) && !etcdClient.test(frame.name) && !transport.test(frame.name);
 }
 
 function isTestCode(frame: Frame, roots: SourceRoots): boolean {
-  if (!isOwnFrame(frame)) return false;
+  if (!isUserFrame(frame)) return false;
   return isTestFrame(frame) || /\btesting\.(?:TB?|B)\b/.test(readSignature(frame, roots) ?? '');
 }
 
@@ -120,12 +120,12 @@ function extendByCreators(goroutine: Goroutine, all: readonly Goroutine[]): read
 }
 
 function describeCall({ id, frames }: Goroutine, roots: SourceRoots): Call {
-  const own = frames.filter(isOwnFrame);
-  const isTest = own.map((frame) => isTestCode(frame, roots));
-  const application = own.filter((_, i) => isTest[i] !== true);
+  const userFrames = frames.filter(isUserFrame);
+  const isTest = userFrames.map((frame) => isTestCode(frame, roots));
+  const application = userFrames.filter((_, i) => isTest[i] !== true);
   const call = { application, isFromTest: isTest[0] === true };
   const boundary = isTest.findIndex((value, i) => value && isTest[i - 1] === false);
-  const [callee, caller] = [own[boundary - 1], own[boundary]];
+  const [callee, caller] = [userFrames[boundary - 1], userFrames[boundary]];
   if (callee === undefined || caller === undefined) return call;
   const entry = { name: callee.name, thread: id };
   const isForeground = frames.slice(0, -1).some(({ name }) => name === 'testing.tRunner');
@@ -160,6 +160,6 @@ function listShownFrames(frames: readonly Frame[], roots: SourceRoots): RequestC
     file: resolveLocation(frame, roots).file ?? frame.file,
     line: frame.line,
   }));
-  const own = located.filter(({ file }) => !/^\/|(?:^|\/)vendor\/|@v\d/.test(file));
-  return (own.length > 0 ? own : located).slice(0, framesMax);
+  const userFrames = located.filter(({ file }) => !/^\/|(?:^|\/)vendor\/|@v\d/.test(file));
+  return (userFrames.length > 0 ? userFrames : located).slice(0, framesMax);
 }

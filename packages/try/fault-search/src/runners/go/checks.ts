@@ -87,8 +87,8 @@ function readCheck(line: SourceLine): string {
 
 /** Returns the line that opens the innermost block around a statement. */
 function findCondition({ code, index }: SourceLine): string {
-  const own = code[index] ?? '';
-  if (/\bif .*\{ /.test(own)) return own;
-  const indent = own.search(/\S/);
+  const statementLine = code[index] ?? '';
+  if (/\bif .*\{ /.test(statementLine)) return statementLine;
+  const indent = statementLine.search(/\S/);
   return code.slice(0, index).findLast((text) => text !== '' && text.search(/\S/) < indent) ?? '';
 }

@@ -77,15 +77,15 @@ export function findPrintedFailure(
 ): TestFailure | undefined {
   // Look for a log entry that is certainly a failure. `t.Log` and `t.Error` print the same format, so only
   // testify's format or the source line can tell them apart.
-  const certain = entries.find((entry) => {
+  const failureEntry = entries.find((entry) => {
     const { code = [], index = 0 } = readSourceLine(entry, roots) ?? {};
     return isTestify(entry) || /\bt\.(?:Error|Fatal)f?\(/.test(code[index] ?? '');
   });
-  if (certain === undefined && panic !== undefined) return toPanicFailure(panic, roots);
-  if (certain === undefined && failedTest === undefined) return undefined;
+  if (failureEntry === undefined && panic !== undefined) return toPanicFailure(panic, roots);
+  if (failureEntry === undefined && failedTest === undefined) return undefined;
   const own = entries.filter(({ test }) => test === failedTest);
-  const entry = certain ?? own.findLast(isInTestFile) ?? own.at(-1);
-  const check = (certain ? undefined : findFrameworkCheck(printed)) ??
+  const entry = failureEntry ?? own.findLast(isInTestFile) ?? own.at(-1);
+  const check = (failureEntry ? undefined : findFrameworkCheck(printed)) ??
     (entry && { message: formatEntry(entry), location: entry }) ?? { message: joinLast(printed) };
   return toFailure(check, roots);
 }

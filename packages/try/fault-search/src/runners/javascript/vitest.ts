@@ -53,11 +53,11 @@ export const vitest: Runner = {
 
     // Pass the user's reporters as flags. The plug-in's `--reporter` flag would otherwise replace those of the
     // configuration.
-    const flagged = userArgs
+    const flagReporters = userArgs
       .flatMap((arg) => arg.split('='))
       .filter((_, i, words) => words[i - 1] === '--reporter');
-    const chosen = flagged.length > 0 ? flagged : (runner?.reporters ?? []);
-    const reporters = chosen.filter((name) => terminalReporter.test(name));
+    const userReporters = flagReporters.length > 0 ? flagReporters : (runner?.reporters ?? []);
+    const reporters = userReporters.filter((name) => terminalReporter.test(name));
     const runArgs = addFlags(
       removeFlags(args, [], ['--shard']),
       (reporters.length > 0 ? reporters : ['default']).map((name) => `--reporter=${name}`),

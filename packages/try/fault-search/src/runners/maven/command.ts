@@ -18,10 +18,10 @@ const optionsWithValue = new Set(
  * Matches the options that change Maven's log. They are removed, because Corral needs a complete, plain, ordered
  * log.
  */
-const changesLog = /^(?:-q$|--quiet$|-l$|--log-file|--color|-T|--threads|-D ?style\.color=)/;
-const printsOnly = /^(?:-h|--help|-v|--version)$/;
-const selectsModules = /^(?:-pl|--projects|-rf|--resume-from|-N$|--non-recursive)/;
-const updates = /^(?:-U|--update-snapshots)$/;
+const logOptionPattern = /^(?:-q$|--quiet$|-l$|--log-file|--color|-T|--threads|-D ?style\.color=)/;
+const infoOptionPattern = /^(?:-h|--help|-v|--version)$/;
+const moduleOptionPattern = /^(?:-pl|--projects|-rf|--resume-from|-N$|--non-recursive)/;
+const updateOptionPattern = /^(?:-U|--update-snapshots)$/;
 
 /**
  * Parses a `mvn test` command, and returns undefined for any other. Phases after `test` are not supported, because
@@ -38,12 +38,12 @@ export function parseCommand([program = '', ...args]: readonly string[]): Comman
   const hasOnlyTestPhases = phases.every((phase) =>
     /^(?:clean|compile|test-compile|test)$/.test(phase),
   );
-  if (!hasOnlyTestPhases || !phases.includes('test') || options.some(matchesOption(printsOnly)))
+  if (!hasOnlyTestPhases || !phases.includes('test') || options.some(matchesOption(infoOptionPattern)))
     return undefined;
   return {
     program,
     phases,
-    options: options.filter((option) => !matchesOption(changesLog)(option)),
+    options: options.filter((option) => !matchesOption(logOptionPattern)(option)),
   };
 }
 
@@ -73,7 +73,7 @@ export function toSingleTestCommandLine(
   execution: { readonly id: string; readonly module: string },
   { selector, runName }: { readonly selector: string; readonly runName: string },
 ): string[] {
-  const options = command.options.filter((option) => !matchesOption(updates)(option));
+  const options = command.options.filter((option) => !matchesOption(updateOptionPattern)(option));
   const commandLine = toCommandLine(
     { ...command, options },
     {
@@ -95,7 +95,7 @@ export function toSingleTestCommandLine(
   if (!hasModules) return [...commandLine, 'initialize', goal];
   // In a project with several modules, run the `compile` phase too, even though compilation is skipped. Maven only
   // finds the classes of another module once that module has gone through the `compile` phase.
-  const modules = options.some(matchesOption(selectsModules))
+  const modules = options.some(matchesOption(moduleOptionPattern))
     ? []
     : ['-pl', `:${execution.module}`, '-am'];
   return [...commandLine, ...modules, 'compile', goal];

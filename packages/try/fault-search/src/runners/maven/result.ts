@@ -93,9 +93,9 @@ function findOrigin(lines: readonly string[], { classes }: TestSource): TestFail
  */
 function findPhase(lines: readonly string[], source: TestSource): TestFailure['phase'] {
   const end = lines.findIndex((line) => /^\s*(?:Caused by|Suppressed): /.test(line));
-  const called = parseTestFrames(lines.slice(0, end === -1 ? undefined : end), source).at(-1);
-  const annotations = (source.classes.get(called?.className ?? '')?.methods ?? [])
-    .filter(({ name }) => name === called?.method)
+  const outermostFrame = parseTestFrames(lines.slice(0, end === -1 ? undefined : end), source).at(-1);
+  const annotations = (source.classes.get(outermostFrame?.className ?? '')?.methods ?? [])
+    .filter(({ name }) => name === outermostFrame?.method)
     .flatMap((method) => method.annotations);
   if (annotations.some((name) => /\.Before(?:Each|All|Class)?$/.test(name))) return 'set-up';
   return annotations.some((name) => /\.After(?:Each|All|Class)?$/.test(name))

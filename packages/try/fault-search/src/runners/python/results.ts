@@ -45,18 +45,18 @@ function listPhases(startedAt: number, attempt: readonly PluginEvent[]): TestRes
 function describeEarlyExit(events: readonly PluginEvent[], { code, lines }: Exit): TestFailure {
   const change = events.findLast((entry) => entry.event === 'start' || entry.event === 'phase');
   const phase = change?.event === 'phase' ? change.phase : 'set-up';
-  const hook: Pick<TestFailure, 'phase'> = phase === 'body' || phase === 'unknown' ? {} : { phase };
+  const phaseField: Pick<TestFailure, 'phase'> = phase === 'body' || phase === 'unknown' ? {} : { phase };
   // The thread method of pytest-timeout prints this line and exits.
   if (lines.some((line) => /\++ Timeout \++$/.test(line))) {
-    return { kind: 'timeout', message: 'Timeout from pytest-timeout', ...hook };
+    return { kind: 'timeout', message: 'Timeout from pytest-timeout', ...phaseField };
   }
   const threadError = events.find((entry) => entry.event === 'thread-error');
   if (threadError !== undefined && killedExitCodes.has(code)) {
-    return { ...threadError.failure, ...hook };
+    return { ...threadError.failure, ...phaseField };
   }
   const fatalError = lines.map((line) => /Fatal Python error: .*/.exec(line)?.[0]).find(Boolean);
   const message = fatalError ?? `Python exited with ${code} during the test`;
-  return { kind: 'crash', message, ...hook };
+  return { kind: 'crash', message, ...phaseField };
 }
 
 function relativize(failure: TestFailure, cwd: string): TestFailure {
