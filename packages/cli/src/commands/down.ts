@@ -60,7 +60,9 @@ export async function runDown(
     if (results.length === 0) printOut(context, isAll ? 'no clusters\n' : 'nothing to remove\n');
     return;
   }
-  const result = isAll ? results : (results[0] ?? (await missingClusterResult(name, flags, context)));
+  const result = isAll
+    ? results
+    : (results[0] ?? (await missingClusterResult(name, flags, context)));
   await printObject(context, format, result);
 }
 

@@ -93,7 +93,8 @@ export async function injectNodeFault(
       // a seed.
       const injectedValues =
         record !== undefined && 'node' in record.spec ? getParameterValues(record.spec) : values;
-      const text = descriptor.formatInjection?.(names, injectedValues) ?? `${descriptor.past} ${names}`;
+      const text =
+        descriptor.formatInjection?.(names, injectedValues) ?? `${descriptor.past} ${names}`;
       const dataText = describeDataReport(record ?? {});
       return dataText === undefined ? text : `${text} · ${dataText}`;
     },

@@ -70,13 +70,17 @@ export async function noProjectClusterError(
     plan?.clusterFile === undefined || plan.clusterFile === path
       ? ''
       : `; "${plan.name}" was created from ${plan.clusterFile}`;
-  return new ClusterError('E_UNKNOWN_CLUSTER', `no cluster was created from ${path}${nameConflictNote}`, {
-    details: { name, clusterFile: path },
-    remedies: [
-      formatBootRemedy(path, plan, context),
-      'corral ls  # lists the clusters that -n NAME can select',
-    ],
-  });
+  return new ClusterError(
+    'E_UNKNOWN_CLUSTER',
+    `no cluster was created from ${path}${nameConflictNote}`,
+    {
+      details: { name, clusterFile: path },
+      remedies: [
+        formatBootRemedy(path, plan, context),
+        'corral ls  # lists the clusters that -n NAME can select',
+      ],
+    },
+  );
 }
 
 /**

@@ -19,7 +19,9 @@ const tlsSettingPattern = /^((cert|key|(trusted-)?ca)-file=|\S+-client-urls=http
 /** Rewrites the suggestions of a ClusterError for `commandLine`. Returns any other error unchanged. */
 export function adaptRemedies(error: unknown, commandLine: CommandLine): unknown {
   if (!(error instanceof ClusterError)) return error;
-  return error.mapSuggestions((suggestion) => adaptSuggestion(suggestion, error.option, commandLine));
+  return error.mapSuggestions((suggestion) =>
+    adaptSuggestion(suggestion, error.option, commandLine),
+  );
 }
 
 function adaptSuggestion(
@@ -28,7 +30,8 @@ function adaptSuggestion(
   { name, flags, command }: CommandLine,
 ): Remedy | undefined {
   if (suggestion.kind === 'advice') {
-    const isTlsSetting = rejectedOption?.flag === 'set' && tlsSettingPattern.test(rejectedOption.value);
+    const isTlsSetting =
+      rejectedOption?.flag === 'set' && tlsSettingPattern.test(rejectedOption.value);
     return isTlsSetting && flags.kubernetes !== true
       ? 'use --tls-cert FILE --tls-key FILE instead, to serve your own certificate'
       : suggestion.temporary;

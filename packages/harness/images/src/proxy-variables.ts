@@ -24,5 +24,9 @@ export function hideProxyCredentials(
   // Replace the longest secrets first, because one secret may contain another.
   return secrets
     .toSorted((a, b) => b.length - a.length)
-    .reduce((redactedText, secret) => redactedText.replaceAll(secret, secret.endsWith('@') ? '***@' : '***'), text);
+    .reduce(
+      (redactedText, secret) =>
+        redactedText.replaceAll(secret, secret.endsWith('@') ? '***@' : '***'),
+      text,
+    );
 }

@@ -80,11 +80,17 @@ async function searchUntil(
       const guardedSuite = suite ?? options.suite;
       if (guardedSuite === undefined) return work();
       const calls = suite === undefined ? (wrapper?.calls ?? []) : [];
-      const restore = guardOutputs([{ ...guardedSuite, words: guardedSuite.command }, ...calls], storage);
+      const restore = guardOutputs(
+        [{ ...guardedSuite, words: guardedSuite.command }, ...calls],
+        storage,
+      );
       const startedAt = systemClock.wallTime();
       return work().finally(() => {
         restore();
-        const warning = describeChangedOutputs(listChangedOutputs(guardedSuite, startedAt), guardedSuite.cwd);
+        const warning = describeChangedOutputs(
+          listChangedOutputs(guardedSuite, startedAt),
+          guardedSuite.cwd,
+        );
         if (warning !== undefined) warn(warning);
       });
     };

@@ -231,9 +231,13 @@ export class Testbed implements AsyncDisposable {
    * Makefile may have downloaded the binary, or chosen another version.
    */
   #findApiServer({ cwd, assets = '' }: ShimRequest): string {
-    const usesDefaultAssets = assets === '' || resolve(cwd, assets) === this.#variables['KUBEBUILDER_ASSETS'];
+    const usesDefaultAssets =
+      assets === '' || resolve(cwd, assets) === this.#variables['KUBEBUILDER_ASSETS'];
     if (usesDefaultAssets && this.#programs !== undefined) return this.#programs.apiServer;
-    const result = this.#tryFindPrograms({ cwd, assets: usesDefaultAssets ? undefined : resolve(cwd, assets) });
+    const result = this.#tryFindPrograms({
+      cwd,
+      assets: usesDefaultAssets ? undefined : resolve(cwd, assets),
+    });
     if (!(result instanceof ClusterError)) return result.apiServer;
     if (this.#programs !== undefined) return this.#programs.apiServer;
     if (this.#missingBinaryError === undefined) this.#options.onMissingBinary?.(result);

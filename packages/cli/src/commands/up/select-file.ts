@@ -105,7 +105,11 @@ function chooseClusterForFile(
     return name;
   const requestedName = name ?? 'default';
   const [projectCluster = requestedName, second] = listProjectClusters(context.home, file.path);
-  if (projectCluster === requestedName || second !== undefined || !Cluster.list(context.home).includes(requestedName))
+  if (
+    projectCluster === requestedName ||
+    second !== undefined ||
+    !Cluster.list(context.home).includes(requestedName)
+  )
     return name;
   printErr(
     context,
@@ -135,7 +139,8 @@ async function selectWithoutFile(
   const isNamed = isClusterNamed(undefined, {}, context);
   const name = isNamed ? undefined : await chooseProjectCluster(project);
   const exists = Cluster.list(context.home).includes(name ?? 'default');
-  const fallsBackOnForeignCluster = name === undefined && !wasCreatedWithoutFile('default', context);
+  const fallsBackOnForeignCluster =
+    name === undefined && !wasCreatedWithoutFile('default', context);
   const recreatesEnvCluster =
     recreate && project.clusters.length === 0 && readEnvName(context) !== undefined;
   if (recreatesEnvCluster || (!isNamed && exists && (recreate || fallsBackOnForeignCluster))) {

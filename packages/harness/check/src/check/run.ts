@@ -95,7 +95,9 @@ export async function runClients(
   { workloads: running, apis, startTimeoutMs, otherHistories, finish, ...others }: CheckClients,
 ): Promise<Omit<CheckRun, 'history' | 'directory'>> {
   const { clients, hasCrashed } = options;
-  const forEachWorkload = async (action: (workload: Workload) => Promise<unknown>): Promise<void> => {
+  const forEachWorkload = async (
+    action: (workload: Workload) => Promise<unknown>,
+  ): Promise<void> => {
     await Promise.all(running.map(action));
   };
   await using _ = { [Symbol.asyncDispose]: () => forEachWorkload((workload) => workload.halt()) };
@@ -125,9 +127,9 @@ export async function runClients(
   // output.
   if (failure === undefined && !violated.aborted) {
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
-    await forEachWorkload((workload) => workload.progress(clients, recoveryTimeoutMs, violated)).catch(
-      recordFailedWait,
-    );
+    await forEachWorkload((workload) =>
+      workload.progress(clients, recoveryTimeoutMs, violated),
+    ).catch(recordFailedWait);
   }
   await forEachWorkload((workload) => workload.halt());
   // Compare the members' data before the final reads, during which the watchers would wait in vain for a
@@ -148,7 +150,9 @@ export async function runClients(
   const withinMs = isBroken ? finalReadsTimeoutMs : recoveryTimeoutMs;
   const finalReadsSignal = delayAbort(violated, finalReadsAfterViolationMs);
   await Promise.all([
-    forEachWorkload((workload) => workload.stop(withinMs, finalReadsSignal).catch(recordFailedWait)),
+    forEachWorkload((workload) =>
+      workload.stop(withinMs, finalReadsSignal).catch(recordFailedWait),
+    ),
     finish?.(withinMs, finalReadsSignal).catch(recordFailedWait),
   ]);
   // If the monitor ended the check early for a violation that it cannot confirm, the check is incomplete and

@@ -109,7 +109,9 @@ export class TestWorkloads {
   }
 
   hasRecorded({ operations }: History): boolean {
-    return [...this.#unsavedWorkloads.keys()].some(({ history }) => history.operations === operations);
+    return [...this.#unsavedWorkloads.keys()].some(
+      ({ history }) => history.operations === operations,
+    );
   }
 
   add(started: StartedWorkload): void {

@@ -61,7 +61,9 @@ export class WatcherGroup {
     };
     for (let previous = -Infinity; lowestRevision() > previous && lowestRevision() < revision;) {
       previous = lowestRevision();
-      await poll(() => lowestRevision() > previous || undefined, pollOptions).catch(() => undefined);
+      await poll(() => lowestRevision() > previous || undefined, pollOptions).catch(
+        () => undefined,
+      );
     }
     await this.stop();
     if (signal?.aborted === true) return;

@@ -99,7 +99,10 @@ export abstract class FaultShorthands {
   /** Kills a node, and flips a bit in a file on its disks or truncates the file. The result's `damage` says where. */
   corrupt(node: Targets, options: CorruptOptions = {}): Promise<FaultRecord | undefined> {
     const { files, mode, seed } = options;
-    return this.#injectWith({ kind: 'corrupt', node: joinTargets(node), files, mode, seed }, options);
+    return this.#injectWith(
+      { kind: 'corrupt', node: joinTargets(node), files, mode, seed },
+      options,
+    );
   }
 
   /** Makes each sync on a node take `delayMs`, which is approximate on a real disk. */

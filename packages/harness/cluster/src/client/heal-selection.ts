@@ -50,7 +50,8 @@ export async function resolveHealTargets(
 }
 
 async function toTarget(selector: unknown, { plan, isKnownId }: HealContext): Promise<HealTarget> {
-  if (typeof selector !== 'string' && typeof selector !== 'number') return parseObjectSelector(selector);
+  if (typeof selector !== 'string' && typeof selector !== 'number')
+    return parseObjectSelector(selector);
   const text = String(selector);
   const digits = /^#?(\d+)$/.exec(text)?.[1];
   if (digits !== undefined) {

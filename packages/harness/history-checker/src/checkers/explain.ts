@@ -54,7 +54,9 @@ export function explainViolation(
     if (size > order.length) break;
   }
   const buildProblemInContext = (subset: readonly Operation[]): SearchProblem | undefined =>
-    asProblem(buildSearchProblem(invokedOperations, { ...options, checkedOperations: new Set(subset) }));
+    asProblem(
+      buildSearchProblem(invokedOperations, { ...options, checkedOperations: new Set(subset) }),
+    );
   // Leave out the operations that returned after the operation at which the search got stuck. Their responses
   // may depend on later operations, which are not included.
   const candidates = invokedOperations.filter((operation) => {

@@ -66,7 +66,9 @@ export function buildDiagram(violation: Violation, history: History): Diagram {
       return invokedAt <= end && returnedAt >= impossible.invokedAt;
     })
     .slice(-4);
-  const visibleOperations = [...new Set([...conflictingOperations, ...tail, impossible, ...concurrent])];
+  const visibleOperations = [
+    ...new Set([...conflictingOperations, ...tail, impossible, ...concurrent]),
+  ];
   const layout = computeLayout(
     visibleOperations,
     order.filter((operation) => visibleOperations.includes(operation)),
@@ -118,7 +120,10 @@ type Layout = {
  * Assigns an x coordinate to each invocation, linearization point and return, keeping the events
  * apart and each bar wide enough for its label.
  */
-function computeLayout(visibleOperations: readonly Operation[], order: readonly Operation[]): Layout {
+function computeLayout(
+  visibleOperations: readonly Operation[],
+  order: readonly Operation[],
+): Layout {
   // `rank` orders events at the same time: 0 is an invocation, 1 a linearization point and 2 a return.
   const events: { time: number; rank: number; operation: Operation }[] = [];
   for (const operation of visibleOperations) {

@@ -110,7 +110,10 @@ export const etcdWording: ProtocolWording = {
 };
 
 /** Returns the texts that must be replaced for this request. The default texts assume that the request is a write. */
-function getRequestOverrides(kind: RequestFaultKind, request: RecordedRequest): Partial<FaultWording> {
+function getRequestOverrides(
+  kind: RequestFaultKind,
+  request: RecordedRequest,
+): Partial<FaultWording> {
   const { sort: type, answer = '' } = request;
   if (kind === 'answer-lost') return getLostResponseOverrides(request);
   if (kind === 'overtaken' && type === 'watch') {

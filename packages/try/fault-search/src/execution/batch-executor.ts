@@ -122,7 +122,9 @@ export class BatchExecutor {
     const { vocabulary, isTestRequest: spares } = planned?.context ?? {};
     const options = { failure: fault, vocabulary, spares, pause, keepsObjects };
     const splitter =
-      waitResult === 'ready' && (await this.#splitter?.startTest(options)) ? this.#splitter : undefined;
+      waitResult === 'ready' && (await this.#splitter?.startTest(options))
+        ? this.#splitter
+        : undefined;
     if (splitter === undefined && startedAt === undefined) {
       this.#isUsable = false;
       return undefined;

@@ -57,7 +57,10 @@ export type WrapperReports = {
 /** Saves the report files that are named in a wrapper command such as `make test`, or in the scripts that it runs. */
 export function saveReports(command: Command, storage: FileStorage): WrapperReports {
   const lines = listTestLines(command);
-  const [commandReports, scriptOutputs] = [findReportFiles(command), lines.flatMap(findReportFiles)];
+  const [commandReports, scriptOutputs] = [
+    findReportFiles(command),
+    lines.flatMap(findReportFiles),
+  ];
   const pipelineFiles = lines.filter(hasPipe).flatMap(findReportFiles);
   const restore = saveFiles([...commandReports, ...scriptOutputs], storage);
   return {

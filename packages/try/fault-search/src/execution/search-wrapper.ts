@@ -147,11 +147,18 @@ async function finishSearch(
   } else if (suite.test === undefined && results.every(({ problems }) => problems.length === 0)) {
     incompleteError = findIncompleteSearchError(pass, name, deadline.hasPassed);
   }
-  return mergeResults(results, signal.aborted || incompleteError === undefined ? [] : [incompleteError]);
+  return mergeResults(
+    results,
+    signal.aborted || incompleteError === undefined ? [] : [incompleteError],
+  );
 }
 
 /** Returns an error if the wrapper has, or may have, a test command that was not searched. */
-function findIncompleteSearchError(pass: Pass, name: string, isTimeUp: boolean): ClusterError | undefined {
+function findIncompleteSearchError(
+  pass: Pass,
+  name: string,
+  isTimeUp: boolean,
+): ClusterError | undefined {
   const { steps, failedCall } = pass;
   if (steps.call !== undefined) return createTimeoutError(`"${formatCall(steps.call)}"`);
   if (steps.isTerminated || (failedCall !== undefined && isTimeUp))

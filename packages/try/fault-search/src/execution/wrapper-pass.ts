@@ -87,7 +87,9 @@ export async function runPass(
     if (hasFailed) failedCall ??= call;
     const wantsOutput =
       first === undefined
-        ? call.output.isCaptured && suite?.test === undefined && isExtraRunCheap(call, result, dependencies)
+        ? call.output.isCaptured &&
+          suite?.test === undefined &&
+          isExtraRunCheap(call, result, dependencies)
         : !isSettled(results, options, dependencies);
     if (wantsOutput && !hasFailed) await runWithoutFaults(call, options, dependencies);
     else {

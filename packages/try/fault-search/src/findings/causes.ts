@@ -54,7 +54,9 @@ export function haveSameCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boole
  * nothing new.
  */
 export function haveSameSuspectedCause(a: ClassifiedOutcome, b: ClassifiedOutcome): boolean {
-  return a.classification.cause === b.classification.cause && coversIdentity(identify(a), identify(b));
+  return (
+    a.classification.cause === b.classification.cause && coversIdentity(identify(a), identify(b))
+  );
 }
 
 /**

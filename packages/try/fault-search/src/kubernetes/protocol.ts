@@ -182,7 +182,9 @@ function createNoOperatorError(
  * Finds a client that acts like an operator, but was not detected as one. Returns its program name, which the
  * user can pass to `--operator` to get faults to try.
  */
-function findOperatorWithoutWatches(requests: readonly KubernetesRequestRecord[]): string | undefined {
+function findOperatorWithoutWatches(
+  requests: readonly KubernetesRequestRecord[],
+): string | undefined {
   const programs = new Set(requests.map(({ caller }) => caller.program).filter(Boolean));
   return [...programs].find((program) => {
     const roles = inferRoles(requests, { usesDirect: false, word: program });

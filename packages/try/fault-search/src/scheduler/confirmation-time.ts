@@ -49,7 +49,8 @@ export function isTimeToConfirm(
     .filter(({ spec }) => spec.purpose === 'repetition' || spec.purpose === 'control')
     .reduce((total, entry) => total + measureEntryMs(entry), 0);
   return (
-    spentMs < timeMs * quickRunBudget.fraction || elapsedMs > timeMs * (1 - quickRunBudget.finalFraction)
+    spentMs < timeMs * quickRunBudget.fraction ||
+    elapsedMs > timeMs * (1 - quickRunBudget.finalFraction)
   );
 }
 

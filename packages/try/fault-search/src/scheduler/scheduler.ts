@@ -183,7 +183,9 @@ function selectNewTest(
   );
   const inBatch =
     runningBatch && [...waiting].filter((state) => !switchesBatch(state, runningBatch));
-  return minBy(inBatch?.length ? inBatch : [...waiting], ({ test }) => countStartedTests(test?.group));
+  return minBy(inBatch?.length ? inBatch : [...waiting], ({ test }) =>
+    countStartedTests(test?.group),
+  );
 }
 
 /**

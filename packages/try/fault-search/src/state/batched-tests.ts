@@ -60,7 +60,8 @@ export function combineStates(batched: TestState, isolated: TestState, entries: 
       // needs another pass through that sequence for each run. That only pays off for urgent runs, which may
       // show that the fault is harmless.
       const isQuick = batched.test?.sequence === undefined || trial.next?.isUrgent === true;
-      const staysInBatch = trial.run.code === 0 && trial.next !== undefined && isQuick && !hasLeftBatch;
+      const staysInBatch =
+        trial.run.code === 0 && trial.next !== undefined && isQuick && !hasLeftBatch;
       const next = staysInBatch ? trial.next : planIsolatedRun(trial.planned, isolated, entries);
       return { ...markUnconfirmed(trial), next };
     }),

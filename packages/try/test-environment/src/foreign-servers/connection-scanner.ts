@@ -81,7 +81,9 @@ export class ConnectionScanner {
 
   #selectNew(connections: ReadonlyMap<string, TableEntry>): readonly TableEntry[] {
     const now = systemClock.now();
-    const newConnections = [...connections.values()].filter(({ key }) => !this.#lastSeenAt.has(key));
+    const newConnections = [...connections.values()].filter(
+      ({ key }) => !this.#lastSeenAt.has(key),
+    );
     for (const key of connections.keys()) this.#lastSeenAt.set(key, now);
     for (const [key, seenAt] of this.#lastSeenAt)
       if (now - seenAt > retentionMs) this.#lastSeenAt.delete(key);

@@ -69,7 +69,9 @@ export class ForeignServers {
       ({ isListening, local }) => isListening && !nodeHostPattern.test(local.host),
     );
     this.forgetClosed(listeners);
-    const newListeners = listeners.filter(({ id }) => this.#listeners.every((known) => known.id !== id));
+    const newListeners = listeners.filter(({ id }) =>
+      this.#listeners.every((known) => known.id !== id),
+    );
     if (newListeners.length === 0) return;
     const ownSockets = mapOwnSockets();
     const foreignListeners = newListeners.filter(({ id }) => !ownSockets.has(id));

@@ -46,7 +46,8 @@ export async function runCommandUnderTest(
   options: CommandOptions,
 ): Promise<CommandResult> {
   const { cwd, env, stdoutFile, inspector, keepDetached, timeoutMs, signal } = options;
-  const recordedOutput = options.output ?? recordTestOutput((line) => inspector?.keeps(line) ?? true);
+  const recordedOutput =
+    options.output ?? recordTestOutput((line) => inspector?.keeps(line) ?? true);
   const startWallTime = systemClock.wallTime();
   const startedAt = systemClock.now();
   const [file = ''] = command;

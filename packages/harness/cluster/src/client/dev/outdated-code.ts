@@ -79,7 +79,9 @@ export async function listOutdatedCode(
       const file =
         hash === undefined
           ? dirs
-              .map((dir) => findCached(`${dir} ${builtAt}`, () => findSourceNewerThan(dir, builtAt)))
+              .map((dir) =>
+                findCached(`${dir} ${builtAt}`, () => findSourceNewerThan(dir, builtAt)),
+              )
               .find(Boolean)
           : findCached(hash, () => findEditedSource(readCode(devDir, program) ?? '', dirs));
       return file === undefined ? [] : [{ node, file }];

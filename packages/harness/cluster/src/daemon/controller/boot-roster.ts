@@ -69,7 +69,9 @@ export class BootRoster {
 
   constructor(context: RosterContext) {
     this.#context = context;
-    this.#excludedNodes = new Set(context.plan.nodes.map(({ name }) => name).filter(context.isRemoved));
+    this.#excludedNodes = new Set(
+      context.plan.nodes.map(({ name }) => name).filter(context.isRemoved),
+    );
   }
 
   /** The nodes that the boot still waits for. */
@@ -79,7 +81,9 @@ export class BootRoster {
   }
 
   get warnings(): readonly string[] {
-    return [...this.#unverifiedReasons].map(([name, reason]) => `${name} was not verified: it ${reason}`);
+    return [...this.#unverifiedReasons].map(
+      ([name, reason]) => `${name} was not verified: it ${reason}`,
+    );
   }
 
   /** Whether a member was excluded because Corral cannot query it, and not because it failed a check. */

@@ -34,7 +34,11 @@ export function planNewMember(
   if (tlsMembers.length > 0) requirePeerTlsSettings(node, tlsMembers);
   const { protocol, hostname } = new URL(peerUrl);
   const certFile = settings.get('ETCD_PEER_CERT_FILE');
-  if (protocol === 'https:' && certFile !== undefined && !mayBeValidForHost(node, certFile, hostname)) {
+  if (
+    protocol === 'https:' &&
+    certFile !== undefined &&
+    !mayBeValidForHost(node, certFile, hostname)
+  ) {
     throw cannotJoinError(node, `writes a certificate ${certFile} that is not for ${hostname}`, [
       `add ${hostname} to the alternative names of the certificate`,
     ]);

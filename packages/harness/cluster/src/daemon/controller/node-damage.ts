@@ -85,7 +85,8 @@ export class DamageTracker {
       this.forget(name);
       return undefined;
     }
-    const needsUnits = info.units.length === 0 && (lastRecord !== undefined || isCentral(handle.plan));
+    const needsUnits =
+      info.units.length === 0 && (lastRecord !== undefined || isCentral(handle.plan));
     const { units } = needsUnits ? await handle.inspect({ units: true }) : info;
     const unit = units.find((candidate) => candidate.name === storeUnit);
     if (unit === undefined) return lastRecord?.damage;
@@ -102,12 +103,16 @@ export class DamageTracker {
     // An etcd that was merely killed by a signal is not damaged, and restarts by itself.
     if (loggedDamage === undefined && /SIG[A-Z]|signal/.test(reason)) return lastRecord?.damage;
     // Fall back to the known damage, because the log shows no cause while etcd is starting again.
-    return this.#record(handle, loggedDamage ?? lastRecord?.damage ?? { kind: 'start', cause: reason });
+    return this.#record(
+      handle,
+      loggedDamage ?? lastRecord?.damage ?? { kind: 'start', cause: reason },
+    );
   }
 
   async #readExitCause(handle: NodeHandle): Promise<NodeDamage | undefined> {
     const { plan } = handle;
-    const dataDir = this.#lastWorkingDataDirs.get(plan.name) ?? storeVariables(plan)?.get('ETCD_DATA_DIR');
+    const dataDir =
+      this.#lastWorkingDataDirs.get(plan.name) ?? storeVariables(plan)?.get('ETCD_DATA_DIR');
     const damage = findExitCause(await handle.lastLogLines(logLineCount).catch(() => []), dataDir);
     // On a worker, report any cause as a failed start. It has no data to lose, even if it is trying to join
     // as a member.

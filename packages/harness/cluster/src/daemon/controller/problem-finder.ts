@@ -251,7 +251,10 @@ export class ProblemFinder {
     );
   }
 
-  async #checkProxy(node: NodeStatus, context: CheckContext): Promise<ProblemCandidate | undefined> {
+  async #checkProxy(
+    node: NodeStatus,
+    context: CheckContext,
+  ): Promise<ProblemCandidate | undefined> {
     const [url] = node.clientUrls;
     const isActive = node.units.some(({ name, state }) => name === storeUnit && state === 'active');
     // Probe the proxy only in an undisturbed cluster. During an outage, the probe would make the proxy avoid
@@ -270,7 +273,9 @@ export class ProblemFinder {
     // If the forwarded request is slow or fails, check whether the proxy responds at all. Corral's proxy
     // serves this path without forwarding it. The gateway of a real etcd has no such path.
     const localResponse =
-      etcd === undefined && !firstProbe.hasResponse ? await get('/v2/config/local/proxy') : undefined;
+      etcd === undefined && !firstProbe.hasResponse
+        ? await get('/v2/config/local/proxy')
+        : undefined;
     if (localResponse === 'late' || localResponse === 'none') {
       const remedy = startUnitCommand(cluster, node.name, storeUnit);
       return { service: storeUnit, cause: `is running, but does not respond at ${url}`, remedy };

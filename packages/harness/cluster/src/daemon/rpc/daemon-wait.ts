@@ -66,7 +66,10 @@ export function rethrowAbandonedWait(error: unknown): false {
   return false;
 }
 
-function describeUnresponsiveDaemon({ name, dir }: ClusterState, advice?: string): Omit<Stall, 'failsWhen'> {
+function describeUnresponsiveDaemon(
+  { name, dir }: ClusterState,
+  advice?: string,
+): Omit<Stall, 'failsWhen'> {
   const pid = tryOrUndefined(() => findDaemonPid(dir));
   const daemon = `the cluster daemon of "${name}"${pid === undefined ? '' : ` (process ${pid})`}`;
   const subject = `${daemon}, which does not respond`;

@@ -121,7 +121,8 @@ export class MembershipTracker {
   async #findSource(nodes: readonly QueriedNode[]): Promise<MemberListSource | undefined> {
     const knownIds = listMemberIds(this.#current);
     const isKnown = ({ memberId }: MemberListSource): boolean => knownIds.includes(memberId ?? '');
-    const isUpToDate = (source: MemberListSource): boolean => appliedIndexOf(source) >= this.#listIndex;
+    const isUpToDate = (source: MemberListSource): boolean =>
+      appliedIndexOf(source) >= this.#listIndex;
     const nodeSources = nodes.map(({ plan, clientUrls: [url], ...view }): MemberListSource => ({
       ...view,
       ...this.#current.nodes[plan.name],

@@ -8,7 +8,10 @@ const stallMs = 3_000;
 export class StallDetector {
   readonly #clock: Clock;
   /** The members that are behind, by node name, with the time since which `applied` has not changed. */
-  readonly #laggingMembers = new Map<string, { readonly applied: number; readonly sinceMs: number }>();
+  readonly #laggingMembers = new Map<
+    string,
+    { readonly applied: number; readonly sinceMs: number }
+  >();
 
   constructor(clock: Clock) {
     this.#clock = clock;

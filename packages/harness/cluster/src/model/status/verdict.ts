@@ -138,7 +138,9 @@ function describeDegraded(view: VerdictView): Verdict {
   }
   const writesText =
     writable > total / 2 ? 'writes are possible' : 'unknown whether writes are possible';
-  const responsive = members.filter(({ name, removed }) => !unresponsive.includes(name) && !removed);
+  const responsive = members.filter(
+    ({ name, removed }) => !unresponsive.includes(name) && !removed,
+  );
   const areOthersHealthy =
     faults.length === 0 &&
     responsive.every((node) => node.state === 'running' && (!isCentral(node) || node.raft));

@@ -115,9 +115,9 @@ export class ContainerApplication implements ApplicationControl {
   }
 
   async stop(): Promise<void> {
-    const units = parseProperties(await this.#run('list the units', pauseFleetAndListScript)).filter(
-      needsRestart,
-    );
+    const units = parseProperties(
+      await this.#run('list the units', pauseFleetAndListScript),
+    ).filter(needsRestart);
     // Record the units to start again. Transient units (from `systemd-run`) are left out, because systemd
     // forgets them when they stop.
     this.#stoppedUnits = [

@@ -319,7 +319,10 @@ export class ProcessNode implements NodeHandle {
         mounts: this.#mounts,
         mapEnvironment: (environment, cwd) =>
           advertiseClientProxy(
-            { ...mapEnvironment(environment, location, cwd), ...this.#selectPlannedVariables(environment) },
+            {
+              ...mapEnvironment(environment, location, cwd),
+              ...this.#selectPlannedVariables(environment),
+            },
             location,
           ),
         passOn: (environment, path) =>
@@ -457,7 +460,10 @@ export class ProcessNode implements NodeHandle {
       },
       mapUrls: (environment) =>
         advertiseClientProxy(
-          { ...mapAddresses(environment, node.address), ...this.#selectPlannedVariables(environment) },
+          {
+            ...mapAddresses(environment, node.address),
+            ...this.#selectPlannedVariables(environment),
+          },
           { address: node.address, proxyAddress: this.#advertisedProxyAddress },
         ),
     });

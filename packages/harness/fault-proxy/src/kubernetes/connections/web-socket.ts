@@ -150,7 +150,8 @@ function relay(upgrade: Upgrade, upstream: WebSocket): OpenWatch<Message> {
     } catch (cause) {
       throw createConnectionError(cause);
     }
-    if (serverClose === undefined || serverClose.code === closeCodes.abnormal) throw createConnectionError();
+    if (serverClose === undefined || serverClose.code === closeCodes.abnormal)
+      throw createConnectionError();
     // Pass on the server's close code. A watch that a fault has ended never gets here.
     finalClose = serverClose;
   }

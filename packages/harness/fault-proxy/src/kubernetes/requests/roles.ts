@@ -71,7 +71,8 @@ export function inferRoles(
   const hasDistinctAgent = ({ program, agent }: Caller): boolean =>
     !defaultAgentPattern.test(agent) &&
     testCallers.some(
-      (testCaller) => testCaller.program === program && testCaller.agent !== agent && !isKubectl(testCaller),
+      (testCaller) =>
+        testCaller.program === program && testCaller.agent !== agent && !isKubectl(testCaller),
     );
   const isShared = (caller: Caller): boolean =>
     mayBeTest(caller) && !usesDirect && !hasDistinctAgent(caller);

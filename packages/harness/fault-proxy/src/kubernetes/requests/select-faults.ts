@@ -107,8 +107,12 @@ function findCleanupStart(
   if (run.some(({ phase }) => phase !== undefined)) {
     return run.find(({ phase }) => phase === 'clean-up')?.at ?? Infinity;
   }
-  const lastNonDeleteRequest = requests.findLast(({ verb, sort }) => verb !== 'delete' && sort !== 'event');
-  return ambiguousRequests.find(({ at }) => at > (lastNonDeleteRequest?.at ?? Infinity))?.at ?? Infinity;
+  const lastNonDeleteRequest = requests.findLast(
+    ({ verb, sort }) => verb !== 'delete' && sort !== 'event',
+  );
+  return (
+    ambiguousRequests.find(({ at }) => at > (lastNonDeleteRequest?.at ?? Infinity))?.at ?? Infinity
+  );
 }
 
 /** Whether the request came through a client that the test uses too, and its sender could not be identified. */
@@ -149,7 +153,10 @@ function isEnvtestSetup(request: NumberedRequest, candidates: readonly NumberedR
   if (!mayBeTest(request.caller) || request.sender !== undefined || fillsCache(request))
     return false;
   const firstListOrWatch = candidates.find(fillsCache);
-  return isEnvtestResource(request) || (firstListOrWatch !== undefined && request.at < firstListOrWatch.at);
+  return (
+    isEnvtestResource(request) ||
+    (firstListOrWatch !== undefined && request.at < firstListOrWatch.at)
+  );
 }
 
 function createFaultRules(

@@ -101,7 +101,8 @@ function toFailure(panic: Panic, { workspace, cwd }: SourceRoots): TestFailure {
   const kind = classifyPanic(panic, code);
   // Only a crash or a timeout can originate in the test code. Any other error that the test unwraps
   // is assumed to come from the application.
-  const mayBeFromTest = kind === 'crash' || (kind === 'error' && timeoutErrorPattern.test(panic.message));
+  const mayBeFromTest =
+    kind === 'crash' || (kind === 'error' && timeoutErrorPattern.test(panic.message));
   const isFromTest = mayBeFromTest && (testPath.test(panic.file) || endsInTestItem(before));
   return {
     kind,

@@ -66,7 +66,8 @@ export async function buildBinaries(
   const guessedBinaries = guessedDirs.length === 0 ? undefined : await tryOverlay(guessedDirs);
   const binaries = guessedBinaries ?? (await build(parts, context));
   const dirs = selectDirs(binaries.map(({ directory }) => directory));
-  if (dirs.every((dir) => guessedBinaries !== undefined && guessedDirs.includes(dir))) return binaries;
+  if (dirs.every((dir) => guessedBinaries !== undefined && guessedDirs.includes(dir)))
+    return binaries;
   const rebuilt = await tryOverlay(dirs);
   if (rebuilt !== undefined) return rebuilt;
   const notice = isOperatorSuite

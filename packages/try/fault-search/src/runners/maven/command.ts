@@ -38,7 +38,11 @@ export function parseCommand([program = '', ...args]: readonly string[]): Comman
   const hasOnlyTestPhases = phases.every((phase) =>
     /^(?:clean|compile|test-compile|test)$/.test(phase),
   );
-  if (!hasOnlyTestPhases || !phases.includes('test') || options.some(matchesOption(infoOptionPattern)))
+  if (
+    !hasOnlyTestPhases ||
+    !phases.includes('test') ||
+    options.some(matchesOption(infoOptionPattern))
+  )
     return undefined;
   return {
     program,

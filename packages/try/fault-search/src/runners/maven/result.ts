@@ -93,7 +93,9 @@ function findOrigin(lines: readonly string[], { classes }: TestSource): TestFail
  */
 function findPhase(lines: readonly string[], source: TestSource): TestFailure['phase'] {
   const end = lines.findIndex((line) => /^\s*(?:Caused by|Suppressed): /.test(line));
-  const outermostFrame = parseTestFrames(lines.slice(0, end === -1 ? undefined : end), source).at(-1);
+  const outermostFrame = parseTestFrames(lines.slice(0, end === -1 ? undefined : end), source).at(
+    -1,
+  );
   const annotations = (source.classes.get(outermostFrame?.className ?? '')?.methods ?? [])
     .filter(({ name }) => name === outermostFrame?.method)
     .flatMap((method) => method.annotations);

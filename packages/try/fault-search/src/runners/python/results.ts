@@ -45,7 +45,8 @@ function listPhases(startedAt: number, attempt: readonly PluginEvent[]): TestRes
 function describeEarlyExit(events: readonly PluginEvent[], { code, lines }: Exit): TestFailure {
   const change = events.findLast((entry) => entry.event === 'start' || entry.event === 'phase');
   const phase = change?.event === 'phase' ? change.phase : 'set-up';
-  const phaseField: Pick<TestFailure, 'phase'> = phase === 'body' || phase === 'unknown' ? {} : { phase };
+  const phaseField: Pick<TestFailure, 'phase'> =
+    phase === 'body' || phase === 'unknown' ? {} : { phase };
   // The thread method of pytest-timeout prints this line and exits.
   if (lines.some((line) => /\++ Timeout \++$/.test(line))) {
     return { kind: 'timeout', message: 'Timeout from pytest-timeout', ...phaseField };

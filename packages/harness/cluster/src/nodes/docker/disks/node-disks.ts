@@ -81,7 +81,10 @@ export class NodeDisks {
    * after all its users have exited.
    */
   async needsReboot(): Promise<boolean> {
-    return this.#failedBootStartTime !== undefined && this.#failedBootStartTime === (await this.#readStartTime());
+    return (
+      this.#failedBootStartTime !== undefined &&
+      this.#failedBootStartTime === (await this.#readStartTime())
+    );
   }
 
   /**

@@ -82,7 +82,9 @@ export class MountProbe {
     return query.replaced;
   }
 
-  async #queryReplacedMounts(sources: readonly (BigIntStats | undefined)[]): Promise<readonly MountRule[]> {
+  async #queryReplacedMounts(
+    sources: readonly (BigIntStats | undefined)[],
+  ): Promise<readonly MountRule[]> {
     const { mounts, isEngineInVm, exec } = this.#options;
     const paths = mounts.map(({ path }) => path);
     const { code, stdout, stderr } = await exec(['sh', '-c', statScript, 'sh', ...paths]);

@@ -39,7 +39,10 @@ const unitDetailPattern = /^unit-(restarts|uptime|global) (\S+) (\S*).*\n?/gm;
  */
 export function parseUnits(text: string): readonly NodeUnitInfo[] {
   const details = new Map(
-    [...text.matchAll(unitDetailPattern)].map(([, kind, name, value]) => [`${kind} ${name}`, value]),
+    [...text.matchAll(unitDetailPattern)].map(([, kind, name, value]) => [
+      `${kind} ${name}`,
+      value,
+    ]),
   );
   return parseStates(text.replace(unitDetailPattern, '')).map((unit) => {
     const restarts = details.get(`restarts ${unit.name}`);

@@ -42,7 +42,9 @@ export function lossRules(rules: readonly PeerRules[], nodeAddress: string): rea
       ...tunnelRules(rule),
       ...directPortRules(rule),
       ...randomDropRules(`${chain} -o ${device} -d ${toBlock(rule)}`, rule.out),
-      ...(rule.isHost === true ? randomDropRules(`${inboundChain} -s ${toBlock(rule)}`, rule.in) : []),
+      ...(rule.isHost === true
+        ? randomDropRules(`${inboundChain} -s ${toBlock(rule)}`, rule.in)
+        : []),
       ...forwardedRules(rule),
     ]),
     // Drop incoming packets from other nodes only if they are not addressed to this node itself. The sender
@@ -50,7 +52,10 @@ export function lossRules(rules: readonly PeerRules[], nodeAddress: string): rea
     ...rules
       .filter(({ isHost }) => isHost !== true)
       .flatMap((rule) =>
-        randomDropRules(`${inboundChain} ! -d ${nodeAddress}/32 ${matchMacAddress(rule.peer)}`, rule.in),
+        randomDropRules(
+          `${inboundChain} ! -d ${nodeAddress}/32 ${matchMacAddress(rule.peer)}`,
+          rule.in,
+        ),
       ),
   ];
 }
@@ -91,7 +96,10 @@ function forwardedRules({ forwarded, in: incoming, out }: PeerRules): readonly s
   if (forwarded === undefined) return [];
   const { subnet, ports } = forwarded;
   return ports.flatMap((port) => [
-    ...randomDropRules(`${inboundChain} -i ${device} ! -s ${subnet} -p tcp --dport ${port}`, incoming),
+    ...randomDropRules(
+      `${inboundChain} -i ${device} ! -s ${subnet} -p tcp --dport ${port}`,
+      incoming,
+    ),
     ...randomDropRules(`${chain} -o ${device} ! -d ${subnet} -p tcp --sport ${port}`, out),
   ]);
 }

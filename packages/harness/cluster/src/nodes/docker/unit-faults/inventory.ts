@@ -70,8 +70,12 @@ export function parseInventory(output: string): {
     const read = (key: string): string => readProperty(block, key);
     if (!['active', 'activating', 'reloading'].includes(read('ActiveState'))) return [];
     const cgroup = read('ControlGroup');
-    const unitProcesses = processes.filter(({ path }) => cgroup !== '' && path.startsWith(`${cgroup}/`));
-    const unitClients = clients.filter((client) => unitProcesses.some(({ pid }) => pid === client.pid));
+    const unitProcesses = processes.filter(
+      ({ path }) => cgroup !== '' && path.startsWith(`${cgroup}/`),
+    );
+    const unitClients = clients.filter((client) =>
+      unitProcesses.some(({ pid }) => pid === client.pid),
+    );
     return {
       service: { name: read('Id'), invocation: read('InvocationID'), cgroup },
       hasProcess: unitProcesses.length > 0,

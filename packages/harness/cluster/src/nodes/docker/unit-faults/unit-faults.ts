@@ -95,7 +95,11 @@ export class ContainerUnitFaults implements UnitFaultControl {
     });
   }
 
-  async #runWithoutDiskLimit(action: string, script: string, args: readonly string[]): Promise<string> {
+  async #runWithoutDiskLimit(
+    action: string,
+    script: string,
+    args: readonly string[],
+  ): Promise<string> {
     let output = '';
     await this.#disks.withoutLimit(async () => {
       output =

@@ -165,7 +165,11 @@ function chooseLoss(count: number, prng: Prng): (index: number, range: Range) =>
  * Undoes the creation, removal or renaming of a directory entry. Does nothing if the change is not visible on
  * disk, for example because the process died before making it.
  */
-function undoEntry({ from, to, owners, subjects }: EntryUndo, backupPath: string, root: string): void {
+function undoEntry(
+  { from, to, owners, subjects }: EntryUndo,
+  backupPath: string,
+  root: string,
+): void {
   const isInRecordedDir = (path: string | undefined): boolean =>
     path === undefined ||
     (isConfined(path, root) && owners.includes(String(statEntry(dirname(path))?.ino)));

@@ -187,7 +187,8 @@ function splitAtProgram(words: readonly string[]): {
 function takesValue(prefix: readonly string[]): boolean {
   const [previous = '', last = ''] = ['', '', ...prefix].slice(-2);
   return (
-    valueFollowsPattern.test(last) && !(last === '-s' && sudoLikePrograms.includes(basename(previous)))
+    valueFollowsPattern.test(last) &&
+    !(last === '-s' && sudoLikePrograms.includes(basename(previous)))
   );
 }
 
