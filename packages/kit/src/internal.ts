@@ -4,6 +4,7 @@ export { advise, attachSuggestions } from './errors/suggestions.js';
 export type { BootCommand, RejectedOption, Suggestion } from './errors/suggestions.js';
 export { notObserved, observed } from './errors/observation.js';
 export type { MissingObservation, Observation } from './errors/observation.js';
+export { KeyedSerialQueue, SerialQueue } from './work/serial-queue.js';
 export { WaitInterruptedError, processWaits } from './work/wait-tracker.js';
 export type { Stall, Wait } from './work/wait-tracker.js';
 export { runAfterIo } from './seams/clock.js';

@@ -2,6 +2,7 @@
 // condition. A timeout error describes the cluster's current state.
 import { ClusterError, PollTimeoutError, toMilliseconds, poll, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
+import { SerialQueue } from '@corral/kit/internal';
 import { compareMembers } from './compare-members.js';
 import { blockingKinds } from './faults.js';
 import { suggestQuickFailover } from './store/failover-advice.js';
@@ -248,14 +249,12 @@ function describeProblems({ unreachable, problems = [] }: NodeView): string {
  * that arrive while a fetch is in flight share the next one.
  */
 function coalesce<T>(fetch: () => Promise<T>): () => Promise<T> {
-  let inFlight: Promise<unknown> = Promise.resolve();
+  const fetches = new SerialQueue();
   let next: Promise<T> | undefined;
   return () => {
-    next ??= inFlight.then(() => {
+    next ??= fetches.run(() => {
       next = undefined;
-      const current = fetch();
-      inFlight = current.catch(() => undefined);
-      return current;
+      return fetch();
     });
     return next;
   };

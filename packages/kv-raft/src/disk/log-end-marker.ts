@@ -3,6 +3,7 @@
 // marker shows that it was once longer.
 import { join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
+import { SerialQueue } from '@corral/kit/internal';
 import type { DiskFs, ReaderFs } from './disk-fs.js';
 
 export type LogEnd = {
@@ -35,8 +36,7 @@ export class LogEndMarker {
   readonly #fs: DiskFs;
   readonly #dir: string;
   #end: LogEnd | undefined;
-  /** Never rejects. */
-  #lastUpdate: Promise<void> = Promise.resolve();
+  readonly #updates = new SerialQueue();
 
   constructor(fs: DiskFs, memberDir: string, end: LogEnd | undefined) {
     this.#fs = fs;
@@ -46,8 +46,8 @@ export class LogEndMarker {
 
   /** All records up to `end` must be durable already. */
   advance(end: LogEnd, { sync }: { readonly sync: boolean }): void {
-    this.#lastUpdate = this.#lastUpdate
-      .then(async () => {
+    this.#updates
+      .run(async () => {
         await this.#move(end);
         if (sync) await this.#fs.syncDirectory(this.#dir);
       })
@@ -57,8 +57,8 @@ export class LogEndMarker {
       });
   }
 
-  close(): Promise<void> {
-    return this.#lastUpdate;
+  close(): Promise<unknown> {
+    return this.#updates.idle();
   }
 
   async #move(end: LogEnd): Promise<void> {

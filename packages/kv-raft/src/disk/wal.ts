@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
+import { SerialQueue } from '@corral/kit/internal';
 import type { HardState } from '@corral/raft';
 import type { Identity, SaveBatch, StorageStats, StorageMetrics } from './storage.js';
 import type { DiskFile, DiskFs } from './disk-fs.js';
@@ -70,8 +71,7 @@ export class Wal {
   #sequence: number;
   #crc: number;
   #lastIndex: number;
-  /** The most recently enqueued write. Never rejects. */
-  #lastWrite: Promise<unknown> = Promise.resolve();
+  readonly #writes = new SerialQueue();
   #failure: StorageFailure | undefined;
   #isSyncing = false;
   #fsyncs = 0;
@@ -159,7 +159,7 @@ export class Wal {
    */
   async close(): Promise<void> {
     this.#spaceManager.close();
-    await this.#lastWrite;
+    await this.#writes.idle();
     if (this.#hasWritten && this.#failure === undefined) {
       this.#markLogEnd({ sync: false });
       await this.#writeCloseRecord();
@@ -177,7 +177,7 @@ export class Wal {
   }
 
   #enqueue(policy: FullDiskPolicy, write: () => Promise<void>): Promise<void> {
-    const completion = this.#lastWrite.then(async () => {
+    return this.#writes.run(async () => {
       if (this.#failure !== undefined) throw this.#failure;
       try {
         await write();
@@ -185,8 +185,6 @@ export class Wal {
         throw policy === 'fail' && error instanceof NoSpaceError ? error : this.#fail(error);
       }
     });
-    this.#lastWrite = completion.catch(() => undefined);
-    return completion;
   }
 
   async #writeBatch(batch: SaveBatch, formatMin: number): Promise<void> {

@@ -13,7 +13,7 @@ import {
   trustedCertificates,
   uptimeMs,
 } from '@corral/kit';
-import { errorFields, stackSuffix, createNodeDialMap } from '@corral/kit/internal';
+import { SerialQueue, errorFields, stackSuffix, createNodeDialMap } from '@corral/kit/internal';
 import { localUnitManager } from '@corral/units';
 import { readConfig } from './config.js';
 import type { FleetdConfig } from './config.js';
@@ -105,14 +105,14 @@ const listening = listen(config).catch(fail);
 // fleetd mostly waits, so V8's optimizer costs more CPU than it saves. An earlier change of
 // the flags would invalidate the cached code that the start needs.
 void listening.then(() => setFlagsFromString('--no-opt'));
-let reloading = Promise.resolve();
+const reloads = new SerialQueue();
 let isStopping = false;
 
 async function stop(): Promise<void> {
   // A second signal exits without waiting for the units.
   if (isStopping) process.exit(1);
   isStopping = true;
-  await reloading;
+  await reloads.idle();
   for (const server of await listening) {
     server.close();
     server.closeAllConnections();
@@ -141,9 +141,7 @@ async function reload(): Promise<void> {
 
 process.on('SIGTERM', () => void stop());
 process.on('SIGINT', () => void stop());
-process.on('SIGHUP', () => {
-  reloading = reloading.then(reload);
-});
+process.on('SIGHUP', () => void reloads.run(reload));
 const writeState = streamLogWriter(process.stdout);
 process.on('SIGUSR1', () => writeState(`${JSON.stringify(daemon.describe())}\n`));
 void listening.then(() => owner.ready());

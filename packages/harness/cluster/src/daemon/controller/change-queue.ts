@@ -1,5 +1,5 @@
 // Serializes the changes to a cluster's nodes, their code and their system.
-import { errorFields } from '@corral/kit/internal';
+import { SerialQueue, errorFields } from '@corral/kit/internal';
 import type { InspectorRelays } from '../dev/inspector-relays.js';
 import { listInspectorTargets } from '../dev/inspector-targets.js';
 import type { Warn } from '../../model/runtime/stop-node.js';
@@ -10,7 +10,7 @@ export class ChangeQueue {
   readonly #options: NodeSetOptions;
   readonly #nodes: NodeSet;
   readonly #inspectors: InspectorRelays;
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changes = new SerialQueue();
   #pendingChanges = 0;
 
   constructor(options: NodeSetOptions, nodes: NodeSet, inspectors: InspectorRelays) {
@@ -26,18 +26,20 @@ export class ChangeQueue {
 
   /** Resolves when the changes that are running or queued have finished. */
   async idle(): Promise<void> {
-    await this.#lastChange;
+    await this.#changes.idle();
   }
 
   /** Runs changes one at a time, because each builds on the plan that the previous one left. */
   run<T>(change: () => Promise<T>): Promise<T> {
     this.#pendingChanges += 1;
-    const result = this.#lastChange.then(change).finally(async () => {
-      await this.updateInspectors();
-      this.#pendingChanges -= 1;
+    return this.#changes.run(async () => {
+      try {
+        return await change();
+      } finally {
+        await this.updateInspectors();
+        this.#pendingChanges -= 1;
+      }
     });
-    this.#lastChange = result.catch(() => undefined);
-    return result;
   }
 
   /**

@@ -1,7 +1,7 @@
 // Applies disk, power and clock faults through each node's `MachineFaultControl`, and brings a member
 // back when its disk is healed.
 import { seededPrng } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { KeyedSerialQueue, errorFields } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import { getAffectedNodes } from '@corral/check/faults';
 import { getMachineEffect } from '@corral/check/internal/faults';
@@ -32,8 +32,8 @@ const pollIntervalMs = 100;
 
 export class MachineFaults {
   readonly #options: MachineFaultsOptions;
-  /** The last change to each node's machine. A node must not start while one is in progress. */
-  readonly #changes = new Map<string, Promise<unknown>>();
+  /** Serializes the changes to each node's machine. A node must not start while a change is in progress. */
+  readonly #changes = new KeyedSerialQueue();
   /** The nodes whose member may not have recovered from a disk fault yet, even if the fault is already healed. */
   readonly #unrecoveredNodes = new Set<string>();
   /** The nodes whose disks are currently filled by a fault. */
@@ -56,7 +56,7 @@ export class MachineFaults {
    * fault filled it.
    */
   update(node: string, injected?: Fault): Promise<void> {
-    return this.#enqueue(node, async () => {
+    return this.#changes.run(node, async () => {
       const rule = combineMachineRule(this.#options.listFaults(), node);
       if (rule.diskError !== undefined || rule.syncDelayMs > 0) this.#unrecoveredNodes.add(node);
       const wasFilled = this.#fullDiskNodes.delete(node);
@@ -84,7 +84,7 @@ export class MachineFaults {
    * may have a new handle that does not know about these faults.
    */
   async prepareStart(node: string): Promise<void> {
-    await this.#enqueue(node, async () => {
+    await this.#changes.run(node, async () => {
       const handle = this.#options.getHandle(node);
       // Kill a node that needs a reboot, because its units could not shut down cleanly on the failed disk.
       if ((await handle.machine?.needsReboot?.()) === true) await handle.kill();
@@ -103,7 +103,7 @@ export class MachineFaults {
     killed: Promise<readonly string[]>,
   ): Promise<NonNullable<FaultRecord['losses']>> {
     const losses = nodes.map((node) =>
-      this.#enqueue(node, async () => {
+      this.#changes.run(node, async () => {
         if (!(await killed).includes(node)) return [];
         const { machine } = this.#options.getHandle(node);
         const { disks = [], store } = (await machine?.getDiskCoverage()) ?? {};
@@ -174,15 +174,6 @@ export class MachineFaults {
         });
       })
       .finally(() => this.#restarting.delete(node));
-  }
-
-  #enqueue<T>(node: string, change: () => Promise<T>): Promise<T> {
-    const result = (this.#changes.get(node) ?? Promise.resolve()).then(change);
-    this.#changes.set(
-      node,
-      result.catch(() => undefined),
-    );
-    return result;
   }
 }
 

@@ -1,7 +1,7 @@
 // Finds the unit that a fault names, and notices when a unit's pause ends without being healed.
 import { ClusterError } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { KeyedSerialQueue, errorFields } from '@corral/kit/internal';
 import { getAffectedNodes } from '@corral/check/faults';
 import type { FaultRecord } from '@corral/check/faults';
 import { getUnit } from '@corral/check/internal/faults';
@@ -46,7 +46,7 @@ export async function findUnitTarget(
 export class UnitPauses {
   readonly #options: UnitPausesOptions;
   readonly #timers = new Map<string, Timer>();
-  readonly #changes = new Map<string, Promise<unknown>>();
+  readonly #changes = new KeyedSerialQueue();
   #isClosed = false;
 
   constructor(options: UnitPausesOptions) {
@@ -55,12 +55,7 @@ export class UnitPauses {
 
   /** Runs the changes to a unit one at a time, so that the end of one pause cannot undo the next pause. */
   enqueue<T>(unit: string, change: () => Promise<T>): Promise<T> {
-    const result = (this.#changes.get(unit) ?? Promise.resolve()).then(change);
-    this.#changes.set(
-      unit,
-      result.catch(() => undefined),
-    );
-    return result;
+    return this.#changes.run(unit, change);
   }
 
   /** Resumes the unit, unless an active fault still pauses it. */

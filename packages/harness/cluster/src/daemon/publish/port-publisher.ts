@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng, Timer } from '@corral/kit';
+import { SerialQueue } from '@corral/kit/internal';
 import type { DirectedLink } from '@corral/check';
 import type { ClusterPlan, PublishedPort } from '../../model/plan/cluster-plan.js';
 import { publishedEndpoint } from '../../model/runtime/runtime.js';
@@ -53,7 +54,8 @@ export class PortPublisher implements PublishedRelays {
    */
   readonly #rules = new Map<string, PortRules>();
   #reserve: DescriptorReserve | undefined;
-  #lastTask: Promise<unknown> = Promise.resolve();
+  /** Tasks run one at a time, because two attempts to bind a port would make each other fail. */
+  readonly #tasks = new SerialQueue();
   #timer: Timer | undefined;
   #isClosed = false;
 
@@ -90,12 +92,12 @@ export class PortPublisher implements PublishedRelays {
         ({ published, forwarder }) =>
           published.hostPort === hostPort && forwarder?.isBound === true,
       );
-    return this.#enqueue(() => requirePublishedPorts(hostPorts.filter((port) => !isOpen(port))));
+    return this.#tasks.run(() => requirePublishedPorts(hostPorts.filter((port) => !isOpen(port))));
   }
 
   /** Opens and closes listeners to match the ports and the nodes' states. Never rejects. */
   refresh(): Promise<void> {
-    return this.#enqueue(async () => {
+    return this.#tasks.run(async () => {
       this.#timer?.cancel();
       const ports = this.#isClosed ? [] : this.#ports;
       const portsByKey = new Map(ports.map((published) => [toKey(published), published]));
@@ -116,7 +118,7 @@ export class PortPublisher implements PublishedRelays {
     const node = nodeOnLink(link);
     const change = link.to === node ? { toNode: rule } : { toClient: rule };
     this.#rules.set(node, { ...(this.#rules.get(node) ?? healthyPortRules), ...change });
-    return this.#enqueue(async () => {
+    return this.#tasks.run(async () => {
       await Promise.all(this.#listEntries(node).map((entry) => this.#update(entry, true)));
     });
   }
@@ -176,13 +178,6 @@ export class PortPublisher implements PublishedRelays {
       clock,
       prng: prng.fork(`published port ${hostPort}`),
     });
-  }
-
-  /** Tasks run one at a time, because two attempts to bind a port would make each other fail. */
-  #enqueue(task: () => Promise<void>): Promise<void> {
-    const result = this.#lastTask.then(task);
-    this.#lastTask = result.catch(() => undefined);
-    return result;
   }
 }
 

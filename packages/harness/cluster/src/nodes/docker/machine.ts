@@ -1,7 +1,7 @@
 // The disk, power and clock faults of a container node. Files are copied in and out with the Docker
 // API, which works on every engine and in every state of the container.
 import type Docker from 'dockerode';
-import { observed } from '@corral/kit/internal';
+import { SerialQueue, observed } from '@corral/kit/internal';
 import type {
   CorruptionObstacle,
   CorruptionRequest,
@@ -69,7 +69,7 @@ const queryTimeoutMs = 10_000;
 
 export class ContainerMachine extends Machine {
   readonly #options: ContainerMachineOptions;
-  #lastUpload: Promise<unknown> = Promise.resolve();
+  readonly #uploads = new SerialQueue();
   #powerLoss: Promise<unknown> | undefined;
 
   constructor(options: ContainerMachineOptions) {
@@ -141,7 +141,7 @@ export class ContainerMachine extends Machine {
    * Docker mount the container and start a program.
    */
   writeRule(otherFiles: readonly ArchiveFile[] = []): Promise<void> {
-    const upload = this.#lastUpload.then(async () => {
+    return this.#uploads.run(async () => {
       const info = await this.#options.inspect();
       if (info === undefined) return;
       const rule = { path: `${machineDir}/${ruleFileName}`, text: this.ruleText };
@@ -150,8 +150,6 @@ export class ContainerMachine extends Machine {
       if (files.length > 0) await this.#upload(...files);
       await this.#options.disks.apply(isSlow);
     });
-    this.#lastUpload = upload.catch(() => undefined);
-    return upload;
   }
 
   protected async isConfirmed(ruleId: string): Promise<boolean> {

@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { basename } from 'node:path';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
+import { SerialQueue } from '@corral/kit/internal';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { healthyMachineRule } from '../../model/runtime/machine-faults.js';
 import type {
@@ -34,10 +35,10 @@ export abstract class Machine implements MachineFaultControl {
   /** The command line of the store when it last ran. */
   #storeArgs: readonly string[] | undefined;
   /**
-   * The latest `setRule` call. Calls run one at a time, because confirming a rule overwrites the previous
+   * Calls of `setRule` run one at a time, because confirming a rule overwrites the previous
    * confirmation.
    */
-  #lastUpdate: Promise<unknown> = Promise.resolve();
+  readonly #updates = new SerialQueue();
 
   constructor(options: MachineOptions) {
     this.#options = options;
@@ -69,8 +70,7 @@ export abstract class Machine implements MachineFaultControl {
   }
 
   setRule(rule: MachineRule): Promise<void> {
-    const update = this.#lastUpdate.then(() => this.#applyRule(rule));
-    this.#lastUpdate = update.catch(() => undefined);
+    const update = this.#updates.run(() => this.#applyRule(rule));
     return update.catch((error: unknown) => {
       throw this.#toError('cannot set the disk and clock faults of', error);
     });

@@ -1,5 +1,5 @@
 // Makes a port of the host accept connection attempts, let them hang or refuse them, as link rules require.
-import { isOutOfDescriptors } from '@corral/kit/internal';
+import { SerialQueue, isOutOfDescriptors } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 import { listenRetryMs } from './connect-target.js';
@@ -26,7 +26,7 @@ export class PortListener {
   #desiredMode: ListenerMode = 'closed';
   #mode: ListenerMode = 'closed';
   #closeListener: CloseListener | undefined;
-  #transition: Promise<void> = Promise.resolve();
+  readonly #transitions = new SerialQueue();
 
   constructor(binders: Binders, clock: Clock) {
     this.#binders = binders;
@@ -40,8 +40,8 @@ export class PortListener {
   /** Switches the port to `mode`. Transitions run one at a time, and a mode that has been superseded is skipped. */
   setMode(mode: ListenerMode): Promise<void> {
     this.#desiredMode = mode;
-    const transition = this.#transition.then(() => this.#applyMode());
-    this.#transition = transition.catch((error: unknown) => {
+    const transition = this.#transitions.run(() => this.#applyMode());
+    transition.catch((error: unknown) => {
       if (!isOutOfDescriptors(error)) return;
       const retry = (): void => void this.setMode(this.#desiredMode).catch(() => undefined);
       this.#clock.setTimer(listenRetryMs, retry, { background: true });

@@ -1,13 +1,14 @@
 // Holds localhost ports in this process and forwards them through the fault proxy to a live member.
 import { localPortError, bindLocalPort } from '@corral/cluster';
 import type { Listener } from '@corral/kit';
+import { SerialQueue } from '@corral/kit/internal';
 import type { FaultProxy } from '@corral/fault-proxy';
 
 export class LocalPorts {
   readonly #listeners = new Map<number, Listener>();
   readonly #suspendedPorts = new Set<number>();
   #serve: ((listener: Listener) => void) | undefined;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   #isClosed = false;
 
   /** Binds all of the ports or none. Throws ClusterError E_PORT_TAKEN. */
@@ -30,14 +31,12 @@ export class LocalPorts {
 
   /** Binds one more port. Returns false if the port cannot be bound. */
   tryToAdd(port: number): Promise<boolean> {
-    const added = this.#queue
-      .then(() => this.#add(port))
+    return this.#queue
+      .run(() => this.#add(port))
       .then(
         () => true,
         () => false,
       );
-    this.#queue = added;
-    return added;
   }
 
   /**
@@ -45,16 +44,14 @@ export class LocalPorts {
    * by binding them briefly, never by connecting.
    */
   isFree(port: number): Promise<boolean> {
-    const probed = this.#queue
-      .then(async () => {
+    return this.#queue
+      .run(async () => {
         if (!this.#listeners.has(port)) (await bindLocalPort(port)).close();
       })
       .then(
         () => true,
         () => false,
       );
-    this.#queue = probed;
-    return probed;
   }
 
   /**

@@ -4,7 +4,7 @@ import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Remedy } from '@corral/kit';
-import { notObserved, observed } from '@corral/kit/internal';
+import { SerialQueue, notObserved, observed } from '@corral/kit/internal';
 import type {
   CorruptionObstacle,
   CorruptionRequest,
@@ -37,7 +37,7 @@ const outdatedImageReason =
 export class NodeDisks {
   readonly paths: readonly string[];
   readonly #options: NodeDisksOptions;
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changes = new SerialQueue();
   #mayBeLimited = false;
   /**
    * Set if the disks are still in a failed state although the fault has been healed. The value is the
@@ -57,7 +57,7 @@ export class NodeDisks {
   async apply(isSlow: boolean): Promise<void> {
     if (this.paths.length === 0) return;
     this.#mayBeLimited ||= isSlow;
-    await this.#enqueue(async () => {
+    await this.#changes.run(async () => {
       const boot = await this.#readStartTime();
       this.#failedBootStartTime = (await this.#run('apply')) === 'failed' ? boot : undefined;
       this.#mayBeLimited = isSlow;
@@ -71,7 +71,7 @@ export class NodeDisks {
    */
   async refill(): Promise<void> {
     if (this.paths.length === 0) return;
-    await this.#enqueue(async () => {
+    await this.#changes.run(async () => {
       await this.#run('lift').finally(() => this.#run('apply'));
     });
   }
@@ -93,7 +93,7 @@ export class NodeDisks {
    */
   withoutLimit(action: () => Promise<void>): Promise<void> {
     if (this.paths.length === 0) return action();
-    return this.#enqueue(async () => {
+    return this.#changes.run(async () => {
       if (!this.#mayBeLimited) return action();
       await this.#liftLimit();
       await action().finally(() => this.#run('apply'));
@@ -108,7 +108,7 @@ export class NodeDisks {
   cutPower(kill: () => Promise<void>, startRemedy: Remedy): Promise<UnsyncedBytes | undefined> {
     const killOnly = (): Promise<undefined> => kill().then(() => undefined);
     if (this.paths.length === 0) return killOnly();
-    return this.#enqueue(async () => {
+    return this.#changes.run(async () => {
       if ((await this.#readStartTime()) === undefined) return killOnly();
       try {
         await this.#stopInit();
@@ -123,7 +123,7 @@ export class NodeDisks {
   }
 
   findCorruptionObstacle(files = allFiles): Promise<CorruptionObstacle | undefined> {
-    return this.#enqueue(async () => {
+    return this.#changes.run(async () => {
       try {
         const output = await this.#run('match', [files]);
         return output === 'match' ? undefined : parseObstacle(output);
@@ -139,7 +139,7 @@ export class NodeDisks {
     { files = allFiles, mode, seed }: CorruptionRequest,
     kill: () => Promise<void>,
   ): Promise<DamagedFile | CorruptionObstacle> {
-    return this.#enqueue(async () => {
+    return this.#changes.run(async () => {
       try {
         if ((await this.#readStartTime()) === undefined) return 'not-mounted';
         await this.#stopInit();
@@ -218,12 +218,6 @@ export class NodeDisks {
   async #readStartTime(): Promise<string | undefined> {
     const state = (await this.#options.inspect())?.State;
     return state?.Running === true && !state.Restarting ? state.StartedAt : undefined;
-  }
-
-  #enqueue<T>(change: () => Promise<T>): Promise<T> {
-    const result = this.#lastChange.then(change);
-    this.#lastChange = result.catch(() => undefined);
-    return result;
   }
 }
 

@@ -5,7 +5,7 @@ import { isLinuxHost } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
 import type { DirectedLink } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
-import { advise } from '@corral/kit/internal';
+import { KeyedSerialQueue, advise } from '@corral/kit/internal';
 import type { Suggestion } from '@corral/kit/internal';
 import { clusterNetwork } from '../../../model/plan/addresses.js';
 import { suggestFault } from '../../../model/status/suggest-fault.js';
@@ -49,8 +49,8 @@ export class DockerLinks {
   readonly #rules = new Map<string, LinkRule>();
   /** The nodes whose last update failed, so that their kernel may still have older rules. */
   readonly #staleNodes = new Set<string>();
-  /** The latest rule update of each node. A node's updates run one at a time. */
-  readonly #lastUpdates = new Map<string, Promise<void>>();
+  /** Each node's rule updates run one at a time. */
+  readonly #updates = new KeyedSerialQueue();
   /**
    * The update that is waiting to run, at most one per node. It applies the rules that are current
    * when it starts.
@@ -130,18 +130,14 @@ export class DockerLinks {
   apply(node: string): Promise<void> {
     const queued = this.#queuedUpdates.get(node);
     if (queued !== undefined) return queued;
-    const previous = this.#lastUpdates.get(node) ?? Promise.resolve();
-    const update = previous.then(() => {
+    const update = this.#updates.run(node, () => {
       this.#queuedUpdates.delete(node);
       return this.#applyNow(node);
     });
     this.#queuedUpdates.set(node, update);
-    this.#lastUpdates.set(
-      node,
-      update.then(
-        () => void this.#staleNodes.delete(node),
-        () => void this.#staleNodes.add(node),
-      ),
+    update.then(
+      () => void this.#staleNodes.delete(node),
+      () => void this.#staleNodes.add(node),
     );
     return update;
   }

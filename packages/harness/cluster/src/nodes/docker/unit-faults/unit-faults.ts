@@ -1,5 +1,6 @@
 // Kills and pauses single units of a container node, together with their containers.
 import { ClusterError, shellQuote } from '@corral/kit';
+import { SerialQueue } from '@corral/kit/internal';
 import type { NodeHandle } from '../../../model/runtime/runtime.js';
 import type { UnitFaultControl, UnitTarget } from '../../../model/runtime/unit-faults.js';
 import type { NodeDisks } from '../disks/node-disks.js';
@@ -21,7 +22,7 @@ export class ContainerUnitFaults implements UnitFaultControl {
   /** The units that should currently be paused, each with its systemd invocation ID. */
   readonly #paused = new Map<string, string>();
   #isResumePending = false;
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changes = new SerialQueue();
 
   constructor(node: Node, disks: NodeDisks) {
     this.#node = node;
@@ -80,7 +81,7 @@ export class ContainerUnitFaults implements UnitFaultControl {
    */
   resumePending(): Promise<void> {
     if (!this.#isResumePending) return Promise.resolve();
-    return this.#enqueue(async () => {
+    return this.#changes.run(async () => {
       const output = await this.#run('resume units', resumeOthersScript, [...this.#paused.keys()]);
       this.#isResumePending = output === undefined;
     });
@@ -88,7 +89,7 @@ export class ContainerUnitFaults implements UnitFaultControl {
 
   #signal(verb: string, script: string, service: Service): Promise<void> {
     const { name, invocation, cgroup, containers } = service;
-    return this.#enqueue(async () => {
+    return this.#changes.run(async () => {
       this.#paused.set(name, invocation);
       const args = [name, invocation, cgroup, ...containers.map(({ id }) => id)];
       await this.#runWithoutDiskLimit(`${verb} ${name}`, script, args);
@@ -119,11 +120,5 @@ export class ContainerUnitFaults implements UnitFaultControl {
 
   #fail(action: string, reason: string): never {
     throw new ClusterError('E_FAILED', `cannot ${action} on ${this.#node.plan.name}: ${reason}`);
-  }
-
-  #enqueue(change: () => Promise<void>): Promise<void> {
-    const result = this.#lastChange.then(change);
-    this.#lastChange = result.catch(() => undefined);
-    return result;
   }
 }

@@ -19,7 +19,7 @@ import {
   prependToSearchPath,
   systemClock,
 } from '@corral/kit';
-import { withUserPath } from '@corral/kit/internal';
+import { SerialQueue, withUserPath } from '@corral/kit/internal';
 import { findFreePort } from '@corral/fault-proxy';
 import type { FaultProxy } from '@corral/fault-proxy';
 import type { Context } from '../../../context/context.js';
@@ -63,7 +63,7 @@ export class EtcdShim {
   readonly #sockets = new Set<Socket>();
   readonly #processes = new Set<ServerProcess>();
   /** Serializes requests. Otherwise one request's port probes could briefly take the ports that another needs. */
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   #hasWarned = false;
   /** The number of servers started since the last `stopServers`. */
   startedCount = 0;
@@ -102,7 +102,7 @@ export class EtcdShim {
 
   /** Kills the servers that the tests have started, and resolves when their ports are free. */
   async stopServers(): Promise<void> {
-    await this.#queue;
+    await this.#queue.idle();
     await Promise.all([...this.#processes].map((server) => server.kill()));
     this.startedCount = 0;
     this.proxiedCount = 0;
@@ -122,9 +122,8 @@ export class EtcdShim {
       const [line] = (await once(createInterface(socket), 'line')) as [string];
       const request = JSON.parse(line) as ShimRequest;
       if (request.secret !== this.#secret) throw new Error('not from our shim');
-      const response = this.#queue.then(() => this.#handleRequest(request));
-      this.#queue = response.catch(() => undefined);
-      socket.end(renderResponse(await response));
+      const response = await this.#queue.run(() => this.#handleRequest(request));
+      socket.end(renderResponse(response));
     } catch {
       // The shim reports the missing response itself.
       socket.destroy();
