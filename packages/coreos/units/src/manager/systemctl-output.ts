@@ -1,4 +1,5 @@
 // Parses the output of systemctl(1) into unit states. It has no side effects.
+import { parseShowOutput } from './show-output.js';
 import type { ActiveState, LoadState, UnitStatus } from './unit-manager.js';
 
 /** Maps each ActiveState to the property that records when the unit entered that state. */
@@ -24,36 +25,26 @@ export const showProperties = [
   ...new Set(Object.values(timestampProperties)),
 ].join(',');
 
-/** Parses `systemctl show --timestamp=unix`, which prints KEY=VALUE lines with an empty line between units. */
-export function parseShowOutput(output: string): readonly UnitStatus[] {
-  return output
-    .trim()
-    .split(/\n{2,}/)
-    .filter((block) => block !== '')
-    .map((block) => {
-      const values = new Map(
-        block.split('\n').map((line): [string, string] => {
-          const equals = line.indexOf('=');
-          return [line.slice(0, equals), line.slice(equals + 1)];
-        }),
-      );
-      const property = (key: string): string => values.get(key) ?? '';
-      const activeState = property('ActiveState') as ActiveState;
-      const mainPid = Number(property('MainPID'));
-      const since = Number(property(timestampProperties[activeState]).replace('@', ''));
-      return {
-        name: property('Id'),
-        loadState: property('LoadState') as LoadState,
-        activeState,
-        subState: property('SubState'),
-        result: property('Result') || 'success',
-        reason: undefined,
-        description: property('Description'),
-        mainPid: mainPid > 0 ? mainPid : undefined,
-        fragmentPath: property('FragmentPath') || undefined,
-        since: since > 0 ? since * 1000 : undefined,
-      };
-    });
+/** Parses the `showProperties` that `systemctl show --timestamp=unix` prints. */
+export function parseUnitStatuses(output: string): readonly UnitStatus[] {
+  return parseShowOutput(output.trim()).map((unit) => {
+    const property = (key: string): string => unit.get(key) ?? '';
+    const activeState = property('ActiveState') as ActiveState;
+    const mainPid = Number(property('MainPID'));
+    const since = Number(property(timestampProperties[activeState]).replace('@', ''));
+    return {
+      name: property('Id'),
+      loadState: property('LoadState') as LoadState,
+      activeState,
+      subState: property('SubState'),
+      result: property('Result') || 'success',
+      reason: undefined,
+      description: property('Description'),
+      mainPid: mainPid > 0 ? mainPid : undefined,
+      fragmentPath: property('FragmentPath') || undefined,
+      since: since > 0 ? since * 1000 : undefined,
+    };
+  });
 }
 
 /**

@@ -8,7 +8,7 @@ import { checkUnitName } from '../files/unit-name.js';
 import { lastLine, runProgram } from '../processes/run-program.js';
 import type { ProgramResult, ProgramRunner } from '../processes/run-program.js';
 import { ChangeTracker, pollIntervalMs } from './change-tracker.js';
-import { parseListUnitsOutput, parseShowOutput, showProperties } from './systemctl-output.js';
+import { parseListUnitsOutput, parseUnitStatuses, showProperties } from './systemctl-output.js';
 import type { UnitManager, UnitStatus } from './unit-manager.js';
 
 type Systemctl = (...args: readonly string[]) => Promise<ProgramResult>;
@@ -80,7 +80,7 @@ export function systemctlUnitManager(
       const args = ['--all', '--timestamp=unix', `--property=${showProperties}`];
       const result = await systemctl(...args, 'show', '--', ...(names ?? ['*']));
       throwIfFailed(result);
-      const statuses = await resolveRuntimeLinks(parseShowOutput(result.output), run);
+      const statuses = await resolveRuntimeLinks(parseUnitStatuses(result.output), run);
       // systemd resolves an alias to the real unit name. Report the name that the caller used instead.
       return statuses.map((status, i) => ({ ...status, name: names?.[i] ?? status.name }));
     },

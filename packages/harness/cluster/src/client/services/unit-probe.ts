@@ -1,6 +1,7 @@
 // Reads a unit's state from each node's systemd. The cluster's status is not enough to wait for a unit: it is
 // cached, omits units that were started by hand, and has no substates.
 import { errorMessage } from '@corral/kit';
+import { parseUnitProperties } from '@corral/units/internal';
 import { getUserData } from '../../model/plan/cloud-config.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';
@@ -108,7 +109,7 @@ export class UnitProbe {
     return execOnNode(this.#cluster, node, command, { environment: this.#environment }).then(
       ({ code, stdout, stderr }) =>
         code === 0
-          ? { node, ...parseProperties(stdout) }
+          ? { node, ...parseObservation(stdout) }
           : unknown(`systemctl exited with ${code}: ${stderr.trim()}`),
       (error: unknown) => unknown(errorMessage(error)),
     );
@@ -122,12 +123,13 @@ export class UnitProbe {
   }
 }
 
-function parseProperties(output: string): Omit<Observation, 'node'> {
-  const read = (name: string): string => new RegExp(`^${name}=@?(.*)`, 'm').exec(output)?.[1] ?? '';
+function parseObservation(output: string): Omit<Observation, 'node'> {
+  const unit = parseUnitProperties(output);
+  const read = (name: string): string => unit.get(name) ?? '';
   const [load, active, sub] = [read('LoadState'), read('ActiveState'), read('SubState')];
   if (load === 'not-found' && active === 'inactive')
     return { kind: 'missing', states: [], text: 'no such unit' };
-  const uptimeSeconds = Number(read('Now')) - Number(read('ActiveEnterTimestamp'));
+  const uptimeSeconds = Number(read('Now')) - Number(read('ActiveEnterTimestamp').replace('@', ''));
   const isNew = sub === 'running' && uptimeSeconds < uptimeSecondsMin;
   const details = [
     `${active} (${sub})`,

@@ -1,6 +1,8 @@
 // Stops the user's units and containers on a container node, empties its disks, and starts them again.
 import { posix } from 'node:path';
 import { ClusterError } from '@corral/kit';
+import { parseShowOutput } from '@corral/units/internal';
+import type { UnitProperties } from '@corral/units/internal';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import { isUserService, stackServicePattern } from '../../model/reach/user-programs.js';
 import type { ApplicationControl, SparedData } from '../../model/runtime/application.js';
@@ -24,7 +26,6 @@ import {
 import { getUserData } from '../../model/plan/cloud-config.js';
 
 type Node = { readonly plan: NodePlan; exec(args: readonly string[]): Promise<ExecResult> };
-type Unit = ReadonlyMap<string, string>;
 
 /**
  * A script that pauses fleetd, and prints the properties of the node's units. fleetd is paused and not
@@ -115,7 +116,7 @@ export class ContainerApplication implements ApplicationControl {
   }
 
   async stop(): Promise<void> {
-    const units = parseProperties(
+    const units = parseShowOutput(
       await this.#run('list the units', pauseFleetAndListScript),
     ).filter(needsRestart);
     // Record the units to start again. Transient units (from `systemd-run`) are left out, because systemd
@@ -123,7 +124,9 @@ export class ContainerApplication implements ApplicationControl {
     this.#stoppedUnits = [
       ...new Set(units.filter((unit) => unit.get('Transient') !== 'yes').map(getName)),
     ];
-    const services = units.filter((unit) => unit.get('ExecStart')?.includes('docker')).map(getName);
+    const services = units
+      .filter((unit) => unit.getAll('ExecStart').some((command) => command.includes('docker')))
+      .map(getName);
     const runs =
       services.length === 0
         ? []
@@ -214,23 +217,10 @@ export class ContainerApplication implements ApplicationControl {
 }
 
 /**
- * Parses the output of `systemctl show` into one map of properties per unit. The values of a repeated
- * property, such as `ExecStart`, are joined.
- */
-function parseProperties(text: string): readonly Unit[] {
-  return text.split('\n\n').map((block) => {
-    const unit = new Map<string, string>();
-    for (const [, key = '', value = ''] of block.matchAll(/^(\w+)=(.*)$/gm))
-      unit.set(key, (unit.get(key) ?? '') + value);
-    return unit;
-  });
-}
-
-/**
  * Whether a reset must stop the unit and start it again. An active unit from /usr/lib or /lib that has no
  * process is skipped, because it is a finished step of the node's own boot.
  */
-function needsRestart(unit: Unit): boolean {
+function needsRestart(unit: UnitProperties): boolean {
   const state = unit.get('ActiveState');
   if (state === 'inactive' && unit.get('Job') === '' && unit.get('UnitFileState') !== 'enabled')
     return false;
@@ -242,6 +232,6 @@ function needsRestart(unit: Unit): boolean {
   return isUserService(service === '' ? name.replace(/\.\w+$/, '.service') : service);
 }
 
-function getName(unit: Unit): string {
+function getName(unit: UnitProperties): string {
   return unit.get('Id') ?? '';
 }

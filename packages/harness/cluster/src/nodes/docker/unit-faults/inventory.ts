@@ -1,4 +1,6 @@
 // Finds the running services of a container node, and the containers that each one runs. Does no I/O.
+import { parseShowOutput } from '@corral/units/internal';
+import type { UnitProperties } from '@corral/units/internal';
 import { findDockerHost, findDockerStarts } from './docker-command.js';
 import type { DockerStart } from './docker-command.js';
 
@@ -66,8 +68,8 @@ export function parseInventory(output: string): {
   const clients = readRecords(output, 'client')
     .map(({ pid, id, args }) => ({ pid, id, starts: findDockerStarts(['docker', ...args]) }))
     .filter(({ starts }) => starts.length > 0);
-  const units = output.split('\n\n').flatMap((block) => {
-    const read = (key: string): string => readProperty(block, key);
+  const units = parseShowOutput(output).flatMap((unit) => {
+    const read = (key: string): string => unit.get(key) ?? '';
     if (!['active', 'activating', 'reloading'].includes(read('ActiveState'))) return [];
     const cgroup = read('ControlGroup');
     const unitProcesses = processes.filter(
@@ -81,7 +83,7 @@ export function parseInventory(output: string): {
       hasProcess: unitProcesses.length > 0,
       attachedIds: unitClients.map(({ id }) => id),
       starts: [
-        ...listConfiguredStarts(readUnitRecord(output, block)),
+        ...listConfiguredStarts(readUnitRecord(output, unit)),
         // If a client's container ID is unknown, use its command line instead. A node without SYS_PTRACE may
         // be unable to read a client's memory.
         ...unitClients.flatMap(({ id, starts }) => (id === '' ? starts : [])),
@@ -120,22 +122,17 @@ done`;
 }
 
 /**
- * Returns the commands and the environment of the unit that `block` describes. `block` is the unit's output
- * of `systemctl show`. The unit's D-Bus record in `output` is preferred, but is missing if D-Bus did not
- * respond.
+ * Returns the commands and the environment of a unit. The unit's D-Bus record in `output` is preferred
+ * to its properties from `systemctl show`, but the record is missing if D-Bus did not respond.
  */
-export function readUnitRecord(output: string, block: string): Omit<UnitRecord, 'name'> {
-  const id = readProperty(block, 'Id');
+export function readUnitRecord(output: string, unit: UnitProperties): Omit<UnitRecord, 'name'> {
+  const id = unit.get('Id');
   return (
     readRecords(output, 'unit').find(({ name }) => name === id) ?? {
-      commands: parseSystemctlCommands(block),
-      environment: readProperty(block, 'Environment').split(' '),
+      commands: parseSystemctlCommands(unit.text),
+      environment: (unit.get('Environment') ?? '').split(' '),
     }
   );
-}
-
-function readProperty(block: string, key: string): string {
-  return new RegExp(`^${key}=(.*)$`, 'm').exec(block)?.[1] ?? '';
 }
 
 function listContainers(

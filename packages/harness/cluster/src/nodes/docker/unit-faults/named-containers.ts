@@ -1,4 +1,5 @@
 // Finds the containers that a unit's `ExecStart` creates with `docker run --name`. Does no I/O.
+import { parseShowOutput } from '@corral/units/internal';
 import { findDockerHost, findDockerStarts } from './docker-command.js';
 import type { DockerStart } from './docker-command.js';
 import { printUnitRecords, readUnitRecord } from './inventory.js';
@@ -17,9 +18,8 @@ exit 0`;
 
 /** Parses the output of `startCommandsScript`. */
 export function parseNamedRuns(output: string): readonly DockerStart[] {
-  return output
-    .split('\n\n')
-    .map((block) => readUnitRecord(output, block))
+  return parseShowOutput(output)
+    .map((unit) => readUnitRecord(output, unit))
     .flatMap(({ commands, environment }) =>
       commands.flatMap((argv) => findDockerStarts(argv, findDockerHost(environment))),
     )

@@ -1,6 +1,7 @@
 // Kills and pauses single units of a container node, together with their containers.
 import { ClusterError, shellQuote } from '@corral/kit';
 import { SerialQueue } from '@corral/kit/internal';
+import { parseUnitProperties } from '@corral/units/internal';
 import type { NodeHandle } from '../../../model/runtime/runtime.js';
 import type { UnitFaultControl, UnitTarget } from '../../../model/runtime/unit-faults.js';
 import type { NodeDisks } from '../disks/node-disks.js';
@@ -49,8 +50,13 @@ export class ContainerUnitFaults implements UnitFaultControl {
     if (invocation === undefined) return true;
     const script = 'systemctl show --property=InvocationID,SubState "$1"';
     const output = await this.#run(`query ${unit}`, script, [unit]);
-    if (output !== undefined)
-      return !output.includes(invocation) || /=(dead|failed|stop|final|auto-restart)/.test(output);
+    if (output !== undefined) {
+      const properties = parseUnitProperties(output);
+      return (
+        properties.get('InvocationID') !== invocation ||
+        /^(dead|failed|stop|final|auto-restart)/.test(properties.get('SubState') ?? '')
+      );
+    }
     const { state } = await this.#node.inspect({ units: false, fresh: true });
     return state === 'killed' || state === 'stopped';
   }
