@@ -4,7 +4,7 @@ import { ClusterError, PollTimeoutError, toMilliseconds, poll, systemClock } fro
 import type { Duration } from '@corral/kit';
 import { SerialQueue } from '@corral/kit/internal';
 import { compareMembers } from './compare-members.js';
-import { blockingKinds } from './faults.js';
+import { hasBlockingLabel } from './fault-labels.js';
 import { suggestQuickFailover } from './store/failover-advice.js';
 import { storeApis } from './store/store-apis.js';
 import type { ApiName } from './store/store-apis.js';
@@ -208,11 +208,7 @@ function hasLostQuorum(
     (other) =>
       (other.raft === null && other.slowToAnswer !== true) ||
       (other.raft?.term ?? 0) > (raft?.term ?? 0) ||
-      blockingKinds.some((kind) =>
-        [`${kind}:${name}>${other.name}`, `${kind}:${other.name}>${name}`].some((faultName) =>
-          faults.includes(faultName),
-        ),
-      ),
+      hasBlockingLabel(faults, name, other.name),
   );
   const lostCount =
     unreachable.length + externalVoters.filter((other) => other.raft === null).length;

@@ -1,5 +1,6 @@
 // Reads a unit's state from each node's systemd. The cluster's status is not enough to wait for a unit: it is
 // cached, omits units that were started by hand, and has no substates.
+import { formatNodeLabel } from '@corral/check/internal/fault-labels';
 import { errorMessage } from '@corral/kit';
 import { parseUnitProperties } from '@corral/units/internal';
 import { getUserData } from '../../model/plan/cloud-config.js';
@@ -104,7 +105,8 @@ export class UnitProbe {
   async #observeNode(node: NodeStatus): Promise<Observation> {
     const unknown = (text: string): Observation => ({ node, kind: 'unknown', states: [], text });
     if (node.state !== 'running') return unknown(`the node is ${node.state}`);
-    if (node.faults.includes(`pause:${this.#unit}`)) return unknown('paused by a fault');
+    if (node.faults.includes(formatNodeLabel('pause', this.#unit)))
+      return unknown('paused by a fault');
     const command = ['sh', '-c', showScript, this.#unit];
     return execOnNode(this.#cluster, node, command, { environment: this.#environment }).then(
       ({ code, stdout, stderr }) =>

@@ -13,6 +13,7 @@ import {
   linkFaults,
   nodeFaults,
 } from '@corral/check/faults';
+import { formatLinkLabel, formatNodeLabel } from '@corral/check/internal/fault-labels';
 import {
   getLinkEffect,
   getMachineEffect,
@@ -93,14 +94,14 @@ export class FaultManager {
   listLabels(node: string): readonly string[] {
     const labels = this.list().flatMap(({ spec }): string[] => {
       if ('node' in spec) {
-        const label = spec.unit === undefined ? spec.kind : `${spec.kind}:${spec.unit}`;
+        const label = formatNodeLabel(spec.kind, spec.unit);
         return getAffectedNodes(spec).includes(node) ? [label] : [];
       }
       const links = ('links' in spec ? spec.links : this.#affectedLinks(spec)).filter(
         involvesNode(node),
       );
-      return links.map(({ from, to }) =>
-        spec.kind === 'no-leader' ? spec.kind : `${spec.kind}:${from}>${to}`,
+      return links.map((link) =>
+        spec.kind === 'no-leader' ? spec.kind : formatLinkLabel(spec.kind, link),
       );
     });
     return [...new Set(labels)];

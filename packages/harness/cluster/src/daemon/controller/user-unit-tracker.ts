@@ -1,6 +1,7 @@
 // Adds the user's units to the nodes' status, and finds those that have failed, keep restarting, or
 // still run on a worker that is cut off.
 import { readFileSync } from 'node:fs';
+import { formatNodeLabel } from '@corral/check/internal/fault-labels';
 import { tryOrUndefined } from '@corral/kit';
 import { etcdProblemPrefix } from '@corral/kit/internal';
 import { resolveInRoot } from '@corral/units';
@@ -35,7 +36,7 @@ export class UserUnitTracker {
     const isCutOff = !isCentral(node) && (hasFleetLostEtcd(node) || isWorkerCutOff(node, members));
     const userUnits = services.map((unit): UserUnit => {
       const { name, restarts } = unit;
-      const state = node.faults.includes(`pause:${name}`) ? 'paused' : toState(unit);
+      const state = node.faults.includes(formatNodeLabel('pause', name)) ? 'paused' : toState(unit);
       const problem =
         this.#findFailure(node.name, unit) ??
         (isCutOff && state === 'running' && isGlobal(node, unit) ? 'cut-off' : undefined);

@@ -3,7 +3,11 @@ import type { SparedData } from '../runtime/application.js';
 import type { Remedy } from '@corral/kit/page';
 import { membersOf, votersOf } from '@corral/check/cluster-view';
 import { currentRole, isCentral } from '@corral/check/internal/cluster-view';
-import { blockingKinds } from '@corral/check/faults';
+import {
+  formatLinkLabel,
+  hasBlockingLabel,
+  parseLinkLabel,
+} from '@corral/check/internal/fault-labels';
 import type {
   ClusterPlan,
   InitialData,
@@ -458,11 +462,7 @@ function isCutOff(node: HealthFields, central: readonly HealthFields[]): boolean
 
 /** Whether a fault blocks the link between two nodes in at least one direction. */
 function isBlocked({ name, faults }: HealthFields, other: HealthFields): boolean {
-  const labels = blockingKinds.flatMap((kind) => [
-    `${kind}:${name}>${other.name}`,
-    `${kind}:${other.name}>${name}`,
-  ]);
-  return ['no-leader', ...labels].some((label) => faults.includes(label));
+  return faults.includes('no-leader') || hasBlockingLabel(faults, name, other.name);
 }
 
 /**
@@ -490,12 +490,13 @@ export function isSettled(
   const serving = new Set(servingMembers(members).map((node) => node.name));
   return alive.every((node) => {
     const { name } = node;
-    if (node.faults.includes(`cut:${leader}>${name}`)) return !serving.has(name);
+    if (node.faults.includes(formatLinkLabel('cut', { from: leader, to: name })))
+      return !serving.has(name);
     // Accept either outcome for a node with another fault, such as a slow link, because it may or
     // may not be able to follow the leader.
-    const isImpaired = node.faults.some(
-      (fault) => !fault.startsWith('cut:') || fault.endsWith(`>${leader}`),
-    );
+    const isImpaired = node.faults
+      .map(parseLinkLabel)
+      .some((link) => link?.kind !== 'cut' || link.to === leader);
     return isImpaired || serving.has(name);
   });
 }
