@@ -20,7 +20,7 @@ type MemberState = {
   outage: { -readonly [Key in keyof TimelineEvent]: TimelineEvent[Key] } | undefined;
 };
 
-export class ClusterMonitor {
+export class ExternalClusterMonitor {
   readonly #members: readonly MemberState[];
   readonly #events: TimelineEvent[] = [];
   readonly #stopped = new AbortController();

@@ -15,7 +15,7 @@ import type { WorkloadOptions } from '../workload/options.js';
 import { Workload } from '../workload/workload.js';
 import { resolveCluster } from './resolve-cluster.js';
 import type { ClusterInfo } from './resolve-cluster.js';
-import { ClusterMonitor } from './cluster-monitor.js';
+import { ExternalClusterMonitor } from './cluster-monitor.js';
 import { inspectEndpoints } from './inspect-endpoints.js';
 
 /** How long to wait for a leader before the check starts. An election may be in progress at that time. */
@@ -44,14 +44,14 @@ export class ExternalCluster implements CheckedCluster, AsyncDisposable {
   heal: () => Promise<void> = () => Promise.resolve();
   readonly #access: StoreAccess;
   readonly #api: StoreApi;
-  readonly #monitor: ClusterMonitor;
+  readonly #monitor: ExternalClusterMonitor;
 
   private constructor(info: ClusterInfo, access: StoreAccess, prefix: string) {
     this.info = info;
     this.keyPrefix = `${prefix}/corral-check-${randomBytes(4).toString('hex')}`;
     this.#access = access;
     this.#api = storeApis[info.api];
-    this.#monitor = new ClusterMonitor(info.members, { api: info.api, access });
+    this.#monitor = new ExternalClusterMonitor(info.members, { api: info.api, access });
     const waiter = new ClusterWaiter(() => this.#monitor.fetchStatus());
     this.waitFor = {
       healthy: (options) => waiter.healthy(options),

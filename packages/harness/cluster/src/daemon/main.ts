@@ -39,7 +39,7 @@ import type { Warn } from '../model/runtime/stop-node.js';
 import { findInstallation, installationFingerprint } from '../model/installation/installation.js';
 import { hashStoreCode } from '../model/installation/store-code.js';
 import { toClusterKey } from '../nodes/docker/engine/labels.js';
-import { ClusterMonitor } from './monitor/monitor.js';
+import { StatusMonitor } from './monitor/monitor.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { NodeRuntime } from '../model/runtime/runtime.js';
 import { listenForDashboard } from './dashboard-listener.js';
@@ -58,7 +58,7 @@ const dependencies = { plan, clock: systemClock, prng, logger };
 /** Assigned in `main`, before any call is accepted. */
 let controller: Controller;
 let logLimiter: LogLimiter | undefined;
-const monitor = new ClusterMonitor({
+const monitor = new StatusMonitor({
   clock: systemClock,
   logger,
   since: mode === 'adopt' ? 0 : systemClock.wallTime(),

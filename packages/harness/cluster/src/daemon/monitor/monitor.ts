@@ -58,7 +58,7 @@ const fastPollingMs = 3_000;
 /** How long a node may take to complete a requested action. */
 const actionDurationMaxMs = 60_000;
 
-export class ClusterMonitor {
+export class StatusMonitor {
   readonly log: EventLog;
   readonly #source: MonitorSource;
   readonly #clock: Clock;

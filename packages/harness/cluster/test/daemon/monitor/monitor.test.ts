@@ -4,7 +4,7 @@ import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import type { ClusterUpdate, WriteRates } from '../../../src/model/events/events.js';
 import { toEventUpdates } from '../../../src/daemon/monitor/event-log.js';
-import { ClusterMonitor } from '../../../src/daemon/monitor/monitor.js';
+import { StatusMonitor } from '../../../src/daemon/monitor/monitor.js';
 import type { ClusterStatus, NodeStatus } from '../../../src/model/status/status.js';
 import { assessHealth } from '../../../src/model/status/status.js';
 import { nodeStatus } from '../../support/node-status.js';
@@ -25,7 +25,7 @@ class Fixture {
   statusError: Error | undefined;
   readonly rates: WriteRates[] = [];
   #statusGate: Promise<void> | undefined;
-  readonly monitor = new ClusterMonitor({
+  readonly monitor = new StatusMonitor({
     clock: this.clock,
     logger: new RecordingLog(),
     since: 0,
