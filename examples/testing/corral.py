@@ -111,7 +111,7 @@ def _wait(description, check):
 
 
 def _ask(method, path, payload=None):
-    """Sends a request to the cluster's HTTP API, which is described in Corral's docs/dashboard.md."""
+    """Sends a request to the cluster's HTTP API, which is described in Corral's docs/reference/dashboard.md."""
     api = os.environ.get("CORRAL_API_URL")
     if not api:
         raise unittest.SkipTest("this test needs a cluster: corral run -- pytest")

@@ -130,7 +130,7 @@ func corralWait(t testing.TB, description string, condition func(state, leader s
 	return ""
 }
 
-// corralAsk sends a request to the cluster's HTTP API, which is described in Corral's docs/dashboard.md.
+// corralAsk sends a request to the cluster's HTTP API, which is described in Corral's docs/reference/dashboard.md.
 func corralAsk(t testing.TB, method, path string, payload, result interface{}) {
 	t.Helper()
 	api := os.Getenv("CORRAL_API_URL")

@@ -156,8 +156,8 @@ describe('the nx project graph', () => {
     ['packages/try/fault-search/src/index.ts', ['packages/cli', 'e2e'], ['packages/kv-raft']],
     // End-to-end tests run the commands of these pages.
     ['README.md', ['e2e'], ['packages/cli']],
-    ['docs/runbooks.md', ['e2e'], ['packages/cli']],
-    ['docs/store.md', ['tools'], ['e2e']],
+    ['docs/guides/runbooks.md', ['e2e'], ['packages/cli']],
+    ['docs/components/store.md', ['tools'], ['e2e']],
   ])('reports which projects are affected by a change to %s', (file, affected, unaffected) => {
     const args = ['show', 'projects', '--json', '--affected', `--files=${file}`];
     const names = JSON.parse(execFileSync(nx, args, { cwd: root, encoding: 'utf8' })) as string[];

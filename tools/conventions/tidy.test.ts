@@ -83,7 +83,7 @@ describe('repository files', () => {
         expect(readJson(`${dir}/package.json`)['engines'], dir).toEqual({ node: range });
       const versions = range.split(' || ').map((part) => part.replace(/^\D+(.*?)(\.0)?$/, '$1+'));
       const phrase = `Node ${versions.slice(0, -1).join(', ')} or ${versions.at(-1)}`;
-      for (const path of ['docs/install.md', 'packages/cli/bin/corral'])
+      for (const path of ['docs/guides/install.md', 'packages/cli/bin/corral'])
         expect(read(path), path).toContain(phrase);
       expect(checkNodeVersion('18.0.0')).toContain(phrase);
       expect(versions[0]).toBe(`${nodeVersionMin}+`);
@@ -151,7 +151,7 @@ describe('Markdown files', () => {
   });
 
   it('document which etcd metrics a member lacks, and which metrics it adds', () => {
-    const [, section = ''] = read('docs/store.md').split('## Metrics of a member');
+    const [, section = ''] = read('docs/components/store.md').split('## Metrics of a member');
     const documentedMetrics = [...section.matchAll(/`((?:etcd|process|corral)_[a-z_]+)`/g)].map(
       ([, name = '']) => name,
     );
@@ -267,7 +267,7 @@ describe('the source code', () => {
   });
 
   it('deletes recursively only where it has proof that Corral created the target', () => {
-    // Before you add a delete here, read "What Corral deletes" in docs/cli.md.
+    // Before you add a delete here, read "What Corral deletes" in docs/reference/cli.md.
     const deleteCounts = {
       // The target comes from mkdtemp or an exclusive mkdir in the same command.
       'cli/src/commands/up/dev-code.ts': 1,
@@ -445,7 +445,7 @@ describe.each([...packages])('package %s', (name, packageDir) => {
     const text = read(`${packageDir}/README.md`);
     expect(text.startsWith(`# @corral/${name}\n`) || text.startsWith(`# ${name}\n`)).toBe(true);
     expect(text).toContain('```');
-    expect(text).toMatch(/\]\((\.\.\/)+docs\/[a-z-]+\.md/);
+    expect(text).toMatch(/\]\((\.\.\/)+docs\/[a-z]+\/[a-z-]+\.md/);
   });
 
   it('references exactly its Corral dependencies in tsconfig.build.json', () => {

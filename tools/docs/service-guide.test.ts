@@ -1,4 +1,4 @@
-// Keeps the code in docs/test-your-service.md equal to that of examples/patroni, which the slow tests run.
+// Keeps the code in docs/guides/write-a-service-test.md equal to that of examples/patroni, which the slow tests run.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -11,7 +11,7 @@ function readUnindented(path: string): string {
 
 it('the guide to testing a service quotes its example', () => {
   const example = exampleFiles.map((name) => readUnindented(`examples/patroni/${name}`)).join('');
-  const guide = readUnindented('docs/test-your-service.md');
+  const guide = readUnindented('docs/guides/write-a-service-test.md');
   const blocks = guide.match(/(?<=```(ts|yaml)\n)[^]*?(?=```)/g) ?? [];
   expect(blocks.length).toBeGreaterThan(0);
   expect(blocks.filter((block) => !example.includes(block))).toEqual([]);

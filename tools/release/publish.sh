@@ -33,7 +33,7 @@ check_name() {
   local output versions
   if ! output=$(npm view "$npm_name" repository.url --loglevel=error 2>&1); then
     [[ $output == *E404* ]] || fail "$output"
-    fail "$npm_name does not exist on npm yet. Create it with \"tools/release/publish.sh first\" (docs/developing.md, Releases)"
+    fail "$npm_name does not exist on npm yet. Create it with \"tools/release/publish.sh first\" (docs/development/build-test-release.md, Releases)"
   fi
   [[ ${output,,} == *"${repository,,}"* ]] ||
     fail "$npm_name on npm belongs to another project (${output:-no repository}). Change npm_name in tools/release/publish.sh"

@@ -1,4 +1,4 @@
-// Tests the loop of docs/hack-on-a-component.md: add an option to the sources, deploy it and set it.
+// Tests the loop of docs/guides/hack-on-a-component.md: add an option to the sources, deploy it and set it.
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Cluster } from '@corral/cluster';

@@ -46,7 +46,7 @@ it('the npm package works in a project that installs it', async () => {
   const corral = (...args: string[]) => run('node_modules/.bin/corral', args, execOptions);
   const packageDir = join(project, 'node_modules/corral');
   const readPackageFile = (name: string) => readFile(join(packageDir, name), 'utf8');
-  const libraryDocs = await readPackageFile('docs/test-library.md');
+  const libraryDocs = await readPackageFile('docs/reference/test-library.md');
   const service = await readPackageFile('examples/service/notes.js');
   const serviceTest = await readPackageFile('examples/service/notes.test.ts');
   const { services, workloadTest } = generateServiceVariants(libraryDocs, service, serviceTest);

@@ -16,8 +16,11 @@ it('shows the effect of every kind except clock', () => {
   expect(faultKinds.filter((kind) => !reachingKinds.has(kind))).toEqual(['clock']);
 });
 
-it('is the table in docs/fault-reach.md', () => {
-  const page = readFileSync(join(import.meta.dirname, '../../../docs/fault-reach.md'), 'utf8');
+it('is the table in docs/reference/fault-reach.md', () => {
+  const page = readFileSync(
+    join(import.meta.dirname, '../../../docs/reference/fault-reach.md'),
+    'utf8',
+  );
   const [table = ''] = /^\| Fault .*\n(\|.*\n)+/m.exec(page) ?? [];
   const [header, , ...body] = table
     .trim()
@@ -36,11 +39,8 @@ it('is the table in docs/fault-reach.md', () => {
   );
 });
 
-it('has its warnings listed in docs/faults-and-checks.md', () => {
-  const page = readFileSync(
-    join(import.meta.dirname, '../../../docs/faults-and-checks.md'),
-    'utf8',
-  );
+it('has its warnings listed in docs/reference/faults.md', () => {
+  const page = readFileSync(join(import.meta.dirname, '../../../docs/reference/faults.md'), 'utf8');
   const [table = ''] = /^\| `cause` .*\n(\|.*\n)+/m.exec(page) ?? [];
 
   for (const { warning } of rows) if (warning) expect(table).toContain(`| \`${warning}\``);

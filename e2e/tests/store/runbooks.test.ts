@@ -1,4 +1,4 @@
-// Runs the commands of docs/runbooks.md, two runbooks on each default cluster. Only the certificate is
+// Runs the commands of docs/guides/runbooks.md, two runbooks on each default cluster. Only the certificate is
 // created differently. After every step, `corral status` must reach the state that the page names, and agree
 // with etcd itself.
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { collectEvidence, expectStatusToMatch, fetchMemberId } from './runbook-e
 
 type Step = { readonly script: string; readonly state: string };
 
-const page = readFileSync(join(import.meta.dirname, '../../../docs/runbooks.md'), 'utf8');
+const page = readFileSync(join(import.meta.dirname, '../../../docs/guides/runbooks.md'), 'utf8');
 const testOptions = { concurrent: false, timeout: 900_000 };
 const pollOptions = { timeout: 45_000, interval: 1_000 };
 
@@ -113,7 +113,8 @@ function readSteps(heading: string): readonly Step[] {
 function readLastBlock(heading: string): string {
   const section = page.split(/^## /m).find((text) => text.startsWith(`${heading}\n`)) ?? '';
   const block = [...section.matchAll(/```sh\n(.*?)```/gs)].at(-1)?.[1];
-  if (block === undefined) throw new Error(`docs/runbooks.md has no commands under "${heading}"`);
+  if (block === undefined)
+    throw new Error(`docs/guides/runbooks.md has no commands under "${heading}"`);
   return block;
 }
 

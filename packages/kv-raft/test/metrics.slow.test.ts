@@ -27,7 +27,7 @@ function parseMetricNames(text: string): readonly string[] {
 
 /**
  * Reads a list of metric names, one per line. A "- " prefix marks a metric that etcd 3.4 to 3.6 has
- * and Corral lacks (docs/store.md).
+ * and Corral lacks (docs/components/store.md).
  */
 function readNameList(file: string): readonly string[] {
   return readFileSync(join(import.meta.dirname, file), 'utf8')

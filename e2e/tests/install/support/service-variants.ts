@@ -8,7 +8,7 @@ const rotateEndpoints = 'endpoints.push(endpoints.shift());';
 /**
  * Each variant is the example service with the text `from` replaced by `to`. If `follower` is set,
  * the service contacts a follower first. If `isOutage` is set, the test also runs the outage
- * snippet from docs/test-library.md.
+ * snippet from docs/reference/test-library.md.
  */
 const variants = [
   { name: 'correct' },
@@ -32,7 +32,7 @@ const variants = [
 /**
  * Returns `services`, which maps file names to the source and test of each variant. Each variant
  * listens on its own port. Also returns `workloadTest`, the workload example in `markdown`
- * (docs/test-library.md).
+ * (docs/reference/test-library.md).
  */
 export function generateServiceVariants(
   markdown: string,

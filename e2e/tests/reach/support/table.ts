@@ -1,4 +1,4 @@
-// What each fault does to a user's programs. docs/fault-reach.md shows the same table.
+// What each fault does to a user's programs. docs/reference/fault-reach.md shows the same table.
 import type { FaultKind } from '@corral/cluster';
 import * as observe from './observers.js';
 import type { Column } from './programs.js';

@@ -13,7 +13,7 @@ import { parseFault } from '../src/parse-fault.js';
 
 it('the table in the docs lists every kind, and where it works', () => {
   const page = readFileSync(
-    new URL('../../../../docs/faults-and-checks.md', import.meta.url),
+    new URL('../../../../docs/reference/faults.md', import.meta.url),
     'utf8',
   );
   const [table = ''] = /^\| Kind .*(\n\|.*)+/m.exec(page) ?? [];

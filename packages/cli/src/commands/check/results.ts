@@ -16,7 +16,7 @@ export type Evaluation = {
 };
 
 const serviceTestAdvice =
-  'to test your service, add --client COMMAND: see docs/check-your-service.md';
+  'to test your service, add --client COMMAND: see docs/guides/check-your-service.md';
 
 export function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
   const { workload, faults, skippedFaults, tookMs, equalAfterMs, trouble, reproduceCommand, code } =

@@ -1,5 +1,5 @@
 // Lists unit options, including every service option of systemd 252, grouped by how the supervisor
-// treats them. docs/cloud-configs.md has the same information as a table.
+// treats them. docs/components/cloud-configs.md has the same information as a table.
 import { directoryOptions } from './service-directories.js';
 import { limitOptions } from './service-limits.js';
 

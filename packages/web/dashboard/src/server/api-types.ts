@@ -1,4 +1,4 @@
-// The JSON types of the HTTP API, which the dashboard and other clients use. docs/dashboard.md is
+// The JSON types of the HTTP API, which the dashboard and other clients use. docs/reference/dashboard.md is
 // the reference, and api/v1/openapi.json the machine-readable description. All paths are relative
 // to the dashboard's URL, which includes the token.
 //

@@ -72,7 +72,7 @@ function chooseDataRemedy(node: NodeStatus, status: Members, flag: NameFlag): Re
   }
   if (!canFormQuorum(status, hasLostData)) return restoreQuorumRemedy(status, flag);
   if (node.damage?.hasManualTls === true)
-    return `replace the member on ${node.name} as in docs/runbooks.md, because a new node would lack its TLS settings`;
+    return `replace the member on ${node.name} as in docs/guides/runbooks.md, because a new node would lack its TLS settings`;
   // etcd rejects a new member while another one is down, so all removals come first.
   const members = status.nodes.filter(isCentral).filter(hasLostData);
   return joinRemedies([...members.map(remove), ...members.map(add)]);
@@ -91,7 +91,7 @@ export function restoreQuorumRemedy(status: Members, flag: NameFlag): Remedy {
     .filter((voter) => !hasLostData(voter))
     .sort((a, b) => (b.raft?.commit ?? 0) - (a.raft?.commit ?? 0));
   if (survivor === undefined)
-    return 'corral up OTHER-NAME --from BACKUP  # no member has sound data; this cluster keeps its files. Without a backup, see "Damaged files" in docs/store.md';
+    return 'corral up OTHER-NAME --from BACKUP  # no member has sound data; this cluster keeps its files. Without a backup, see "Damaged files" in docs/components/store.md';
   const { name, state } = survivor;
   if (state !== 'running') return `corral node start ${name}${flag}`;
   return `corral exec ${name}${flag} -- sh -c '${forceNewClusterScript}'  # makes ${name} the only member, without any writes that it has missed`;

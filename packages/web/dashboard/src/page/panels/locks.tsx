@@ -18,7 +18,8 @@ export function LocksPanel() {
       {locks.every(({ holders }) => holders.length === 0) && (
         <p class="aside">
           Machines whose cloud-config has <code>reboot-strategy: etcd-lock</code> acquire the reboot
-          lock when an update is pending, so they reboot one after another. See docs/updates.md.
+          lock when an update is pending, so they reboot one after another. See
+          docs/components/locksmith.md.
         </p>
       )}
       {locks.map((lock) => (

@@ -46,7 +46,7 @@ function NoFleet() {
     <EmptyState>
       No node runs fleet, the unit scheduler. To boot a cluster with fleet, run{' '}
       <code>corral up --preset production</code>, or use a cloud-config that starts{' '}
-      <code>fleet.service</code>. See docs/fleet.md.
+      <code>fleet.service</code>. See docs/components/fleet.md.
     </EmptyState>
   );
 }
