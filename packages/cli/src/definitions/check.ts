@@ -40,9 +40,9 @@ deletes those keys at the end. Faults are injected only by --nemesis COMMAND, wh
 "COMMAND start" to inject a fault and as "COMMAND stop" to heal it.
 
 --client checks your own service instead of etcd. COMMAND reads one JSON request per line, and prints
-one response for each: see docs/guides/check-your-service.md. Unless you name a cluster, the check boots a
-temporary one from corral.yaml. After a failure, it searches for the smallest schedule of faults
-that fails in the same way. These options have other values with --client:
+one response for each: see docs/guides/check-your-service.md. Unless you name a cluster, the check
+boots a temporary one from corral.yaml. After a failure, it searches for the smallest schedule of
+faults that fails in the same way. These options have other values with --client:
   --workload  set (default) or register
   --faults    power-loss, kill, kill-unit, pause, partition (default: all of these), corrupt; or none
   --time      default: 2m

@@ -53,7 +53,8 @@ Links:
 Process nodes:
   A partition stalls the traffic on a link, and a connection opened during the partition gets no
   response. Packet loss cannot be simulated, so "drop" fails with an error. Third-party programs
-  on a node connect to other nodes directly, so link faults do not affect them.
+  on a node connect to other nodes directly, so link faults do not affect them. The exception is a
+  connection to a member's etcd or to fleetd through a hostname such as n2.corral.
 
 Container nodes:
   Packets are dropped inside the node, so link faults affect every program. "drop" is supported.`,
