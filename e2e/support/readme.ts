@@ -1,5 +1,5 @@
 // Runs the README's commands and edits in a fresh copy of the repository, and checks their results.
-// The caller provides the kind of machine, and may omit or adapt commands for it.
+// The caller provides the kind of machine, and may adapt commands for it.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 export type ReadmeMachine = {
-  readonly omittedCommands: readonly string[];
   /** Text to replace in the commands, to suit the machine or to run fewer tests. */
   readonly replacements: Readonly<Record<string, string>>;
   /** Runs a bash script in `clone`, whose parent is an otherwise empty directory. Returns all output. */
@@ -19,6 +18,12 @@ const repoRoot = join(import.meta.dirname, '../..');
 const stepPattern = /```sh\n(.*?)\n```|In\s`(\S+)`,\schange\s`(\S+)`\sto\s`(\S+)`/gs;
 /** Removes the README's first cluster, and so fails if another section has removed it. */
 const lastCommand = 'npx corral down default';
+/** The NATS example needs Docker and a network, and takes minutes, so it has a test of its own. */
+const omittedCommands: ReadonlySet<string> = new Set([
+  'npx corral image build node',
+  'docker build --tag corral-example/nats:2 examples/nats',
+  '(cd examples/nats && npx corral check run --client ./client.py)',
+]);
 
 /**
  * Adds the tests that hold on every machine to the current suite. Returns a function that gives
@@ -26,7 +31,7 @@ const lastCommand = 'npx corral down default';
  */
 export function testReadmeCommands(machine: ReadmeMachine): (text: string) => string | undefined {
   const commands = [...readCommands(), lastCommand].filter(
-    (command) => !machine.omittedCommands.includes(command),
+    (command) => !omittedCommands.has(command),
   );
   const adapt = (command: string): string =>
     Object.entries(machine.replacements).reduce(

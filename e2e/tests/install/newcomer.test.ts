@@ -44,8 +44,7 @@ if (!canImitate) {
 
 describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`, () => {
   const outputOf = testReadmeCommands({
-    // The README says that the example and this flag need Docker.
-    omittedCommands: ['npx vitest run examples/app'],
+    // The README says that `--runtime docker` needs Docker.
     replacements: { '--runtime docker': '--runtime process', '-- failover': '-- failover/article' },
     runScript,
   });

@@ -1,4 +1,4 @@
-// Runs the README's commands on an imitated Mac, except the example app's. Its test commands run other
+// Runs the README's commands on an imitated Mac, except the NATS example's. Its test commands run other
 // selections of tests.
 import { execFileSync } from 'node:child_process';
 import { reportNotTested } from '@corral/kit/testing';
@@ -30,8 +30,6 @@ const fewerTests = {
 describe.skipIf(imitationSkipReason ?? baseImageSkipReason)('the README on macOS', () => {
   useBaseImage();
   const outputOf = testReadmeCommands({
-    // app.test.ts runs this command on the imitated Mac.
-    omittedCommands: ['npx vitest run examples/app'],
     replacements: runsAllE2e ? allTests : fewerTests,
     runScript,
   });

@@ -1,4 +1,4 @@
-// What each fault does to a user's programs. docs/reference/fault-reach.md shows the same table.
+// What each fault does to a user's programs. docs/reference/faults.md summarizes this table.
 import type { FaultKind } from '@corral/cluster';
 import * as observe from './observers.js';
 import type { Column } from './programs.js';
@@ -8,7 +8,7 @@ export type Row = {
   readonly title: string;
   /** Arguments of `corral fault`. These faults are active together. */
   readonly commands: readonly string[];
-  /** What `observer` checks, in the words of the docs. */
+  /** What `observer` checks, for the title of the test. */
   readonly effect: string;
   readonly observer: observe.Observer;
   /** The node whose programs are observed. The default is w1. */
