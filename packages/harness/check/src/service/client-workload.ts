@@ -45,8 +45,13 @@ export async function prepareWorkload(
 
 async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWorkload> {
   const oldIds = new Set(parseIds(await callUntilOk(pool, { op: 'read' }, options)));
-  const readsCopies =
-    options.skipsCopies !== true && (await isSupported(pool, { op: 'read-copy' }, options));
+  // Reading every copy also keeps the faults from starting while a replica is still being set up.
+  const supportByNode = await Promise.all(
+    options.nodes.map((node) =>
+      isSupported(pool, { op: 'read-copy' }, { ...options, nodes: [node] }),
+    ),
+  );
+  const readsCopies = options.skipsCopies !== true && !supportByNode.includes(false);
   const readWith = (op: string) => async (context: CallContext) =>
     parseIds(await call(pool, { op }, context)).filter((id) => !oldIds.has(id));
   const calls: SetWorkloadOptions = {
@@ -116,7 +121,7 @@ function retryFirst<T>(
   attempt: (context: CallContext) => Promise<T>,
   options: PrepareOptions,
 ): Promise<T> {
-  const what = `the client's first "${op}"`;
+  const what = `the client's first "${op}" on ${options.nodes.join(' or ')}`;
   return retryCall(attempt, { ...options, what, timeoutMs: firstTimeoutMs }).catch(
     (error: unknown) => {
       throw toStartError(error);

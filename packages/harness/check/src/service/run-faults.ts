@@ -72,7 +72,7 @@ export type FaultReport = {
 export type Period = { readonly from: number; readonly to: number };
 
 export type FaultRun = FaultReport & {
-  /** One for each round of `schedule`. */
+  /** When each round of the injected schedule ran. */
   readonly periods: readonly Period[];
   /** What ended the run early. Its code is E_TIMEOUT only if the service did not recover. */
   readonly trouble: ClusterError | undefined;

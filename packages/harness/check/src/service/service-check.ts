@@ -20,6 +20,8 @@ import type { FaultRun, FaultRunOptions, FaultableService } from './run-faults.j
 
 export interface CheckedService extends FaultableService {
   readonly addresses: NodeAddresses;
+  /** Writes all cached data to the disks of the service's nodes. */
+  syncDisks(): Promise<unknown>;
   workload(options: ClientWorkload['calls']): ServiceWorkload;
 }
 
@@ -70,6 +72,8 @@ export async function runServiceCheck(
   const prepared = await prepareWorkload(pool, { ...options, nodes, withinMs, signal });
   if (prepared.hasOldData && options.needsEmptyService === true)
     throw new ClusterError('E_FAILED', 'the service still has the data of an earlier run');
+  // A real service was installed long before a fault, so an early power loss must not undo the setup.
+  await service.syncDisks();
   await using workload = service.workload({ ...prepared.calls, nodes, clients, rate });
   signal.addEventListener('abort', () => void workload.halt());
   await workload.start(withinMs).catch((error: unknown) => {

@@ -25,7 +25,7 @@ const defaultWaitMs = 60_000;
 const pauseMs = 1;
 const retryBackoff = { firstMs: 5, maxMs: 100 };
 const failuresMax = 100;
-const notTakenOutcome = { kind: 'not-taken' } as const;
+const noEffectOutcome = { kind: 'not-taken' } as const;
 const unknownOutcome = { kind: 'unknown' } as const;
 
 export type ServiceEnvironment = Pick<WorkloadEnvironment, 'marks' | 'catchUp' | 'cluster'> & {
@@ -221,11 +221,11 @@ export abstract class ServiceWorkload {
       this.#recorder.add({ ...request, returnedAt: now, outcome: result.value });
       return true;
     }
-    // Cap the end time at the moment of the halt. The duration of a failed call counts as time without an
-    // acknowledged write, which is only meaningful while the other clients are still writing.
+    // A call that fails after the workload was stopped is recorded as ending at that stop. Otherwise, the
+    // wait for its timeout would look like an outage, because no other client was writing by then.
     const returnedAt = Math.min(now, this.#haltedAt);
     const hadNoEffect = result.kind === 'no-effect' || action.kind === 'get';
-    const outcome = hadNoEffect ? notTakenOutcome : unknownOutcome;
+    const outcome = hadNoEffect ? noEffectOutcome : unknownOutcome;
     this.#recorder.add({ ...request, returnedAt, outcome });
     this.#recordFailure('value' in action ? action.value : key, result.failure);
     return false;

@@ -44,6 +44,7 @@ function check(
       heal: () => Promise.resolve(writeFileSync(join(client.cwd, 'healed'), '')),
     }),
     addresses: {},
+    syncDisks: () => Promise.resolve(),
     workload: (calls: object) =>
       new SetWorkload(calls as SetWorkloadOptions, { ids: new IdSequence() }),
   };
@@ -108,9 +109,17 @@ it('does not blame the service if the client crashes on the final read', async (
   expect(trouble?.message).toMatch(/^the client keeps crashing, .*KeyError$/);
 });
 
+it('injects no fault until every copy can be read', async () => {
+  const client = createClient('read-copy:w3:*) respond fail ;; read-copy:*) respond ok ;;');
+
+  await expect(check(client, { recoveryMs: 4_000 })).rejects.toThrow(
+    /^cannot start the check: .*"read-copy" on w3/,
+  );
+});
+
 it('names a node whose unit runs but whose copy cannot be read', async () => {
   const client = createClient(
-    'read-copy:w3:*) respond fail ;; read-copy:*) respond ok "$(paste -sd, ids)" ;;',
+    'read-copy:w3:healed) respond fail ;; read-copy:*) respond ok "$(paste -sd, ids)" ;;',
   );
 
   const { trouble, anomalies } = await check(client, { recoveryMs: 4_000 });

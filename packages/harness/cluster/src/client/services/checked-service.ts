@@ -61,6 +61,7 @@ export async function openService(
   return {
     layout,
     addresses,
+    syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),
     inject: (spec, options) => cluster.inject(spec, options),
     heal: (faults) => cluster.heal(faults),
     workload: (options) => cluster.workload(options),
@@ -137,6 +138,13 @@ function selectUnit(nodes: ClusterStatus['nodes'], requestedUnit: string | undef
         : 'name one of them with --unit, or with the option "unit" in a test',
     ],
   });
+}
+
+/** Names each disk, because a plain `sync` would also flush the disks of other clusters on this host. */
+function syncDisks(cluster: HostCluster, name: string): Promise<unknown> {
+  const { nodes, disk } = cluster.plan;
+  const disks = nodes.flatMap((node) => (node.name === name ? selectRules(disk, node) : []));
+  return cluster.exec(name, ['sync', '--file-system', ...disks.map(({ path }) => path)]);
 }
 
 async function restoreUnit(
