@@ -82,8 +82,8 @@ const packaging = e2e(
  * The newcomer's `npm test` loads the machine enough to cause elections in other clusters.
  */
 const exclusive = e2e('install/macos/*', 'install/newcomer', 'harness/docker-restart');
-/** A starved primary would lose its lease before a test's fault. */
-const patroni = ['examples/patroni/*.test.ts'];
+/** They run alone, because a starved leader would be replaced before a test's fault. */
+const replicatedServices = ['examples/{nats,patroni}/*.test.ts'];
 const long = e2e('faults/{many-workers,million,overload,repeated-kills,soak}');
 /** Where the failover stories run units. Those of process nodes need user namespaces. */
 const unitRuntime =
@@ -133,7 +133,7 @@ export const testGroups = [
     name: 'examples',
     tier: 'slow',
     files: ['examples/**/*.test.ts'],
-    except: patroni,
+    except: replicatedServices,
     options: { isolate: true },
   },
   { name: 'e2e-light', tier: 'slow', files: light },
@@ -167,9 +167,9 @@ export const testGroups = [
     workers: 1,
   },
   {
-    name: 'patroni',
+    name: 'replicated-services',
     tier: 'slow',
-    files: patroni,
+    files: replicatedServices,
     phase: 2,
     workers: 1,
     options: { isolate: true, testTimeout: 600_000, hookTimeout: 600_000 },

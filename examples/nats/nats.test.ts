@@ -1,0 +1,33 @@
+// Shows that a check without any hint finds the writes that NATS loses, and the fault that causes it.
+//
+//     npx vitest run examples/nats
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+
+const cwd = import.meta.dirname;
+const image = 'corral-example/nats:2';
+const hasImage = (name: string) => spawnSync('docker', ['image', 'inspect', name]).status === 0;
+
+test('NATS loses acknowledged writes in a power loss', async ({ skip, signal }) => {
+  skip(!hasImage('corral/node'), 'NATS needs Docker and "corral image build node"');
+  skip(spawnSync('python3', ['--version']).status !== 0, "NATS's client needs python3");
+  if (!hasImage(image)) execFileSync('docker', ['build', '--tag', image, cwd]);
+  const out = mkdtempSync(join(tmpdir(), 'corral-nats-'));
+  const args = ['--client', './client.py', '--seed', '1', '--shrink-time', '2m', '--out', out];
+
+  const [stdout, stderr] = await new Promise<string[]>((resolve) => {
+    execFile(
+      'npx',
+      ['--no', '--', 'corral', 'check', 'run', ...args],
+      { cwd, signal },
+      (_, ...output) => resolve(output),
+    );
+  });
+
+  expect(stdout, stderr).toMatch(/^FAIL +\d+ of \d+ acknowledged writes were lost/);
+  expect(stdout, stderr).toMatch(/\n smallest schedule +power-loss /);
+  rmSync(out, { recursive: true });
+});
