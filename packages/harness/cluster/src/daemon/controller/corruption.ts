@@ -60,8 +60,13 @@ export class Corruption {
     const handle = this.#getHandle(node);
     try {
       const result = (await handle.machine?.corrupt?.({ files, mode, seed })) ?? 'not-mounted';
-      if (typeof result === 'string') this.#errors.push(this.#explain(node, result));
-      else this.#damage.set(node, { node, path: result.path, mode, offset: result.offset });
+      if (typeof result === 'string') {
+        // E_FAULT_UNAVAILABLE would tell the caller that the node was not touched.
+        const { message } = this.#explain(node, result);
+        this.#errors.push(
+          new ClusterError('E_FAILED', `killed ${node}, but damaged no file: ${message}`),
+        );
+      } else this.#damage.set(node, { node, path: result.path, mode, offset: result.offset });
     } catch (cause) {
       this.#errors.push(createFailure(node, cause));
       await handle.kill();
@@ -75,8 +80,6 @@ export class Corruption {
   throwIfIncomplete(): void {
     if (this.#errors.length === 0) return;
     const notes = this.damage.map((entry) => `the fault has already ${describeDamage(entry)}`);
-    // Put the notes first, so that the error's code is E_FAILED. E_FAULT_UNAVAILABLE would tell the caller
-    // that no data has changed.
     throwAll([...notes.map((note) => new ClusterError('E_FAILED', note)), ...this.#errors]);
   }
 

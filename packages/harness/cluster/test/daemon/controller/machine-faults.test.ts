@@ -431,6 +431,15 @@ describe('a corrupt fault', () => {
     expect([states(), controller.faults.list()]).toEqual(['running running running', []]);
   });
 
+  it('admits the kill if the last file disappears before it is damaged', async () => {
+    const { inject } = await createDiskFixture({ corrupt: () => Promise.resolve('no-match') });
+
+    const injection = inject({ ...spec, node: 'n2' });
+
+    await expect(injection).rejects.toThrow('killed n2, but damaged no file');
+    await expect(injection).rejects.toMatchObject({ code: 'E_FAILED' });
+  });
+
   it('tells how to give a process node a disk', async () => {
     const { inject } = await createFixture();
 

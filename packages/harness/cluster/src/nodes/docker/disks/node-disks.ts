@@ -199,9 +199,10 @@ export class NodeDisks {
     try {
       return await runDiskTool(engine, key, info, command, operands);
     } catch (error) {
+      // A failed search for files must not end a fault that slows the disk.
+      if (this.#mayBeLimited && command !== 'match') await this.#liftLimit();
       // The tool may have failed because the node was killed from outside. Docker can report an exit late, so
       // wait briefly for it.
-      if (this.#mayBeLimited) await this.#liftLimit();
       await waitAtMost(clock, exitTimeoutMs, (abortSignal) => getContainer().wait({ abortSignal }));
       const changesData = command === 'power-off' || command === 'corrupt';
       if (changesData || (await this.#readStartTime()) === info.State.StartedAt) throw error;
