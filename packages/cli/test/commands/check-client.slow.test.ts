@@ -90,7 +90,7 @@ it('never resets a named cluster, on which the library can replay the schedule',
   await using cluster = await Cluster.up({ home, spec, environment: process.env });
   const url = `http://${cluster.published('w1', 8_000).address}/`;
   const load = cluster.workload({
-    add: (id) => fetch(url + id),
+    add: (id) => fetch(`${url}${id}`),
     read: async () => (await fetch(url)).json() as Promise<string[]>,
     rate: 50,
   });

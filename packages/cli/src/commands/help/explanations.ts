@@ -211,7 +211,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     ],
     remedies: [
       'corral fault --help  # list the available faults',
-      'for disk faults and power losses with --store etcd, create the cluster with --runtime docker --disk central=/var/lib/etcd2',
+      'create the cluster with --runtime docker --disk central=/var/lib/etcd2, for disk faults and power losses with --store etcd',
       'use corral fault slow with --jitter, or corral fault reset, to approximate a lossy link',
     ],
   },

@@ -83,8 +83,9 @@ async function prepareRegister(pool: Pool, options: PrepareOptions): Promise<Cli
   const calls: RegisterWorkloadOptions = {
     seed: options.seed,
     read: (key, context) => call(pool, { op: 'read', key }, context) as Promise<number | null>,
-    write: async (key, value, context) =>
-      void (await call(pool, { op: 'write', key, value }, context)),
+    write: async (key, value, context) => {
+      await call(pool, { op: 'write', key, value }, context);
+    },
     compareAndSwap: canSwap
       ? (key, expected, value, context) =>
           call(pool, { op: 'cas', key, expected, value }, context) as Promise<boolean>

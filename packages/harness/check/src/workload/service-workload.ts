@@ -2,7 +2,7 @@
 // in a loop, and a final read ends the history. These workloads send no request to etcd.
 import { setMaxListeners } from 'node:events';
 import type { History, Operation, Outcome } from '@corral/history-checker';
-import { ClusterError, backoff, systemClock } from '@corral/kit';
+import { ClusterError, backoff, errorMessage, systemClock } from '@corral/kit';
 import { listEventsSince } from './cluster-events.js';
 import type { IdSequence } from './id-sequence.js';
 import type { WorkloadEnvironment } from './options.js';
@@ -209,10 +209,10 @@ export abstract class ServiceWorkload {
     const request = { client, ...route, key, action, invokedAt: systemClock.now() };
     this.#inFlight.add(request);
     const result = await callService(send, this.#options.timeoutMs, undefined, node).catch(
-      (error: ContractError) => {
-        this.#contractError ??= error;
+      (error: unknown) => {
+        this.#contractError ??= error as ContractError;
         this.#halted.abort();
-        return { kind: 'error', failure: error.message } as const;
+        return { kind: 'error', failure: errorMessage(error) } as const;
       },
     );
     this.#inFlight.delete(request);

@@ -1,5 +1,6 @@
 // Tests checks with client programs that misbehave. The "service" is a file to which a shell script appends.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -41,7 +42,7 @@ function check(
 ): Promise<ServiceRun> {
   const service = {
     ...createFakeService({
-      heal: () => Promise.resolve(writeFileSync(join(client.cwd, 'healed'), '')),
+      heal: () => writeFile(join(client.cwd, 'healed'), ''),
     }),
     addresses: {},
     syncDisks: () => Promise.resolve(),
