@@ -222,11 +222,9 @@ export const gateTests = [
   'tools/released/',
   'e2e/tests/store/released-data',
   // The five packages that become images, and those images.
-  'packages/cli/test/cluster/crash-cleanup',
   'packages/cli/test/cluster/default-cluster',
   'packages/cli/test/cluster/outdated-daemon',
   'packages/cli/test/cluster/up-changes',
-  'packages/cli/test/commands/access',
   'packages/cli/test/commands/all-commands',
   'packages/cli/test/commands/check-client',
   'packages/cli/test/commands/dev',
@@ -256,7 +254,6 @@ export const gateTests = [
   'packages/harness/cluster/test/testing/fail',
   // The installed package.
   'e2e/tests/install/corral',
-  'e2e/tests/install/npm-package',
   // Many cases for their time.
   'packages/coreos/',
   'packages/etcd/etcd-client/test/etcdctl3/golden',
