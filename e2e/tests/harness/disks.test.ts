@@ -100,7 +100,7 @@ describe.runIf(hasDocker)('a worker with two disks', options, () => {
       await exec(`cd /; umount ${path}`);
     });
 
-    await expect(cluster.reset()).rejects.toThrow(`${path} is no longer the disk`);
+    await expect(cluster.reset()).rejects.toThrow(`${disk} is no longer the disk`);
 
     expect(await exec(`cat ${path}/file`)).toBe('intact\n');
   });
