@@ -6,6 +6,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import type { ClusterPlan } from '@corral/cluster';
+import { createPrivateSocketPath } from '@corral/kit';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { confirm, selectForDeletion } from '../../src/options/confirm-deletion.js';
 import {
@@ -58,7 +59,8 @@ async function createClusters(clusters: Readonly<Record<string, FakeCluster>>, s
       : Promise.resolve(state === 'running');
   });
   onTestFinished(() => isRunning.mockRestore());
-  const socket = join(root, 'docker.sock');
+  // On macOS, a path in the temporary directory is too long for a socket.
+  const { path: socket } = createPrivateSocketPath();
   const docker = await startFakeDocker(socket, lostPlans);
   const questions: string[] = [];
   const { context, readOutput } = createContext({

@@ -52,7 +52,7 @@ it('lists the cluster after 10 s, without claiming to know its state', async () 
 
 it('lets gc skip the cluster after 10 s', async () => {
   const { corral } = await createCluster(10_000);
-  expect((await corral('gc --dry-run')).stdout).toMatch(/^kept .*"demo" does not respond/m);
+  expect((await corral('gc --dry-run')).stdout).toMatch(/^kept .*"demo" .*does not respond/m);
 });
 
 it('ends a watch that limits the silence', async () => {
@@ -74,6 +74,10 @@ it.each(['replaceOutdatedDaemon', 'stop'] as const)(
 
 it('warns if an interruption leaves `down` incomplete', async () => {
   const { corral, server, interruption } = await createCluster(10_000);
+  // A real signal also sets this flag. Without it, `down` would kill the daemon, which is this process.
+  vi.spyOn(processWaits, 'isInterrupted', 'get').mockImplementation(
+    () => interruption.signal.aborted,
+  );
   server.on('connection', () => interruption.abort());
   const { code, stderr } = await corral('down demo --yes');
   expect(code).toBe(130);
