@@ -3,5 +3,13 @@
 
 /** By entry point, under the package's current name. Empty it after recording a release. */
 export const intendedNewExports: Readonly<Record<string, readonly string[]>> = {
-  '@corral/cluster': ['HealSelector'],
+  '@corral/cluster': [
+    'FaultReport',
+    'HealSelector',
+    'RegisterWorkload',
+    'RegisterWorkloadOptions',
+    'RunFaultsOptions',
+    'Schedule',
+  ],
+  '@corral/history-checker': ['NodeCopy'],
 };
