@@ -345,6 +345,7 @@ describe(`sets, starting at seed ${firstSeed}`, () => {
         kind: 'violation',
         reason: expect.stringContaining(reason.replace('(ID', `(${add.key}`)) as string,
         lost: plant === without ? [add] : [],
+        anomalies: [plant === without ? 'lost' : plant === twice ? 'duplicated' : 'unexpected'],
       });
     });
   });
