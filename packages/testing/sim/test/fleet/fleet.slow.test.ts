@@ -27,8 +27,8 @@ it('moves units among 50 machines during faults, and never runs one twice', asyn
   // Random faults rarely hit one of the few machines with units for a whole TTL, so the run adds such a fault.
   const { failure, counts } = await runSeed(8, {
     change: profile('fleet', {
-      faultyMs: 55_000,
-      fleet: { ...fleet, machines: 50, ttlMs: 30_000, cutOffAtMs: 10_000 },
+      faultyMs: 90_000,
+      fleet: { ...fleet, machines: 50, ttlMs: 30_000, cutOffAtMs: 20_000 },
     }),
   });
 
