@@ -180,7 +180,7 @@ function toUuid(machineId: string): string {
   return machineId.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
 }
 
-/** Maps Docker's container state to a node state. Exit code 137 means SIGKILL, whoever sent it. */
+/** Maps Docker's container state to a node state. Exit code 137 means SIGKILL from any source. */
 export function toNodeState(state: Docker.ContainerInspectInfo['State']): NodeState {
   if (state.Paused) return 'paused';
   if (state.Running && !state.Restarting) return 'running';
