@@ -36,7 +36,7 @@ export async function runReset(
     if (unreachable !== undefined)
       printErr(context, `  warning  ${node} was not verified: it ${unreachable}\n`);
   }
-  printErr(context, describeSpared(status));
+  printErr(context, describeKeptDirectories(status));
   if (format !== 'table') return printObject(context, format, status);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   const upNodes = status.nodes.filter(({ damage, removed }) => damage === undefined && !removed);
@@ -50,7 +50,7 @@ export async function runReset(
 }
 
 /** Returns one note for each directory that the reset did not delete. A note names the affected nodes. */
-export function describeSpared({ spared = [] }: Pick<ClusterStatus, 'spared'>): string {
+export function describeKeptDirectories({ spared = [] }: Pick<ClusterStatus, 'spared'>): string {
   const contents = { docker: "Docker's images, containers and volumes", etcd: "etcd's data" };
   const nodesByNote = new Map<string, readonly string[]>();
   for (const { node, disk, path, owner } of spared) {

@@ -88,7 +88,7 @@ export async function selectCluster(
   const explicit = explicitName(argument, options);
   if (explicit !== undefined) {
     await recoverIfUnknown(explicit, context);
-    if (explicit === 'default') await warnOfUnnamedHints(options, context);
+    if (explicit === 'default') await warnOfMissingNameFlag(options, context);
     return Cluster.attach(context.home, explicit);
   }
   const { name, reason } = await chooseName(context);
@@ -113,7 +113,7 @@ export async function selectCluster(
  * Tells the user to add `-n default` to suggested commands if the current project has another cluster.
  * Suggestions omit `-n` for the cluster "default", so here they would act on the project's cluster.
  */
-export async function warnOfUnnamedHints(
+export async function warnOfMissingNameFlag(
   { quiet }: CommonOptions,
   context: Context,
 ): Promise<void> {

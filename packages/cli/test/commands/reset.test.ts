@@ -1,6 +1,6 @@
 // Tests how `corral reset` reports the data that it has spared.
 import { expect, it } from 'vitest';
-import { describeSpared } from '../../src/commands/reset.js';
+import { describeKeptDirectories } from '../../src/commands/reset.js';
 
 it('prints one note for each spared directory, with its nodes', () => {
   const spared = [
@@ -9,7 +9,7 @@ it('prints one note for each spared directory, with its nodes', () => {
     { node: 'w1', disk: '/srv', path: '/srv/docker', owner: 'docker' },
   ] as const;
 
-  expect(describeSpared({ spared })).toBe(
+  expect(describeKeptDirectories({ spared })).toBe(
     "  note   n1, w1: spared /srv/docker, which is used for Docker's images, containers and volumes\n" +
       "  note   n1: spared the whole disk /etcd, which is used for etcd's data\n",
   );

@@ -17,7 +17,7 @@ import { summarizeSearch } from './execution/results.js';
 import type { FileStorage } from './execution/saved-files.js';
 import { createWrapper, searchWrapper } from './execution/search-wrapper.js';
 import { WorkerPool } from './execution/worker-pool.js';
-import type { CommandSearch } from './execution/wrapper-pass.js';
+import type { CommandSearchResult } from './execution/wrapper-pass.js';
 import type { Findings } from './findings/findings.js';
 import type { TestEnvironment } from './runs/test-environment.js';
 import type { SearchSettings } from './state/settings.js';
@@ -65,13 +65,16 @@ async function searchUntil(
   // The test environments that were opened for parallel jobs. A search may run several worker pools, one after
   // another, and each pool reuses these environments.
   const extraEnvironments: Promise<TestEnvironment>[] = [];
-  const runPool = async (list: TestList): Promise<CommandSearch> => {
+  const runPool = async (list: TestList): Promise<CommandSearchResult> => {
     let count = 0;
     const poolOptions = { ...options, open: () => (extraEnvironments[count++] ??= open()) };
     const pool = new WorkerPool(poolOptions, createSettings(options, list), monitor, deadline);
     return { ...(await pool.run()), runner: list.runner };
   };
-  const search = async (suite: Suite | undefined, whole: TestList): Promise<CommandSearch> => {
+  const search = async (
+    suite: Suite | undefined,
+    whole: TestList,
+  ): Promise<CommandSearchResult> => {
     const dependencies = { environment, monitor, deadline, scratchDir, whole };
     const list = await listTests({ ...options, suite }, dependencies);
     // Runs `work`, and then restores the user's report files. This is needed if Corral runs the user's command

@@ -26,7 +26,7 @@ import {
 import {
   isClusterNamed,
   resolveClusterName,
-  warnOfUnnamedHints,
+  warnOfMissingNameFlag,
   attachIfExists,
 } from '../../options/select-cluster.js';
 
@@ -67,7 +67,7 @@ export async function selectUpTarget(
     else if (flags.config === undefined) requireCreatedFrom(file, existing.plan, context);
     else warnOfOtherFile(file, existing, context);
   }
-  if (explicitName === 'default') await warnOfUnnamedHints(flags, context);
+  if (explicitName === 'default') await warnOfMissingNameFlag(flags, context);
   return { name, file, existing };
 }
 

@@ -94,6 +94,6 @@ export type Difference = {
 };
 
 /** Whether the test passed although its Kubernetes objects differ from those of the runs without a fault. */
-export function isSilent({ shown, differences = [] }: Outcome): boolean {
+export function passedWithDifferences({ shown, differences = [] }: Outcome): boolean {
   return shown.code === 0 && differences.length > 0;
 }

@@ -31,11 +31,11 @@ export class Deadline {
     try {
       return await work();
     } finally {
-      this.refund(systemClock.now() - suspendedAt);
+      this.extend(systemClock.now() - suspendedAt);
     }
   }
 
-  refund(ms: number): void {
+  extend(ms: number): void {
     this.#timer.cancel();
     this.#startedAt += ms;
     this.#timer = this.#startTimer();

@@ -12,7 +12,7 @@ export function isSameFile(a: Stats, b: Stats): boolean {
 }
 
 /** Finds the files that receive Corral's own stdout and stderr, including those of pipeline stages such as `tee`. */
-export function listOwnOutputs(): readonly Stats[] {
+export function listCorralOutputFiles(): readonly Stats[] {
   const outputs = [1, 2].map((fd) => fstatSync(fd));
   return outputs.some((output) => output.isFIFO()) ? [...outputs, ...listPipelineFiles()] : outputs;
 }

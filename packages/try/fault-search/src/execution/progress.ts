@@ -6,7 +6,7 @@ import { collectFindings, listOutcomes } from '../findings/findings.js';
 import { categoryMarks, describeExclusion, describeFault } from '../report/wording.js';
 import type { Test } from '../runners/runner.js';
 import type { TestRun } from '../runs/test-run.js';
-import { selectRequired } from '../state/backlog.js';
+import { selectRequiredFaults } from '../state/backlog.js';
 import type { SearchState } from '../state/search-state.js';
 import type { TestState } from '../state/test-state.js';
 import type { Trial } from '../state/trials.js';
@@ -114,7 +114,7 @@ export class ProgressPrinter {
       tests.length === 1
         ? ''
         : `tests: ${tests.length - waitingCount} started, ${waitingCount} left; `;
-    const faultCounts = `faults: ${this.#printedResults.size} tried, ${selectRequired(tests, candidates).length} left`;
+    const faultCounts = `faults: ${this.#printedResults.size} tried, ${selectRequiredFaults(tests, candidates).length} left`;
     this.#options.say(`  ${result}   (${testCounts}${faultCounts})\n`);
   }
 

@@ -2,7 +2,7 @@
 import { collectFindings } from '../findings/findings.js';
 import type { Coverage, Exclusion, Findings, UntriedFault } from '../findings/findings.js';
 import { sumBy } from '../runs/collections.js';
-import { selectRequired } from '../state/backlog.js';
+import { selectRequiredFaults } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
 import type { TestState } from '../state/test-state.js';
 import type { PoolResult } from './worker-pool.js';
@@ -11,7 +11,7 @@ type SearchInfo = Pick<Coverage, 'runner' | 'isShard' | 'isInterrupted' | 'spent
 
 export function summarizeSearch(result: PoolResult, searchInfo: SearchInfo): Findings {
   const { tests, candidates, redundant, settings } = result.state;
-  const required = new Set(selectRequired(tests, candidates));
+  const required = new Set(selectRequiredFaults(tests, candidates));
   const toUntried = ({ state, planned }: Candidate): UntriedFault => ({
     ...planned.fault,
     test: state.test?.id,

@@ -6,7 +6,7 @@ import type { Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage, tryOrUndefined } from '@corral/kit';
 import type { DisplacedFiles } from './displaced-files.js';
-import { isSameFile, listOwnOutputs } from './file-stats.js';
+import { isSameFile, listCorralOutputFiles } from './file-stats.js';
 
 export type FileState = Stats | 'missing';
 
@@ -34,7 +34,7 @@ export function saveFiles(
   return (isSelected = () => true) => {
     // Skip the files that receive Corral's own output. Restoring them would destroy the user's log of the
     // search.
-    const ownOutputs = backups.length === 0 ? [] : listOwnOutputs();
+    const ownOutputs = backups.length === 0 ? [] : listCorralOutputFiles();
     for (const backup of backups) {
       const after = readFileState(backup.path);
       if (after === undefined || !isSelected(backup.path, after)) continue;

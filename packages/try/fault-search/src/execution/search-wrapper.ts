@@ -12,8 +12,8 @@ import { saveReports } from './output-guard.js';
 import { tryStat } from './file-stats.js';
 import { describeChangedOutputs, listChangedOutputs } from './project-outputs.js';
 import type { FileStorage } from './saved-files.js';
-import { hasPassingRun, isSettled, runPass } from './wrapper-pass.js';
-import type { CommandSearch, Pass, PassDependencies } from './wrapper-pass.js';
+import { hasPassingRun, isExitCodeDecided, runPass } from './wrapper-pass.js';
+import type { CommandSearchResult, Pass, PassDependencies } from './wrapper-pass.js';
 import { isBuildTool, usesStore } from './wrapper-steps.js';
 
 type Options = SearchOptions & { readonly suite: Suite };
@@ -53,7 +53,7 @@ export function createWrapper(
 export async function searchWrapper(
   options: Options,
   dependencies: Dependencies,
-): Promise<CommandSearch> {
+): Promise<CommandSearchResult> {
   const { suite, signal, say: print, warn = print } = options;
   const startedAt = systemClock.wallTime();
   // Save the reports before the wrapper starts. For `go test >report.txt`, the shell empties the file before
@@ -93,22 +93,22 @@ async function runPasses(options: Options, dependencies: Dependencies): Promise<
   if (isBuildTool(options))
     print(`running ${name} up to its tests (does not count against --time)\n`);
   const first = await runPass(options, dependencies);
-  const { steps, failedCall, missedReport, results } = first;
+  const { steps, failedCall, missingReportName, results } = first;
   const hasExited = steps.call === undefined && !steps.isTerminated && !usesStore(steps.run);
   if (!hasExited || !mayLackOutput(first) || failedCall !== undefined || signal.aborted)
     return first;
-  if (isSettled(results, options, dependencies)) return first;
+  if (isExitCodeDecided(results, options, dependencies)) return first;
   const reason =
     steps.run.code === 0
-      ? `a step of ${name} uses ${missedReport}, which a search does not write`
+      ? `a step of ${name} uses ${missingReportName}, which a search does not write`
       : `${name} exited with ${steps.run.code}, perhaps because a search writes no reports`;
   print(`${reason}. Running ${name} again, with the output and reports of its tests\n`);
   dependencies.wrapper.reset();
   return runPass(options, dependencies, first);
 }
 
-function mayLackOutput({ steps, silentCalls, missedReport }: Pass): boolean {
-  return silentCalls.length > 0 && (steps.run.code !== 0 || missedReport !== undefined);
+function mayLackOutput({ steps, callsWithoutOutput, missingReportName }: Pass): boolean {
+  return callsWithoutOutput.length > 0 && (steps.run.code !== 0 || missingReportName !== undefined);
 }
 
 /** Searches the wrapper as a whole if that is necessary, and merges the results. */
@@ -116,7 +116,7 @@ async function finishSearch(
   pass: Pass,
   { suite, signal, say: print }: Options,
   { wrapper, deadline, search }: Dependencies,
-): Promise<CommandSearch> {
+): Promise<CommandSearchResult> {
   const { steps, calls, selectionError } = pass;
   const [name = ''] = suite.command;
   const results = [...pass.results];
@@ -183,7 +183,7 @@ function createIncompleteError(cause: string, run: RunResult | undefined): Clust
  * suppressed.
  */
 function listIncompleteFiles(pass: Pass, suite: Suite, sinceMs: number): readonly string[] {
-  const outputs = pass.silentCalls.map(({ output }) => output);
+  const outputs = pass.callsWithoutOutput.map(({ output }) => output);
   const emptied = outputs.flatMap(({ files }) => files).filter((path) => tryStat(path)?.size === 0);
   const isPiped = outputs.some(({ isCaptured, files }) => isCaptured && files.length === 0);
   return isPiped || mayLackOutput(pass)
@@ -212,9 +212,9 @@ function createTimeoutError(subject: string): ClusterError {
 }
 
 function mergeResults(
-  results: readonly CommandSearch[],
+  results: readonly CommandSearchResult[],
   problems: readonly Error[],
-): CommandSearch {
+): CommandSearchResult {
   const merged = results.reduce((a, b) => ({
     runner: a.runner ?? b.runner,
     problems: [...a.problems, ...b.problems],

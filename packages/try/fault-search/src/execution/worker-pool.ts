@@ -139,7 +139,7 @@ export class WorkerPool {
     const [first, ...others] = log.map(({ run }) => run);
     const isComparable = entry.run.code === 0 && others.every(({ code }) => code !== 0);
     if (entry.spec.test === undefined && first !== undefined && isComparable) {
-      this.#deadline.refund(Math.max(0, first.lengthMs - entry.run.lengthMs));
+      this.#deadline.extend(Math.max(0, first.lengthMs - entry.run.lengthMs));
     }
     this.#state = deriveState(settings, [...log, entry]);
     this.#progress.update(this.#state);

@@ -16,11 +16,11 @@ import type { PoolResult } from './worker-pool.js';
 import { advance, runWithoutFaults, usesStore } from './wrapper-steps.js';
 import type { StepDependencies } from './wrapper-steps.js';
 
-export type CommandSearch = PoolResult & Pick<TestList, 'runner'>;
+export type CommandSearchResult = PoolResult & Pick<TestList, 'runner'>;
 
 export type PassDependencies = StepDependencies & {
   /** Searches the tests of `suite`. `whole` is used if they cannot run individually. */
-  readonly search: (suite: Suite | undefined, whole: TestList) => Promise<CommandSearch>;
+  readonly search: (suite: Suite | undefined, whole: TestList) => Promise<CommandSearchResult>;
 };
 
 export type Pass = {
@@ -36,15 +36,15 @@ export type Pass = {
    * of the first pass.
    */
   readonly calls: readonly ShimCall[];
-  readonly results: readonly CommandSearch[];
+  readonly results: readonly CommandSearchResult[];
   /** The error from the first test command that does not contain the test named by `--test`. */
   readonly selectionError: ClusterError | undefined;
   /** The first test command in which no test passed. Corral has reported exit code 1 to the wrapper for it. */
   readonly failedCall: ShimCall | undefined;
   /** The test commands for which the wrapper received no output and no report files. */
-  readonly silentCalls: readonly ShimCall[];
+  readonly callsWithoutOutput: readonly ShimCall[];
   /** The name of a report file that was not written, but appears in the output of a later step of the wrapper. */
-  readonly missedReport: string | undefined;
+  readonly missingReportName: string | undefined;
 };
 
 type MissingReport = { readonly name: string; readonly since: number };
@@ -63,7 +63,7 @@ export async function runPass(
   const { deadline } = dependencies;
   const [calls, results] = [[...(first?.calls ?? [])], [...(first?.results ?? [])]];
   const alreadySearched = calls.map(identifyCall);
-  const silentCalls: ShimCall[] = [];
+  const callsWithoutOutput: ShimCall[] = [];
   const missingReports: MissingReport[] = [];
   let selectionError = first?.selectionError;
   let failedCall: ShimCall | undefined;
@@ -75,7 +75,7 @@ export async function runPass(
     stepsMs += run.lengthMs;
     const index = alreadySearched.indexOf(identifyCall(call));
     if (index === -1 && deadline.hasPassed) break;
-    let result: CommandSearch | undefined;
+    let result: CommandSearchResult | undefined;
     if (index === -1) {
       calls.push(call);
       const outcome = await searchCall(call, options, dependencies);
@@ -90,34 +90,43 @@ export async function runPass(
         ? call.output.isCaptured &&
           suite?.test === undefined &&
           isExtraRunCheap(call, result, dependencies)
-        : !isSettled(results, options, dependencies);
+        : !isExitCodeDecided(results, options, dependencies);
     if (wantsOutput && !hasFailed) await runWithoutFaults(call, options, dependencies);
     else {
-      silentCalls.push(call);
+      callsWithoutOutput.push(call);
       missingReports.push(...listMissingReports(call));
     }
     if (options.signal.aborted) break;
     steps = await advance(options, dependencies, { graceMs, code: Number(hasFailed) });
   }
-  const missedReport = missingReports.find(({ name, since }) =>
+  const missingReportName = missingReports.find(({ name, since }) =>
     steps.run.output.some(({ at, text }) => at >= since && text.includes(name)),
   )?.name;
-  return { steps, stepsMs, calls, results, selectionError, failedCall, silentCalls, missedReport };
+  return {
+    steps,
+    stepsMs,
+    calls,
+    results,
+    selectionError,
+    failedCall,
+    callsWithoutOutput,
+    missingReportName,
+  };
 }
 
-export function hasPassingRun({ state }: CommandSearch): boolean {
+export function hasPassingRun({ state }: CommandSearchResult): boolean {
   return state.log.some(({ run }) => run.code === 0);
 }
 
 /** Whether the wrapper's remaining test commands cannot change the exit code of the search. */
-export function isSettled(
-  results: readonly CommandSearch[],
+export function isExitCodeDecided(
+  results: readonly CommandSearchResult[],
   { suite }: SearchOptions,
   { deadline }: StepDependencies,
 ): boolean {
   if (suite?.test !== undefined) return results.length > 0;
   const searchInfo = { runner: undefined, isShard: false, isInterrupted: false, spentMs: 0 };
-  const hasFinding = (result: CommandSearch): boolean =>
+  const hasFinding = (result: CommandSearchResult): boolean =>
     getVerdict(summarizeSearch(result, searchInfo)) === 'broken';
   return deadline.hasPassed && results.some(hasFinding);
 }
@@ -130,7 +139,7 @@ async function searchCall(
   call: ShimCall,
   { suite, say: print }: SearchOptions,
   { search }: PassDependencies,
-): Promise<CommandSearch | ClusterError> {
+): Promise<CommandSearchResult | ClusterError> {
   const { words: command, cwd, env } = call;
   print(`${suite?.command[0]} runs: ${formatCall(call)}\n`);
   try {
@@ -148,7 +157,7 @@ async function searchCall(
  */
 function isExtraRunCheap(
   call: ShimCall,
-  result: CommandSearch | undefined,
+  result: CommandSearchResult | undefined,
   { deadline }: StepDependencies,
 ): boolean {
   const hasHung = result?.state.log.some(({ run }) => run.isHung && run.failure === undefined);

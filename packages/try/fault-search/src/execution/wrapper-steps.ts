@@ -40,16 +40,16 @@ export async function advance(
 ): Promise<Steps> {
   const isBuild = isBuildTool(options);
   const startedAt = systemClock.now();
-  let refundedAt = startedAt;
-  const refund = (): void => {
+  let extendedAt = startedAt;
+  const extendDeadline = (): void => {
     const now = systemClock.now();
-    if (!deadline.hasPassed) deadline.refund(now - refundedAt);
-    refundedAt = now;
+    if (!deadline.hasPassed) deadline.extend(now - extendedAt);
+    extendedAt = now;
   };
   let overdueAt: number | undefined;
   const timer = systemClock.every(pollIntervalMs, () => {
     const now = systemClock.now();
-    if (isBuild && !monitor.isConnected && now - startedAt < uncountedTimeMaxMs) refund();
+    if (isBuild && !monitor.isConnected && now - startedAt < uncountedTimeMaxMs) extendDeadline();
     if (deadline.hasPassed) overdueAt ??= now + graceMs;
     if (options.signal.aborted || now >= (overdueAt ?? Infinity)) wrapper.terminate();
   });
@@ -59,7 +59,7 @@ export async function advance(
     return { ...run, isToRepeat: monitor.hasDefaultPort && run.code !== 0 };
   };
   const steps = await wrapper.advance(execute, code).finally(() => timer.cancel());
-  if (steps.call !== undefined) refund();
+  if (steps.call !== undefined) extendDeadline();
   return steps;
 }
 

@@ -1,5 +1,5 @@
 // Decides which outcomes have the same cause, and are therefore reported as one entry.
-import { isSilent } from '../classifier/outcome.js';
+import { passedWithDifferences } from '../classifier/outcome.js';
 import type { Category, ClassifiedOutcome } from '../classifier/outcome.js';
 import { findBlamedFrames } from '../etcd/analysis/callers.js';
 import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
@@ -146,7 +146,7 @@ function extractSymptoms(outcome: ClassifiedOutcome): Symptoms {
 
 function identifyAssertion(outcome: ClassifiedOutcome): string | undefined {
   const { failure: fault, shown: run, classification } = outcome;
-  if (isSilent(outcome)) return undefined;
+  if (passedWithDifferences(outcome)) return undefined;
   // A passing run has no failed assertion, so use the cause or the name of the matching rule instead.
   if (run.code === 0) return classification.cause ?? classification.evidence;
   const summary = summarizeFailure(run);

@@ -1,6 +1,6 @@
 // The result of a search: its outcomes by category, with findings grouped by their cause.
 import type { RequestFault } from '@corral/fault-proxy';
-import { isSilent } from '../classifier/outcome.js';
+import { passedWithDifferences } from '../classifier/outcome.js';
 import type {
   Category,
   Classification,
@@ -205,7 +205,7 @@ function groupOutcomes(
   const credible = outcomes.filter(isCredible).sort((a, b) => rateEvidence(b) - rateEvidence(a));
   // These tests passed, and their Kubernetes objects differed in too few runs to be credible. They are only
   // reported if a finding has the same cause.
-  const rare = outcomes.filter((outcome) => isSilent(outcome) && !isCredible(outcome));
+  const rare = outcomes.filter((outcome) => passedWithDifferences(outcome) && !isCredible(outcome));
   return groupByCause([...credible, ...rare])
     .filter(([first]) => isCredible(first))
     .map(([outcome, ...others]) => {
@@ -229,9 +229,9 @@ function isConfirmed({ verdict }: Outcome): boolean {
  * repeated runs is needed.
  */
 function isCredible(outcome: Outcome): boolean {
-  const isTraceOnly = outcome.shown.code === 0 && !isSilent(outcome);
+  const isTraceOnly = outcome.shown.code === 0 && !passedWithDifferences(outcome);
   // If the Kubernetes objects differed in only one passing run, the cause is usually the timing of that run.
-  const isSeenOnce = isSilent(outcome) && outcome.failed === 1;
+  const isSeenOnce = passedWithDifferences(outcome) && outcome.failed === 1;
   return isConfirmed(outcome) || isTraceOnly || (!isSeenOnce && isSuspect(outcome));
 }
 

@@ -11,7 +11,7 @@ import type { TestRun } from '../runs/test-run.js';
 import { formatReproduceCommand } from './reproduce-command.js';
 import type { CommandLine } from './reproduce-command.js';
 import { listTriedRows } from './summary.js';
-import { describeMiss, findAdvice, findSource } from './wording.js';
+import { explainMissedFault, findAdvice, findSource } from './wording.js';
 
 /**
  * Converts the result to the object that is printed as JSON or YAML. `command`, `options` and `variables` say how
@@ -54,7 +54,7 @@ export function toReportObject(
     })),
     missed: result.missed.map((outcome) => ({
       ...serializeOutcome(outcome),
-      why: describeMiss(outcome),
+      why: explainMissedFault(outcome),
     })),
     untried: result.untried.map(formatFaultId),
     similar: result.similar.map(formatFaultId),

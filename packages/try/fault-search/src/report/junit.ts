@@ -15,8 +15,8 @@ import type { TriedRow } from './summary.js';
 import { formatTrace } from './trace.js';
 import {
   describeExclusion,
-  describeExtent,
-  describeHarm,
+  formatFaultAndTestCounts,
+  describeSymptom,
   describeRule,
   findAdvice,
   formatTitle,
@@ -110,7 +110,7 @@ function listFailedCases(finding: Finding, commandLine: CommandLine): readonly T
       outcome === finding.outcome
         ? [describeRule(finding), ...formatTrace(run, finding.ranking.proof), findAdvice(finding)]
         : [
-            `${finding.ranking.evidence}: The cause is the same as in ${formatTitle(finding.outcome)} (${describeExtent(finding)}).`,
+            `${finding.ranking.evidence}: The cause is the same as in ${formatTitle(finding.outcome)} (${formatFaultAndTestCounts(finding)}).`,
           ];
     const lines = [
       ...explanation,
@@ -122,7 +122,7 @@ function listFailedCases(finding: Finding, commandLine: CommandLine): readonly T
     return {
       ...createCase(outcome),
       element: isFinding ? 'failure' : 'error',
-      message: `${title}: ${describeHarm(outcome)}`,
+      message: `${title}: ${describeSymptom(outcome)}`,
       text: lines.filter(Boolean).join('\n'),
     };
   });

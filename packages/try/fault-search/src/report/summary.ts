@@ -11,7 +11,7 @@ import {
 import type { Coverage, Findings, UntriedFault } from '../findings/findings.js';
 import { describeSkippedChecks, getSkippedChecks } from '../findings/skipped-checks.js';
 import { formatUserAgentAdvice } from '../kubernetes/user-agent.js';
-import { categoryMarks, describeFailure, describeMiss, describeRates } from './wording.js';
+import { categoryMarks, describeFailure, explainMissedFault, describeRates } from './wording.js';
 
 export type TriedRow = {
   readonly category: Category | 'accepted' | 'inconclusive';
@@ -53,7 +53,7 @@ export function listTriedRows(result: Findings): readonly TriedRow[] {
     row('accepted', 'accepted in corral-try.json', accepted.flatMap(listOutcomes)),
     row('inconclusive', 'inconclusive', listInconclusive(result), describeRates),
     row('skipped', 'without a result: the test skipped itself after the fault', result.skipped),
-    row('missed', 'not injected', result.missed, describeMiss),
+    row('missed', 'not injected', result.missed, explainMissedFault),
     row('unattributed', unattributed, result.unattributed),
     row('test-request', 'not counted: the request came from the test code', result.testRequests),
   ].filter(({ outcomes }) => outcomes.length > 0);

@@ -14,10 +14,10 @@ import type { TriedRow } from './summary.js';
 import { createTestSnippet } from './test-snippet.js';
 import { explainNotation, formatTrace, shortTrace } from './trace.js';
 import {
-  describeEnding,
+  describeRunResult,
   describeExclusion,
-  describeExtent,
-  describeHarm,
+  formatFaultAndTestCounts,
+  describeSymptom,
   describeOccurrence,
   describeRates,
   describeRule,
@@ -84,7 +84,7 @@ function formatFinding(finding: Finding, commandLine: CommandLine): readonly Par
     [...formatTrace(run, ranking.proof), ...indent(notes)],
     indent([
       ...explainFinding(finding),
-      ...formatSection(`Found by ${describeExtent(finding)}. The others:`, limit(others)),
+      ...formatSection(`Found by ${formatFaultAndTestCounts(finding)}. The others:`, limit(others)),
       `Reproduce:  ${formatReproduceCommand(outcome, commandLine)}`,
       ...formatSnippet(outcome, commandLine.command),
     ]),
@@ -100,7 +100,7 @@ function formatTestResult(outcome: Outcome): Paragraph {
     ...summary.message,
   ];
   return [
-    `Your test ${describeEnding(outcome)}${details.length > 0 ? ':' : ''}`,
+    `Your test ${describeRunResult(outcome)}${details.length > 0 ? ':' : ''}`,
     ...indent(details),
   ];
 }
@@ -117,10 +117,14 @@ function formatRunsToReview(
   if (toReview.length === 0) return [];
   const entries = toReview.slice(0, runsToReviewMax).map((entry) => {
     const { outcome, alike, ranking } = entry;
-    const extent = alike.length === 0 ? '' : `   (one of ${describeExtent(entry)})`;
+    const extent = alike.length === 0 ? '' : `   (one of ${formatFaultAndTestCounts(entry)})`;
     return [
       `? ${describeRule(entry)}`,
-      ...indent([formatTitle(outcome) + extent, describeHarm(outcome), ...describeSource(entry)]),
+      ...indent([
+        formatTitle(outcome) + extent,
+        describeSymptom(outcome),
+        ...describeSource(entry),
+      ]),
       ...formatTrace(outcome.shown, ranking.proof, shortTrace),
       `  ${describeRates(outcome)}`,
       `  Reproduce:  ${formatReproduceCommand(outcome, commandLine)}`,

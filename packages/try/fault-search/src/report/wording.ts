@@ -6,7 +6,7 @@ import type {
   RequestCaller,
   RequestFault,
 } from '@corral/fault-proxy';
-import { isSilent } from '../classifier/outcome.js';
+import { passedWithDifferences } from '../classifier/outcome.js';
 import type { Category, Outcome } from '../classifier/outcome.js';
 import { findSourceFrames } from '../etcd/analysis/callers.js';
 import { etcdWording } from '../etcd/wording.js';
@@ -95,7 +95,7 @@ export function describeRule({ ranking: { evidence: rule, said: message } }: Fin
 }
 
 /** Returns a phrase such as `5 faults in 3 tests`. */
-export function describeExtent(finding: Finding): string {
+export function formatFaultAndTestCounts(finding: Finding): string {
   const outcomes = listOutcomes(finding);
   const tests = new Set(outcomes.flatMap(({ shown }) => shown.test ?? []));
   const faults = pluralize(outcomes.length, 'fault');
@@ -103,20 +103,21 @@ export function describeExtent(finding: Finding): string {
 }
 
 /** Describes how the outcome's run ended, in a phrase that follows "Your test". */
-export function describeEnding(outcome: Outcome): string {
+export function describeRunResult(outcome: Outcome): string {
   const { shown: run } = outcome;
   const { code, isHung, lengthMs } = run;
-  if (isSilent(outcome)) return 'passed, but the objects ended up in a different state';
+  if (passedWithDifferences(outcome))
+    return 'passed, but the objects ended up in a different state';
   if (code === 0) return 'passed, but does not check for this';
   if (!isHung) return `exited with ${code}`;
   return `hung and was killed after ${(lengthMs / 1000).toFixed(1)} s (--run-timeout allows more time)`;
 }
 
 /** Says in one line what went wrong. */
-export function describeHarm(outcome: Outcome): string {
+export function describeSymptom(outcome: Outcome): string {
   const { shown: run, differences = [] } = outcome;
   if (run.code !== 0) return describeFailure(run);
-  return summarizeDifferences(differences) ?? `Your test ${describeEnding(outcome)}`;
+  return summarizeDifferences(differences) ?? `Your test ${describeRunResult(outcome)}`;
 }
 
 /** Says in one line why a run failed. */
@@ -133,7 +134,7 @@ export function describeRates({ shown, failed, tries, plainFailed, plainTries }:
 }
 
 /** Says why the fault was not injected. */
-export function describeMiss({ shown: run }: Outcome): string {
+export function explainMissedFault({ shown: run }: Outcome): string {
   const problem = findInjectionProblem(run);
   const { status = 'passed' } = run.result ?? {};
   if (run.code !== 0) {

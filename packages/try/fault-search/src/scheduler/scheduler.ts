@@ -14,7 +14,7 @@ import { switchesBatch } from './costs.js';
 import type { RunningBatch } from './costs.js';
 import { createBaselineSpec, createFaultSpec, createFollowUpSpec } from './run-specs.js';
 import { minBy, selectFault } from './select-fault.js';
-import { getSequence, PassPlanner } from './sequences.js';
+import { getSequence, SequencePlanner } from './sequences.js';
 
 /**
  * A search starts by running tests only without faults. This phase lasts `ms`, or `fraction` of the time limit if
@@ -65,7 +65,7 @@ export function scheduleRun(
   );
 
   const isWorthARun = hasNewFinding || candidates.some(isPrimary) ? isPrimary : (): boolean => true;
-  const passes = new PassPlanner(search, runningBatch, (state, accepts) => {
+  const passes = new SequencePlanner(search, runningBatch, (state, accepts) => {
     const trial = urgentTrials.find((other) => other.state === state && waitsForPass(other));
     const isDue = state.needsBaseline && (isStarted(state) || accepts !== 'due' || !prefersFaults);
     return (

@@ -23,7 +23,7 @@ export function getSequence({ test, isolated }: TestState): Test['sequence'] {
  */
 type SelectRun = (state: TestState, accepts: 'due' | 'new' | 'any') => RunSpec | undefined;
 
-export class PassPlanner {
+export class SequencePlanner {
   readonly #tests: readonly TestState[];
   readonly #runningBatch: RunningBatch | undefined;
   readonly #selectRun: SelectRun;

@@ -80,7 +80,7 @@ function isPropagated({ outcome, next }: Trial): boolean {
  * Returns the faults that a search must try to count as complete. Each shape of primary fault (see
  * `PlannedFault.shape`) must be tried in one test. In addition, each test must get at least one fault.
  */
-export function selectRequired(
+export function selectRequiredFaults(
   tests: readonly TestState[],
   candidates: readonly Candidate[],
 ): readonly Candidate[] {

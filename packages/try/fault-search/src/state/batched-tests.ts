@@ -13,7 +13,7 @@ import type { TestRun } from '../runs/test-run.js';
 import type { LogEntry, NamingContext, PlannedFault, RunLog } from './run-log.js';
 import { failedWithoutFault } from './test-history.js';
 import type { TestState } from './test-state.js';
-import { showsNoHarm } from './trials.js';
+import { passedWithoutFinding } from './trials.js';
 import type { IsolatedRun, Trial } from './trials.js';
 
 /**
@@ -76,7 +76,7 @@ export function combineStates(batched: TestState, isolated: TestState, entries: 
 }
 
 function isHarmless(trial: Trial | undefined): boolean {
-  return trial !== undefined && showsNoHarm(trial);
+  return trial !== undefined && passedWithoutFinding(trial);
 }
 
 function markUnconfirmed(trial: Trial): Trial {

@@ -13,7 +13,7 @@ import type { PlannedFault } from './run-log.js';
 import type { SearchSettings } from './settings.js';
 import { baselinesForStableNames, failedWithoutFault } from './test-history.js';
 import type { TestHistory } from './test-history.js';
-import { collectTrials, hidesFailure, planSecondFault } from './trials.js';
+import { collectTrials, passedAfterRetry, planSecondFault } from './trials.js';
 import type { Trial } from './trials.js';
 
 /**
@@ -129,7 +129,7 @@ function findFlakiness(
   testCount: number,
 ): Exclusion | undefined {
   const retried = faultEntries.find(
-    ({ spec, run }) => spec.purpose === 'fault' && hidesFailure(run),
+    ({ spec, run }) => spec.purpose === 'fault' && passedAfterRetry(run),
   );
   if (retried !== undefined) return { reason: 'retried', shown: retried.run };
   const failedBaseline = baselines.findLast(({ code }) => code !== 0);

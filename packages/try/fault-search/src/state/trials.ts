@@ -75,7 +75,7 @@ export function collectTrials(
     const attempts = entries.filter(({ spec }) => spec.purpose === 'fault');
     const first = attempts.find(({ run }) => wasFaultInjected(run)) ?? attempts[attemptsMax - 1];
     const planned = first?.spec.planned;
-    if (first === undefined || planned === undefined || hidesFailure(first.run)) return [];
+    if (first === undefined || planned === undefined || passedAfterRetry(first.run)) return [];
     const { run } = first;
     const evidence = {
       run,
@@ -101,7 +101,7 @@ export function collectTrials(
 }
 
 /** Whether the test failed, and its runner retried it until it passed. */
-export function hidesFailure({ code, result }: TestRun): boolean {
+export function passedAfterRetry({ code, result }: TestRun): boolean {
   return code === 0 && result?.isRetried === true;
 }
 
@@ -115,7 +115,7 @@ export function countFailures(runs: readonly TestRun[]): Tally {
  * Whether the test passed, and no rule found a problem. Unlike the category `survived`, this is also true if
  * some checks were skipped.
  */
-export function showsNoHarm({ outcome }: Trial): boolean {
+export function passedWithoutFinding({ outcome }: Trial): boolean {
   const { rank: category, skippedChecks = [] } = outcome.classification;
   return category === 'survived' || (category === 'undecided' && skippedChecks.length > 0);
 }
@@ -130,7 +130,7 @@ export function planSecondFault(trial: Trial): readonly PlannedFault[] {
   const request = findFaultedRequest(run);
   const isRepeatable = ['answer-lost', 'refused'].includes(fault.kind) && !fault.times;
   const wasRetried = request?.sort === 'write' && findRetry(request, run) !== undefined;
-  if (!showsNoHarm(trial) || !isRepeatable || !wasRetried) return [];
+  if (!passedWithoutFinding(trial) || !isRepeatable || !wasRetried) return [];
   return [{ ...planned, fault: { ...fault, times: 2 }, priority: 'twice', key: `twice ${key}` }];
 }
 

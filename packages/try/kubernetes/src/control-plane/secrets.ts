@@ -17,7 +17,7 @@ export class Secrets {
   readonly ca: string;
   readonly caFile: string;
   readonly server: Certificate;
-  /** The client certificate that the fault proxy presents to the API server. */
+  /** The client certificate that the fault proxy presents to the API server, which trusts it as a "front proxy". */
   readonly front: Certificate;
   /** The flags that make an API server use these certificates and trust the fault proxy. */
   readonly servingFlags: Readonly<Record<string, string>>;

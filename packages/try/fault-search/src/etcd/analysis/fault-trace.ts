@@ -137,7 +137,7 @@ export function findSuccessfulRetry(
     .find(({ name }) => name === request.name);
   if (next === undefined) return undefined;
   const isRetry =
-    countNamed(requests, request) > countNamed(trace.baseline, request) ||
+    countRequestsByName(requests, request) > countRequestsByName(trace.baseline, request) ||
     (findRetry(request, run) !== undefined && !isNextStep(trace, request, next));
   if (!isRetry) return undefined;
   return hasSucceeded(next) ? next : findSuccessfulRetry(trace, next);
@@ -155,7 +155,7 @@ export function observeWrittenKey(
   return observeKeys(run, (range) => haveCommonKeys(written, [range]));
 }
 
-export function countNamed(
+export function countRequestsByName(
   requests: readonly EtcdRequestRecord[],
   { name }: Pick<EtcdRequestRecord, 'name'>,
 ): number {

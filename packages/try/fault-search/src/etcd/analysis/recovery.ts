@@ -24,7 +24,7 @@ export const exitMs = 300;
 export type RecoveryCheck = {
   readonly hasRecovered: (trace: FaultTrace) => boolean;
   /** When the application could have started to recover in the first run. */
-  readonly possibleAt: number;
+  readonly recoverableAt: number;
   /**
    * The time at which the baseline run shuts down the component that has to recover, such as a watch. By default,
    * the component is never shut down.
@@ -52,9 +52,9 @@ export const slowRecovery: Diagnosis = {
 
 export function checkRecovery(evidence: Evidence, check: RecoveryCheck): Recovery {
   const { run, repetitions } = evidence;
-  const { hasRecovered, possibleAt, stoppedInBaselineAt: stoppedAt = Infinity } = check;
+  const { hasRecovered, recoverableAt, stoppedInBaselineAt: stoppedAt = Infinity } = check;
   const trace = readTrace(run);
-  const delayMs = possibleAt - trace.faultStartAt;
+  const delayMs = recoverableAt - trace.faultStartAt;
   const isAfterStop = (observed: FaultTrace, request: EtcdRequestRecord): boolean => {
     const { at = 0, respondedAt = at } = findInBaseline(observed, request) ?? {};
     return isReadOrWrite(request) && respondedAt >= stoppedAt;
@@ -68,7 +68,8 @@ export function checkRecovery(evidence: Evidence, check: RecoveryCheck): Recover
   // Give the application more time by delaying the test's next request. A request is assumed to come from the test
   // if the baseline run sends it too.
   const next = trace.later.find(
-    (request) => isReadOrWrite(request) && request.at > possibleAt && request.at < trace.testEndAt,
+    (request) =>
+      isReadOrWrite(request) && request.at > recoverableAt && request.at < trace.testEndAt,
   );
   const isBaselineStep = next && findInBaseline(trace, next) && !isAfterStop(trace, next);
   const request = isBaselineStep ? next : undefined;
@@ -110,13 +111,13 @@ export function canHold(trace: FaultTrace, stoppedAt = Infinity): boolean {
  */
 function checkControl(
   { run, heldControl }: Evidence,
-  { isRunning, possibleAt, stoppedInBaselineAt: stoppedAt = Infinity }: RecoveryCheck,
+  { isRunning, recoverableAt, stoppedInBaselineAt: stoppedAt = Infinity }: RecoveryCheck,
   heldRequest: EtcdRequestRecord | undefined,
 ): Recovery {
   if (isRunning === undefined) return { status: 'never' };
   const trace = readTrace(run);
   const trigger = trace.faulted ?? trace.baseline[0];
-  const delayMs = possibleAt - trace.faultStartAt;
+  const delayMs = recoverableAt - trace.faultStartAt;
   if (heldControl !== undefined) {
     const start = trigger && findInBaseline({ ...trace, baseline: heldControl.seen }, trigger);
     const endAt = (start?.at ?? Infinity) + delayMs + recoveryMs;

@@ -3,7 +3,7 @@ import { singleKeyRange } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, KeyRange } from '@corral/fault-proxy';
 import type { MissingObservation } from '@corral/kit/internal';
 import { observeKeys } from '../../runs/final-state.js';
-import { countNamed, coversKey, findInBaseline } from './fault-trace.js';
+import { countRequestsByName, coversKey, findInBaseline } from './fault-trace.js';
 import type { FaultTrace } from './fault-trace.js';
 
 export type ClosedWatch = {
@@ -65,13 +65,13 @@ function belongsToOtherClient(
 ): boolean {
   // A different client ID or thread is not enough, because a client may get a new one when it reconnects. Also
   // require that the baseline run opens several such watches.
-  const usualCount = countNamed(trace.baseline, other);
+  const usualCount = countRequestsByName(trace.baseline, other);
   const [first, second] = [watch.caller?.entry, other.caller?.entry];
   if (first !== undefined && first.name === second?.name && first.thread !== second.thread)
     return usualCount > Number(other.name === watch.name);
   return (
     other.client !== watch.client &&
-    countNamed(trace.requests, other) <= usualCount &&
+    countRequestsByName(trace.requests, other) <= usualCount &&
     findInBaseline(trace, other)?.client !== findInBaseline(trace, watch)?.client
   );
 }

@@ -84,7 +84,7 @@ function diagnose(evidence: Evidence, dead: ClosedWatch): Diagnosis | undefined 
       findClosedWatches(held).some(
         (closed) => closed.watch.name === watch.name && closed.replacement,
       ),
-    possibleAt: Math.max(closedAt, trace.faultEndAt),
+    recoverableAt: Math.max(closedAt, trace.faultEndAt),
     stoppedInBaselineAt,
     isRunning: ({ seen }, at) => findBaselineWatchEnd({ ...trace, baseline: seen }, watch) >= at,
   });

@@ -9,7 +9,7 @@ import { getCallSite } from '../../runs/request-shapes.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { findOrigin } from '../analysis/callers.js';
 import {
-  countNamed,
+  countRequestsByName,
   findAbandonedRequest,
   findCleanupTime,
   findInBaseline,
@@ -294,7 +294,7 @@ function isCleanup(trace: FaultTrace, release: EtcdRequestRecord): boolean {
   const { requests, baseline, testEndAt } = trace;
   const cleanupAt = findBaselineCleanupTime(trace);
   const countAfter = (all: readonly EtcdRequestRecord[], startAt: number): number =>
-    countNamed(
+    countRequestsByName(
       all.filter(({ at }) => at >= startAt),
       release,
     );

@@ -75,7 +75,7 @@ function diagnose(evidence: Evidence, isAffected: typeof isLost): Diagnosis | un
   if (noticeMs > noticeMaxMs) return undecided;
   const recovery = checkRecovery(evidence, {
     hasRecovered: (held) => isWrittenAgain(held, put),
-    possibleAt: Math.max(notice?.at ?? 0, trace.faultEndAt + noticeMs),
+    recoverableAt: Math.max(notice?.at ?? 0, trace.faultEndAt + noticeMs),
     stoppedInBaselineAt: findRemoval(trace.baseline, inBaseline)?.at,
     isRunning: ({ seen }, at) => isKeptAlive({ ...trace, baseline: seen }, put, at),
   });

@@ -46,7 +46,7 @@ export const missedEvents: Rule = {
       if (run.code === 0) return { ...details, category: 'undecided' };
       const recovery = checkRecovery(evidence, {
         hasRecovered: hasReadAfterReopening,
-        possibleAt: replacement.at,
+        recoverableAt: replacement.at,
       });
       if (recovery.status === 'late') return slowRecovery;
       if (recovery.status === 'unknown')

@@ -40,7 +40,7 @@ export const swallowedError: Rule = {
       const recovery = checkRecovery(evidence, {
         hasRecovered: (held) =>
           held.faulted !== undefined && findAbandonedRequest(held) === undefined,
-        possibleAt: Math.max(request.at, trace.faultEndAt),
+        recoverableAt: Math.max(request.at, trace.faultEndAt),
       });
       if (recovery.status === 'late') return slowRecovery;
       if (recovery.status === 'unknown') {

@@ -4,7 +4,7 @@ import { notObserved, observed } from '@corral/kit/internal';
 import type { Observation } from '@corral/kit/internal';
 import type { Difference } from '../../classifier/outcome.js';
 import type { TestRun } from '../../runs/test-run.js';
-import { isMinorChange, matchLongerHistories } from './minor-changes.js';
+import { isMinorChange, createHistoryFieldMatcher } from './minor-changes.js';
 import { findStableWords, takeSnapshot, unset } from './objects.js';
 import type { Fields, ObjectGroup, RecordedRun, Snapshot } from './objects.js';
 import { findOmissionReason, observeChanges } from './recorded-changes.js';
@@ -208,7 +208,7 @@ function compareFields(
     existing.flatMap((fields) => [...fields.keys()]);
   const actualPaths = listPaths(group);
   const baselinePaths = baselines.flatMap(listPaths);
-  const isInLongerHistory = matchLongerHistories(actualPaths, baselinePaths);
+  const isInLongerHistory = createHistoryFieldMatcher(actualPaths, baselinePaths);
   return [...new Set([...actualPaths, ...baselinePaths])].toSorted().flatMap((path) => {
     const expected = findCommonValue(baselines.map(({ existing }) => formatValues(path, existing)));
     const actual = formatValues(path, group.existing);

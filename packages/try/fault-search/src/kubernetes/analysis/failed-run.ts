@@ -12,7 +12,7 @@ import {
   createPause,
   defaultRecoveryMs,
   findPausedRun,
-  hasWaited,
+  wasQuietFor,
 } from './pauses.js';
 import { listSkippedChecks } from './skipped-checks.js';
 
@@ -24,7 +24,7 @@ export type FailedRunAnalysis = {
   /** The failed run that gave the operator the most time. This is `pausedRun` if that failed, or else the first run. */
   readonly longestRun: TestRun;
   /** Whether the operator had enough time to recover in `longestRun`. */
-  readonly hadTime: boolean;
+  readonly hadTimeToRecover: boolean;
   /** The paused run to make next. Undefined if the operator had enough time, or if a paused run exists already. */
   readonly next: FollowUp | undefined;
   readonly reportedRun: TestRun;
@@ -59,13 +59,13 @@ function analyze({ run, repetitions, baselines }: Evidence): FailedRunAnalysis {
   const pausedRun = [run, ...repetitions].find(({ pause }) => pause !== undefined);
   const longestRun = pausedRun !== undefined && pausedRun.code !== 0 ? pausedRun : run;
   const recoveryMs = chooseRecoveryMs(run);
-  const hadTime = hasWaited(longestRun, recoveryMs);
+  const hadTimeToRecover = wasQuietFor(longestRun, recoveryMs);
   // If the objects of the first run had stopped changing, compare that run with the baseline runs too. One
   // comparison alone is unreliable: some test steps are optional, so a run may be matched with the wrong moment of
   // a baseline run.
-  const isFirstSettled = longestRun !== run && hasWaited(run, defaultRecoveryMs);
+  const isFirstSettled = longestRun !== run && wasQuietFor(run, defaultRecoveryMs);
   const substitutes = repetitions.filter(
-    (repetition) => repetition.code !== 0 && hasWaited(repetition, recoveryMs),
+    (repetition) => repetition.code !== 0 && wasQuietFor(repetition, recoveryMs),
   );
   const comparison = compareFirstComparable(longestRun, substitutes, baselines);
   const isUnchanged = comparison.kind === 'present' && comparison.value.length === 0;
@@ -77,9 +77,9 @@ function analyze({ run, repetitions, baselines }: Evidence): FailedRunAnalysis {
     pausedRun,
     pausedControl: findPausedRun(baselines, createPause(run, defaultRecoveryMs)),
     longestRun,
-    hadTime,
+    hadTimeToRecover,
     next:
-      hadTime || pausedRun !== undefined
+      hadTimeToRecover || pausedRun !== undefined
         ? undefined
         : { purpose: 'repetition', pause: createPause(run, recoveryMs) },
     // If both runs failed at the same place, report the first run. The pause distorts the times in the other run's

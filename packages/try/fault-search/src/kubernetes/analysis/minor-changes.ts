@@ -29,7 +29,7 @@ export function isMinorChange(path: string, expected: string, actual: string): b
  * exception: a list that is empty in the baseline runs does not record successes, so the function returns false
  * for a field in it that contains the injected error.
  */
-export function matchLongerHistories(
+export function createHistoryFieldMatcher(
   actualPaths: readonly string[],
   baselinePaths: readonly string[],
 ): (path: string, actual: string) => boolean {

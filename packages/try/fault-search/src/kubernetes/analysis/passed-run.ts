@@ -15,7 +15,7 @@ import {
   createPause,
   defaultRecoveryMs,
   findPausedRun,
-  hasWaited,
+  wasQuietFor,
 } from './pauses.js';
 import { findOmissionReason } from './recorded-changes.js';
 import { findCheckTime, measureQuietMs } from './timeline.js';
@@ -30,9 +30,9 @@ export type PassedRunAnalysis = {
   /** Whether the differences appeared in only some runs with the fault. If so, the fault may not be their cause. */
   readonly isIntermittent: boolean;
   /** Whether the operator had enough time to recover in `longestRun`. */
-  readonly hadTime: boolean;
+  readonly hadTimeToRecover: boolean;
   /** Whether the operator had too little time to recover, even though Corral tried to pause the test. */
-  readonly isCutShort: boolean;
+  readonly isPauseTooShort: boolean;
   /** Whether the objects were still changing shortly before the final checks of `longestRun`. */
   readonly isUnsettled: boolean;
   /** The run that would help to confirm the differences. Undefined if no further run is needed. */
@@ -183,10 +183,10 @@ function analyzeDifferences(
   const recoveryMs = chooseRecoveryMs(run);
   const isUnsettled = measureQuietMs(longestRun) < settledMs / 2;
   const pause = createPause(run, isUnsettled ? settledMs : recoveryMs);
-  const hadTime = hasWaited(longestRun, recoveryMs);
-  const isCutShort = !hadTime && findPausedRun(faultedRuns, pause) !== undefined;
+  const hadTimeToRecover = wasQuietFor(longestRun, recoveryMs);
+  const isPauseTooShort = !hadTimeToRecover && findPausedRun(faultedRuns, pause) !== undefined;
   // If the operator never got enough time, ignore intermediate states that also occur without the fault.
-  const differences = lasting.differences.filter(({ isLagging }) => !isCutShort || !isLagging);
+  const differences = lasting.differences.filter(({ isLagging }) => !isPauseTooShort || !isLagging);
   const occurrences = lasting.runs.length;
   const isIntermittent = faultedRuns.length - occurrences > confirmation.missesMax;
   // A difference that appeared in only one of several runs is treated as chance, unless it is a duplicate object.
@@ -199,8 +199,8 @@ function analyzeDifferences(
     longestRun,
     occurrences,
     isIntermittent,
-    hadTime,
-    isCutShort,
+    hadTimeToRecover,
+    isPauseTooShort,
     isUnsettled,
   });
 }
@@ -250,11 +250,11 @@ function planNextRun(
   faultedRunCount: number,
   baselines: readonly TestRun[],
 ): FollowUp | undefined {
-  const { differences, occurrences, hadTime } = analysis;
+  const { differences, occurrences, hadTimeToRecover } = analysis;
   if (baselines.length < maskingBaselinesMin) return { purpose: 'control', isUrgent: true };
   if (analysis.isIntermittent) return undefined;
   const mayWaitingHelp =
-    !analysis.isCutShort &&
+    !analysis.isPauseTooShort &&
     !differences.some(isDuplicate) &&
     differences.some(({ isSurplus }) => !isSurplus);
   if (mayWaitingHelp) {
@@ -266,7 +266,7 @@ function planNextRun(
   }
   // Repeat the run without a pause first. That is quick, and may make the slow, paused run unnecessary.
   if (occurrences < confirmation.occurrences - 1) return { purpose: 'repetition' };
-  if (mayWaitingHelp && !hadTime) {
+  if (mayWaitingHelp && !hadTimeToRecover) {
     return { purpose: 'repetition', pause: createPause(run, chooseRecoveryMs(run)) };
   }
   if (occurrences < confirmation.occurrences) return { purpose: 'repetition' };

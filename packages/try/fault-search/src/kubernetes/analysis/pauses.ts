@@ -27,7 +27,7 @@ export function chooseRecoveryMs(run: TestRun): number {
   return mayBeRequeued ? requeueRecoveryMs : defaultRecoveryMs;
 }
 
-export function hasWaited(run: TestRun, quietMs: number): boolean {
+export function wasQuietFor(run: TestRun, quietMs: number): boolean {
   return measureQuietMs(run) >= quietMs - toleranceMs;
 }
 

@@ -10,7 +10,12 @@ export const minorChange = createPassedRunRule('minor-change', ({ differences })
 });
 
 /** Reports a finding for any difference in the objects that no earlier rule has explained. */
-export const changedState = createPassedRunRule('changed-state', ({ longestRun, hadTime }) => ({
-  category: 'finding',
-  message: hadTime ? describeNoRecovery(longestRun) : 'The final state of the objects differed.',
-}));
+export const changedState = createPassedRunRule(
+  'changed-state',
+  ({ longestRun, hadTimeToRecover }) => ({
+    category: 'finding',
+    message: hadTimeToRecover
+      ? describeNoRecovery(longestRun)
+      : 'The final state of the objects differed.',
+  }),
+);

@@ -15,7 +15,7 @@ const category = 'to-review';
  * Wraps a rule so that its diagnosis stays provisional until a run without the fault has shown whether Corral's
  * extra calls of `Reconcile` cause the same problem.
  */
-export function guardAgainstExtraCall(rule: Rule): Rule {
+export function requireControlRun(rule: Rule): Rule {
   return {
     name: rule.name,
     check(evidence) {

@@ -7,7 +7,7 @@ import { memoize } from '../analysis/memoize.js';
 import { getRequests } from '../analysis/timeline.js';
 import { changedState, minorChange } from './changed-state.js';
 import { crashed, panicked } from './crashed.js';
-import { guardAgainstExtraCall, swallowedError, unrepeatableCall } from './direct-call.js';
+import { requireControlRun, swallowedError, unrepeatableCall } from './direct-call.js';
 import { duplicateInFailedRun, duplicateInPassedRun } from './duplicate.js';
 import {
   createTestRequestRule,
@@ -36,23 +36,23 @@ const harmRules: readonly Rule[] = [
   crashed,
   unrepeatableCall,
   // These rules apply if the first run with the fault failed.
-  guardAgainstExtraCall(duplicateInFailedRun),
+  requireControlRun(duplicateInFailedRun),
   swallowedError, // This one also applies if the run passed.
   passesWithPause,
   changedAfterFailure,
   ineffectivePause,
   failsWithPauseAlone,
-  guardAgainstExtraCall(unchangedState),
+  requireControlRun(unchangedState),
   provokedError,
-  guardAgainstExtraCall(unknownState),
-  guardAgainstExtraCall(wrongResult),
+  requireControlRun(unknownState),
+  requireControlRun(wrongResult),
   // These rules apply if the first run with the fault passed.
   failedRepetition,
   intermittentDifference,
-  guardAgainstExtraCall(duplicateInPassedRun),
+  requireControlRun(duplicateInPassedRun),
   minorChange,
   unfinishedState,
-  guardAgainstExtraCall(changedState),
+  requireControlRun(changedState),
 ];
 
 export function createRules(roles: Roles): readonly Rule[] {

@@ -22,8 +22,8 @@ export const changedAfterFailure = createFailedRunRule(name, ({ longestRun, next
   return { category, message, next };
 });
 
-export const ineffectivePause = createFailedRunRule(name, ({ pausedRun, hadTime }) => {
-  if (pausedRun === undefined || hadTime) return undefined;
+export const ineffectivePause = createFailedRunRule(name, ({ pausedRun, hadTimeToRecover }) => {
+  if (pausedRun === undefined || hadTimeToRecover) return undefined;
   const message =
     'The test may have finished before the operator could react, and delaying its final checks was inconclusive.';
   return { category, message };
@@ -45,8 +45,8 @@ export const failsWithPauseAlone = createFailedRunRule(name, (analysis) => {
   return { category, message };
 });
 
-export const unfinishedState = createPassedRunRule(name, ({ isCutShort }) => {
-  if (!isCutShort) return undefined;
+export const unfinishedState = createPassedRunRule(name, ({ isPauseTooShort }) => {
+  if (!isPauseTooShort) return undefined;
   const message =
     'The final state of the objects differed, but the test finished before the operator could react.';
   return { category, message };

@@ -4,13 +4,13 @@ import { createFailedRunRule } from '../analysis/failed-run.js';
 import { createPause, defaultRecoveryMs, describeNoRecovery } from '../analysis/pauses.js';
 
 export const wrongResult = createFailedRunRule('wrong-result', (analysis, { run }) => {
-  const { pausedRun, pausedControl, longestRun, hadTime, next } = analysis;
+  const { pausedRun, pausedControl, longestRun, hadTimeToRecover, next } = analysis;
   // Also request a paused run without the fault, to check that the pause alone does not make the test fail.
   const control: FollowUp | undefined =
     pausedRun !== undefined && pausedControl === undefined
       ? { purpose: 'control', pause: createPause(run, defaultRecoveryMs) }
       : undefined;
-  const message = hadTime
+  const message = hadTimeToRecover
     ? describeNoRecovery(longestRun)
     : 'The operator had not recovered when the test failed.';
   return { category: 'finding', message, next: next ?? control };

@@ -11,9 +11,9 @@ import type { CommandLine } from '../reproduce-command.js';
 import { createTestSnippet } from '../test-snippet.js';
 import { explainNotation, formatTrace } from '../trace.js';
 import {
-  describeEnding,
-  describeExtent,
-  describeHarm,
+  describeRunResult,
+  formatFaultAndTestCounts,
+  describeSymptom,
   describeOccurrence,
   describeRates,
   describeRule,
@@ -62,7 +62,7 @@ export function renderRunToReview(entry: Finding, commandLine: CommandLine): str
   return [
     `<h3>${escapeHtml(describeRule(entry))}</h3>`,
     `<p><code>${escapeHtml(formatTitle(outcome))}</code></p>`,
-    ...[describeHarm(outcome), ...describeSource(entry)].map(renderParagraph),
+    ...[describeSymptom(outcome), ...describeSource(entry)].map(renderParagraph),
     renderLines(formatTrace(outcome.shown, ranking.proof)),
     renderParagraph(`${describeRates(outcome)} Reproduce:`),
     renderCode([formatReproduceCommand(outcome, commandLine)]),
@@ -79,7 +79,7 @@ export function renderList(heading: string, items: readonly string[]): string {
 
 function renderOtherFaults(finding: Finding): string {
   const titles = finding.alike.map((outcome) => formatTitle(outcome));
-  return renderList(`Found by ${describeExtent(finding)}. The others`, titles);
+  return renderList(`Found by ${formatFaultAndTestCounts(finding)}. The others`, titles);
 }
 
 function renderHarm(outcome: Outcome): string {
@@ -88,7 +88,7 @@ function renderHarm(outcome: Outcome): string {
   const tests = summary.tests.map((test) => `<b>${escapeHtml(test)}</b>`);
   const location = formatLocation(summary);
   return [
-    `<div class="harm"><p>Your test ${describeEnding(outcome)}`,
+    `<div class="harm"><p>Your test ${describeRunResult(outcome)}`,
     tests.length === 0 ? '' : `: ${tests.join(', ')}`,
     location === undefined ? '' : `, at <code>${escapeHtml(location)}</code>`,
     `</p>${renderLines(summary.message)}`,

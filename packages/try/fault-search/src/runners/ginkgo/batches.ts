@@ -4,7 +4,7 @@ import type { Invocation, RunnerContext, TestBatch, TestResult } from '../runner
 import { Coordinator, noMoreGroups } from './coordinator.js';
 import type { WorkerListener } from './coordinator.js';
 import type { Launcher } from './launcher.js';
-import { onlySpec, toPhase } from './phases.js';
+import { singleSpecPosition, toPhase } from './phases.js';
 import { listTestStacks, toProgress } from './progress.js';
 import { ReportRequester } from './report-requester.js';
 import type { ProgressReport, SpecReport } from './report.js';
@@ -126,7 +126,7 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
   startTest({ id }: Test): void {
     this.#reports = [];
     this.#phase = 'set-up';
-    this.#requester.forgiveMisses();
+    this.#requester.resetTimeoutCount();
     this.#current = this.#members.find((member) => member.id === id);
     this.#assign(this.#current?.group ?? noMoreGroups);
   }
@@ -172,7 +172,8 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
 
   onProgressReport(report: ProgressReport): void {
     const progress = toProgress(report);
-    if (progress.nodeType !== undefined) this.#phase = toPhase(progress.nodeType, onlySpec);
+    if (progress.nodeType !== undefined)
+      this.#phase = toPhase(progress.nodeType, singleSpecPosition);
     this.#requester.respond({ phase: this.#phase, stacks: listTestStacks(progress) });
   }
 

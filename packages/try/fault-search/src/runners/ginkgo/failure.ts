@@ -5,7 +5,7 @@ import { isInTestFile, parsePanics, toPanic } from '../go-panic.js';
 import { resolveLocation } from '../go/source.js';
 import type { SourceRoots } from '../go/source.js';
 import type { TestFailure } from '../runner.js';
-import { onlySpec, toPhase } from './phases.js';
+import { singleSpecPosition, toPhase } from './phases.js';
 import type { Position } from './phases.js';
 import { delimiter, parseProgress } from './progress.js';
 import { parseTime } from './report.js';
@@ -165,7 +165,7 @@ function formatInterruption(nodeType = 'It', step = ''): string {
   return `still waiting in [${nodeType}] when the run was stopped${step && `, at the step "${step}"`}`;
 }
 
-function toHookPhase(nodeType = 'It', position = onlySpec): Pick<TestFailure, 'phase'> {
+function toHookPhase(nodeType = 'It', position = singleSpecPosition): Pick<TestFailure, 'phase'> {
   const phase = toPhase(nodeType, position);
   return phase === 'body' ? {} : { phase };
 }

@@ -1,6 +1,6 @@
 // Samples what a running spec is doing. On SIGUSR1, Ginkgo prints a progress report to stdout.
 import type { Activity, Inspector, Phase } from '../runner.js';
-import { onlySpec, toPhase } from './phases.js';
+import { singleSpecPosition, toPhase } from './phases.js';
 import { delimiter, listTestStacks, parseProgress } from './progress.js';
 import type { Progress } from './progress.js';
 import { ReportRequester } from './report-requester.js';
@@ -85,7 +85,7 @@ export class ProgressInspector implements Inspector {
     if (nodeType !== undefined) {
       const position =
         spec === undefined || this.#specs.length <= 1
-          ? onlySpec
+          ? singleSpecPosition
           : {
               isFirst: isSameSpec(this.#specs[0], spec),
               isLast: this.#hasFailed || isSameSpec(this.#specs.at(-1), spec),

@@ -4,7 +4,7 @@ import type { Phase } from '../runner.js';
 /** Whether a spec is the first or the last one in its test. A suite node, such as BeforeSuite, counts as both. */
 export type Position = { readonly isFirst: boolean; readonly isLast: boolean };
 
-export const onlySpec: Position = { isFirst: true, isLast: true };
+export const singleSpecPosition: Position = { isFirst: true, isLast: true };
 
 /**
  * Returns the phase that a Ginkgo node belongs to. Only hooks before the first spec are setup, and only hooks

@@ -8,7 +8,7 @@ import type { Activity } from '../runner.js';
  * the proxy delays a request in the meantime.
  */
 const reportTimeoutMs = 500;
-const missesMax = 3;
+const timeoutsMax = 3;
 
 /** A pending request for a progress report. Several calls of `request` can share one. */
 type Probe = {
@@ -27,7 +27,7 @@ const systemDependencies: InspectorDependencies = {
 export class ReportRequester {
   readonly #dependencies: InspectorDependencies;
   #pid: number | undefined;
-  #misses = 0;
+  #timeoutCount = 0;
   /**
    * The request for a progress report whose SIGUSR1 has been sent. It stays set until the report arrives, even
    * after a timeout. Only one signal is outstanding at a time, so that each report can be matched to its request.
@@ -54,7 +54,8 @@ export class ReportRequester {
 
   /** Resolves to undefined if the process has exited, or does not respond in time. */
   request(): Promise<Activity | undefined> {
-    if (this.#pid === undefined || this.#misses >= missesMax) return Promise.resolve(undefined);
+    if (this.#pid === undefined || this.#timeoutCount >= timeoutsMax)
+      return Promise.resolve(undefined);
     const probe = (this.#nextProbe ??= this.#createProbe());
     if (this.#sentProbe === undefined) this.#send();
     return probe.activity;
@@ -62,7 +63,7 @@ export class ReportRequester {
 
   /** Called when the requested report has arrived. */
   respond(activity: Activity): void {
-    if (this.#sentProbe?.settle(activity) === true) this.#misses = 0;
+    if (this.#sentProbe?.settle(activity) === true) this.#timeoutCount = 0;
     this.#sentProbe = undefined;
     this.#send();
   }
@@ -75,10 +76,10 @@ export class ReportRequester {
 
   /**
    * Resets the count of reports that have timed out. `request` stops sending signals once that count reaches
-   * `missesMax`.
+   * `timeoutsMax`.
    */
-  forgiveMisses(): void {
-    this.#misses = 0;
+  resetTimeoutCount(): void {
+    this.#timeoutCount = 0;
   }
 
   #send(): void {
@@ -95,7 +96,7 @@ export class ReportRequester {
   #createProbe(): Probe {
     let resolve: ((activity: Activity | undefined) => void) | undefined;
     const timer = this.#dependencies.clock.setTimer(reportTimeoutMs, () => {
-      this.#misses += 1;
+      this.#timeoutCount += 1;
       if (this.#nextProbe === probe) this.#nextProbe = undefined;
       probe.settle();
     });

@@ -4,7 +4,7 @@ import { toGoResult } from '../go/result.js';
 import type { SourceRoots } from '../go/source.js';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
 import { findPrintedFailure, toReportedFailure } from './failure.js';
-import { onlySpec, toPhase } from './phases.js';
+import { singleSpecPosition, toPhase } from './phases.js';
 import type { Position } from './phases.js';
 import { parseTime } from './report.js';
 import type { Report, SpecReport } from './report.js';
@@ -43,7 +43,7 @@ export function toSuiteResult(
           isFirst: node === (executed[0] ?? node),
           isLast: node === (executed.at(-1) ?? node) || hasFailed(node),
         }
-      : onlySpec;
+      : singleSpecPosition;
   const isRetried = executed.some((node) => node.NumAttempts > 1 && !node.MaxMustPassRepeatedly);
   const startedAt = parseTime({ Time: executed[0]?.StartTime ?? '' });
   const hasSharedHook = executed.some(({ SpecEvents }) =>

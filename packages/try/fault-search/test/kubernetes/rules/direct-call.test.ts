@@ -3,7 +3,7 @@ import { notObserved } from '@corral/kit/internal';
 import { describe, expect, it } from 'vitest';
 import type { Evidence } from '../../../src/classifier/rule.js';
 import {
-  guardAgainstExtraCall,
+  requireControlRun,
   swallowedError,
   unrepeatableCall,
 } from '../../../src/kubernetes/rules/direct-call.js';
@@ -53,7 +53,7 @@ const loseRecording = (run: TestRun): TestRun => ({ ...run, objectChanges: notOb
 
 describe('the guard against extra calls', () => {
   const diagnosis = { category: 'finding', message: 'Broken.' } as const;
-  const guarded = guardAgainstExtraCall({ name: 'a', check: () => diagnosis });
+  const guarded = requireControlRun({ name: 'a', check: () => diagnosis });
 
   it('urgently requests a run with extra calls and without the fault', () => {
     expect(guarded.check(toEvidence(recordCall(true)))?.next).toEqual({
@@ -74,7 +74,7 @@ describe('the guard against extra calls', () => {
   });
 
   it('does not match if its rule does not', () => {
-    const rule = guardAgainstExtraCall({ name: 'a', check: () => undefined });
+    const rule = requireControlRun({ name: 'a', check: () => undefined });
 
     expect(rule.check(toEvidence(recordCall(true)))).toBeUndefined();
   });

@@ -4,7 +4,7 @@ import type { ForeignServer } from '../../foreign-servers/foreign-servers.js';
 import { bootTemporaryCluster, etcdClientPort } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
 import { failoverMembersMin } from './leader-killer.js';
-import { readOwnCertificate } from './own-certificate.js';
+import { readUserCertificate } from './user-certificate.js';
 
 const userEtcd: ForeignServer = {
   host: '127.0.0.1',
@@ -38,7 +38,7 @@ export const etcd: CommandProtocol = {
         `--jobs ${flags.jobs}: only one cluster can listen on the port given with --port. Use --jobs 1, or --env instead of --port`,
       );
     }
-    const ownCertificate = readOwnCertificate(flags, options.context.folder);
+    const userCertificate = readUserCertificate(flags, options.context.folder);
     const [{ etcdProtocol }, { EtcdTestEnvironment }] = await Promise.all([
       import('@corral/fault-search'),
       import('./test-environment.js'),
@@ -47,7 +47,7 @@ export const etcd: CommandProtocol = {
     return {
       protocol: etcdProtocol({ canLoseLeader }),
       openTestEnvironment: () =>
-        EtcdTestEnvironment.open({ ...options, boot, flags, ownCertificate }),
+        EtcdTestEnvironment.open({ ...options, boot, flags, userCertificate }),
       ...(hasFixedPort && { jobsMax: 1 }),
     };
   },

@@ -11,12 +11,12 @@ import type { RunHarness } from '../../temporary-cluster/run-harness.js';
 import { chooseAddresses, withTemplates } from './addresses.js';
 import { LocalPorts } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
-import { readOwnCertificate } from './own-certificate.js';
+import { readUserCertificate } from './user-certificate.js';
 import { provideCertificates } from './tls.js';
 
 /** Validates the addresses before the cluster boots. Throws UsageError, or ClusterError E_PORT_TAKEN. */
 export async function prepareRun(flags: BootFlags, context: Context): Promise<RunSetup> {
-  const ownCertificate = readOwnCertificate(flags, context.folder);
+  const userCertificate = readUserCertificate(flags, context.folder);
   const addresses = await chooseAddresses(flags);
   const { ports } = addresses;
   await requireLocalPorts(ports);
@@ -29,7 +29,7 @@ export async function prepareRun(flags: BootFlags, context: Context): Promise<Ru
       await cluster.requests.watch();
       const shim = await EtcdShim.open({ cluster, context, templates: addresses.templates });
       const transport = isTls
-        ? await openTlsProxy(cluster, ports, ownCertificate)
+        ? await openTlsProxy(cluster, ports, userCertificate)
         : createDirectHarness(cluster);
       return {
         ...transport,
@@ -58,9 +58,9 @@ function createDirectHarness(cluster: Cluster): RunHarness {
 async function openTlsProxy(
   cluster: Cluster,
   portNumbers: readonly number[],
-  ownCertificate: ProxyTlsOptions | undefined,
+  userCertificate: ProxyTlsOptions | undefined,
 ): Promise<RunHarness> {
-  const { tls, variables } = provideCertificates(cluster.folder, ownCertificate);
+  const { tls, variables } = provideCertificates(cluster.folder, userCertificate);
   const members = await cluster.endpoints();
   const forwardingUrls = (cluster.plan.ports ?? []).map((port) => `http://127.0.0.1:${port}`);
   const faultProxy = await FaultProxy.open({

@@ -56,7 +56,7 @@ type Contents = Pick<TestRun, 'finalState'> & { readonly store: readonly StoredK
 
 type EtcdTestEnvironmentOptions = TestEnvironmentOptions & {
   readonly flags: BootFlags;
-  readonly ownCertificate?: ProxyTlsOptions | undefined;
+  readonly userCertificate?: ProxyTlsOptions | undefined;
 };
 
 export class EtcdTestEnvironment implements TestEnvironment {
@@ -262,7 +262,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
  * the cluster.
  */
 async function createResources(
-  { boot, flags, ownCertificate, context }: EtcdTestEnvironmentOptions,
+  { boot, flags, userCertificate, context }: EtcdTestEnvironmentOptions,
   addresses: Addresses,
   ports: LocalPorts,
 ): Promise<Resources> {
@@ -275,7 +275,7 @@ async function createResources(
       cluster.endpoints(),
     ]);
     const certificates =
-      flags.tls === true ? provideCertificates(cluster.folder, ownCertificate) : undefined;
+      flags.tls === true ? provideCertificates(cluster.folder, userCertificate) : undefined;
     const proxyOptions = { clock: systemClock, tls: certificates?.tls };
     directProxy = await PassThroughProxy.open({ ...proxyOptions, member: members.at(-1) ?? '' });
     const leaderKiller = new LeaderKiller(cluster, members, directProxy);

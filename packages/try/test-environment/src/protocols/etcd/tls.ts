@@ -16,9 +16,9 @@ export type ClusterCertificates = {
  */
 export function provideCertificates(
   clusterDir: string,
-  ownCertificate: ProxyTlsOptions | undefined,
+  userCertificate: ProxyTlsOptions | undefined,
 ): ClusterCertificates {
-  if (ownCertificate !== undefined) return { tls: ownCertificate, variables: {} };
+  if (userCertificate !== undefined) return { tls: userCertificate, variables: {} };
   const { authority, server, issueClient } = issueCertificates({
     authorityName: 'corral',
     hosts: ['127.0.0.1', 'localhost', '::1'],

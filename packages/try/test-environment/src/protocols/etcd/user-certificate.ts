@@ -22,7 +22,7 @@ const serverUsages = ['1.3.6.1.5.5.7.3.1', '2.5.29.37.0'];
  * Reads the files of `--tls-cert` and `--tls-key`, or returns undefined if these flags are not set. Throws
  * UsageError if clients would reject the certificate.
  */
-export function readOwnCertificate(
+export function readUserCertificate(
   { tlsCert, tlsKey, port }: BootFlags,
   cwd: string,
 ): ProxyTlsOptions | undefined {
