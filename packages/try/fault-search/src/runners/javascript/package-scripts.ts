@@ -7,7 +7,8 @@ import { delimiter, join, resolve } from 'node:path';
 import { prependToSearchPath, shellQuote } from '@corral/kit';
 import { readOutput } from '../files.js';
 import { TestListingError } from '../runner.js';
-import type { Invocation, Runner, Test, RunnerContext } from '../runner.js';
+import type { BatchProcess, Invocation, Runner, RunnerContext } from '../runner.js';
+import type { Test, TestBatch, TestResult } from '../runner.js';
 import { findVariables, needsShell, unquote } from '../shell-script.js';
 import { applyNpmConfig, readSetting } from './npm-config.js';
 import { toDisplayPath } from './paths.js';
@@ -48,9 +49,8 @@ export function createPackageScriptRunner(runners: readonly Runner[]): Runner {
       const runner = runners.find((candidate) => candidate.recognizes(words, stepContext));
       if (runner === undefined)
         throw new TestListingError(`"${words.join(' ')}" is not a supported test runner`);
-      return (await runner.list(words, stepContext)).map((test) =>
-        wrapTest(step, test, context.cwd),
-      );
+      const adapter = new StepAdapter(step, context.cwd);
+      return (await runner.list(words, stepContext)).map((test) => adapter.wrapTest(test));
     },
   };
 }
@@ -119,42 +119,88 @@ async function expandWords(step: Step, context: RunnerContext): Promise<readonly
 
 function createStepContext(step: Step, context: RunnerContext): RunnerContext {
   return {
+    ...context,
     cwd: step.cwd,
     env: {
       ...context.env,
       ...createStepEnv(step),
       PATH: prependToSearchPath(step.binDirs, context.env['PATH']),
     },
-    scratch: context.scratch,
     exec: (invocation) => context.exec(applyStep(step, invocation)),
-    compile: (invocation) => context.compile(applyStep(step, invocation)),
+    compile: (invocation, options) => context.compile(applyStep(step, invocation), options),
   };
 }
 
-function wrapTest(step: Step, test: Test, cwd: string): Test {
-  return {
-    id: test.id,
-    group: test.group,
-    start() {
-      const run = test.start();
-      return {
-        ...run,
-        invocation: applyStep(step, run.invocation),
-        read(exit) {
-          const { failure, subtests, ...result } = run.read(exit);
-          const file =
-            failure?.file === undefined
-              ? {}
-              : { file: toDisplayPath(resolve(step.cwd, failure.file), cwd) };
-          return {
-            ...result,
-            ...(failure && { failure: { ...failure, ...file } }),
-            ...(subtests && { subtests: subtests.map((subtest) => wrapTest(step, subtest, cwd)) }),
-          };
-        },
-      };
-    },
-  };
+/**
+ * Wraps a runner's tests so that they run in the directory and environment of a script's step. Each test and each
+ * batch is wrapped only once, because the search compares parents and batches by identity.
+ */
+class StepAdapter {
+  readonly #step: Step;
+  readonly #cwd: string;
+  readonly #wrappedTests = new WeakMap<Test, Test>();
+  readonly #originalTests = new WeakMap<Test, Test>();
+  readonly #wrappedBatches = new WeakMap<TestBatch, TestBatch>();
+
+  /** `cwd` is the directory of the user's command. The paths in results are made relative to it. */
+  constructor(step: Step, cwd: string) {
+    this.#step = step;
+    this.#cwd = cwd;
+  }
+
+  wrapTest(test: Test): Test {
+    const wrapped: Test = this.#wrappedTests.get(test) ?? {
+      ...test,
+      parent: test.parent && this.wrapTest(test.parent),
+      batch: test.batch && this.#wrapBatch(test.batch),
+      start: () => {
+        const run = test.start();
+        return {
+          ...run,
+          invocation: applyStep(this.#step, run.invocation),
+          read: (exit) => this.#wrapResult(run.read(exit)),
+        };
+      },
+    };
+    this.#wrappedTests.set(test, wrapped);
+    this.#originalTests.set(wrapped, test);
+    return wrapped;
+  }
+
+  #wrapBatch(batch: TestBatch): TestBatch {
+    const wrapped: TestBatch = this.#wrappedBatches.get(batch) ?? {
+      start: (tests) => this.#startBatch(batch, tests),
+    };
+    this.#wrappedBatches.set(batch, wrapped);
+    return wrapped;
+  }
+
+  async #startBatch(batch: TestBatch, tests: readonly Test[]): Promise<BatchProcess> {
+    const unwrap = (test: Test): Test => this.#originalTests.get(test) ?? test;
+    const worker = await batch.start(tests.map(unwrap));
+    return {
+      invocation: applyStep(this.#step, worker.invocation),
+      inspector: worker.inspector,
+      waitUntilReady: () => worker.waitUntilReady(),
+      startTest: (test) => worker.startTest(unwrap(test)),
+      read: (test, exit) => this.#wrapResult(worker.read(unwrap(test), exit)),
+      readLog: () => worker.readLog(),
+      finish: () => worker.finish(),
+      close: () => worker.close(),
+    };
+  }
+
+  #wrapResult({ failure, subtests, ...result }: TestResult): TestResult {
+    const file =
+      failure?.file === undefined
+        ? {}
+        : { file: toDisplayPath(resolve(this.#step.cwd, failure.file), this.#cwd) };
+    return {
+      ...result,
+      ...(failure && { failure: { ...failure, ...file } }),
+      ...(subtests && { subtests: subtests.map((subtest) => this.wrapTest(subtest)) }),
+    };
+  }
 }
 
 /** Gives the invocation the directory and the environment that the step has in the script. */
