@@ -96,7 +96,7 @@ async function findHelpText(args: readonly string[]): Promise<string | undefined
  * Throws ClusterError E_NODE_LACKS if no node runs fleet. A fleetd that has just started is not
  * registered in etcd yet, so this also looks for an active `fleet.service`.
  */
-async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<void> {
+export async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<void> {
   // If the store does not respond, let fleetctl report that.
   const fleetStatus = await cluster
     .fleet()
@@ -109,16 +109,17 @@ async function requireFleet(cluster: Cluster, { name }: ClusterStatus): Promise<
   );
   if (fleetUnits.some(({ state }) => state === 'active')) return;
   const [unit] = fleetUnits;
-  const cause =
-    unit === undefined ? '' : `. On ${unit.node}, fleet.service is ${unit.state}: ${unit.reason}`;
+  const unitState = unit === undefined ? '' : `. On ${unit.node}, fleet.service is ${unit.state}`;
+  // If the status has notes, they name a setting of the host that prevents fleet from running on any node.
+  const reason = notes.length > 0 ? notes.join('; ') : unit?.reason;
+  const cause = reason === undefined ? unitState : `${unitState}: ${reason}`;
   const runningNodes = nodes
     .flatMap((node) => (node.state === 'running' ? [node.name] : []))
     .join(' ');
   const startCommand =
     `corral exec $node${nameFlag(name)} -- systemctl start fleet.service` as const;
   throw new ClusterError('E_NODE_LACKS', `no node of "${name}" runs fleet${cause}`, {
-    // If the status has notes, they describe a restriction of the host that affects all nodes. Starting the
-    // unit would then fail, so do not suggest it.
+    // Do not suggest starting the unit if the host prevents it from running.
     remedies:
       notes.length > 0
         ? [
