@@ -2,7 +2,7 @@
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { dockerSwitches } from '@corral/cluster/internal';
+import { dockerBooleanFlags } from '@corral/cluster/internal';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
 import { describeEachRuntime } from '../../support/each-runtime.js';
@@ -133,7 +133,7 @@ describeEachRuntime('faults on one unit of %s nodes', { timeout: 120_000 }, (run
         const options = [...help.matchAll(/^ {2,6}(?:-(\w), )?--([\w-]+) (\S?)/gm)];
         const misread = options.flatMap(([, short, long = '', valueType]) =>
           [short ?? long, long].filter(
-            (name) => dockerSwitches[group].includes(name) !== (valueType === ''),
+            (name) => dockerBooleanFlags[group].includes(name) !== (valueType === ''),
           ),
         );
 

@@ -37,5 +37,5 @@ export { explainSource, resolveSpec } from './client/resolve-spec.js';
 export type { ResolvedSpec } from './client/resolve-spec.js';
 export { findClusterFile, readClusterFile } from './model/cluster-file/read.js';
 export { concurrentStartsMin } from './model/runtime/capacity.js';
-export { dockerSwitches } from './nodes/docker/unit-faults/docker-command.js';
+export { dockerBooleanFlags } from './nodes/docker/unit-faults/docker-command.js';
 export { currentClientPorts } from './model/store-settings/observed-store.js';

@@ -88,7 +88,12 @@ import {
   withReplacementLock,
 } from './outdated-daemon.js';
 import { unknownClusterError } from './unknown-cluster.js';
-import { stoppedStatus, commitIndexOf, haveApplied, isSettled } from '../model/status/status.js';
+import {
+  stoppedStatus,
+  commitIndexOf,
+  haveMembersApplied,
+  isSettled,
+} from '../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
 import { canUseQuickFailover } from '../model/store-settings/failover-setting.js';
 import { keptAddressWarnings } from '../model/store-settings/outside-etcd.js';
@@ -825,7 +830,7 @@ async function waitUntilSettled(
       // Clients may still be writing, so only wait for the entries that were committed when the
       // cluster first settled.
       commitIndex ??= commitIndexOf(status.nodes);
-      if (haveApplied(status.nodes, commitIndex)) return status;
+      if (haveMembersApplied(status.nodes, commitIndex)) return status;
     }
     await systemClock.sleep(delays.next(), { signal: options.signal });
   }

@@ -8,8 +8,8 @@ import { readClusterFile } from '../model/cluster-file/read.js';
 import { readCloudConfig } from '../model/plan/cloud-config.js';
 import type { ClusterPlan, ClusterSpec } from '../model/plan/cluster-plan.js';
 import { inferNodeCounts, roles } from '../model/plan/node-slots.js';
-import { omitEqualOptions, parseOptions } from '../model/plan/option-texts.js';
-import type { OptionTexts } from '../model/plan/option-texts.js';
+import { omitEqualOptions, parseOptions } from '../model/plan/raw-options.js';
+import type { RawOptions } from '../model/plan/raw-options.js';
 import { splitEntry } from '../model/plan/option-types.js';
 import { optionList, clusterOptions } from '../model/plan/options.js';
 import type { SpecRequest } from '../model/plan/options.js';
@@ -175,7 +175,7 @@ function listLayers(inputs: SpecInputs): ReadonlyMap<Source, SpecRequest> {
   return layers.set('file', fileRequest).set('request', request);
 }
 
-function listFileOptions(file: ClusterFile): OptionTexts {
+function listFileOptions(file: ClusterFile): RawOptions {
   return Object.fromEntries(Object.keys(file.values).map((key) => [key, listValues(file, key)]));
 }
 

@@ -248,8 +248,8 @@ const handlers: CallHandlers = {
   },
   addNode: ({ role, user }, context) =>
     addNode(controller, role, context.signal, user, { warn: warningEmitter(context) }),
-  addNodeWithCloudConfig: ({ role, user, ...ownFile }, context) =>
-    addNode(controller, role, context.signal, user, { ownFile, warn: warningEmitter(context) }),
+  addNodeWithCloudConfig: ({ role, user, ...nodeFile }, context) =>
+    addNode(controller, role, context.signal, user, { nodeFile, warn: warningEmitter(context) }),
   async removeNode({ node, user }, context) {
     await removeNode(controller, node, warningEmitter(context), user);
     return controller.nodes.status();

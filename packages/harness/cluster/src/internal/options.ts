@@ -4,7 +4,7 @@ export {
   parseOptions,
   pickOptions,
   toArguments,
-} from '../model/plan/option-texts.js';
+} from '../model/plan/raw-options.js';
 export { optionList } from '../model/plan/options.js';
 export type { BootCommandName } from '../model/plan/options.js';
 export { withoutHostPort } from '../model/plan/rule-syntax.js';

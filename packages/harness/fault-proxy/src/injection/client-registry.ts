@@ -4,7 +4,12 @@ import { basename } from 'node:path';
 import { findProcessChain } from '../host/processes.js';
 import type { ProcessInfo } from '../host/processes.js';
 import type { ConnectionPorts } from '../host/shared-snapshot.js';
-import { isAdopted, isTestRunner, getProgramName, findKillablePids } from './killable-processes.js';
+import {
+  isAdoptedOrphan,
+  isTestRunner,
+  getProgramName,
+  findKillablePids,
+} from './killable-processes.js';
 
 /** A client's connection to one member. */
 export interface Connection {
@@ -108,7 +113,8 @@ function describeProcess(
     pid: owner.pid,
     process: owner.args.join(' '),
     program: basename(getProgramName(owner.args)),
-    isTest: (parent?.pid === process.pid && !isAdopted(owner.pid)) || isTestRunner(owner, parent),
+    isTest:
+      (parent?.pid === process.pid && !isAdoptedOrphan(owner.pid)) || isTestRunner(owner, parent),
   };
 }
 

@@ -68,7 +68,7 @@ function filterStartedByCommand(processes: readonly ProcessInfo[]): readonly Pro
   const selfIndex = processes.findIndex(({ pid }) => pid === process.pid);
   if (selfIndex !== -1) {
     const descendants = processes.slice(0, selfIndex);
-    return descendants.filter(({ pid }, i) => i < selfIndex - 1 || isAdopted(pid));
+    return descendants.filter(({ pid }, i) => i < selfIndex - 1 || isAdoptedOrphan(pid));
   }
   // Corral is not among the ancestors of a background process that has been reparented. Recognize such a
   // process by its session, whose leader is the test command.
@@ -83,7 +83,7 @@ function filterStartedByCommand(processes: readonly ProcessInfo[]): readonly Pro
  * Whether `child` is a background process from the test command's session. When Corral runs as PID
  * 1, it adopts such orphans, so they look like its direct children.
  */
-export function isAdopted(child: number): boolean {
+export function isAdoptedOrphan(child: number): boolean {
   const leader = getSessionId(child);
   return leader !== undefined && leader !== child && getParentPid(leader) === process.pid;
 }

@@ -11,7 +11,7 @@ const delayMsMax = 3_000;
  * Whether a request can be delayed long enough for a competing request to overtake it. `distanceMs` is how much
  * later the competing request arrived in a baseline run.
  */
-export function canDelayFor(distanceMs: number): boolean {
+export function canBeOvertaken(distanceMs: number): boolean {
   return distanceMs < delayMsMax;
 }
 

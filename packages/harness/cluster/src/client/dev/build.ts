@@ -8,7 +8,7 @@ import { createRequire } from 'node:module';
 import { ClusterError, errorMessage, readLimitedSync, shellQuote } from '@corral/kit';
 import { findPackages } from '@corral/kit/internal';
 import type * as Rolldown from 'rolldown';
-import { stampCode } from '../../model/installation/code-files.js';
+import { addHashAndSourceMap } from '../../model/installation/code-files.js';
 import { validatorExport } from '../../model/installation/load-validators.js';
 import type { Component } from '../../daemon/dev/components.js';
 
@@ -99,7 +99,7 @@ export async function buildComponent(component: Component, tree: string): Promis
   }
   // An unresolved import stays in the bundle, and would fail on the node at run time.
   if (unresolved.length > 0) throw buildError(component, tree, unresolved);
-  const stamped = stampCode(code, map ?? undefined);
+  const stamped = addHashAndSourceMap(code, map ?? undefined);
   const ms = Math.round(performance.now() - startedAt);
   return { component, ...stamped, modules: modules.length, ms };
 }

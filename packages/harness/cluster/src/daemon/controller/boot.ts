@@ -15,10 +15,10 @@ import type { TestWriteResult, StoreAdapter } from '../../model/store-adapters/s
 import { isCentral, leaderOf, withExternalVoters } from '../../model/status/status.js';
 import type { StepTiming } from '../../model/status/status.js';
 import { bootTimeoutMs, withBootTimeout } from '../../model/runtime/boot-timeout.js';
-import { BootRoster, demandsCertificate } from './boot-roster.js';
-import type { RosterContext } from './boot-roster.js';
+import { BootTracker, requiresClientCertificate } from './boot-tracker.js';
+import type { BootTrackerContext } from './boot-tracker.js';
 
-export type BootContext = RosterContext & {
+export type BootContext = BootTrackerContext & {
   readonly runtime: NodeRuntime;
   readonly prng: Prng;
   /** The boot appends each step's duration as the step completes. */
@@ -40,11 +40,11 @@ const optionalNodeTimeoutMs = 10_000;
 export async function bootCluster(context: BootContext): Promise<number> {
   const { plan, runtime, clock, signal } = context;
   const startedAt = clock.now();
-  const roster = new BootRoster(context);
+  const tracker = new BootTracker(context);
   const central = plan.nodes.filter(isCentral);
   const workers = plan.nodes.filter((node) => !isCentral(node));
   const joinRemaining = (nodes: readonly NodePlan[]): string =>
-    joinNames(nodes.filter(({ name }) => roster.includes(name))) || 'none verified';
+    joinNames(nodes.filter(({ name }) => tracker.includes(name))) || 'none verified';
   // Workers that are configured as proxies can start together with the central nodes. The others
   // must wait: a worker that registers with the discovery service could take a central node's slot,
   // and a real etcd's gateway ignores a member for a minute after failing to reach it.
@@ -52,7 +52,7 @@ export async function bootCluster(context: BootContext): Promise<number> {
   const canStartEarly = plan.etcd === undefined && context.hasUnstartedMember !== true;
   const earlyWorkers = canStartEarly ? workers.filter(isProxy) : [];
   const startAll = (): void => {
-    for (const node of [...central, ...earlyWorkers]) void roster.start(node);
+    for (const node of [...central, ...earlyWorkers]) void tracker.start(node);
   };
   await runStep(context, 'discovery', async () => {
     const { discovery } = runtime;
@@ -65,22 +65,22 @@ export async function bootCluster(context: BootContext): Promise<number> {
     return `${discovery.url ?? ''}/${plan.token}  size ${plan.size}`;
   });
   startAll();
-  await waitForImages(context, roster, [...central, ...earlyWorkers]);
+  await waitForImages(context, tracker, [...central, ...earlyWorkers]);
   await runStep(context, 'central nodes', async () => {
-    await roster.waitForStarts(central, 'the central nodes to start');
-    const leader = await waitForLeader(context, roster);
+    await tracker.waitForStarts(central, 'the central nodes to start');
+    const leader = await waitForLeader(context, tracker);
     return `${joinRemaining(central)} · leader ${leader}`;
   });
   if (workers.length > 0) {
     const lateWorkers = workers.filter((node) => !earlyWorkers.includes(node));
-    await waitForImages(context, roster, lateWorkers);
+    await waitForImages(context, tracker, lateWorkers);
     await runStep(context, 'worker nodes', async (onProgress) => {
-      await roster.waitForStarts(workers, 'the workers to start', onProgress);
+      await tracker.waitForStarts(workers, 'the workers to start', onProgress);
       return joinRemaining(workers);
     });
   }
-  await runStep(context, 'proof', () => verifyCluster(context, roster));
-  for (const text of roster.warnings) context.emit({ kind: 'warning', text });
+  await runStep(context, 'proof', () => verifyCluster(context, tracker));
+  for (const text of tracker.warnings) context.emit({ kind: 'warning', text });
   return Math.round(clock.now() - startedAt);
 }
 
@@ -105,7 +105,7 @@ async function runStep(
  */
 async function waitForImages(
   context: BootContext,
-  roster: BootRoster,
+  tracker: BootTracker,
   nodes: readonly NodePlan[],
 ): Promise<void> {
   const { plan, getHandle, signal } = context;
@@ -117,7 +117,7 @@ async function waitForImages(
     let loadedCount = 0;
     let reportsProgress = receivers.length > concurrentStartsMin;
     const loads = receivers.map(async (node) => {
-      const started = roster.start(node);
+      const started = tracker.start(node);
       await Promise.race([started, getHandle(node.name).imagesLoaded ?? started]);
       loadedCount += 1;
       if (reportsProgress) onProgress(`${loadedCount} of ${receivers.length}`);
@@ -141,16 +141,19 @@ async function throwWithDiagnosis(error: unknown, handles: readonly NodeHandle[]
   throw await explainTimeout(timeoutError, handles);
 }
 
-async function waitForLeader({ clock, signal }: BootContext, roster: BootRoster): Promise<string> {
+async function waitForLeader(
+  { clock, signal }: BootContext,
+  tracker: BootTracker,
+): Promise<string> {
   const describeLeader = async (): Promise<string | undefined> => {
-    const leader = leaderOf(withExternalVoters(await roster.refresh()));
+    const leader = leaderOf(withExternalVoters(await tracker.refresh()));
     if (leader !== undefined) return `${leader.name}, term ${leader.raft?.term ?? 0}`;
-    return roster.hasUnreachableMember ? 'unknown' : undefined;
+    return tracker.hasUnreachableMember ? 'unknown' : undefined;
   };
   return poll(describeLeader, { clock, what: 'a leader', timeoutMs: bootTimeoutMs, signal }).catch(
     (error: unknown) => {
       signal.throwIfAborted();
-      return throwWithDiagnosis(error, roster.handles);
+      return throwWithDiagnosis(error, tracker.handles);
     },
   );
 }
@@ -160,28 +163,28 @@ async function waitForLeader({ clock, signal }: BootContext, roster: BootRoster)
  * back from every central node. If authentication or an alarm prevents the write, each central node
  * only has to respond. Returns a summary line for the user.
  */
-export function verifyCluster(context: VerifyContext, roster: BootRoster): Promise<string> {
-  return roster.runWithRemainingNodes((signal) =>
-    writeAndReadBack(context, roster, signal).catch((error: unknown) => {
+export function verifyCluster(context: VerifyContext, tracker: BootTracker): Promise<string> {
+  return tracker.runWithRemainingNodes((signal) =>
+    writeAndReadBack(context, tracker, signal).catch((error: unknown) => {
       signal.throwIfAborted();
-      return throwWithDiagnosis(error, roster.handles);
+      return throwWithDiagnosis(error, tracker.handles);
     }),
   );
 }
 
 async function writeAndReadBack(
   context: VerifyContext,
-  roster: BootRoster,
+  tracker: BootTracker,
   signal: AbortSignal,
 ): Promise<string> {
   const { store, clock, prng, hasBooted = false } = context;
   const value = String(prng.below(2 ** 31));
   const pollOptions = { clock, timeoutMs: bootTimeoutMs, intervalMs: 5, signal };
-  const write = await writeThroughLastNode(context, roster, value, pollOptions);
+  const write = await writeThroughLastNode(context, tracker, value, pollOptions);
   if (write === undefined) return 'no test key was written, because no member can be queried';
   const { entryNode, result } = write;
   const listMembers = (): readonly NodeHandle[] =>
-    roster.handles.filter(({ plan }) => isCentral(plan));
+    tracker.handles.filter(({ plan }) => isCentral(plan));
   for (const { plan, clientUrls } of listMembers()) {
     const [url = ''] = clientUrls;
     const isReadable = () =>
@@ -195,7 +198,7 @@ async function writeAndReadBack(
       what: `reading it back on ${plan.name}`,
     }).catch((error: unknown) => {
       if (!isOptional || signal.aborted) throw error;
-      roster.skipVerification(plan.name, 'did not return the test key');
+      tracker.skipVerification(plan.name, 'did not return the test key');
     });
   }
   const names = joinNames(listMembers().map(({ plan }) => plan)) || 'no member';
@@ -213,30 +216,30 @@ async function writeAndReadBack(
  */
 async function writeThroughLastNode(
   context: VerifyContext,
-  roster: BootRoster,
+  tracker: BootTracker,
   value: string,
   pollOptions: PollOptions,
 ): Promise<{ readonly entryNode: NodeHandle; readonly result: TestWriteResult } | undefined> {
   const { store, hasBooted = false } = context;
   // Skip workers that do not run etcd, which is a valid configuration.
-  let candidates = roster.handles.filter(({ clientUrls }) => clientUrls.length > 0);
+  let candidates = tracker.handles.filter(({ clientUrls }) => clientUrls.length > 0);
   for (let entryNode = candidates.at(-1); entryNode !== undefined; entryNode = candidates.at(-1)) {
     const { plan, clientUrls } = entryNode;
     candidates = candidates.filter((node) => node !== entryNode && isCentral(node.plan));
-    if (await demandsCertificate(context, clientUrls[0])) {
-      roster.skipUnreachable(plan.name, 'demands a client certificate');
+    if (await requiresClientCertificate(context, clientUrls[0])) {
+      tracker.skipUnreachable(plan.name, 'demands a client certificate');
       continue;
     }
-    const isOptional = roster.hasUnreachableMember || (hasBooted && candidates.length > 0);
+    const isOptional = tracker.hasUnreachableMember || (hasBooted && candidates.length > 0);
     const options = { ...pollOptions, ...(isOptional && { timeoutMs: optionalNodeTimeoutMs }) };
     try {
       return { entryNode, result: await writeTestKeyThrough(store, entryNode, value, options) };
     } catch (error) {
       if (!isOptional || pollOptions.signal?.aborted === true) throw error;
-      roster.skipVerification(plan.name, 'did not accept a test write');
+      tracker.skipVerification(plan.name, 'did not accept a test write');
     }
   }
-  if (roster.hasUnreachableMember) return undefined;
+  if (tracker.hasUnreachableMember) return undefined;
   throw new ClusterError('E_FAILED', 'the cluster has no store');
 }
 
@@ -278,7 +281,7 @@ export async function verifyAddedNode(
   const [url] = handle.clientUrls;
   // A worker whose cloud-config runs no etcd has no URL to write through.
   if (url === undefined) return undefined;
-  if (await demandsCertificate(context, url))
+  if (await requiresClientCertificate(context, url))
     return 'no test write was made, because this node demands a client certificate';
   const { nodes } = await context.status();
   const isOptional = nodes.some(({ unreachable }) => unreachable !== undefined);

@@ -7,7 +7,7 @@ import { getAffectedNodes } from '@corral/check/faults';
 import { takesDown } from '@corral/check/internal/faults';
 import type { OneShotResult } from '@corral/check/internal/faults';
 import { bootCluster, joinNames } from './boot.js';
-import { BootRoster } from './boot-roster.js';
+import { BootTracker } from './boot-tracker.js';
 import { resetCluster } from './reset.js';
 import { InspectorRelays } from '../dev/inspector-relays.js';
 import { groupLeaderLast } from '../rollout/select-nodes.js';
@@ -96,7 +96,7 @@ export class Controller implements ControllerParts {
     // would keep the user from reaching the cluster's data.
     for (const text of this.nodes.publisher.listWarnings()) emit({ kind: 'warning', text });
     await this.changes.updateInspectors();
-    this.nodes.collector.markDisturbed();
+    this.nodes.collector.startRecoveryPeriod();
     if (this.options.hasBooted === true) await this.#reportDamage(emit);
     // Ignore errors here, because the next upgrade also releases the locks.
     const rolloutEnv = createRolloutEnvironment(this, { emit, signal });
@@ -174,7 +174,7 @@ export class Controller implements ControllerParts {
     const startedAt = clock.now();
     const step = { kind: 'step', name: 'nodes that were off' } as const;
     emit({ ...step, state: 'started' });
-    const roster = new BootRoster({
+    const tracker = new BootTracker({
       ...this.lifecycle.bootContext(signal),
       plan: {
         ...this.nodes.plan,
@@ -183,14 +183,14 @@ export class Controller implements ControllerParts {
       hasBooted: true,
       start: (name) => this.lifecycle.act(name, 'start'),
     });
-    await roster.waitForStarts(
-      roster.handles.map(({ plan }) => plan),
+    await tracker.waitForStarts(
+      tracker.handles.map(({ plan }) => plan),
       'the nodes to start',
       (progress) => emit({ ...step, state: 'started', progress }),
     );
     signal.throwIfAborted();
     const ms = Math.round(clock.now() - startedAt);
-    emit({ ...step, state: 'done', ms, text: joinNames(roster.handles.map(({ plan }) => plan)) });
+    emit({ ...step, state: 'done', ms, text: joinNames(tracker.handles.map(({ plan }) => plan)) });
     await this.#reportDamage(emit);
   }
 
@@ -287,7 +287,7 @@ export class Controller implements ControllerParts {
 
   /** Heals one fault, the faults of one node, or all faults. Healing all faults also ends the request faults. */
   async heal(target: HealTarget): Promise<void> {
-    if (this.faults.list().length > 0) this.nodes.collector.markDisturbed();
+    if (this.faults.list().length > 0) this.nodes.collector.startRecoveryPeriod();
     await this.#heal(target).catch((error: unknown) => {
       // If a node failed to start, drop its fault. The node is now down because it is damaged, and healing it
       // again would not help.

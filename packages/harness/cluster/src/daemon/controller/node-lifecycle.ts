@@ -106,7 +106,7 @@ export class NodeLifecycle {
     if (needsStop) await this.stop(handle, warn);
     this.#faults.forgetNode(name);
     if (action !== 'stop') await this.start(name, startOptions);
-    this.#nodes.collector.markDisturbed();
+    this.#nodes.collector.startRecoveryPeriod();
   }
 
   /**
@@ -175,7 +175,7 @@ export class NodeLifecycle {
   }
 
   countAction(name: string): void {
-    this.#nodes.collector.markDisturbed();
+    this.#nodes.collector.startRecoveryPeriod();
     this.actionCounts.set(name, (this.actionCounts.get(name) ?? 0) + 1);
   }
 

@@ -38,7 +38,7 @@ type CheckContext = {
   /** Whether to also run the checks that take extra requests or time. */
   readonly isThorough: boolean;
   /** Whether the cluster has a quorum, no fault, and no member that is slow to respond. */
-  readonly isUndisturbed: boolean;
+  readonly isStable: boolean;
   /** Whether the cluster has been undisturbed for at least `recoveryMs`. */
   readonly hasRecovered: boolean;
 };
@@ -74,7 +74,7 @@ export class ProblemFinder {
    * Starts the recovery period, in which temporary problems are not reported. Call this after a node has
    * started or a fault has ended, because the outage may have fallen between two status queries.
    */
-  markDisturbed(): void {
+  startRecoveryPeriod(): void {
     this.#disturbedAtMs = this.#options.clock.now();
   }
 
@@ -88,7 +88,7 @@ export class ProblemFinder {
     isThorough: boolean,
   ): Promise<readonly NodeStatus[]> {
     const { nodes } = status;
-    const isUndisturbed =
+    const isStable =
       hasQuorum(withExternalVoters(status)) &&
       nodes.every(
         ({ faults, slowToAnswer, unreachable }) =>
@@ -98,9 +98,9 @@ export class ProblemFinder {
     // services on the nodes would see.
     const hasUnreachableNode = nodes.some(({ unreachable }) => unreachable !== undefined);
     const hasFaults = nodes.some(({ faults }) => faults.length > 0);
-    if (!isUndisturbed && (hasFaults || !hasUnreachableNode)) this.markDisturbed();
+    if (!isStable && (hasFaults || !hasUnreachableNode)) this.startRecoveryPeriod();
     const hasRecovered = this.#options.clock.now() - this.#disturbedAtMs >= recoveryMs;
-    const context = { observations, nodes, isThorough, isUndisturbed, hasRecovered };
+    const context = { observations, nodes, isThorough, isStable, hasRecovered };
     return Promise.all(
       nodes.map(async (node) => {
         const { problems, unconfirmed } = await this.#findProblems(node, context);
@@ -157,7 +157,7 @@ export class ProblemFinder {
     ];
     // During a disturbance, omit the checks that could not be completed. The cluster is not healthy anyway,
     // and the disturbance may be why they failed.
-    if (!context.isUndisturbed)
+    if (!context.isStable)
       return {
         problems: allProblems.filter(({ isUnchecked }) => isUnchecked !== true),
         unconfirmed: [],
@@ -225,11 +225,11 @@ export class ProblemFinder {
   async #findStall(
     node: NodeStatus,
     first: RaftStatus,
-    { nodes, isThorough, isUndisturbed, hasRecovered }: CheckContext,
+    { nodes, isThorough, isStable, hasRecovered }: CheckContext,
   ): Promise<ProblemCandidate | undefined> {
     const { store, clock } = this.#options;
     const commit = leaderOf(nodes)?.raft?.commit;
-    if (!isUndisturbed || commit === undefined || node.removed === true) {
+    if (!isStable || commit === undefined || node.removed === true) {
       this.#stalls.forget(node.name);
       return undefined;
     }
@@ -259,7 +259,7 @@ export class ProblemFinder {
     const isActive = node.units.some(({ name, state }) => name === storeUnit && state === 'active');
     // Probe the proxy only in an undisturbed cluster. During an outage, the probe would make the proxy avoid
     // the failed member, and so hide an error that a client would otherwise get.
-    if (url === undefined || !isActive || !context.isThorough || !context.isUndisturbed)
+    if (url === undefined || !isActive || !context.isThorough || !context.isStable)
       return undefined;
     const { clock, getPlan } = this.#options;
     const { name: cluster, etcd } = getPlan();

@@ -5,11 +5,11 @@ import { clearStore } from '../../model/store-adapters/contents.js';
 import { bootTimeoutMs, withProgressTimeout } from '../../model/runtime/boot-timeout.js';
 import { assessHealth, leaderOf, votersOf } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
-import { BootRoster } from './boot-roster.js';
+import { BootTracker } from './boot-tracker.js';
 import { verifyCluster } from './boot.js';
 import { unreachableError } from './membership.js';
 import type { BootContext } from './boot.js';
-import type { ApplicationControl, SparedData } from '../../model/runtime/application.js';
+import type { ApplicationControl, PreservedDir } from '../../model/runtime/application.js';
 
 export type ResetContext = Omit<BootContext, 'steps' | 'emit'> & {
   readonly healAll: () => Promise<void>;
@@ -21,12 +21,12 @@ export type ResetContext = Omit<BootContext, 'steps' | 'emit'> & {
  * Resets the cluster, and returns the data on the disks that was not deleted. Throws ClusterError, for
  * example if the store requires a password and `user` is missing or wrong.
  */
-export async function resetCluster(context: ResetContext): Promise<readonly SparedData[]> {
+export async function resetCluster(context: ResetContext): Promise<readonly PreservedDir[]> {
   const { plan, getHandle, clock, signal } = context;
   // A fault that cannot be healed fails the reset, but only after the nodes have been started.
   const healing = context.healAll();
   await healing.catch(() => undefined);
-  const roster = new BootRoster({
+  const tracker = new BootTracker({
     ...context,
     // Include the removed nodes. `context.start` does not start them, but resumes them if they are paused.
     isRemoved: () => false,
@@ -35,11 +35,11 @@ export async function resetCluster(context: ResetContext): Promise<readonly Spar
       if (state !== 'running') await context.start(name);
     },
   });
-  await roster.waitForStarts(plan.nodes, 'the nodes to start').finally(() => healing);
-  const isExpected = ({ name }: NodeStatus): boolean => roster.includes(name);
+  await tracker.waitForStarts(plan.nodes, 'the nodes to start').finally(() => healing);
+  const isExpected = ({ name }: NodeStatus): boolean => tracker.includes(name);
   const status = await poll(
     async () => {
-      const current = await roster.refresh();
+      const current = await tracker.refresh();
       return isReady(current, isExpected) ? current : undefined;
     },
     { clock, what: 'all nodes to be healthy', timeoutMs: bootTimeoutMs, intervalMaxMs: 50, signal },
@@ -53,7 +53,7 @@ export async function resetCluster(context: ResetContext): Promise<readonly Spar
   const spared = await (plan.disk === undefined
     ? clearKeys().then(() => [])
     : resetApplication(context, status, clearKeys));
-  const verifiedNodes = new BootRoster(context);
+  const verifiedNodes = new BootTracker(context);
   await verifiedNodes.refresh();
   await verifyCluster(context, verifiedNodes);
   return spared;
@@ -67,7 +67,7 @@ async function resetApplication(
   { getHandle, clock, signal }: ResetContext,
   { nodes }: ClusterStatus,
   clearKeys: () => Promise<void>,
-): Promise<readonly SparedData[]> {
+): Promise<readonly PreservedDir[]> {
   const controls = nodes
     .filter(({ state }) => state === 'running')
     .flatMap(({ name }) => getHandle(name).application ?? []);

@@ -31,7 +31,7 @@ export function addNode(
   role: Role,
   signal: AbortSignal = new AbortController().signal,
   user?: string,
-  { ownFile, warn }: { readonly ownFile?: NodeFileRequest; readonly warn?: Warn } = {},
+  { nodeFile, warn }: { readonly nodeFile?: NodeFileRequest; readonly warn?: Warn } = {},
 ): Promise<string> {
   const { options, nodes, lifecycle, changes } = parts;
   return changes.run(async () => {
@@ -43,7 +43,7 @@ export function addNode(
       running.map(({ name }) => nodes.getHandle(name)),
       role,
     );
-    const { node, warnings } = prepareAddedNode(nodes.plan, role, ownFile, code);
+    const { node, warnings } = prepareAddedNode(nodes.plan, role, nodeFile, code);
     requireMounts(nodes.plan, [node]);
     requirePossibleQuorum(status);
     if (role === 'worker') checkNewWorker(node, nodes.plan, status);

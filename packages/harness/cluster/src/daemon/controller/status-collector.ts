@@ -69,9 +69,9 @@ export class StatusCollector {
     this.#problems = new ProblemFinder(options);
   }
 
-  /** See `ProblemFinder.markDisturbed`. */
-  markDisturbed(): void {
-    this.#problems.markDisturbed();
+  /** See `ProblemFinder.startRecoveryPeriod`. */
+  startRecoveryPeriod(): void {
+    this.#problems.startRecoveryPeriod();
   }
 
   /**

@@ -15,18 +15,18 @@ import { runsOn } from './components.js';
 import type { Component } from './components.js';
 
 /** How long etcd must stay healthy after a restart, to catch code that crashes on its first heartbeats. */
-export const storeSteadyMs = 100;
+export const storeMinHealthyMs = 100;
 /**
  * How long a program other than etcd must keep running after a restart. This is longer, because
  * staying alive is its only health check.
  */
-export const otherSteadyMs = 1_000;
+export const defaultMinHealthyMs = 1_000;
 /** The unit that runs coreos-cloudinit on a container node. */
 const cloudinitUnit = 'user-cloudinit@var-lib-coreos\\x2dinstall-user_data.service';
 
 export type CodeChangeOptions = {
   readonly component: Component;
-  /** The code, as stamped by `stampCode`. Undefined removes the code that was deployed earlier. */
+  /** The code, as returned by `addHashAndSourceMap`. Undefined removes the code that was deployed earlier. */
   readonly text: string | undefined;
   /** Whether the program opens an inspector. */
   readonly inspect?: boolean | undefined;
@@ -41,7 +41,7 @@ export class CodeChange implements NodeChange {
   readonly version: Version;
   readonly unit: string | undefined;
   readonly bootUnit: string | undefined;
-  readonly steadyMs: number;
+  readonly minHealthyMs: number;
   readonly #options: CodeChangeOptions;
   /** The code that each node had before the change, by node name. `undo` restores it. */
   readonly #previousCode = new Map<string, string | undefined>();
@@ -53,7 +53,7 @@ export class CodeChange implements NodeChange {
     this.title = `${component.name} ${this.version ?? 'the installed code'}`;
     this.unit = findWatchedUnit(component);
     this.bootUnit = component.renewal.by === 'boot' ? cloudinitUnit : undefined;
-    this.steadyMs = this.unit === storeUnit ? storeSteadyMs : otherSteadyMs;
+    this.minHealthyMs = this.unit === storeUnit ? storeMinHealthyMs : defaultMinHealthyMs;
   }
 
   skipReason(node: NodeStatus): string | undefined {
@@ -71,7 +71,7 @@ export class CodeChange implements NodeChange {
    */
   isAppliedTo(node: NodeHandle): boolean {
     const options = this.#options;
-    return readCode(node.devDir, options.component.program) === codeFor(node, options);
+    return readCode(node.devDir, options.component.program) === prepareCode(node, options);
   }
 
   async apply(
@@ -81,7 +81,7 @@ export class CodeChange implements NodeChange {
   ): Promise<string | undefined> {
     const { component, bootLater = [] } = this.#options;
     this.#previousCode.set(node.plan.name, readCode(node.devDir, component.program));
-    await this.#install(node, codeFor(node, this.#options));
+    await this.#install(node, prepareCode(node, this.#options));
     if (state !== 'running') return state;
     if (component.renewal.by === 'nothing' || !runsOn(component, { units }))
       return `applies at the next start of ${component.program}`;
@@ -113,7 +113,7 @@ export class CodeChange implements NodeChange {
 }
 
 /** Returns the text to write for a node or the discovery service. Throws ClusterError E_FAILED. */
-export function codeFor(
+export function prepareCode(
   { inspectorAccess }: Pick<DiscoveryHandle, 'inspectorAccess'>,
   { component, text, inspect }: CodeChangeOptions,
 ): string | undefined {

@@ -6,7 +6,7 @@ import type { RolloutResult } from '../rollout/rollout.js';
 import type { Version } from '../rollout/node-change.js';
 import type { RolloutEnvironment } from '../rollout/environment.js';
 import { waitForDebuggers } from '../rollout/wait-for-debuggers.js';
-import { CodeChange, codeFor, toCodeVersion } from './code-change.js';
+import { CodeChange, prepareCode, toCodeVersion } from './code-change.js';
 import type { CodeChangeOptions } from './code-change.js';
 import { discoveryName } from './components.js';
 import type { Component } from './components.js';
@@ -58,7 +58,7 @@ export async function rollOutDiscovery(
 ): Promise<CodeRolloutReport> {
   if (await waitForDebuggers(rolloutEnv)) rolloutEnv.signal.throwIfAborted();
   const { component } = request;
-  const text = codeFor(discovery, request);
+  const text = prepareCode(discovery, request);
   const { devDir } = discovery;
   const { program } = component;
   const report = { component: component.name, program, code: toCodeVersion(text), skipped: [] };

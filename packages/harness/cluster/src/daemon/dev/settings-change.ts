@@ -6,7 +6,7 @@ import type { Setting } from '../../model/store-settings/component-options.js';
 import { readNodeSetting, withSettings } from '../../model/store-settings/requested-settings.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import type { NodeChange } from '../rollout/node-change.js';
-import { otherSteadyMs, storeSteadyMs } from './code-change.js';
+import { defaultMinHealthyMs, storeMinHealthyMs } from './code-change.js';
 import { findUnit } from './components.js';
 import type { Component } from './components.js';
 
@@ -18,7 +18,7 @@ export class SettingsChange implements NodeChange {
   readonly errorCode = 'E_DEV_WORSE';
   readonly version: string;
   readonly unit: string | undefined;
-  readonly steadyMs: number;
+  readonly minHealthyMs: number;
   /**
    * Saves a node's new settings in the plan. This is the last step, so that the rollout can be repeated if
    * the daemon is killed before it.
@@ -36,7 +36,7 @@ export class SettingsChange implements NodeChange {
     this.version = describeSettings(settings);
     this.title = this.version;
     this.unit = findUnit(component);
-    this.steadyMs = this.unit === storeUnit ? storeSteadyMs : otherSteadyMs;
+    this.minHealthyMs = this.unit === storeUnit ? storeMinHealthyMs : defaultMinHealthyMs;
   }
 
   skipReason(): undefined {

@@ -7,7 +7,7 @@ import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 import { bindPublishedPort, publishedPortError } from '../../nodes/host/local-port.js';
 import { listenBlackhole } from '../../nodes/relay/blackhole-listener.js';
-import type { Admit } from '../../nodes/relay/connect-target.js';
+import type { AdmitConnection } from '../../nodes/relay/connect-target.js';
 import { PortListener, toListenerMode } from '../../nodes/relay/port-listener.js';
 import type { CloseListener } from '../../nodes/relay/port-listener.js';
 import { RelayedConnection } from '../../nodes/relay/relayed-connection.js';
@@ -16,7 +16,7 @@ import type { Endpoint } from '../../nodes/relay/shaped-pipe.js';
 export type PortForwarderOptions = {
   readonly hostPort: number;
   readonly connect: () => Duplex;
-  readonly admit: Admit;
+  readonly admit: AdmitConnection;
   readonly clock: Clock;
   readonly prng: Prng;
 };

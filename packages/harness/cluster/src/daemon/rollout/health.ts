@@ -9,7 +9,7 @@ export function canCheckHealth(status: ClusterStatus): boolean {
 
 const stateRanks = { healthy: 3, degraded: 2, 'no-quorum': 1, stopped: 0 };
 
-export function isAsHealthy(before: ClusterStatus, now: ClusterStatus): boolean {
+export function isAtLeastAsHealthy(before: ClusterStatus, now: ClusterStatus): boolean {
   return (
     stateRanks[now.state] >= stateRanks[before.state] &&
     now.tolerates >= before.tolerates &&

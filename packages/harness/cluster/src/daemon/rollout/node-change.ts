@@ -20,7 +20,7 @@ export interface NodeChange {
   /** The unit in which the changed program runs, if that is not `unit`. */
   readonly bootUnit?: string | undefined;
   /** How long a node must stay healthy before the rollout moves on. */
-  readonly steadyMs: number;
+  readonly minHealthyMs: number;
   /** Set if the entire node reboots. The units that were running must then not fail. */
   readonly rebootsNode?: boolean;
   /** Returns the reason why the change does not apply to a running node, or undefined if it applies. */

@@ -192,9 +192,9 @@ class Rollout {
     node: NodeHandle,
     units: NodeStatus['units'] = [],
   ): Promise<ClusterStatus | undefined> {
-    const { unit, steadyMs } = this.#change;
+    const { unit, minHealthyMs } = this.#change;
     if (unit === undefined) return undefined;
-    return waitUntilHealthy(node, { before: this.#baseline, unit, units, steadyMs }, this.#env);
+    return waitUntilHealthy(node, { before: this.#baseline, unit, units, minHealthyMs }, this.#env);
   }
 
   /**

@@ -9,7 +9,7 @@ import { storeUnit } from '../../model/store-settings/store-unit.js';
 import {
   highestCommitIndex,
   describeDegradation,
-  isAsHealthy,
+  isAtLeastAsHealthy,
   isHostBusy,
   describeLag,
 } from './health.js';
@@ -31,7 +31,7 @@ export type HealthExpectation = {
   readonly unit: string;
   /** The node's units before the change. Those that were active must not fail. */
   readonly units?: readonly UnitStatus[];
-  readonly steadyMs: number;
+  readonly minHealthyMs: number;
 };
 
 /**
@@ -46,7 +46,7 @@ export async function waitUntilHealthy(
   expected: HealthExpectation,
   rolloutEnv: RolloutEnvironment,
 ): Promise<ClusterStatus> {
-  const { before, unit, units = [], steadyMs } = expected;
+  const { before, unit, units = [], minHealthyMs } = expected;
   const { clock, quickStatus, signal } = rolloutEnv;
   let startedAt = clock.now();
   // Back off, because each poll queries all members and takes CPU time away from the starting node.
@@ -70,7 +70,7 @@ export async function waitUntilHealthy(
     }
     if (problem === undefined) healthySince ??= clock.now();
     else healthySince = undefined;
-    const isSteady = healthySince !== undefined && clock.now() - healthySince >= steadyMs;
+    const isSteady = healthySince !== undefined && clock.now() - healthySince >= minHealthyMs;
     // Inspect the process only if there is a problem, or as a final check. A node that keeps
     // responding is evidently running.
     const previousIdentity = identity;
@@ -144,5 +144,5 @@ async function findProblem(
   if (lag !== undefined) return `it ${lag}`;
   const hasStore = !isCentral(handle.plan) && handle.clientUrls.length > 0;
   if (hasStore && !(await isServing(handle))) return 'its store is not responding';
-  return isAsHealthy(before, current) ? undefined : describeDegradation(before, current);
+  return isAtLeastAsHealthy(before, current) ? undefined : describeDegradation(before, current);
 }

@@ -40,7 +40,7 @@ export class SystemChange implements NodeChange {
   readonly errorCode = 'E_UPGRADE_WORSE';
   readonly version: Version;
   readonly unit = storeUnit;
-  readonly steadyMs = 1_000;
+  readonly minHealthyMs = 1_000;
   readonly rebootsNode = true;
   readonly #options: SystemChangeOptions;
   /** The nodes on which the installation of the new system has started. */

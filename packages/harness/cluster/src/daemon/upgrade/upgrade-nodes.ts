@@ -114,7 +114,7 @@ async function recoverInterruptedUpgrade(
     await rollBackSystem(node, rolloutEnv);
     // Refresh the cached node states, since the node may have been down.
     await rolloutEnv.status();
-    await waitUntilHealthy(node, { before, unit: storeUnit, steadyMs: 100 }, rolloutEnv).catch(
+    await waitUntilHealthy(node, { before, unit: storeUnit, minHealthyMs: 100 }, rolloutEnv).catch(
       (cause: unknown) => {
         const message = `${name} is not healthy after the rollback to its previous system: ${errorMessage(cause)}`;
         throw new ClusterError('E_FAILED', `${message}. No other node was changed`, { cause });

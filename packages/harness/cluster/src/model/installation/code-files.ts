@@ -33,7 +33,7 @@ const headerPattern = /^#!.*\n\/\/ corral dev ([0-9a-f]{12})\n/;
  * Adds a header with the code's hash, and inlines the source map, because a debugger cannot read the
  * files of a container. The hash is 12 hex digits and covers only the code.
  */
-export function stampCode(
+export function addHashAndSourceMap(
   code: string,
   sourceMap?: { readonly mappings: string },
 ): { readonly text: string; readonly hash: string } {
@@ -45,13 +45,16 @@ export function stampCode(
   return { text: `${text}${sourceMapPrefix}${Buffer.from(json).toString('base64')}\n`, hash };
 }
 
-/** Splits text from `stampCode` into the code and its inline source map, which is empty if there is none. */
+/**
+ * Splits text from `addHashAndSourceMap` into the code and its inline source map, which is
+ * empty if there is none.
+ */
 export function splitAtSourceMap(text: string): readonly [code: string, sourceMap: string] {
   const index = text.lastIndexOf(sourceMapPrefix);
   return index < 0 ? [text, ''] : [text.slice(0, index), text.slice(index)];
 }
 
-/** Returns the source files that are embedded in the source map of text from `stampCode`, by file URL. */
+/** Returns the source files that are embedded in the source map of text from `addHashAndSourceMap`, by file URL. */
 export function readSources(text: string): ReadonlyMap<string, string | undefined> {
   const encoded = splitAtSourceMap(text)[1].slice(sourceMapPrefix.length);
   const { sources = [], sourcesContent = [] } = JSON.parse(
@@ -60,7 +63,7 @@ export function readSources(text: string): ReadonlyMap<string, string | undefine
   return new Map(sources.map((url, i) => [url, sourcesContent[i]]));
 }
 
-/** Returns the hash from the header that `stampCode` adds, or undefined if `text` has no such header. */
+/** Returns the hash from the header that `addHashAndSourceMap` adds, or undefined if `text` has no such header. */
 export function parseCodeHash(text: string): string | undefined {
   return headerPattern.exec(text)?.[1];
 }

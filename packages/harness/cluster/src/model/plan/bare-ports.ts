@@ -22,7 +22,7 @@ export function listBarePorts(portBlock: number): readonly number[] {
 }
 
 /** Returns the fields of the plan that say where the node with this `number` listens. */
-export function placeBareNode(
+export function planBareNodeAddresses(
   portBlock: number,
   number: number,
 ): Required<Pick<NodePlan, 'address' | 'barePorts' | 'proxyPorts'>> {
@@ -46,6 +46,6 @@ export function bareRelayPort(source: number, target: BarePorts): number {
 export function mapPeersToRelays(portBlock: number, source: number): ReadonlyMap<number, number> {
   const peers = Array.from({ length: bareMembersMax }, (_, i) => i + 1)
     .filter((number) => number !== source)
-    .map((number) => placeBareNode(portBlock, number).barePorts);
+    .map((number) => planBareNodeAddresses(portBlock, number).barePorts);
   return new Map(peers.map((ports) => [ports.peer, bareRelayPort(source, ports)]));
 }

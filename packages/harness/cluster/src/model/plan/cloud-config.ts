@@ -133,11 +133,11 @@ export function hasUnknownKeys(node: NodePlan, spec: WithValidators = {}): boole
  * Marks the cloud-config as belonging to this node alone. The cloud-config of the node's role then does not
  * replace it, and added nodes do not copy it.
  */
-export function asOwnCloudConfig(node: NodePlan): NodePlan {
+export function markCloudConfigNodeSpecific(node: NodePlan): NodePlan {
   return { ...node, ownCloudConfig: { hasUnknownKeys: hasUnknownKeys(node) } };
 }
 
-export function hostnameOf(node: NodePlan): string {
+export function getConfiguredHostname(node: NodePlan): string {
   const data = getUserData(node);
   return data.kind === 'cloud-config' ? data.config.hostname : '';
 }

@@ -22,7 +22,7 @@ import {
 import { inferPreset, planToSpec, formatUpCommand, suggestUp } from './up-command.js';
 import { checkBareSize, linuxRemedies } from '../plan/bare-limits.js';
 import { addNodeWithFileCommand } from '../status/missing-nodes.js';
-import { formatOptions } from '../plan/option-texts.js';
+import { formatOptions } from '../plan/raw-options.js';
 import { clusterOptions, namePattern, optionList } from '../plan/options.js';
 import type { OptionField } from '../plan/options.js';
 import { optionError } from '../plan/option-error.js';
@@ -108,11 +108,11 @@ export function checkCloudConfigTargets(
 }
 
 /**
- * Throws ClusterError if the cluster cannot have another node of this role, or if `ownFile` is given and the
+ * Throws ClusterError if the cluster cannot have another node of this role, or if `nodeFile` is given and the
  * cluster does not support cloud-configs.
  */
-export function checkCanAddNode(plan: ClusterPlan, role: Role, ownFile?: CloudConfigFile): void {
-  if (plan.portBlock !== undefined && ownFile !== undefined) {
+export function checkCanAddNode(plan: ClusterPlan, role: Role, nodeFile?: CloudConfigFile): void {
+  if (plan.portBlock !== undefined && nodeFile !== undefined) {
     const message = 'cloud-configs need Linux or container nodes';
     throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, { remedies: linuxRemedies });
   }

@@ -39,7 +39,7 @@ import type {
   NodeSlot,
   Role,
 } from '../plan/cluster-plan.js';
-import { formatOptions, omitEqualOptions, toArguments } from '../plan/option-texts.js';
+import { formatOptions, omitEqualOptions, toArguments } from '../plan/raw-options.js';
 import { optionList } from '../plan/options.js';
 import type { OptionField } from '../plan/options.js';
 import { clusterNetwork } from '../plan/addresses.js';

@@ -1,7 +1,7 @@
 // Applies the `hostname` of a cloud-config to its node, and rejects names that are invalid or not
 // unique. Does no I/O.
 import { ClusterError } from '@corral/kit';
-import { findKeyLine, hostnameOf } from '../plan/cloud-config.js';
+import { findKeyLine, getConfiguredHostname } from '../plan/cloud-config.js';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { cloudConfigOption, countKeys, nodesSharingFile, slotOf } from '../plan/node-slots.js';
 
@@ -29,7 +29,7 @@ export function applyHostnames(nodes: readonly NodePlan[]): readonly NodePlan[] 
 
 export function nameAddedNode(node: NodePlan, { nodes }: ClusterPlan): NodePlan {
   const count = countFileUsers(node, [...nodes, node]);
-  if (hostnameOf(node) !== '' && count > 1) {
+  if (getConfiguredHostname(node) !== '' && count > 1) {
     throw new ClusterError('E_CLOUD_CONFIG', describeSharedHostname(node, count), {
       remedies: ['--cloud-config FILE  # gives the new node a file of its own'],
     });
@@ -40,7 +40,7 @@ export function nameAddedNode(node: NodePlan, { nodes }: ClusterPlan): NodePlan 
 
 /** Applies the `hostname` in the changed file of an existing node, which keeps its name. */
 export function withChangedHostname(node: NodePlan, { nodes }: ClusterPlan): NodePlan {
-  const hostname = hostnameOf(node);
+  const hostname = getConfiguredHostname(node);
   if (hostname === '') return node;
   checkNotShared(node, nodes);
   checkNotTaken(node, nodes);
@@ -48,7 +48,7 @@ export function withChangedHostname(node: NodePlan, { nodes }: ClusterPlan): Nod
 }
 
 function rename(node: NodePlan): NodePlan {
-  const hostname = hostnameOf(node);
+  const hostname = getConfiguredHostname(node);
   if (hostname === '') return node;
   if (hostnamePattern.test(hostname) && !reservedNamePattern.test(hostname)) {
     return { ...node, name: hostname, hostname };
@@ -66,7 +66,7 @@ function rename(node: NodePlan): NodePlan {
 
 function checkNotShared(node: NodePlan, nodes: readonly NodePlan[]): void {
   const count = countFileUsers(node, nodes);
-  if (hostnameOf(node) === '' || count === 1) return;
+  if (getConfiguredHostname(node) === '' || count === 1) return;
   const option = cloudConfigOption(slotOf(node), node.cloudConfig.file);
   throw new ClusterError('E_CLOUD_CONFIG', describeSharedHostname(node, count), {
     remedies: [
@@ -84,13 +84,13 @@ function countFileUsers(node: NodePlan, nodes: readonly NodePlan[]): number {
 function describeSharedHostname(node: NodePlan, count: number): string {
   const { file, text } = node.cloudConfig;
   return (
-    `${file} sets hostname: ${hostnameOf(node)} but is used for ${count} nodes, ` +
+    `${file} sets hostname: ${getConfiguredHostname(node)} but is used for ${count} nodes, ` +
     `which would all have the same name (line ${findKeyLine(text, 'hostname')})`
   );
 }
 
 function checkNotTaken(node: NodePlan, nodes: readonly NodePlan[]): void {
-  const hostname = hostnameOf(node);
+  const hostname = getConfiguredHostname(node);
   const isTaken = (other: NodePlan): boolean =>
     other.number !== node.number &&
     [other.name, other.hostname].map(foldCase).includes(foldCase(hostname));

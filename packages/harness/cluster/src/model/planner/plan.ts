@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { nodeAddress } from '../plan/addresses.js';
 import { chooseAgentTtl } from './agent-ttl.js';
 import { checkCanAddNode, checkCloudConfigTargets, checkSpec } from './check-spec.js';
-import { asOwnCloudConfig, validateCloudConfig } from '../plan/cloud-config.js';
+import { markCloudConfigNodeSpecific, validateCloudConfig } from '../plan/cloud-config.js';
 import {
   findFreeIndex,
   findRoleCloudConfig,
@@ -41,7 +41,7 @@ import type {
   PlanWarning,
   RealEtcd,
 } from '../plan/cluster-plan.js';
-import { placeBareNode } from '../plan/bare-ports.js';
+import { planBareNodeAddresses } from '../plan/bare-ports.js';
 import { validateSettings } from '../store-settings/check-settings.js';
 
 type SharedSettings = Pick<
@@ -127,15 +127,15 @@ export function makePlan(
 }
 
 /**
- * Plans an additional node in the next free slot of its role. Its cloud-config is `ownFile` if that is given,
+ * Plans an additional node in the next free slot of its role. Its cloud-config is `nodeFile` if that is given,
  * and otherwise the file of its role.
  */
-export function planAddedNode(plan: ClusterPlan, role: Role, ownFile?: CloudConfigFile): NodePlan {
-  checkCanAddNode(plan, role, ownFile);
+export function planAddedNode(plan: ClusterPlan, role: Role, nodeFile?: CloudConfigFile): NodePlan {
+  checkCanAddNode(plan, role, nodeFile);
   const index = findFreeIndex(plan.nodes, role);
   // A bare node's cloud-config contains its ports, so it cannot be shared.
   const roleFile = plan.portBlock === undefined ? findRoleCloudConfig(plan, role) : undefined;
-  const cloudConfigs = { [role]: roleFile, [slotName(role, index)]: ownFile };
+  const cloudConfigs = { [role]: roleFile, [slotName(role, index)]: nodeFile };
   const preset = inferPreset(planToSpec(plan));
   const spec = {
     name: plan.name,
@@ -220,9 +220,10 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
   const number = nodeNumber(role, index);
   const name = slotName(role, index);
   const machineId = createHash('md5').update(`${spec.name}/${name}`).digest('hex');
-  const ownFile = spec.cloudConfigs[name];
-  const userFile = ownFile ?? spec.cloudConfigs[role];
-  const bare = shared.portBlock === undefined ? undefined : placeBareNode(shared.portBlock, number);
+  const nodeFile = spec.cloudConfigs[name];
+  const userFile = nodeFile ?? spec.cloudConfigs[role];
+  const bare =
+    shared.portBlock === undefined ? undefined : planBareNodeAddresses(shared.portBlock, number);
   const memberPorts = bare?.barePorts ?? spec.memberPorts;
   const cloudConfig =
     userFile ?? withMemberPorts(builtInCloudConfig(role, shared, spec.preset), memberPorts);
@@ -241,7 +242,7 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
     ...(shared.automaticAgentTtl !== undefined && { automaticAgentTtl: shared.automaticAgentTtl }),
     ...(publicProxy && { openDoor: publicProxy }),
   };
-  const node = ownFile === undefined ? baseNode : asOwnCloudConfig(baseNode);
+  const node = nodeFile === undefined ? baseNode : markCloudConfigNodeSpecific(baseNode);
   const configured = spec.set === undefined ? node : withSettings(node, spec.set);
   if (spec.store === 'etcd') return configured;
   return withCorralOptions(configured, {

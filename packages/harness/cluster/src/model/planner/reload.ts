@@ -4,7 +4,7 @@ import { ClusterError } from '@corral/kit';
 import { agentTtlWarnings } from './agent-ttl.js';
 import { checkCentralNodes } from './check-central-nodes.js';
 import {
-  asOwnCloudConfig,
+  markCloudConfigNodeSpecific,
   hasUnknownKeys,
   validateCloudConfig,
   locateSetting,
@@ -75,7 +75,8 @@ export function withCloudConfig(
   { ignoreUnknown = false, validators }: { readonly ignoreUnknown?: boolean } & WithValidators = {},
 ): ReloadedNode {
   const withFile = { ...node, cloudConfig };
-  const changed = node.ownCloudConfig === undefined ? withFile : asOwnCloudConfig(withFile);
+  const changed =
+    node.ownCloudConfig === undefined ? withFile : markCloudConfigNodeSpecific(withFile);
   // Reject unknown keys as `up` does, unless the node's previous file already had some.
   const warnings = validateCloudConfig(changed, {
     ignoreUnknown: ignoreUnknown || hasUnknownKeys(node, { validators }),
@@ -158,7 +159,10 @@ export function withCloudConfigs(
   };
   const nodesWithSettings = plan.nodes.map((node) => {
     const getsOwnFile = spec.cloudConfigs[slotOf(node)] !== undefined;
-    const configured = withCorralOptions(getsOwnFile ? asOwnCloudConfig(node) : node, requested);
+    const configured = withCorralOptions(
+      getsOwnFile ? markCloudConfigNodeSpecific(node) : node,
+      requested,
+    );
     return spec.set === undefined ? configured : withSettings(configured, spec.set);
   });
   // Update `nodes` in place, so that each node is checked against the new files of the nodes before it.

@@ -26,8 +26,8 @@ import {
 } from '../plan/node-slots.js';
 import { formatRule, ruleFields, splitTargets } from '../plan/rule-syntax.js';
 import type { RuleField } from '../plan/rule-syntax.js';
-import { formatOptions, omitEqualOptions, toArguments } from '../plan/option-texts.js';
-import type { OptionTexts } from '../plan/option-texts.js';
+import { formatOptions, omitEqualOptions, toArguments } from '../plan/raw-options.js';
+import type { RawOptions } from '../plan/raw-options.js';
 import type { OptionField } from '../plan/options.js';
 
 /** Returns the preset that a built-in cloud-config comes from, or undefined for a user's own file. */
@@ -108,7 +108,7 @@ function formatCommand({ name, extraArgs, config, options }: BootCommand): `corr
  * Returns the `corral up` options for `spec`. Omits default values, unless they may be needed to override a
  * cluster file.
  */
-function listUpOptions(spec: ClusterSpec): OptionTexts {
+function listUpOptions(spec: ClusterSpec): RawOptions {
   const preset = inferPreset(spec);
   const userFiles = roles.flatMap((role) => {
     const file = spec.cloudConfigs[role];

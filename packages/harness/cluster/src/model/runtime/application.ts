@@ -1,7 +1,7 @@
 // The interface through which a cluster reset returns the user's programs on a node to their initial state.
 
 /** A directory on a disk from `--disk` that a reset did not empty, because it holds the data of `owner`. */
-export type SparedData = {
+export type PreservedDir = {
   readonly node: string;
   readonly disk: string;
   /** The directory that was kept. It equals `disk` if the whole disk was kept. */
@@ -25,7 +25,7 @@ export interface ApplicationControl {
    * Deletes the files on the disks, except for the data of etcd and Docker, and returns the directories that
    * were kept. Bind mounts work again after `start`.
    */
-  emptyDisks(): Promise<readonly SparedData[]>;
+  emptyDisks(): Promise<readonly PreservedDir[]>;
   /** Applies the cloud-config as a boot does, and starts what `stop` has stopped. Call it even if `stop` failed. */
   start(): Promise<void>;
 }

@@ -1,5 +1,5 @@
 // A cluster's status, as `corral status -o json` prints it. Its shape is a public contract.
-import type { SparedData } from '../runtime/application.js';
+import type { PreservedDir } from '../runtime/application.js';
 import type { Remedy } from '@corral/kit/page';
 import { membersOf, votersOf } from '@corral/check/cluster-view';
 import { currentRole, isCentral } from '@corral/check/internal/cluster-view';
@@ -260,7 +260,7 @@ export type ClusterStatus = {
    */
   readonly notes?: readonly string[];
   /** What a reset has left on the disks. Only set in the result of a reset, and omitted if there is nothing. */
-  readonly spared?: readonly SparedData[];
+  readonly spared?: readonly PreservedDir[];
 };
 
 /** The fields that determine whether a node counts toward a quorum. */
@@ -361,7 +361,7 @@ export function commitIndexOf(
 }
 
 /** Whether the leader and its followers have applied the log up to `index`. Nodes with a fault are exempt. */
-export function haveApplied(
+export function haveMembersApplied(
   nodes: readonly Pick<NodeStatus, 'role' | 'observedRole' | 'state' | 'raft' | 'faults'>[],
   index: number,
 ): boolean {

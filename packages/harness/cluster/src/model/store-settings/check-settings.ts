@@ -24,7 +24,7 @@ import {
   formatSetOptions,
   requestedSettings,
   toFlagEntries,
-  turnsV2Off,
+  disablesV2,
 } from './requested-settings.js';
 import type { Settings } from './requested-settings.js';
 import { storeFileVariables, storeSettings, storeVariables } from './store-settings.js';
@@ -126,7 +126,7 @@ function checkEtcdSetting(
     const reason = 'must be true: the v3 API can only be disabled in a cloud-config';
     throw settingError([name, value], reason, [cloudConfigAdvice]);
   }
-  if (turnsV2Off([name, value]) && store === 'corral') {
+  if (disablesV2([name, value]) && store === 'corral') {
     const reason =
       'a cluster always serves the v2 API, because the boot, fleet, locksmith and flannel use it';
     throw settingError([name, value], reason, [

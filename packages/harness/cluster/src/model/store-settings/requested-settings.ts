@@ -40,7 +40,7 @@ export function requestedSettings(
     .map(([variable, value]) => [resolveSettingName(variable), value] as const)
     .filter(([name]) => !settingsWithOwnFlag.includes(name))
     // Skip `enable-v2=false` for Corral's etcd. Earlier releases stored that setting but ignored it.
-    .filter((setting) => etcd !== undefined || !turnsV2Off(setting))
+    .filter((setting) => etcd !== undefined || !disablesV2(setting))
     // Skip per-member variables, such as the node's name and how an added member joined.
     .filter(([name, value]) => checkSetting(name, value, 'corral').kind !== 'own');
   const requested = [
@@ -60,7 +60,7 @@ function listSharedEntries([first = {}, ...others]: readonly Readonly<
   );
 }
 
-export function turnsV2Off([name, value]: Setting): boolean {
+export function disablesV2([name, value]: Setting): boolean {
   return name === 'enable-v2' && parseGoBoolean(value) === false;
 }
 

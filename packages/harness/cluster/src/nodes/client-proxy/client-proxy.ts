@@ -9,7 +9,7 @@ import type { Clock, Prng } from '@corral/kit';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../model/runtime/runtime.js';
 import { connectTarget } from '../relay/connect-target.js';
-import type { Admit } from '../relay/connect-target.js';
+import type { AdmitConnection } from '../relay/connect-target.js';
 import type { Endpoint } from '../relay/shaped-pipe.js';
 import { RelayedConnection } from '../relay/relayed-connection.js';
 import { listenBlackhole, connectTimeoutMs } from '../relay/blackhole-listener.js';
@@ -35,7 +35,7 @@ export type ClientProxyState = {
 export type ClientProxyDependencies = {
   readonly clock: Clock;
   readonly prng: Prng;
-  readonly admit: Admit;
+  readonly admit: AdmitConnection;
   /**
    * Lets the fault proxy intercept a connection to the member at `url`. Returns the endpoint to
    * relay the client's traffic to, or undefined to relay it directly to `member`.

@@ -6,13 +6,13 @@ import type { Socket } from 'node:net';
 import { Listener, localhostAddresses, resetConnection, unbracketHost } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
-import type { Admit } from '../relay/connect-target.js';
+import type { AdmitConnection } from '../relay/connect-target.js';
 import { RelayedConnection } from '../relay/relayed-connection.js';
 
 type Dependencies = {
   readonly clock: Clock;
   readonly prng: Prng;
-  readonly admit: Admit;
+  readonly admit: AdmitConnection;
   /** Returns the members' client URLs in order of preference. */
   readonly route: () => Promise<readonly string[]>;
 };

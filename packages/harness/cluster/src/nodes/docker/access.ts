@@ -27,7 +27,7 @@ import {
 import { DockerFiles } from './exec/files.js';
 import { Journal } from './exec/journal.js';
 import { clusterLabels, resourceName, toClusterKey } from './engine/labels.js';
-import { leafWrapper } from './container/node-container.js';
+import { leafCgroupWrapper } from './container/node-container.js';
 import { sshPort } from './published-ports.js';
 import { execStreaming, isTerminal } from './exec/streaming-exec.js';
 import { selectRules } from '../../model/plan/node-rules.js';
@@ -172,7 +172,7 @@ export class DockerAccess implements NodeAccess {
       ...(nodePlan && etcdctlVariables(nodePlan)),
     };
     const termVariables = tty ? { TERM: environment['TERM'] ?? 'xterm' } : {};
-    const command = [leafWrapper, 'sh', '-c', script, 'corral', ...toSpawnableArgs(args)];
+    const command = [leafCgroupWrapper, 'sh', '-c', script, 'corral', ...toSpawnableArgs(args)];
     const container = await this.#getContainer();
     try {
       return await execStreaming(container, command, stdio, {

@@ -5,13 +5,13 @@ import { parseShowOutput } from '@corral/units/internal';
 import type { UnitProperties } from '@corral/units/internal';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import { isUserService, stackServicePattern } from '../../model/reach/user-programs.js';
-import type { ApplicationControl, SparedData } from '../../model/runtime/application.js';
+import type { ApplicationControl, PreservedDir } from '../../model/runtime/application.js';
 import { currentDataDirs } from '../../model/store-settings/observed-store.js';
 import { planDiskResets } from './disks/reset-plan.js';
 import type { DiskResetPlan, DiskUsage } from './disks/reset-plan.js';
 import {
-  emptyScript,
-  inPlaceProgram,
+  resetDiskScript,
+  overwriteInPlaceProgram,
   restoreProgram,
   usageProgram,
 } from './disks/reset-scripts.js';
@@ -63,7 +63,7 @@ exit 0`;
 
 /**
  * A script that resumes fleetd, and applies the cloud-config again. Its arguments are the source of
- * `inPlaceProgram`, and then the path and the owner of each file in `write_files`.
+ * `overwriteInPlaceProgram`, and then the path and the owner of each file in `write_files`.
  */
 const configureScript = String.raw`systemctl kill --signal=CONT fleet.service
 systemctl stop corral-resume-fleet.timer
@@ -104,7 +104,7 @@ export class ContainerApplication implements ApplicationControl {
   readonly #disks: readonly string[];
   #stoppedUnits: readonly string[] = [];
   #stoppedContainers = '';
-  #spared: readonly SparedData[] = [];
+  #spared: readonly PreservedDir[] = [];
 
   constructor(node: Node, disks: readonly string[]) {
     this.#node = node;
@@ -144,13 +144,13 @@ export class ContainerApplication implements ApplicationControl {
     if (ids.length > 0) await this.#exec('docker rm --force --volumes "$@"', ids);
   }
 
-  async emptyDisks(): Promise<readonly SparedData[]> {
+  async emptyDisks(): Promise<readonly PreservedDir[]> {
     // Plan again, because the units may have changed the mounts while they stopped.
     const plans = await this.#planDisks('after-stop');
     for (const [index, { path, spared, untouched, kept }] of plans.entries()) {
       if (spared.some((data) => data.path === path)) continue;
       await this.#run(`empty the disk ${path}`, 'exec unshare --mount sh -c "$@"', [
-        emptyScript,
+        resetDiskScript,
         'sh',
         String(index),
         restoreProgram,
@@ -176,7 +176,7 @@ export class ContainerApplication implements ApplicationControl {
     const files = userData.kind === 'cloud-config' ? userData.config.writeFiles : [];
     try {
       await this.#run('apply the cloud-config', configureScript, [
-        inPlaceProgram,
+        overwriteInPlaceProgram,
         ...files.flatMap(({ path, owner }) => [posix.join('/', path), owner]),
       ]);
     } finally {

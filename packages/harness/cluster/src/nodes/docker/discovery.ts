@@ -27,7 +27,7 @@ import type { ClusterKey } from './engine/labels.js';
 import { limitedLogConfig } from './engine/log-config.js';
 import { waitForFreePorts } from './forwarded-ports.js';
 import { MountedDirs, mountPoints } from './container/mounted-dirs.js';
-import { leafWrapper } from './container/node-container.js';
+import { leafCgroupWrapper } from './container/node-container.js';
 import { execInContainer } from './exec/exec.js';
 import { toNodeError, removeContainer } from './engine/removal.js';
 
@@ -213,7 +213,7 @@ export class DockerDiscovery {
     const script = `[ -e /usr/lib/corral/resolver ] || grep -qF ${publicHost} /etc/hosts ||
       printf '\\n%s\\n' '${clusterNetwork(plan).discovery} ${publicHost}' >>/etc/hosts`;
     await Promise.allSettled(
-      nodes.map(({ Id }) => execInContainer(engine, Id, [leafWrapper, 'sh', '-c', script])),
+      nodes.map(({ Id }) => execInContainer(engine, Id, [leafCgroupWrapper, 'sh', '-c', script])),
     );
   }
 

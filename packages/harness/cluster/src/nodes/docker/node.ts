@@ -46,7 +46,7 @@ import { reloadDnsScript } from './container/dns-records.js';
 import { routeScript, routeScriptPath } from './container/member-routes.js';
 import { createTar } from './archive/tar.js';
 import { halt } from './container/halt.js';
-import { isLeftDown, leafWrapper, toNodeState } from './container/node-container.js';
+import { hasMissedRestart, leafCgroupWrapper, toNodeState } from './container/node-container.js';
 import { NodeContainerFactory } from './container/container-factory.js';
 import type { DockerNodeOptions } from './container/node-options.js';
 import { RunningStateCache } from './container/state-cache.js';
@@ -94,7 +94,7 @@ export class DockerNode implements NodeHandle {
   readonly cluster: string;
   readonly containerName: string;
   readonly devDir: string;
-  readonly inspectorAccess = containerInspectorAccess(() => this.#container, [leafWrapper]);
+  readonly inspectorAccess = containerInspectorAccess(() => this.#container, [leafCgroupWrapper]);
   readonly machine: ContainerMachine;
   readonly application: ContainerApplication;
   readonly unitFaults: ContainerUnitFaults;
@@ -121,7 +121,8 @@ export class DockerNode implements NodeHandle {
     this.#options = options;
     this.#unitSession = new CommandSession({
       command: '/usr/lib/corral/units',
-      connect: (args) => connectExec(options.engine, this.containerName, [leafWrapper, ...args]),
+      connect: (args) =>
+        connectExec(options.engine, this.containerName, [leafCgroupWrapper, ...args]),
       clock: options.clock,
     });
     this.#unitCache = new UnitCache(options.clock, () => this.#unitSession.run());
@@ -179,9 +180,9 @@ export class DockerNode implements NodeHandle {
    * Starts the node if its restart policy should have restarted it, but did not. Docker does not guarantee to
    * restart containers with the `on-failure` policy after its daemon restarts.
    */
-  async restartIfLeftDown(): Promise<void> {
+  async recoverMissedRestart(): Promise<void> {
     const info = await this.#inspectContainer();
-    if (info !== undefined && isLeftDown(info) && !this.#isStopRequested)
+    if (info !== undefined && hasMissedRestart(info) && !this.#isStopRequested)
       await this.start({ isHealing: true });
   }
 
@@ -378,11 +379,16 @@ export class DockerNode implements NodeHandle {
   }
 
   /**
-   * Runs a command in the node, through `leafWrapper` because the node may still be booting. Throws
+   * Runs a command in the node, through `leafCgroupWrapper` because the node may still be booting. Throws
    * ClusterError E_FAILED if the node is not running.
    */
   exec(args: readonly string[], stdin?: string): Promise<ExecResult> {
-    return execInContainer(this.#options.engine, this.containerName, [leafWrapper, ...args], stdin);
+    return execInContainer(
+      this.#options.engine,
+      this.containerName,
+      [leafCgroupWrapper, ...args],
+      stdin,
+    );
   }
 
   run(script: string): Promise<ExecResult> {

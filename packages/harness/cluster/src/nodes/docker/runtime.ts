@@ -25,7 +25,7 @@ import type {
 } from '../../model/runtime/runtime.js';
 import { isPublishedLink } from '../../model/runtime/runtime.js';
 import { ClientProxies } from '../client-proxy/client-proxies.js';
-import { commonImage, destroyCluster } from './engine/cluster-resources.js';
+import { findCommonPinnedImage, destroyCluster } from './engine/cluster-resources.js';
 import { listNodeRecords } from './container/dns-records.js';
 import { routeScript } from './container/member-routes.js';
 import { DockerDiscovery } from './discovery.js';
@@ -42,7 +42,7 @@ import { containerDisk } from './container/container-factory.js';
 import { containerInspectorAccess } from './exec/inspector-access.js';
 import { PortTunnel } from './exec/port-tunnel.js';
 import { execStreaming } from './exec/streaming-exec.js';
-import { leafWrapper } from './container/node-container.js';
+import { leafCgroupWrapper } from './container/node-container.js';
 import { DockerNode } from './node.js';
 import { reservedPorts, publishPorts } from './published-ports.js';
 import { ensureSshKey } from './ssh-key.js';
@@ -143,7 +143,7 @@ export class DockerRuntime implements NodeRuntime {
 
   async allocate(node: NodePlan): Promise<NodePlan> {
     const { engine, key } = this.#options;
-    this.#pinnedImages.set(node.name, await commonImage(engine, key));
+    this.#pinnedImages.set(node.name, await findCommonPinnedImage(engine, key));
     const [publishedNode = node] = await publishPorts(
       [node],
       reservedPorts(this.#plan),
@@ -314,7 +314,7 @@ export class DockerRuntime implements NodeRuntime {
     return new PortTunnel((script, stdin, stdout) =>
       execStreaming(
         engine.docker.getContainer(resourceName(key, node)),
-        [leafWrapper, ...tunnelWrapper, '/usr/bin/node', '--eval', script],
+        [leafCgroupWrapper, ...tunnelWrapper, '/usr/bin/node', '--eval', script],
         { stdin, stdout, stderr: new PassThrough().resume() },
         { environment: {}, cwd: '/', tty: false },
       ),
@@ -354,7 +354,7 @@ export class DockerRuntime implements NodeRuntime {
     const onReconnect = (): void => {
       for (const [node, handle] of this.#nodes) {
         // Look the node up again, because it may be replaced or removed while its restart is queued.
-        const restart = async (): Promise<void> => this.#nodes.get(node)?.restartIfLeftDown();
+        const restart = async (): Promise<void> => this.#nodes.get(node)?.recoverMissedRestart();
         this.#scheduleStart(handle.plan, restart).catch((error: unknown) => {
           logger.warn('cannot restart a node that stopped with the Docker daemon', {
             node,

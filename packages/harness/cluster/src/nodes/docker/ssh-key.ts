@@ -20,9 +20,9 @@ export function ensureSshKey(clusterDir: string): {
   if (existsSync(`${path}.pub`)) {
     return { publicKey: readFileSync(`${path}.pub`, 'utf8').trim(), isNew: false };
   }
-  const { privateText, publicKey } = generateSshKey('corral');
+  const { privateKeyPem, publicKey } = generateSshKey('corral');
   mkdirSync(sshDir, { recursive: true, mode: 0o700 });
-  writeFileSync(path, privateText, { mode: 0o600 });
+  writeFileSync(path, privateKeyPem, { mode: 0o600 });
   // Write the public key last, so that its presence implies that both files exist.
   writeFileSync(`${path}.pub`, `${publicKey}\n`, { mode: 0o644 });
   return { publicKey, isNew: true };
@@ -30,7 +30,7 @@ export function ensureSshKey(clusterDir: string): {
 
 /** Generates an Ed25519 key pair in OpenSSH's format. The private key has no passphrase. */
 export function generateSshKey(comment: string): {
-  readonly privateText: string;
+  readonly privateKeyPem: string;
   readonly publicKey: string;
 } {
   const jwk = generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' });
@@ -62,7 +62,7 @@ export function generateSshKey(comment: string): {
     (marker) => `-----${marker} OPENSSH PRIVATE KEY-----`,
   );
   return {
-    privateText: [header, ...lines, footer, ''].join('\n'),
+    privateKeyPem: [header, ...lines, footer, ''].join('\n'),
     publicKey: `${algorithm} ${publicBlob.toString('base64')} ${comment}`,
   };
 }

@@ -7,7 +7,7 @@ import { resetConnection } from '@corral/kit';
  * Decides whether the daemon has enough free file descriptors to keep a client's socket open. See
  * `DescriptorReserve`.
  */
-export type Admit = (socket: Socket) => boolean;
+export type AdmitConnection = (socket: Socket) => boolean;
 
 /** How long a relay waits before it tries to listen again, if no file descriptor was free. */
 export const listenRetryMs = 500;
@@ -19,7 +19,7 @@ export const listenRetryMs = 500;
 export function connectTarget(
   accepted: Socket,
   address: { readonly host: string; readonly port: number },
-  admit: Admit,
+  admit: AdmitConnection,
   onConnect: (target: Socket) => void,
 ): void {
   accepted.on('error', () => undefined);

@@ -16,7 +16,7 @@ type QueuedChunk = {
   /** Undefined marks the end of the stream. */
   readonly chunk: Buffer | undefined;
   /** The chunk's share of the rule's `jitterMs`, from 0 to 1. */
-  readonly jitterShare: number;
+  readonly jitterFraction: number;
   /** The time at which the chunk finishes its transmission at the limited rate. Its delay starts then. */
   sentAt: number;
 };
@@ -99,7 +99,7 @@ export class ShapedPipe {
     this.#throttledUntil = Math.max(this.#clock.now(), this.#throttledUntil) + transmitMs;
     this.#queue.push({
       chunk,
-      jitterShare: jitterMs === 0 ? 0 : this.#prng.next(),
+      jitterFraction: jitterMs === 0 ? 0 : this.#prng.next(),
       sentAt: this.#throttledUntil,
     });
     this.#queuedBytes += bytes;
@@ -112,7 +112,7 @@ export class ShapedPipe {
       const [next] = this.#queue;
       if (next === undefined) break;
       const { delayMs, jitterMs } = this.#rule;
-      const waitMs = next.sentAt + delayMs + next.jitterShare * jitterMs - this.#clock.now();
+      const waitMs = next.sentAt + delayMs + next.jitterFraction * jitterMs - this.#clock.now();
       if (waitMs > 0.5) {
         this.#timer = this.#clock.setTimer(Math.ceil(waitMs), () => this.#flush());
         break;

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { isBuildCurrent, listOutdatedCode } from '../../../src/client/dev/outdated-code.js';
-import { stampCode, writeCode } from '../../../src/model/installation/code-files.js';
+import { addHashAndSourceMap, writeCode } from '../../../src/model/installation/code-files.js';
 import { findInstallation } from '../../../src/model/installation/installation.js';
 import { ClusterState } from '../../../src/model/state/cluster-state.js';
 import type { NodeStatus } from '../../../src/model/status/status.js';
@@ -69,7 +69,7 @@ describe('listOutdatedCode', () => {
       sources: [pathToFileURL(join(tree, source)).href],
       sourcesContent: ['edited'],
     };
-    writeCode(state.nodeDevDir('n1'), 'fleetd', stampCode('code', map).text);
+    writeCode(state.nodeDevDir('n1'), 'fleetd', addHashAndSourceMap('code', map).text);
 
     save(source, 'edited', 30);
     expect(await list()).toEqual(warningFor('w1'));

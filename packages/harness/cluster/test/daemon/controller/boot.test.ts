@@ -4,8 +4,8 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { bootCluster, verifyCluster } from '../../../src/daemon/controller/boot.js';
 import type { VerifyContext } from '../../../src/daemon/controller/boot.js';
-import { BootRoster } from '../../../src/daemon/controller/boot-roster.js';
-import type { RosterContext } from '../../../src/daemon/controller/boot-roster.js';
+import { BootTracker } from '../../../src/daemon/controller/boot-tracker.js';
+import type { BootTrackerContext } from '../../../src/daemon/controller/boot-tracker.js';
 import { StartPacer } from '../../../src/daemon/controller/start-pacer.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
@@ -82,7 +82,7 @@ it.each([
     { id: 'b', name: 'n1', peerUrls: [`http://${address}:${port}`], clientUrls: [] },
   ];
 
-  const context: RosterContext & VerifyContext = {
+  const context: BootTrackerContext & VerifyContext = {
     plan,
     start: () => Promise.resolve(),
     store: {
@@ -101,7 +101,7 @@ it.each([
     signal: new AbortController().signal,
   };
 
-  const summary = await verifyCluster(context, new BootRoster(context));
+  const summary = await verifyCluster(context, new BootTracker(context));
 
   expect(summary).toBe('wrote /corral/ready through n1, read it back on n1');
 });
@@ -111,7 +111,7 @@ it('fails the verification of an existing cluster if no member accepts a write',
   const runtime = new MemoryRuntime();
   for (const node of plan.nodes) runtime.create(node).clientUrls.push(`http://${node.address}:1`);
   const clock = new ManualClock();
-  const context: RosterContext & VerifyContext = {
+  const context: BootTrackerContext & VerifyContext = {
     plan,
     clock,
     hasBooted: true,
@@ -126,5 +126,5 @@ it('fails the verification of an existing cluster if no member accepts a write',
     signal: new AbortController().signal,
   };
 
-  await expect(verifyCluster(context, new BootRoster(context))).rejects.toThrow('not a file');
+  await expect(verifyCluster(context, new BootTracker(context))).rejects.toThrow('not a file');
 });

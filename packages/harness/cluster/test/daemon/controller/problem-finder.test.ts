@@ -165,7 +165,7 @@ describe('a service that cannot use etcd', () => {
     const { check, finder } = createFixture({ n2: { units } });
 
     await check();
-    finder.markDisturbed();
+    finder.startRecoveryPeriod();
 
     expect(await check()).toEqual(degraded);
   });
@@ -176,7 +176,7 @@ describe('a service that cannot use etcd', () => {
     const { check, finder } = createFixture({ n2 });
 
     await check();
-    finder.markDisturbed();
+    finder.startRecoveryPeriod();
     n2.units = units;
 
     expect(await check()).toEqual(['healthy', 'fleet not confirmed on n2']);
@@ -200,7 +200,7 @@ describe("a worker's proxy", () => {
     const { url } = await serve((request) => request.socket.destroy());
     const { check, finder } = createFixture({ w1: { status: { clientUrls: [url] } } });
 
-    finder.markDisturbed();
+    finder.startRecoveryPeriod();
 
     expect(await check()).toEqual([
       'degraded',

@@ -226,7 +226,7 @@ describe('the status of a node', () => {
     const { collector, collect, responses } = createFixture();
     responses['n1'] = [{ ...statusOf('n1'), commit: 1, applied: 1 }, 'none'];
 
-    collector.markDisturbed();
+    collector.startRecoveryPeriod();
 
     expect((await collect(true)).state).toBe('healthy');
   });
@@ -351,7 +351,7 @@ describe('a failed check', () => {
       const { collector, collect, store, handles } = createFixture();
       handles[1]!.info = { units: [unit] };
       store.listMembers.mockResolvedValue({ kind: 'refused', reason: 'no user', isFinal });
-      collector.markDisturbed();
+      collector.startRecoveryPeriod();
 
       const { nodes } = await collect(true);
 

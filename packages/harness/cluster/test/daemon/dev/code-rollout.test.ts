@@ -1,9 +1,9 @@
 // Tests the rollout of new code: the node order, the health checks between steps, and the rollback.
 import { describe, expect, it } from 'vitest';
-import { listCode, stampCode } from '../../../src/model/installation/code-files.js';
+import { listCode, addHashAndSourceMap } from '../../../src/model/installation/code-files.js';
 import { FakeCluster } from './fake-cluster.js';
 
-const goodCode = stampCode('good');
+const goodCode = addHashAndSourceMap('good');
 
 function codeHashes(
   cluster: FakeCluster,
@@ -37,7 +37,7 @@ describe('rolling out code', () => {
 
     await cluster.rollOut('good', ['n2', 'n3']);
 
-    const oldHash = stampCode('before').hash;
+    const oldHash = addHashAndSourceMap('before').hash;
     expect(
       cluster.rolloutEvents.map((event) => ('text' in event ? event.text : event.name)),
     ).toEqual([
@@ -215,7 +215,7 @@ describe('rolling out unhealthy code', () => {
 
     const error = await cluster.rollOut(code).catch((thrown: unknown) => thrown);
 
-    const oldCode = stampCode('before');
+    const oldCode = addHashAndSourceMap('before');
     expect(error).toMatchObject({ code: 'E_DEV_WORSE', exitCode: 1 });
     expect(String(error)).toMatch(message);
     expect(String(error)).toContain(`n2 was rolled back to ${oldCode.hash}`);

@@ -6,7 +6,7 @@
 // - "process.exit(1)": does not start at all.
 import { ManualClock } from '@corral/kit/testing';
 import { findComponent } from '../../../src/daemon/dev/components.js';
-import { stampCode } from '../../../src/model/installation/code-files.js';
+import { addHashAndSourceMap } from '../../../src/model/installation/code-files.js';
 import { rollOutCode } from '../../../src/daemon/dev/code-rollout.js';
 import type { CodeRolloutReport } from '../../../src/daemon/dev/code-rollout.js';
 import type { RolloutEvent, RolloutEnvironment } from '../../../src/daemon/rollout/environment.js';
@@ -145,7 +145,7 @@ export class FakeCluster {
     names?: readonly string[],
     component = 'kv-raft',
   ): Promise<CodeRolloutReport> {
-    const text = code === undefined ? undefined : stampCode(code).text;
+    const text = code === undefined ? undefined : addHashAndSourceMap(code).text;
     return rollOutCode(
       { component: findComponent(component), text, names },
       this.rolloutEnvironment,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { seededPrng } from '@corral/kit';
 import { removeTree } from '@corral/kit/internal';
-import { stampCode, writeCode } from '../../../src/model/installation/code-files.js';
+import { addHashAndSourceMap, writeCode } from '../../../src/model/installation/code-files.js';
 import {
   previousCodeDir,
   readSystemRecord,
@@ -24,7 +24,7 @@ import { FakeLock } from './fake-lock.js';
 function createSystem(code: string): NewSystem {
   const dir = mkdtempSync(join(tmpdir(), 'corral-system-'));
   onTestFinished(() => removeTree(dir));
-  writeCode(dir, 'etcd2', stampCode(code).text);
+  writeCode(dir, 'etcd2', addHashAndSourceMap(code).text);
   return { code: hashPrograms(dir), folder: dir };
 }
 
@@ -55,7 +55,7 @@ class UpgradeFixture {
   }
 }
 
-const goodCode = stampCode('good').text;
+const goodCode = addHashAndSourceMap('good').text;
 
 describe('rolling upgrade', () => {
   it('reboots one node at a time while holding the reboot lock', async () => {
@@ -222,7 +222,7 @@ describe('an upgrade whose daemon was killed', () => {
     const fixture = await UpgradeFixture.start();
     const node = fixture.cluster.node('n2');
     writeCode(previousCodeDir(node), 'etcd2', goodCode);
-    writeCode(node.devDir, 'etcd2', stampCode('untried').text);
+    writeCode(node.devDir, 'etcd2', addHashAndSourceMap('untried').text);
     writeSystemRecord(node, {
       schema: 1,
       active: { code: hashPrograms(node.devDir), version: 'untried', successful: false },
@@ -241,7 +241,7 @@ describe('an upgrade whose daemon was killed', () => {
 
     const { events } = fixture.cluster;
     expect(events.slice(0, 4)).toEqual(['stop n2', 'start n2', 'unlock n2', 'lock n2']);
-    expect(fixture.getCode('n2')).toBe(stampCode('better').text);
+    expect(fixture.getCode('n2')).toBe(addHashAndSourceMap('better').text);
     expect(fixture.lock.holders).toEqual([]);
   });
 
@@ -251,7 +251,7 @@ describe('an upgrade whose daemon was killed', () => {
 
     await fixture.run(createSystem('better'));
 
-    expect(fixture.getCode('n2')).toBe(stampCode('better').text);
+    expect(fixture.getCode('n2')).toBe(addHashAndSourceMap('better').text);
   });
 
   it('is reverted to the last good version before the affected node boots again', async () => {

@@ -9,7 +9,7 @@ import {
   listCode,
   readCode,
   removeCode,
-  stampCode,
+  addHashAndSourceMap,
   writeCode,
   loadCode,
 } from '../../../src/model/installation/code-files.js';
@@ -23,13 +23,13 @@ function createDevDir(): string {
 describe('code files', () => {
   it('identifies code by a hash of its content', () => {
     const dir = createDevDir();
-    const stamped = stampCode('export const one = 1;\n');
+    const stamped = addHashAndSourceMap('export const one = 1;\n');
 
     writeCode(dir, 'etcd2', stamped.text);
 
     expect(stamped.hash).toMatch(/^[0-9a-f]{12}$/);
-    expect(stampCode('export const one = 1;\n')).toEqual(stamped);
-    expect(stampCode('export const one = 2;\n').hash).not.toBe(stamped.hash);
+    expect(addHashAndSourceMap('export const one = 1;\n')).toEqual(stamped);
+    expect(addHashAndSourceMap('export const one = 2;\n').hash).not.toBe(stamped.hash);
     expect(parseCodeHash(stamped.text)).toBe(stamped.hash);
     expect(listCode(dir)).toEqual({ etcd2: stamped.hash });
   });
@@ -37,17 +37,17 @@ describe('code files', () => {
   it('writes the code as an executable file, and replaces it on the next write', () => {
     const dir = createDevDir();
 
-    writeCode(dir, 'etcd2', stampCode('first').text);
-    writeCode(dir, 'etcd2', stampCode('second').text);
+    writeCode(dir, 'etcd2', addHashAndSourceMap('first').text);
+    writeCode(dir, 'etcd2', addHashAndSourceMap('second').text);
 
     expect(statSync(join(dir, 'etcd2.mjs')).mode & 0o111).toBe(0o111);
-    expect(readCode(dir, 'etcd2')).toBe(stampCode('second').text);
+    expect(readCode(dir, 'etcd2')).toBe(addHashAndSourceMap('second').text);
     expect(Object.keys(listCode(dir))).toEqual(['etcd2']);
   });
 
   it('provides an executable named after the program until its code is removed', () => {
     const dir = createDevDir();
-    writeCode(dir, 'etcdctl', stampCode(`console.log('from the tree');\n`).text);
+    writeCode(dir, 'etcdctl', addHashAndSourceMap(`console.log('from the tree');\n`).text);
 
     const output = execFileSync(join(codeBinDir(dir), 'etcdctl'), { encoding: 'utf8' });
     removeCode(dir, 'etcdctl');
@@ -68,7 +68,7 @@ describe('code files', () => {
   it('removes code and tolerates missing files', () => {
     const dir = createDevDir();
     removeCode(dir, 'etcd2');
-    writeCode(dir, 'etcd2', stampCode('x').text);
+    writeCode(dir, 'etcd2', addHashAndSourceMap('x').text);
 
     removeCode(dir, 'etcd2');
 
@@ -87,7 +87,7 @@ describe('loading code in the daemon', () => {
     const results = [await load()];
 
     for (const value of [1, 2]) {
-      writeCode(dir, 'tool', stampCode(`export const value = ${value};\n`).text);
+      writeCode(dir, 'tool', addHashAndSourceMap(`export const value = ${value};\n`).text);
       results.push(await load());
     }
     removeCode(dir, 'tool');

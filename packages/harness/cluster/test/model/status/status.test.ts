@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   commitIndexOf,
   hasQuorum,
-  haveApplied,
+  haveMembersApplied,
   isElecting,
   isSettled,
   assessHealth,
@@ -189,11 +189,11 @@ describe('the commit index', () => {
     const [leader, follower] = [nodeAtIndex('n1', 'L2', 9), nodeAtIndex('n2', 'F2', 9)];
 
     expect(commitIndexOf([leader, follower, nodeAtIndex('n3', 'C9', 40)])).toBe(9);
-    expect(haveApplied([leader, follower, nodeAtIndex('n3', 'F2', 8)], 9)).toBe(false);
-    expect(haveApplied([leader, follower, nodeAtIndex('n3', 'F2', 8, ['cut:n1>n3'])], 9)).toBe(
-      true,
-    );
-    expect(haveApplied([leader, follower, nodeAtIndex('n3', 'killed', 0)], 9)).toBe(true);
+    expect(haveMembersApplied([leader, follower, nodeAtIndex('n3', 'F2', 8)], 9)).toBe(false);
+    expect(
+      haveMembersApplied([leader, follower, nodeAtIndex('n3', 'F2', 8, ['cut:n1>n3'])], 9),
+    ).toBe(true);
+    expect(haveMembersApplied([leader, follower, nodeAtIndex('n3', 'killed', 0)], 9)).toBe(true);
   });
 });
 

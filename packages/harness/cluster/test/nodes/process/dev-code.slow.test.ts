@@ -3,7 +3,11 @@
 import { readdirSync } from 'node:fs';
 import { systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { listCode, stampCode, writeCode } from '../../../src/model/installation/code-files.js';
+import {
+  listCode,
+  addHashAndSourceMap,
+  writeCode,
+} from '../../../src/model/installation/code-files.js';
 import { findComponent } from '../../../src/daemon/dev/components.js';
 import { rollOutDiscovery } from '../../../src/daemon/dev/code-rollout.js';
 import type { CodeRolloutReport } from '../../../src/daemon/dev/code-rollout.js';
@@ -32,7 +36,7 @@ async function createFixture(): Promise<{
 }
 
 describe('development code for the discovery service', () => {
-  const devBuild = stampCode(
+  const devBuild = addHashAndSourceMap(
     `import { writeSync } from 'node:fs';
     import { createServer } from 'node:http';
     const [host, port] = process.argv[process.argv.indexOf('--addr') + 1].split(':');
@@ -86,7 +90,10 @@ describe('development code for the discovery service', () => {
     const { runtime } = await createFixture();
     const initialUrl = runtime.discovery.url;
 
-    const failure = rollOut(runtime, stampCode(`throw new Error('broken on purpose');\n`).text);
+    const failure = rollOut(
+      runtime,
+      addHashAndSourceMap(`throw new Error('broken on purpose');\n`).text,
+    );
 
     await expect(failure).rejects.toMatchObject({
       code: 'E_DEV_WORSE',
@@ -128,7 +135,7 @@ describe('development code for coreos-cloudinit', () => {
     const { runtime, plan } = await createFixture();
     const node = runtime.create(plan.nodes[0]!);
     const code = `export const parseUserData = () => { throw new Error('other code'); };\n`;
-    writeCode(node.devDir, 'coreos-cloudinit', stampCode(code).text);
+    writeCode(node.devDir, 'coreos-cloudinit', addHashAndSourceMap(code).text);
 
     await expect(node.start()).rejects.toThrow('other code');
   });

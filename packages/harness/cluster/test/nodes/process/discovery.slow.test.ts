@@ -4,7 +4,7 @@ import { jsonLogger, seededPrng, silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { freePort, ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { stampCode, writeCode } from '../../../src/model/installation/code-files.js';
+import { addHashAndSourceMap, writeCode } from '../../../src/model/installation/code-files.js';
 import { ClusterDiscovery } from '../../../src/nodes/process/discovery/discovery.js';
 import { caCertPath } from '../../../src/nodes/process/environment/node-environment.js';
 import { createTempDir } from '../../support/temp-dir.js';
@@ -53,7 +53,7 @@ it('keeps the CA that the nodes trust when it is stopped and started again', asy
 
 describe('a discovery service that has crashed', () => {
   /** Crashes at once after its first start, fails to start the second time, and then works. */
-  const { text } = stampCode(`import fs from 'node:fs';
+  const { text } = addHashAndSourceMap(`import fs from 'node:fs';
 const file = new URL('starts', import.meta.url);
 fs.appendFileSync(file, 'x');
 const starts = fs.statSync(file).size;

@@ -7,7 +7,7 @@ import type { LabelParts } from '../../requests/request-label.js';
 import { haveCommonKeys } from '../../requests/key-ranges.js';
 import type { KeyRange } from '../../requests/key-ranges.js';
 import { extractKeys, mapKeys } from '../../requests/request-label.js';
-import { canDelayFor, computeDelayMs } from '../../requests/race-delay.js';
+import { canBeOvertaken, computeDelayMs } from '../../requests/race-delay.js';
 import type { KeyVocabulary } from '../../requests/vocabulary.js';
 import { RequestNamer } from '../../requests/vocabulary.js';
 
@@ -151,7 +151,7 @@ function findCompetingRead(
   const reader = laterRequests.find(
     (other) => isReadOf(write.wrote ?? [], other) && isFromOtherClient(other),
   );
-  return reader !== undefined && canDelayFor(reader.at - write.at) ? reader : undefined;
+  return reader !== undefined && canBeOvertaken(reader.at - write.at) ? reader : undefined;
 }
 
 function isReadOf(

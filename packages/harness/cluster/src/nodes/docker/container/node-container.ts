@@ -50,7 +50,7 @@ export const killedUnitsFile = '/etc/corral/killed-units';
  * A wrapper from docker/node that runs a command in a leaf cgroup. A process in the container's
  * root cgroup would prevent systemd from enabling cgroup controllers.
  */
-export const leafWrapper = '/usr/lib/corral/leaf';
+export const leafCgroupWrapper = '/usr/lib/corral/leaf';
 
 /**
  * The Linux capabilities that are added to a node's container. Without SYS_PTRACE, root cannot enter a
@@ -191,7 +191,7 @@ export function toNodeState(state: Docker.ContainerInspectInfo['State']): NodeSt
  * Whether the container is down although its restart policy should have restarted it. A node that
  * powered itself off exits with 0, and does not count.
  */
-export function isLeftDown({
+export function hasMissedRestart({
   State: state,
   HostConfig: hostConfig,
 }: Docker.ContainerInspectInfo): boolean {

@@ -3,7 +3,7 @@
 import { posix } from 'node:path';
 import { ClusterError } from '@corral/kit';
 import { isWithin } from '../../../model/mounts/path-overlap.js';
-import type { SparedData } from '../../../model/runtime/application.js';
+import type { PreservedDir } from '../../../model/runtime/application.js';
 
 /** A directory entry on the node. `mount` is the ID of the mount that contains the entry. */
 type Entry = { readonly mount: string; readonly path: string };
@@ -47,7 +47,7 @@ export type DiskUsage = {
  */
 export type DiskResetPlan = {
   readonly path: string;
-  readonly spared: readonly SparedData[];
+  readonly spared: readonly PreservedDir[];
   /** These files stay as they are. They are not reported, because they hold none of the user's data. */
   readonly untouched: readonly string[];
   /** These entries are emptied in place, so that the mounts and the paths that use them stay valid. */
@@ -64,7 +64,7 @@ const contentsDir = '/data';
 export function planDiskResets(
   node: string,
   usage: DiskUsage,
-  alreadySpared: readonly SparedData[] = [],
+  alreadySpared: readonly PreservedDir[] = [],
 ): readonly DiskResetPlan[] {
   return usage.disks.map((disk) => {
     const { path } = disk;
@@ -120,7 +120,7 @@ function findSpared(
   { storeDirs, storeDevices, dockerDirs, volumeDirs }: DiskUsage,
   disk: Disk,
   view: DiskView,
-): readonly Pick<SparedData, 'owner' | 'path'>[] {
+): readonly Pick<PreservedDir, 'owner' | 'path'>[] {
   const containsDisk = (dirs: readonly Trace[]): boolean =>
     listTargets(dirs).some(({ path }) => isWithin(disk.path, path));
   const holdsStore =
@@ -137,7 +137,7 @@ function findSpared(
   return paths.map((path) => ({ owner: 'docker', path }));
 }
 
-function dropNested(spared: readonly SparedData[]): readonly SparedData[] {
+function dropNested(spared: readonly PreservedDir[]): readonly PreservedDir[] {
   const unique = [...new Map(spared.map((data) => [data.path, data])).values()];
   return unique.filter(
     (data) => !unique.some((other) => other !== data && isWithin(data.path, other.path)),

@@ -172,7 +172,7 @@ copy '';`;
  * arguments. The script must run in its own mount namespace, where it uses a bind mount to see the disk
  * without the file systems that are mounted on the disk.
  */
-export const emptyScript = `set -e
+export const resetDiskScript = `set -e
 root=/run/corral-disks/$1 file=/usr/lib/corral/disk-files/$1.ext4 program=$2
 shift 2
 exec 9>/run/corral-disks/lock
@@ -198,7 +198,7 @@ sync --file-system .`;
  * file. It cannot replace a mount point, however. The settings therefore mount each such file on itself, in
  * that unit's mount namespace only.
  */
-export const inPlaceProgram = String.raw`use strict;
+export const overwriteInPlaceProgram = String.raw`use strict;
 my ($link_dir, %owners) = @ARGV;
 sub identify { return join ':', (lstat $_[0])[0, 1] }
 

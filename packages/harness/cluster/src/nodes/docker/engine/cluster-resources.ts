@@ -71,7 +71,10 @@ export async function hasRunningNode(engine: Engine, key: ClusterKey): Promise<b
 }
 
 /** Returns the pinned image if all the cluster's nodes have the same one, so that a new node can use it too. */
-export async function commonImage(engine: Engine, key: ClusterKey): Promise<string | undefined> {
+export async function findCommonPinnedImage(
+  engine: Engine,
+  key: ClusterKey,
+): Promise<string | undefined> {
   const nodes = await listNodes(engine, key);
   const images = new Set(nodes.map(({ Labels: labels }) => labels[pinnedImageLabel]));
   return images.size === 1 ? [...images][0] : undefined;

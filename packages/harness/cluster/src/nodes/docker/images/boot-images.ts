@@ -3,7 +3,7 @@
 // sysinit.target, while a temporary Docker daemon writes the images to /var/lib/docker.
 import { ClusterError } from '@corral/kit';
 import type { ArchiveFile } from '../archive/tar.js';
-import { leafWrapper } from '../container/node-container.js';
+import { leafCgroupWrapper } from '../container/node-container.js';
 import { execInContainer } from '../exec/exec.js';
 import { copyImage } from './copy-image.js';
 import type { ImageDestination } from './copy-image.js';
@@ -75,7 +75,8 @@ export async function loadBootImages(
   images: readonly string[],
 ): Promise<void> {
   const { engine, node, container } = destination;
-  const exec = (...args: string[]) => execInContainer(engine, container, [leafWrapper, ...args]);
+  const exec = (...args: string[]) =>
+    execInContainer(engine, container, [leafCgroupWrapper, ...args]);
   try {
     const { code, stdout } = await exec('timeout', '120', 'sh', '-c', waitScript);
     if (code !== 0) {

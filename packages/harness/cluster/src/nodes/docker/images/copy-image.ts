@@ -2,7 +2,7 @@
 import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
-import { leafWrapper } from '../container/node-container.js';
+import { leafCgroupWrapper } from '../container/node-container.js';
 import { execInContainer } from '../exec/exec.js';
 import { exportImage } from './export-image.js';
 import { inspectHostImage, missingImageError } from './host-images.js';
@@ -65,7 +65,15 @@ export async function prepareCopy(
     });
   };
   const run = async (script: string, input?: NodeJS.ReadableStream): Promise<string> => {
-    const shell = [leafWrapper, 'env', `DOCKER_HOST=unix://${socket}`, 'sh', '-c', script, 'sh'];
+    const shell = [
+      leafCgroupWrapper,
+      'env',
+      `DOCKER_HOST=unix://${socket}`,
+      'sh',
+      '-c',
+      script,
+      'sh',
+    ];
     const args = [...shell, image, id ?? ''];
     const result = await execInContainer(engine, container, args, input, signal).catch(fail);
     if (result.code !== 0) fail(new Error(result.stderr.trim() || `exit code ${result.code}`));

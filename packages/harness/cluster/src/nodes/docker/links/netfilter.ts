@@ -44,7 +44,7 @@ export const inboundChain = 'CORRAL-IN';
  */
 export const marks = { refused: '0x1000/0x1000', detour: '0x2000/0x2000', tunnel: '0x800/0x800' };
 
-export function toBlock({ peer }: PeerRules): string {
+export function toPeerCidr({ peer }: PeerRules): string {
   return peer.includes('/') ? peer : `${peer}/32`;
 }
 

@@ -11,7 +11,7 @@ import {
   marks,
   matchMacAddress,
   restoreScript,
-  toBlock,
+  toPeerCidr,
 } from './netfilter.js';
 import type { PeerRules } from './netfilter.js';
 import { lossRules } from './packet-loss.js';
@@ -46,7 +46,7 @@ export function filterTables(rules: readonly PeerRules[], nodeAddress: string): 
   const cuts = [
     ...rules
       .filter(({ out }) => out?.cut === true)
-      .map((rule) => `-A ${chain} -d ${toBlock(rule)}`),
+      .map((rule) => `-A ${chain} -d ${toPeerCidr(rule)}`),
     ...rules.filter((rule) => rule.in?.cut === true).flatMap(matchSender),
   ].map((match) => `${match} -j DROP`);
   const refusedSenders = rules.filter((rule) => rule.in?.refuse === true).flatMap(matchSender);
@@ -77,7 +77,7 @@ export function filterTables(rules: readonly PeerRules[], nodeAddress: string): 
 
 function matchSender(rule: PeerRules): readonly string[] {
   const matches = [
-    `-s ${toBlock(rule)}`,
+    `-s ${toPeerCidr(rule)}`,
     ...(rule.isHost === true ? [] : [matchMacAddress(rule.peer)]),
   ];
   return matches.map((match) => `-A ${inboundChain} ${match}`);

@@ -8,7 +8,7 @@ import {
   inboundChain,
   marks,
   matchMacAddress,
-  toBlock,
+  toPeerCidr,
 } from './netfilter.js';
 import type { PeerRules } from './netfilter.js';
 
@@ -41,9 +41,9 @@ export function lossRules(rules: readonly PeerRules[], nodeAddress: string): rea
     ...rules.flatMap((rule) => [
       ...tunnelRules(rule),
       ...directPortRules(rule),
-      ...randomDropRules(`${chain} -o ${device} -d ${toBlock(rule)}`, rule.out),
+      ...randomDropRules(`${chain} -o ${device} -d ${toPeerCidr(rule)}`, rule.out),
       ...(rule.isHost === true
-        ? randomDropRules(`${inboundChain} -s ${toBlock(rule)}`, rule.in)
+        ? randomDropRules(`${inboundChain} -s ${toPeerCidr(rule)}`, rule.in)
         : []),
       ...forwardedRules(rule),
     ]),
@@ -86,7 +86,7 @@ function directPortRules(host: PeerRules): readonly string[] {
       published.directPorts.flatMap((port) => {
         // Match the connection's original port, because NAT may have changed the packet's port to that of a
         // container.
-        const match = `${selectors[direction]} ${toBlock(host)} -p tcp -m conntrack --ctorigsrc ${host.peer} --ctorigdstport ${port}`;
+        const match = `${selectors[direction]} ${toPeerCidr(host)} -p tcp -m conntrack --ctorigsrc ${host.peer} --ctorigdstport ${port}`;
         return [...randomDropRules(match, published[direction]), `-A ${match} -j RETURN`];
       }),
     );

@@ -23,7 +23,7 @@ export type DockerStart = {
 type Option = { readonly name: string; readonly value: string };
 
 /** The options that take no value, from `docker --help`, `docker run --help` and `docker start --help`. */
-export const dockerSwitches = {
+export const dockerBooleanFlags = {
   global: ['D', 'debug', 'tls', 'tlsverify', 'v', 'version'],
   run: [
     'd',
@@ -87,7 +87,7 @@ function parseScript(script: string, dockerHost: string): readonly DockerStart[]
 }
 
 function parseDocker(args: readonly string[], dockerHost: string): readonly DockerStart[] {
-  const { options, rest } = readOptions(args, dockerSwitches.global);
+  const { options, rest } = readOptions(args, dockerBooleanFlags.global);
   const [command, ...commandArgs] = rest[0] === 'container' ? rest.slice(1) : rest;
   if (command !== 'run' && command !== 'start') return [];
   const start = command === 'run' ? parseRun(commandArgs) : parseStart(commandArgs);
@@ -103,11 +103,11 @@ function parseDocker(args: readonly string[], dockerHost: string): readonly Dock
  * to the container's program.
  */
 function parseRun(args: readonly string[]): Omit<DockerStart, 'command'> {
-  const leadingArgs = readOptions(args, dockerSwitches.run);
+  const leadingArgs = readOptions(args, dockerBooleanFlags.run);
   let { options, rest } = leadingArgs;
   let wordAfterName: string | undefined;
   while (isUnexpanded(rest[0])) {
-    const next = readOptions(rest.slice(1), dockerSwitches.run);
+    const next = readOptions(rest.slice(1), dockerBooleanFlags.run);
     if (findValue(next.options, 'name') !== undefined) [wordAfterName] = next.rest;
     [options, rest] = [[...options, ...next.options], next.rest];
   }
@@ -124,7 +124,7 @@ function parseRun(args: readonly string[]): Omit<DockerStart, 'command'> {
 
 /** Parses the arguments of `docker start`. Options may come before, between and after the container names. */
 function parseStart(args: readonly string[]): Omit<DockerStart, 'command'> {
-  const [name, ...rest] = readOptions(args, dockerSwitches.start).rest;
+  const [name, ...rest] = readOptions(args, dockerBooleanFlags.start).rest;
   const names = name === undefined ? [] : [name, ...parseStart(rest).names];
   return { names, isAttachedRun: false };
 }

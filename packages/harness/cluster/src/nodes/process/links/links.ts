@@ -7,7 +7,7 @@ import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js'
 import { listPorts } from '../../../model/store-settings/store-urls.js';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
-import type { Admit } from '../../relay/connect-target.js';
+import type { AdmitConnection } from '../../relay/connect-target.js';
 import { fleetReportsPort } from '../environment/node-environment.js';
 import { LinkRelay } from './relay.js';
 import { bareRelayPort } from '../../../model/plan/bare-ports.js';
@@ -24,7 +24,7 @@ const linkedServices = ['store', 'fleet'] as const satisfies readonly LinkedServ
 export class ProcessLinks {
   readonly #clock: Clock;
   readonly #prng: Prng;
-  readonly #admit: Admit | undefined;
+  readonly #admit: AdmitConnection | undefined;
   readonly #relays = new Map<string, LinkRelay>();
   readonly #rules = new Map<string, LinkRule>();
   /** The `endpointKey` of each service that is currently up on a node. */
@@ -35,7 +35,7 @@ export class ProcessLinks {
     readonly plan: ClusterPlan;
     readonly clock: Clock;
     readonly prng: Prng;
-    readonly admit?: Admit;
+    readonly admit?: AdmitConnection;
   }) {
     this.#plan = options.plan;
     this.#clock = options.clock;

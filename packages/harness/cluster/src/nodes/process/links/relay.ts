@@ -10,7 +10,7 @@ import type { Clock, Prng, Timer } from '@corral/kit';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
 import { connectTarget, listenRetryMs } from '../../relay/connect-target.js';
-import type { Admit } from '../../relay/connect-target.js';
+import type { AdmitConnection } from '../../relay/connect-target.js';
 import { RelayedConnection } from '../../relay/relayed-connection.js';
 
 /** The minimum wait for a probe's response. A store on the same host responds within a few milliseconds. */
@@ -31,7 +31,7 @@ export type RelayOptions = {
   /** The relay's own port for each of `ports`. Defaults to the same ports. */
   readonly listenPorts?: readonly number[];
   /** Decides whether a new connection is accepted. Connections to `peerPorts` are always accepted. */
-  readonly admit?: Admit | undefined;
+  readonly admit?: AdmitConnection | undefined;
   readonly peerPorts?: readonly number[];
   readonly clock: Clock;
   readonly prng: Prng;

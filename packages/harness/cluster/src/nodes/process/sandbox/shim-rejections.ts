@@ -22,7 +22,7 @@ const bytesMax = 400;
  * A shell function for shims that prints a reason, records it for the supervisor, and exits with 1.
  * Calls from outside a unit have no invocation ID, and are not recorded.
  */
-export const rejectFunction = `refuse() {
+export const rejectShellFunction = `refuse() {
   echo "$1" >&2
   { echo "$1" >"${runtimeDir}/${dirName}/$INVOCATION_ID"; } 2>/dev/null
   exit 1

@@ -10,7 +10,7 @@ import type { ProgramPaths } from '../../../model/installation/installation.js';
 import { machineDirName } from '../../machine/host-machine.js';
 import { clockPrograms, machineScripts } from '../../machine/machine-files.js';
 import { runtimeDir } from './mount-points.js';
-import { rejectFunction } from './shim-rejections.js';
+import { rejectShellFunction } from './shim-rejections.js';
 
 /** Programs that process nodes cannot run, keyed by the reason that their error message gives. */
 const unsupportedPrograms: Readonly<Record<string, readonly string[]>> = {
@@ -64,7 +64,7 @@ esac
 `;
 
 const hostnamectlShim = `#!/bin/sh
-${rejectFunction}
+${rejectShellFunction}
 case $1 in
   set-hostname | hostname)
     if [ -n "$2" ]; then hostname "$2" && echo "$2" >/etc/hostname; else hostname; fi ;;
@@ -74,7 +74,7 @@ esac
 `;
 
 const timedatectlShim = `#!/bin/sh
-${rejectFunction}
+${rejectShellFunction}
 zones=/usr/share/zoneinfo
 case $1 in
   set-timezone)
@@ -123,7 +123,7 @@ const nodeShim = `#!/bin/sh\nexec ${runtimeDir}/node "$@"\n`;
 
 function unsupportedShim(name: string, reason: string): string {
   const text = `${name}: process nodes have ${reason}; use --runtime docker`;
-  return `#!/bin/sh\n${rejectFunction}\nrefuse '${text}'\n`;
+  return `#!/bin/sh\n${rejectShellFunction}\nrefuse '${text}'\n`;
 }
 
 /**

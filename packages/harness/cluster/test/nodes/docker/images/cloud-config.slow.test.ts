@@ -104,7 +104,7 @@ afterAll(async () => {
 /** Runs a command over ssh as `user`, offering only that user's key, and returns its stdout. */
 async function sshAs(user: keyof typeof keys, command: string): Promise<string> {
   const key = join(tempDir, user);
-  writeFileSync(key, keys[user].privateText, { mode: 0o600 });
+  writeFileSync(key, keys[user].privateKeyPem, { mode: 0o600 });
   const options = [
     'BatchMode=yes',
     'IdentitiesOnly=yes',

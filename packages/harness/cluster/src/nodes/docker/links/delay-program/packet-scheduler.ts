@@ -15,7 +15,7 @@ type WaitingPacket = {
   readonly bytes: number;
   readonly arrivedAt: number;
   /** The packet's share of `jitterMs`, from 0 to 1. */
-  readonly jitterShare: number;
+  readonly jitterFraction: number;
 };
 
 type Link = {
@@ -45,7 +45,7 @@ export class PacketScheduler {
     const { clock, prng } = this.#options;
     const link = this.#links.get(queue) ?? { packets: [], sentAt: -Infinity };
     this.#links.set(queue, link);
-    link.packets.push({ id, bytes, arrivedAt: clock.now(), jitterShare: prng.next() });
+    link.packets.push({ id, bytes, arrivedAt: clock.now(), jitterFraction: prng.next() });
     if (link.packets.length === 1) this.#releaseDue(queue, link);
   }
 
@@ -59,9 +59,9 @@ export class PacketScheduler {
     const now = clock.now();
     link.timer?.cancel();
     let dueCount = 0;
-    for (const { arrivedAt, bytes, jitterShare } of link.packets) {
+    for (const { arrivedAt, bytes, jitterFraction } of link.packets) {
       const sentAt = Math.max(arrivedAt, link.sentAt) + (bytes / bytesPerSecond) * 1000;
-      const remainingMs = sentAt + delayMs + jitterShare * jitterMs - now;
+      const remainingMs = sentAt + delayMs + jitterFraction * jitterMs - now;
       if (remainingMs > 0) {
         link.timer = clock.setTimer(Math.ceil(remainingMs), () => this.#releaseDue(queue, link));
         break;

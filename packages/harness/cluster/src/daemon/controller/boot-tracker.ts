@@ -14,7 +14,7 @@ import type { StoreAdapter } from '../../model/store-adapters/store-adapter.js';
 import { isStartFailure, requirePossibleQuorum } from './node-damage.js';
 import type { StartPacer } from './start-pacer.js';
 
-export type RosterContext = {
+export type BootTrackerContext = {
   readonly plan: ClusterPlan;
   readonly pacer: StartPacer;
   readonly store: StoreAdapter;
@@ -45,15 +45,15 @@ const checkIntervalMs = 2_000;
 /** How long the remaining nodes get to come up once it is clear that they will have no quorum. */
 const noQuorumGraceMs = 5_000;
 
-export async function demandsCertificate(
-  { store, clock }: Pick<RosterContext, 'store' | 'clock'>,
+export async function requiresClientCertificate(
+  { store, clock }: Pick<BootTrackerContext, 'store' | 'clock'>,
   url = '',
 ): Promise<boolean> {
   return url.startsWith('https:') && (await store.getRaftStatus(url, clock)) === 'rejected';
 }
 
-export class BootRoster {
-  readonly #context: RosterContext;
+export class BootTracker {
+  readonly #context: BootTrackerContext;
   readonly #starts = new Map<string, Promise<void>>();
   readonly #started = new Set<string>();
   /**
@@ -67,7 +67,7 @@ export class BootRoster {
   readonly #startErrors = new Map<string, ClusterError>();
   #isPaced = true;
 
-  constructor(context: RosterContext) {
+  constructor(context: BootTrackerContext) {
     this.#context = context;
     this.#excludedNodes = new Set(
       context.plan.nodes.map(({ name }) => name).filter(context.isRemoved),
@@ -176,7 +176,7 @@ export class BootRoster {
       // is a mistake in the cloud-config.
       else if (
         unreachable !== undefined &&
-        (hasBooted || (await demandsCertificate(this.#context, clientUrls[0])))
+        (hasBooted || (await requiresClientCertificate(this.#context, clientUrls[0])))
       )
         this.skipUnreachable(name, unreachable);
     }

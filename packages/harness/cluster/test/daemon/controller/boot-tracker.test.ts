@@ -2,7 +2,7 @@
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { joinNames } from '../../../src/daemon/controller/boot.js';
-import { BootRoster } from '../../../src/daemon/controller/boot-roster.js';
+import { BootTracker } from '../../../src/daemon/controller/boot-tracker.js';
 import { StartPacer } from '../../../src/daemon/controller/start-pacer.js';
 import { stoppedStatus } from '../../../src/model/status/status.js';
 import { v2Adapter } from '../../../src/model/store-adapters/v2-adapter.js';
@@ -25,7 +25,7 @@ function startNodes({
   const [caller, daemon] = [new AbortController(), new AbortController()];
   const started: string[] = [];
   const progress: string[] = [];
-  const roster = new BootRoster({
+  const tracker = new BootTracker({
     plan,
     clock,
     pacer: new StartPacer({
@@ -46,7 +46,7 @@ function startNodes({
     isShuttingDown: () => daemon.signal.aborted,
     signal: caller.signal,
   });
-  const outcome = roster
+  const outcome = tracker
     .waitForStarts(plan.nodes, 'the nodes', (text) => progress.push(text))
     .then(() => 'done', String);
   return { clock, started, progress, outcome, caller, daemon };
