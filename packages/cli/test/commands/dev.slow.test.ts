@@ -215,7 +215,8 @@ describe('corral dev', () => {
     );
 
     expect([code, stdout], stderr).toEqual([6, '']);
-    expect(stderr).toMatch(/E_TIMEOUT \(6\) {2}corral dev timed out after 1500ms; /);
+    // The message names a slow node only if the timeout expires while that node's store is starting.
+    expect(stderr).toMatch(/E_TIMEOUT \(6\) {2}corral dev timed out after 1500ms[;.] /);
     expect(stderr).toMatch(/The node in progress was either updated or rolled back; the remaining/);
     // Poll, because a proxy that has just started does not know any members yet.
     await expect.poll(() => fetchVersion('w1'), { timeout: 20_000 }).toMatch(/^3\.5\./);

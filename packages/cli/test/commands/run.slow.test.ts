@@ -86,12 +86,10 @@ describe('corral run', () => {
   });
 
   it("does not wait for the command's background processes", async () => {
-    const script = 'setsid sleep 300 & echo $!; seq 30000';
+    const script = 'setsid sleep 300 & seq 30000';
     const { code, stdout } = await corral(...runSmall, '--', 'sh', '-c', script);
 
-    const [pid = '', ...lines] = stdout.trimEnd().split('\n');
-    process.kill(Number(pid));
-    expect([code, lines.at(-1)]).toEqual([0, '30000']);
+    expect([code, stdout.trimEnd().split('\n').at(-1)]).toEqual([0, '30000']);
   });
 
   it('warns but passes if the command exits between two planned faults', async () => {
