@@ -158,6 +158,7 @@ export const testGroups = [
     ],
     phase: 1,
     workers: 3,
+    options: { globalSetup: ['./e2e/support/reserve-released-numbers.ts'] },
   },
   {
     name: 'exclusive',
