@@ -8,13 +8,13 @@ import { onTestFinished } from 'vitest';
 
 const repoRoot = join(import.meta.dirname, '../..');
 
-/** Resolves when `url` responds successfully. */
+/** Starts one of the bundled programs, and resolves when `url` responds successfully. */
 export async function startServer(
   program: string,
   args: readonly string[],
   url: string,
 ): Promise<void> {
-  const server = spawn(process.execPath, [join(repoRoot, 'packages', program), ...args], {
+  const server = spawn(join(repoRoot, 'dist/bin', program), args, {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
   let stderrTail = '';
@@ -43,7 +43,7 @@ export async function startMember(dataDir: string, ...extraArgs: string[]): Prom
   const clientFlags = ['--listen-client-urls', url, '--advertise-client-urls', url];
   const peerFlags = ['--listen-peer-urls', `http://127.0.0.1:${peerPort}`];
   await startServer(
-    'kv-raft/bin/etcd2.js',
+    'etcd2',
     ['--data-dir', dataDir, ...clientFlags, ...peerFlags, ...extraArgs],
     `${url}/health`,
   );

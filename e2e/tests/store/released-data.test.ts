@@ -101,7 +101,7 @@ describe.each(releases)('data stored by release %s', (release) => {
       '--addr',
       `127.0.0.1:${port}`,
     ];
-    await startServer('discovery-service/bin/discovery-service.js', args, `${url}/health`);
+    await startServer('discovery-service', args, `${url}/health`);
 
     const token = /registry\/(\w+)/.exec(
       JSON.stringify(readRecordedResponse(release, 'token')),
@@ -138,9 +138,9 @@ describe.each(['697853d', '1d3751a6'] as const)(
 );
 
 const etcdctl = async (url: string, ...args: string[]): Promise<string> => {
-  const bin = join(repoRoot, 'packages/etcd/etcd-client/bin/etcdctl.js');
+  const bin = join(repoRoot, 'dist/bin/etcdctl');
   const env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: url };
-  return (await promisify(execFile)(process.execPath, [bin, ...args], { env })).stdout;
+  return (await promisify(execFile)(bin, args, { env })).stdout;
 };
 
 describe.each([
@@ -274,7 +274,7 @@ describe.each([
     const id = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
 
     const { stdout } = await promisify(execFile)(
-      join(repoRoot, 'packages/cli/bin/corral'),
+      join(repoRoot, 'dist/bin/corral'),
       ['try', ...testFlags, '--only', id, '-o', 'json', '--', 'node', '--test', 'jobs.test.js'],
       { cwd: project, env: { ...process.env, CORRAL_HOME: project, CORRAL_RUNTIME: 'process' } },
     );
@@ -310,7 +310,7 @@ describe.runIf(canBoot('docker'))('disks stored by release 02bd135a', { timeout:
     const home = join(dir, 'new-home');
     const options = { cwd: join(dir, 'db'), env: { ...process.env, CORRAL_HOME: home } };
     const corral = async (...args: string[]): Promise<string> =>
-      (await promisify(execFile)(join(repoRoot, 'packages/cli/bin/corral'), args, options)).stdout;
+      (await promisify(execFile)(join(repoRoot, 'dist/bin/corral'), args, options)).stdout;
     onTestFinished(async () => {
       await corral('down', 'db', '--if-exists');
     });
@@ -349,7 +349,7 @@ describe('cluster files accepted by release 24f4c606', () => {
       text.replace(/2379\d/g, (port) => String(ports[Number(port) - 23_791])),
     );
     const corral = (...args: string[]) =>
-      promisify(execFile)(join(repoRoot, 'packages/cli/bin/corral'), args, {
+      promisify(execFile)(join(repoRoot, 'dist/bin/corral'), args, {
         env: { ...process.env, CORRAL_HOME: home },
       });
     const { stdout } = await corral('up', '--config', path, '-o', 'json', ...flags);
@@ -449,7 +449,7 @@ async function createCorralRunner(
   await once((await listenWhenFree('127.0.0.1', discoveryPort)).close(), 'close');
   const env = { ...process.env, CORRAL_HOME: home };
   const corral = async (...args: string[]): Promise<string> => {
-    const bin = join(repoRoot, 'packages/cli/bin/corral');
+    const bin = join(repoRoot, 'dist/bin/corral');
     return (await promisify(execFile)(bin, args, { env, cwd })).stdout;
   };
   onTestFinished(async () => {
