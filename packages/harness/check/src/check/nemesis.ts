@@ -7,6 +7,7 @@ import type { CheckOptions } from './options.js';
 import { runFaultCycle } from './fault-cycle.js';
 import { generateRandomFaults, planInitialFaults, holdMsMin } from './fault-schedule.js';
 import type { PlannedFault } from './fault-schedule.js';
+import { startStep } from './steps.js';
 import { isCentral } from '../cluster-view.js';
 
 type TimedFault = Pick<PlannedFault, 'restMs' | 'holdMs'>;
@@ -107,13 +108,9 @@ export class Nemesis<Fault extends TimedFault = PlannedFault> {
   }
 
   async #runStep(name: string, run: () => Promise<string>): Promise<void> {
-    const { onProgress = () => undefined } = this.#options;
-    const startedAt = systemClock.now();
-    onProgress({ kind: 'step', name, state: 'started' });
+    const finishStep = startStep(name, this.#options);
     this.counts[name] = (this.counts[name] ?? 0) + 1;
-    const text = await run();
-    const ms = Math.round(systemClock.now() - startedAt);
-    onProgress({ kind: 'step', name, state: 'done', ms, text });
+    finishStep(await run());
   }
 
   async #sleep(ms: number): Promise<void> {

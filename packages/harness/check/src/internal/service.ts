@@ -1,4 +1,5 @@
 // Fault schedules and checks for the user's service, for Corral's other packages. They may change in any release.
+export { recoveryTimeoutMs } from '../check/fault-cycle.js';
 export { requireStartableClient } from '../service/client-pool.js';
 export type { ClientCommand } from '../service/client-process.js';
 export { serviceWorkloadNames } from '../service/client-workload.js';

@@ -1,8 +1,9 @@
 // Reruns parts of a failed check for the search in shrink.ts. Each rerun starts from an empty service.
+import { startStep } from '../check/steps.js';
 import { ContractError } from '../workload/service-calls.js';
 import { describeRounds } from './schedule.js';
 import type { Round } from './schedule.js';
-import { runServiceCheck, startStep } from './service-check.js';
+import { runServiceCheck } from './service-check.js';
 import type { CheckedService, ServiceCheckOptions, ServiceRun } from './service-check.js';
 import { shrinkSchedule } from './shrink.js';
 import type { ShrinkResult } from './shrink.js';

@@ -5,6 +5,7 @@ import { ClusterError, hasErrorCode, systemClock } from '@corral/kit';
 import { recoveryTimeoutMs } from '../check/fault-cycle.js';
 import { shiftToZero } from '../check/histories.js';
 import { asClusterError } from '../check/run.js';
+import { startStep } from '../check/steps.js';
 import { evaluateHistory } from '../check/verdict.js';
 import type { CheckResult } from '../check/verdict.js';
 import { ContractError } from '../workload/service-calls.js';
@@ -105,23 +106,6 @@ export async function runServiceCheck(
     tookMs,
     clientCrashes: pool.crashes,
   };
-}
-
-/** Reports the start of a step, and returns the function that reports its end. */
-export function startStep(
-  name: string,
-  { onProgress }: Pick<FaultRunOptions, 'onProgress'>,
-): (text: string) => void {
-  const startedAt = systemClock.now();
-  onProgress?.({ kind: 'step', name, state: 'started' });
-  return (text) =>
-    onProgress?.({
-      kind: 'step',
-      name,
-      state: 'done',
-      ms: Math.round(systemClock.now() - startedAt),
-      text,
-    });
 }
 
 /** A unit can run although the service in it does not respond. */

@@ -1,5 +1,6 @@
 // Wraps one of the user's units as a `CheckedService`, which is the target of a fault schedule.
 import type { Timeline } from '@corral/check';
+import { recoveryTimeoutMs } from '@corral/check/internal/service';
 import type { CheckedService, ServiceLayout } from '@corral/check/internal/service';
 import { withUnitType } from '@corral/fleet/client';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
@@ -45,7 +46,7 @@ export async function openService(
 ): Promise<CheckedService> {
   const layout = await findLayout(cluster, selection.unit);
   const { unit, targets } = layout;
-  const { recoveryMs: within = 60_000, signal } = selection;
+  const { recoveryMs: within = recoveryTimeoutMs, signal } = selection;
   await cluster.waitFor.unit(unit, { nodes: targets, within, signal }).catch((error: unknown) => {
     if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
     throw new ClusterError(

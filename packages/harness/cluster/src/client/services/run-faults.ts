@@ -1,7 +1,7 @@
 // Implements `Cluster.runFaults`.
 import { randomInt } from 'node:crypto';
 import type { ServiceWorkload } from '@corral/check/internal';
-import { FaultRunner, readSchedule } from '@corral/check/internal/service';
+import { FaultRunner, readSchedule, recoveryTimeoutMs } from '@corral/check/internal/service';
 import type { FaultReport, FaultRunOptions, Schedule } from '@corral/check/internal/service';
 import { ClusterError } from '@corral/kit';
 import { openService } from './checked-service.js';
@@ -18,7 +18,7 @@ export async function runFaults(
   runningWorkloads: readonly Pick<ServiceWorkload, 'progress'>[],
   options: RunFaultsOptions,
 ): Promise<FaultReport> {
-  const { seed = randomInt(1_000_000), forMs = 120_000, recoveryMs = 60_000 } = options;
+  const { seed = randomInt(1_000_000), forMs = 120_000, recoveryMs = recoveryTimeoutMs } = options;
   for (const [name, value] of Object.entries({ seed, forMs, recoveryMs })) {
     if (!Number.isFinite(value) || (name !== 'seed' && value <= 0))
       throw new ClusterError(
