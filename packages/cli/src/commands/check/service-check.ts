@@ -74,7 +74,7 @@ export async function checkService(
   progress.close();
   // The evidence is saved before the search, whose resets destroy the service's state.
   let metadata = save(dir, run);
-  if (run.trouble !== undefined || run.result.verdict !== 'passed') await saveLogs();
+  if (run.runError !== undefined || run.result.verdict !== 'passed') await saveLogs();
 
   if (
     run.anomalies.length > 0 &&

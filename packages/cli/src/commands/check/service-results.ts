@@ -12,7 +12,7 @@ export function toServiceMetadata(
   {
     schedule,
     tookMs,
-    trouble,
+    runError,
     notCovered,
     damage,
     anomalies,
@@ -41,9 +41,9 @@ export function toServiceMetadata(
     faults: counts.join(', ') || 'none',
     tookMs: Math.round(tookMs),
     recovered:
-      trouble === undefined ? 'yes' : anomalies.includes('not-recovered') ? 'no' : 'unknown',
+      runError === undefined ? 'yes' : anomalies.includes('not-recovered') ? 'no' : 'unknown',
     ...(anomalies.length > 0 && { anomalies: anomalies.join(',') }),
-    ...(trouble && { trouble: trouble.message, troubleId: trouble.code }),
+    ...(runError && { trouble: runError.message, troubleId: runError.code }),
     ...(silentNodes.length > 0 && { silentNodes: silentNodes.join(' ') }),
     ...(copies && { copies: copies.join(', ') }),
     ...(damage.length > 0 && { damage: damage.join('; ') }),

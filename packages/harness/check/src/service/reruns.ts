@@ -63,7 +63,7 @@ export function findSmallestSchedule(
     const finding = isReproduced ? 'failed again' : describeOtherResult(run);
     finishStep(`${finding}${canReset ? '' : ' on a new cluster'}: ${describeRounds(rounds)}`);
     // A rerun whose fault could not be injected says nothing about its schedule, so it gets a second attempt.
-    if (run.anomalies.length === 0 && run.trouble !== undefined && !isRetry)
+    if (run.anomalies.length === 0 && run.runError !== undefined && !isRetry)
       return rerun(rounds, signal, true);
     return isReproduced ? run : undefined;
   };
@@ -71,8 +71,8 @@ export function findSmallestSchedule(
   return shrinkSchedule({ ...options, ...failedRun, rounds: failedRun.schedule.rounds, rerun });
 }
 
-function describeOtherResult({ anomalies, trouble, result }: ServiceRun): string {
+function describeOtherResult({ anomalies, runError, result }: ServiceRun): string {
   if (anomalies.length > 0) return `failed differently (${anomalies.join(', ')})`;
-  if (trouble !== undefined) return `undecided (${trouble.message})`;
+  if (runError !== undefined) return `undecided (${runError.message})`;
   return result.verdict;
 }

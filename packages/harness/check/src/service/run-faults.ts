@@ -75,7 +75,7 @@ export type FaultRun = FaultReport & {
   /** When each round of the injected schedule ran. */
   readonly periods: readonly Period[];
   /** What ended the run early. Its code is E_TIMEOUT only if the service did not recover. */
-  readonly trouble: ClusterError | undefined;
+  readonly runError: ClusterError | undefined;
 };
 
 /** Faults heal by themselves this long after their planned end, in case this process dies first. */
@@ -121,15 +121,15 @@ export class FaultRunner {
       },
       { ...(onProgress && { onProgress }), ...(signal && { signal }) },
     );
-    let trouble: ClusterError | undefined;
+    let runError: ClusterError | undefined;
     try {
       await nemesis.run(systemClock.now() + forMs);
       signal?.throwIfAborted();
       if (isGenerated) this.#requireInjection();
     } catch (error) {
-      trouble = asClusterError(error);
+      runError = asClusterError(error);
     }
-    const endReason = trouble === undefined ? 'the run was too short' : 'the run ended early';
+    const endReason = runError === undefined ? 'the run was too short' : 'the run ended early';
     const gaps =
       schedule === undefined
         ? listCoverageGaps(this.#rounds, layout, this.#kinds, endReason)
@@ -140,7 +140,7 @@ export class FaultRunner {
       notCovered: [...this.#misses, ...gaps],
       damage: this.#damage,
       periods: this.#periods,
-      trouble,
+      runError,
     };
   }
 

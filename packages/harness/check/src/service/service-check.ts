@@ -88,20 +88,20 @@ export async function runServiceCheck(
   const tookMs = systemClock.now() - startedAt;
 
   // After a failed round, that round stays the last step, which the progress output shows as failed.
-  const finishRead = faultRun.trouble ? undefined : startStep('final read', options);
-  const readTrouble = await workload
+  const finishRead = faultRun.runError ? undefined : startStep('final read', options);
+  const readError = await workload
     .stop(withinMs, signal)
     .then(findUnreadableCopies, asClusterError);
   pool.broken.throwIfAborted();
-  if (readTrouble instanceof ContractError) throw readTrouble;
-  if (readTrouble === undefined)
+  if (readError instanceof ContractError) throw readError;
+  if (readError === undefined)
     finishRead?.(`after ${workload.counts.acknowledged} acknowledged writes`);
-  const trouble = chooseTrouble(faultRun.trouble ?? asFailedRecovery(readTrouble), signal, pool);
+  const runError = attributeError(faultRun.runError ?? asFailedRecovery(readError), signal, pool);
   return {
     ...faultRun,
     silentNodes: listSilentNodes(workload.history, nodes, faultRun),
-    ...evaluate(workload.history, trouble),
-    trouble,
+    ...evaluate(workload.history, runError),
+    runError,
     notCovered: [...faultRun.notCovered, ...prepared.notCovered],
     tookMs,
     clientCrashes: pool.crashes,
@@ -124,7 +124,7 @@ function asFailedRecovery(error: ClusterError | undefined): ClusterError | undef
 }
 
 /** Decides whether `error` counts against the service. */
-function chooseTrouble(
+function attributeError(
   error: ClusterError | undefined,
   signal: AbortSignal,
   pool: ClientPool,
@@ -155,7 +155,7 @@ function listSilentNodes(
 
 function evaluate(
   recorded: History,
-  trouble: ClusterError | undefined,
+  runError: ClusterError | undefined,
 ): Pick<ServiceRun, 'history' | 'result' | 'anomalies' | 'anomalyAt'> {
   const history = shiftToZero(recorded);
   const result = evaluateHistory(history);
@@ -164,7 +164,7 @@ function evaluate(
     ...(set?.anomalies ?? (lost.length > 0 ? (['lost'] as const) : [])),
   ];
   if (linearizable.kind === 'violation') anomalies.unshift('not-linearizable');
-  if (hasErrorCode(trouble, 'E_TIMEOUT')) anomalies.push('not-recovered');
+  if (hasErrorCode(runError, 'E_TIMEOUT')) anomalies.push('not-recovered');
   const evidence = findNearestOperation(history, result);
   const anomalyAt =
     evidence && recorded.operations[history.operations.indexOf(evidence)]?.invokedAt;

@@ -70,7 +70,7 @@ it('passes a correct service, and says that the copies were not read', async () 
 
   expect(run).toMatchObject({
     result: { verdict: 'passed' },
-    trouble: undefined,
+    runError: undefined,
     anomalies: [],
     clientCrashes: 0,
   });
@@ -101,13 +101,13 @@ it('never passes a client that falls silent', async () => {
 });
 
 it('does not blame the service if the client crashes on the final read', async () => {
-  const { trouble, anomalies } = await check(
+  const { runError, anomalies } = await check(
     createClient('read:*:healed) echo KeyError >&2; exit 1 ;;'),
     { recoveryMs: 4_000 },
   );
 
   expect(anomalies).toEqual([]);
-  expect(trouble?.message).toMatch(/^the client keeps crashing, .*KeyError$/);
+  expect(runError?.message).toMatch(/^the client keeps crashing, .*KeyError$/);
 });
 
 it('injects no fault until every copy can be read', async () => {
@@ -123,10 +123,10 @@ it('names a node whose unit runs but whose copy cannot be read', async () => {
     'read-copy:w3:healed) respond fail ;; read-copy:*) respond ok "$(paste -sd, ids)" ;;',
   );
 
-  const { trouble, anomalies } = await check(client, { recoveryMs: 4_000 });
+  const { runError, anomalies } = await check(client, { recoveryMs: 4_000 });
 
   expect(anomalies).toEqual(['not-recovered']);
-  expect(trouble?.message).toContain('the copy on w3 cannot be read');
+  expect(runError?.message).toContain('the copy on w3 cannot be read');
 });
 
 it.for([

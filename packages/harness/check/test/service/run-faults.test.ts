@@ -42,7 +42,7 @@ it('overlaps the faults of a round, and waits for the recovery before the next r
   ]);
   expect(result).toMatchObject({
     schedule,
-    trouble: undefined,
+    runError: undefined,
     periods: [
       { from: 1_000, to: 6_500 },
       { from: 7_500, to: 13_000 },
@@ -64,7 +64,7 @@ it('names a node whose unit does not return, and injects nothing more', async ()
 
   const result = await run(service);
 
-  expect(result.trouble).toMatchObject({
+  expect(result.runError).toMatchObject({
     code: 'E_TIMEOUT',
     message:
       'the service did not recover within 60 s after pause w1 + kill-unit w2 for 5 s: db.service never returned on w2: failed',
@@ -73,19 +73,19 @@ it('names a node whose unit does not return, and injects nothing more', async ()
 });
 
 it('reports a service that runs but makes no progress', async () => {
-  const { trouble } = await run(createFakeService(), { schedule }, timeOut);
+  const { runError } = await run(createFakeService(), { schedule }, timeOut);
 
-  expect(trouble?.code).toBe('E_TIMEOUT');
-  expect(trouble?.message).toMatch(/did not recover .*: too slow$/);
+  expect(runError?.code).toBe('E_TIMEOUT');
+  expect(runError?.message).toMatch(/did not recover .*: too slow$/);
 });
 
 it.for(['inject', 'heal'])(
   'does not blame the service if Corral cannot %s in time',
   async (method) => {
-    const { trouble } = await run(createFakeService({ [method]: timeOut }));
+    const { runError } = await run(createFakeService({ [method]: timeOut }));
 
-    expect(trouble?.code).toBe('E_FAILED');
-    expect(trouble?.message).toContain(`cannot ${method} pause w1`);
+    expect(runError?.code).toBe('E_FAILED');
+    expect(runError?.message).toContain(`cannot ${method} pause w1`);
   },
 );
 
@@ -103,7 +103,7 @@ function createServiceWithoutUnit(): ReturnType<typeof createFakeService> {
 it('lists a generated fault that found nothing to hit as not covered', async () => {
   const result = await run(createServiceWithoutUnit(), { forMs: 200_000 });
 
-  expect(result.trouble).toBeUndefined();
+  expect(result.runError).toBeUndefined();
   expect(result.notCovered[0]).toMatch(/^kill-unit w.* \(found no process\)$/);
   expect(JSON.stringify(result.schedule)).not.toContain('kill-unit');
 });
@@ -111,25 +111,25 @@ it('lists a generated fault that found nothing to hit as not covered', async () 
 it('fails a replay that cannot inject a fault, and heals the earlier fault', async () => {
   const service = createServiceWithoutUnit();
 
-  expect((await run(service)).trouble?.message).toBe(
+  expect((await run(service)).runError?.message).toBe(
     'cannot inject kill-unit w2: found no process',
   );
   expect(service.events).toEqual(['1000 pause w1', '2000 heal 1']);
 });
 
 it('fails a run that had no time for any fault', async () => {
-  expect((await run(createFakeService(), { forMs: 1_000 })).trouble?.message).toBe(
+  expect((await run(createFakeService(), { forMs: 1_000 })).runError?.message).toBe(
     'no fault was injected: the run was too short',
   );
 });
 
 it('reports an interruption, so that it cannot pass for a complete run', async () => {
-  const { trouble } = await run(createFakeService(), {
+  const { runError } = await run(createFakeService(), {
     schedule,
     signal: AbortSignal.abort(new Error('stop')),
   });
 
-  expect(trouble?.message).toBe('stop');
+  expect(runError?.message).toBe('stop');
 });
 
 it.for<Partial<FaultRunOptions>>([{ faults: ['power-loss'] }, { corrupt: '/d/*' }])(

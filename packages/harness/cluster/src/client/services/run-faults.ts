@@ -38,11 +38,11 @@ export async function runFaults(
     forMs,
     schedule,
   });
-  const { trouble, periods: _periods, ...report } = await runner.run(runningWorkloads);
-  if (trouble === undefined) return report;
+  const { runError, periods: _periods, ...report } = await runner.run(runningWorkloads);
+  if (runError === undefined) return report;
   const notes = [...(schedule === undefined ? [`seed ${seed}`] : []), ...report.damage];
-  throw new ClusterError(trouble.code, [trouble.message, ...notes].join('; '), {
-    cause: trouble,
-    details: { ...trouble.details, ...report },
+  throw new ClusterError(runError.code, [runError.message, ...notes].join('; '), {
+    cause: runError,
+    details: { ...runError.details, ...report },
   });
 }
