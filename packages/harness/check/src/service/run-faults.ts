@@ -74,6 +74,8 @@ export type Period = { readonly from: number; readonly to: number };
 export type FaultRun = FaultReport & {
   /** When each round of the injected schedule ran. */
   readonly periods: readonly Period[];
+  /** When the last fault had been healed, in the time of `periods`, or -Infinity without a fault. */
+  readonly healedAt: number;
   /** What ended the run early. Its code is E_TIMEOUT only if the service did not recover. */
   readonly runError: ClusterError | undefined;
 };
@@ -92,6 +94,7 @@ export class FaultRunner {
   readonly #periods: Period[] = [];
   readonly #misses = new Set<string>();
   readonly #damage: string[] = [];
+  #healedAt = -Infinity;
   #workloads: readonly Pick<ServiceWorkload, 'progress'>[] = [];
 
   /** Throws `ClusterError` E_CONFIG or E_FAULT_UNAVAILABLE if the options do not fit the cluster. */
@@ -140,6 +143,7 @@ export class FaultRunner {
       notCovered: [...this.#misses, ...gaps],
       damage: this.#damage,
       periods: this.#periods,
+      healedAt: this.#healedAt,
       runError,
     };
   }
@@ -176,6 +180,7 @@ export class FaultRunner {
       await this.#service.heal(active).catch((error: unknown) => {
         throw toHarnessError(`cannot heal ${describeRounds([round])}`, error);
       });
+      if (round.faults.length > 0) this.#healedAt = systemClock.now();
     }
     const healedAt = systemClock.now();
     await this.#waitForRecovery(round);

@@ -99,7 +99,7 @@ export async function runServiceCheck(
   const runError = attributeError(faultRun.runError ?? asFailedRecovery(readError), signal, pool);
   return {
     ...faultRun,
-    silentNodes: listSilentNodes(workload.history, nodes, faultRun),
+    silentNodes: listSilentNodes(workload.history, nodes, faultRun.healedAt),
     ...evaluate(workload.history, runError),
     runError,
     notCovered: [...faultRun.notCovered, ...prepared.notCovered],
@@ -142,11 +142,9 @@ function attributeError(
 function listSilentNodes(
   { operations, set }: History,
   nodes: readonly string[],
-  { schedule, periods }: FaultRun,
+  healedAt: number,
 ): readonly string[] {
   if (set?.copies !== undefined) return [];
-  const last = schedule.rounds.findLastIndex(({ faults }) => faults.length > 0);
-  const healedAt = (periods[last]?.from ?? -Infinity) + (schedule.rounds[last]?.holdMs ?? 0);
   const successes = operations.filter(
     ({ invokedAt, outcome }) => invokedAt > healedAt && ['ok', 'refused'].includes(outcome.kind),
   );

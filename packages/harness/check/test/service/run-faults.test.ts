@@ -43,6 +43,7 @@ it('overlaps the faults of a round, and waits for the recovery before the next r
   expect(result).toMatchObject({
     schedule,
     runError: undefined,
+    healedAt: 12_500,
     periods: [
       { from: 1_000, to: 6_500 },
       { from: 7_500, to: 13_000 },

@@ -38,7 +38,12 @@ export async function runFaults(
     forMs,
     schedule,
   });
-  const { runError, periods: _periods, ...report } = await runner.run(runningWorkloads);
+  const {
+    runError,
+    periods: _periods,
+    healedAt: _healedAt,
+    ...report
+  } = await runner.run(runningWorkloads);
   if (runError === undefined) return report;
   const notes = [...(schedule === undefined ? [`seed ${seed}`] : []), ...report.damage];
   throw new ClusterError(runError.code, [runError.message, ...notes].join('; '), {
