@@ -15,7 +15,10 @@ export type HostCluster = ServiceCluster &
   Pick<CheckedService, 'inject' | 'heal' | 'workload'> & {
     readonly timeline: Timeline;
     readonly waitFor: Pick<ServiceWaiter, 'unit'>;
-    exec(node: string, command: readonly string[]): Promise<unknown>;
+    exec(
+      node: string,
+      command: readonly string[],
+    ): Promise<{ readonly code: number; readonly stderr: string }>;
   };
 
 export type ServiceSelection = {
@@ -142,10 +145,13 @@ function selectUnit(nodes: ClusterStatus['nodes'], requestedUnit: string | undef
 }
 
 /** Names each disk, because a plain `sync` would also flush the disks of other clusters on this host. */
-function syncDisks(cluster: HostCluster, name: string): Promise<unknown> {
+async function syncDisks(cluster: HostCluster, name: string): Promise<void> {
   const { nodes, disk } = cluster.plan;
   const disks = nodes.flatMap((node) => (node.name === name ? selectRules(disk, node) : []));
-  return cluster.exec(name, ['sync', '--file-system', ...disks.map(({ path }) => path)]);
+  const paths = disks.map(({ path }) => path);
+  const { code, stderr } = await cluster.exec(name, ['sync', '--file-system', ...paths]);
+  if (code !== 0)
+    throw new ClusterError('E_FAILED', `cannot sync the disks of ${name}: ${stderr.trim()}`);
 }
 
 async function restoreUnit(
