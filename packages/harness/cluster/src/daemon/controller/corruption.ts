@@ -68,8 +68,10 @@ export class Corruption {
         );
       } else this.#damage.set(node, { node, path: result.path, mode, offset: result.offset });
     } catch (cause) {
-      this.#errors.push(createFailure(node, cause));
-      await handle.kill();
+      const failure = createFailure(node, cause);
+      this.#errors.push(failure);
+      // The first failure may name a damaged file, so a failed kill must not replace it.
+      await handle.kill().catch((killError: unknown) => throwAll([failure, killError]));
     }
   }
 

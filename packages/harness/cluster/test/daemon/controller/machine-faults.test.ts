@@ -431,6 +431,17 @@ describe('a corrupt fault', () => {
     expect([states(), controller.faults.list()]).toEqual(['running running running', []]);
   });
 
+  it('keeps the first error if the node cannot be killed either', async () => {
+    const { inject, node } = await createDiskFixture({
+      corrupt: () => Promise.reject(new Error('a file is already damaged')),
+    });
+    node('n2').kill = () => Promise.reject(new Error('Docker is down'));
+
+    await expect(inject({ ...spec, node: 'n2' })).rejects.toThrow(
+      /already damaged\nDocker is down/,
+    );
+  });
+
   it('admits the kill if the last file disappears before it is damaged', async () => {
     const { inject } = await createDiskFixture({ corrupt: () => Promise.resolve('no-match') });
 

@@ -140,15 +140,21 @@ export class NodeDisks {
     kill: () => Promise<void>,
   ): Promise<DamagedFile | CorruptionObstacle> {
     return this.#changes.run(async () => {
+      let damage: DamagedFile | undefined;
       try {
         if ((await this.#readStartTime()) === undefined) return 'not-mounted';
         await this.#stopInit();
         const output = await this.#run('corrupt', [files, mode, String(seed)]);
         const [, offset, hexPath] = /^(\d+) ([\da-f]+)$/.exec(output) ?? [];
         if (hexPath === undefined) return parseObstacle(output);
-        return { path: Buffer.from(hexPath, 'hex').toString(), offset: Number(offset) };
+        damage = { path: Buffer.from(hexPath, 'hex').toString(), offset: Number(offset) };
+        return damage;
       } finally {
-        await kill();
+        await kill().catch((cause: unknown) => {
+          if (damage === undefined) throw cause;
+          const note = `${JSON.stringify(damage.path)} is already damaged at offset ${damage.offset}`;
+          throw new ClusterError('E_FAILED', `${note}, but ${errorMessage(cause)}`, { cause });
+        });
       }
     });
   }

@@ -84,6 +84,14 @@ describe('a corruption', () => {
     expect(steps).toEqual(['SIGSTOP', 'corrupt /** flip 7', 'SIGKILL']);
   });
 
+  it('names the damage if the kill then fails', async () => {
+    const { disks } = createFixture({ output: `5 ${Buffer.from('/data/log').toString('hex')}\n` });
+
+    await expect(
+      disks.corrupt(request, () => Promise.reject(new Error('Docker is down'))),
+    ).rejects.toThrow('"/data/log" is already damaged at offset 5, but Docker is down');
+  });
+
   it('kills the node even if the tool fails', async () => {
     const { machine, steps } = createFixture({ output: 'cannot open', exitCode: 1, exits: true });
 
