@@ -96,7 +96,7 @@ export function evaluateHistory(history: History): CheckResult {
   const durability =
     set === undefined
       ? checkDurability(history)
-      : { lost: set.lost, unread: set.kind === 'unknown' ? acknowledged.length : 0 };
+      : { lost: set.lost, unread: isLossUnknown(set) ? acknowledged.length : 0 };
   const watch =
     watchers && checkWatch(watchers, acknowledgedChanges(history), { transactions: true });
   return addVerdict({
@@ -233,9 +233,13 @@ function assessLinearizability({ linearizable, set, acknowledged }: Findings): C
 
 function assessDurability({ lost, acknowledged, unread, set }: Findings): CheckStatus {
   if (lost.length > 0) return violated(describeLost(lost));
-  if (set?.kind === 'unknown') return skipped(set.reason);
+  if (set !== undefined && isLossUnknown(set)) return skipped(set.reason);
   if (acknowledged === 0) return skipped(noWritesReason);
   return unread === 0 ? { kind: 'passed' } : skipped(describeUnread(unread));
+}
+
+function isLossUnknown({ kind, hasAllWrites }: SetVerdict): boolean {
+  return kind === 'unknown' && hasAllWrites !== true;
 }
 
 function assessWatches(watch: WatchVerdict): CheckStatus {

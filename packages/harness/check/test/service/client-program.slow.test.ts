@@ -123,8 +123,9 @@ it('names a node whose unit runs but whose copy cannot be read', async () => {
     'read-copy:w3:healed) respond fail ;; read-copy:*) respond ok "$(paste -sd, ids)" ;;',
   );
 
-  const { runError, anomalies } = await check(client, { recoveryMs: 4_000 });
+  const { runError, anomalies, result } = await check(client, { recoveryMs: 4_000 });
 
+  expect(result).toMatchObject({ verdict: 'undecided', unread: 0 });
   expect(anomalies).toEqual(['not-recovered']);
   expect(runError?.message).toContain('the copy on w3 cannot be read');
 });

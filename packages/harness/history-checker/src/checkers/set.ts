@@ -20,6 +20,8 @@ export type SetVerdict = {
    * from the final read.
    */
   readonly anomalies?: readonly ('lost' | 'duplicated' | 'unexpected' | 'diverged')[];
+  /** Set if the final read is complete, and the verdict is `unknown` only because a copy cannot be read. */
+  readonly hasAllWrites?: true;
 };
 
 export function checkSet({ operations, marks, set }: History): SetVerdict {
@@ -79,7 +81,8 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
   if (anomalies.length > 0)
     return { kind: 'violation', reason: findings.join('; '), lost, anomalies };
   const reason = `the final read returned every acknowledged write (${acknowledged.length})`;
-  if (findings.length > 0) return undecided(`${reason}, but ${findings.join('; ')}`);
+  if (findings.length > 0)
+    return { ...undecided(`${reason}, but ${findings.join('; ')}`), hasAllWrites: true };
   return { kind: 'complete', reason, lost };
 }
 
