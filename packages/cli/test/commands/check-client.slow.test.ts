@@ -78,7 +78,7 @@ it('reduces a loss to one fault, keeps the evidence, and removes its cluster', a
     rounds: rounds.slice(1),
   });
   expect(read('lost/repro.sh')).toMatch(
-    /=\$PWD\/smallest\/schedule.json\ncd \.\.\nexec corral check run --client 'node client.mjs' /,
+    /=\$PWD\/smallest\/schedule.json\ncd \.\.\n.*\nexec \$launcher corral check run --client 'node client.mjs' /,
   );
   expect(read('lost/logs/w1.log')).toContain('listening');
   expect(await runInProcess(['check', 'report', 'lost'], { home })).toMatchObject({ code, stdout });

@@ -72,7 +72,8 @@ export function writeReproScript(
     'cd "$(dirname "$0")"',
     `schedule=$PWD/${schedulePath}`,
     `cd ${shellQuote(isInProject ? relative(dir, workingDir) || '.' : workingDir)}`,
-    `exec ${command} --schedule "$schedule" "$@"`,
+    'command -v corral >/dev/null && launcher= || launcher="npx --no --"',
+    `exec $launcher ${command} --schedule "$schedule" "$@"`,
   ];
   writeFileSync(join(dir, 'repro.sh'), `${lines.join('\n')}\n`, { mode: 0o755 });
 }
