@@ -105,7 +105,7 @@ function addWorkloadOptions(run: Command): Command {
     )
     .option(
       '--faults <list>',
-      `comma-separated faults: ${allCheckFaultKinds.join(', ')}; or none (default: kill,partition,pause)`,
+      `comma-separated faults: ${allCheckFaultKinds.join(', ')}; or none (default: kill,partition,pause; on a cluster that it boots, the default check adds power-loss)`,
     )
     .option('--time <duration>', 'how long to run the workload and inject faults', '30s')
     .option('--seed <number>', 'random seed; the same seed repeats the same requests and faults')
