@@ -17,7 +17,9 @@ coreos:
 
         [Service]
         ExecStartPre=-/usr/bin/docker rm --force nats
-        ExecStart=/usr/bin/docker run --name nats --network host \
+        # On a busy host, NATS 2.10.27 sometimes starts without being able to send Raft messages. The setup
+        # then fails with "no suitable peers". With a single thread, this race is much rarer.
+        ExecStart=/usr/bin/docker run --name nats --network host --env GOMAXPROCS=1 \
           --volume /srv/nats:/data --volume /opt/nats/nats.conf:/nats.conf:ro \
           corral-example/nats:2 --config /nats.conf --name %H
         ExecStop=/usr/bin/docker stop nats
