@@ -7,7 +7,7 @@ import { lockClusterNumber } from '../../packages/harness/cluster/src/nodes/proc
 
 const dir = join(import.meta.dirname, '../corpus/released');
 
-export default async function reserveReleasedNumbers(): Promise<() => void> {
+export async function setup(): Promise<() => void> {
   const archives = readdirSync(dir).filter((name) => name.endsWith('.tar.gz'));
   const numbers = process.platform === 'linux' ? archives.flatMap(readClusterNumbers) : [];
   const locks = await Promise.all(numbers.map((number) => lockClusterNumber(number, 'maker')));
