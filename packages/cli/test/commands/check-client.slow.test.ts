@@ -106,6 +106,7 @@ it('never resets a named cluster, on which the library can replay the schedule',
   );
   const passed = await check('mine', '--faults', 'pause', '--time', '5s', '-o', 'json');
   await expect(cluster.runFaults()).rejects.toThrow('start one first');
+  await expect(cluster.runFaults({ seed: 0.5 })).rejects.toThrow('a whole number');
   await load.start();
   await expect(cluster.runFaults({ unit: 'db' })).rejects.toThrow('your units: app.service');
   await cluster.runFaults({ schedule: join(home, 'named/schedule.json') });

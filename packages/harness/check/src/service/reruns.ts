@@ -60,7 +60,7 @@ export function findSmallestSchedule(
     const run = await runOnEmptyService(rounds, signal);
     signal.throwIfAborted();
     const isReproduced = run.anomalies.some((kind) => kind === anomaly);
-    const finding = isReproduced ? 'failed again' : describeOtherResult(run);
+    const finding = isReproduced ? 'reproduced' : describeOtherResult(run);
     finishStep(`${finding}${canReset ? '' : ' on a new cluster'}: ${describeRounds(rounds)}`);
     // A rerun whose fault could not be injected says nothing about its schedule, so it gets a second attempt.
     if (run.anomalies.length === 0 && run.runError !== undefined && !isRetry)

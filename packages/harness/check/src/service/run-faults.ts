@@ -196,7 +196,8 @@ export class FaultRunner {
   ): Promise<readonly FaultRecord[] | undefined> {
     const text = describeScheduledFault(fault);
     try {
-      const record = await this.#service.inject(toFaultSpec(fault, this.#service.layout.unit), {
+      const spec = toFaultSpec(fault, this.#service.layout.unit, this.#options.seed);
+      const record = await this.#service.inject(spec, {
         forMs: fault.kind === 'kill-unit' ? 0 : holdMs + autoHealMarginMs,
         onReach: ({ missed }) => {
           for (const { message } of missed)

@@ -72,11 +72,13 @@ export function explainUnavailable(
   return undefined;
 }
 
-export function toFaultSpec(fault: ScheduledFault, unit: string): FaultSpec {
+/** `runSeed` decides what a power loss does to an etcd member on the same node. */
+export function toFaultSpec(fault: ScheduledFault, unit: string, runSeed?: number): FaultSpec {
   const node = fault.nodes.join(',');
   if (fault.kind === 'partition')
     return { kind: 'cut', links: linksBetween(fault.nodes, fault.peers, fault) };
   if (fault.kind === 'kill-unit') return { kind: 'kill', node, unit };
+  if (fault.kind === 'power-loss') return { kind: fault.kind, node, seed: runSeed };
   if (fault.kind !== 'corrupt') return { kind: fault.kind, node };
   const { kind, files, mode, seed } = fault;
   return { kind, node, mode, seed, ...(files !== undefined && { files }) };

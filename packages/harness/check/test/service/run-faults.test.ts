@@ -143,3 +143,11 @@ it.for<Partial<FaultRunOptions>>([{ faults: ['power-loss'] }, { corrupt: '/d/*' 
     );
   },
 );
+
+it("gives a power loss the run's seed, so that a replay repeats it", async () => {
+  const service = createFakeService();
+
+  await run(service, { seed: 7, schedule: { version: 1, rounds: [toRound('power-loss w1')] } });
+
+  expect(service.events[0]).toBe('1000 power-loss w1, seed 7');
+});

@@ -19,8 +19,13 @@ export async function runFaults(
   options: RunFaultsOptions,
 ): Promise<FaultReport> {
   const { seed = randomInt(1_000_000), forMs = 120_000, recoveryMs = recoveryTimeoutMs } = options;
-  for (const [name, value] of Object.entries({ seed, forMs, recoveryMs })) {
-    if (!Number.isFinite(value) || (name !== 'seed' && value <= 0))
+  if (!Number.isSafeInteger(seed) || seed < 0)
+    throw new ClusterError(
+      'E_USAGE',
+      `runFaults: seed must be a whole number of 0 or more, not ${JSON.stringify(seed)}`,
+    );
+  for (const [name, value] of Object.entries({ forMs, recoveryMs })) {
+    if (!Number.isFinite(value) || value <= 0)
       throw new ClusterError(
         'E_USAGE',
         `runFaults: ${name} must be a positive number, not ${JSON.stringify(value)}`,
