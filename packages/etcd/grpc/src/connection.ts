@@ -237,7 +237,7 @@ export class Connection {
         throw protocolError(`an invalid maximum frame size of ${value} bytes`);
       }
     }
-    // If one frame sets the window several times, only the last value matters.
+    // Validate and apply the window size after the loop, because only the last value in a frame matters.
     if (window !== undefined && window > windowMax) {
       throw new ConnectionError(http2Error.flowControl, 'the flow-control window is too large');
     }

@@ -41,7 +41,7 @@ export function serveGrpc(
     if (socket.closed) onClose();
     else socket.once('close', onClose);
   });
-  // Node closes the socket after an error.
+  // Ignore socket errors, because Node then closes the socket, and `onClose` cleans up.
   socket.on('error', () => undefined);
   socket.on('data', (chunk: Buffer) => {
     keepalive.recordActivity();

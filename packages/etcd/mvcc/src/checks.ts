@@ -134,7 +134,8 @@ function collectWrites(branch: readonly RequestOp[]): BranchWrites {
     if (success.error !== undefined) return success;
     const failure = collectWrites(requestTxn.failure);
     if (failure.error !== undefined) return failure;
-    // Only one of the two branches runs, so both may put the same key.
+    // Merge the puts of both branches before checking for duplicates. Only one branch runs, so both may put
+    // the same key.
     if (!addPuts(new Set([...success.puts, ...failure.puts]))) return duplicateKeyResult;
     deleted = unionRanges(unionRanges(deleted, success.deleted), failure.deleted);
   }

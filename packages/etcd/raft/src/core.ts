@@ -214,8 +214,8 @@ export class Core {
       if (entry?.kind === 'membership') this.pendingChange = i;
     }
     for (const member of [...this.voters, ...this.learners]) this.addProgress(member);
-    // Entries from earlier terms can be committed only by committing an entry from the current term
-    // (5.4.2).
+    // Append an empty entry, because entries from earlier terms can be committed only by committing an entry
+    // from the current term (5.4.2).
     this.append('empty', noData, undefined);
   }
 

@@ -58,7 +58,8 @@ export function onVoteRequest(core: Core, message: VoteRequest): void {
 
 export function replyToVote(core: Core, message: VoteRequest, granted: boolean): void {
   const { preVote } = message;
-  // A granted pre-vote carries the requested term. A rejection carries this member's current term.
+  // When granting a pre-vote, reply with the requested term. Otherwise, reply with this member's current
+  // term.
   const term = granted && preVote ? message.term : core.term;
   const reply: VoteReply = {
     kind: 'voteReply',
@@ -198,7 +199,8 @@ function countVotes(core: Core): void {
   } else if (core.role === 'candidate' && core.voters.size > 1) {
     core.becomeLeader();
   } else if (core.role === 'candidate') {
-    // A single voter's own vote is a majority, but it counts only once it is durable.
+    // As the only voter, record the term and become leader after the save. This member's own vote is a
+    // majority, but counts only once it is durable.
     core.soloElectionTerm = core.term;
   }
 }

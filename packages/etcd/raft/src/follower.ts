@@ -6,7 +6,8 @@ import type { Append, AppendReply, Heartbeat, InstallSnapshot } from './messages
 export function onAppend(core: Core, message: Append): void {
   const { prevIndex, prevTerm, entries, commit } = message;
   if (prevIndex < core.commit) {
-    // The message is stale. The log is already known to match the leader's up to the commit index.
+    // Ignore the entries of this stale message, and acknowledge the commit index instead. The log is already
+    // known to match the leader's up to that index.
     sendAppendReply(core, message.from, {
       accepted: true,
       index: core.commit,

@@ -58,7 +58,8 @@ export function requestRead(
   requester?: NodeId,
 ): { readonly ok: true } | Rejection {
   if (core.role !== 'leader' || core.isRemovalCommitted) return reject(core, 'not-leader');
-  // The commit index may be stale until an entry of the current term is committed (6.4).
+  // Postpone the read until an entry of the current term is committed, because the commit index may be stale
+  // before that (6.4).
   if (core.log.term(core.commit) !== core.term) core.reads.postpone(id);
   else if (isConfirmedByRequester(core, requester))
     core.confirmedReads.push({ id, index: core.commit });
@@ -188,7 +189,8 @@ export function maybeCommit(core: Core): void {
 /** Queues all pending messages for the followers. Called once per Ready, so that changes are batched. */
 export function broadcast(core: Core): void {
   core.broadcastDue = false;
-  // If the last other voter was just removed, no member is left to confirm the outstanding read rounds.
+  // As the only voter, confirm all reads at once. This includes reads that were waiting for a reply from a
+  // voter that has just been removed.
   if (isSoleVoter(core)) core.confirmedReads.push(...core.reads.confirmAll(core.commit));
   else if (core.reads.hasWaiting) startReadRound(core);
   for (const [to, progress] of core.progress) replicate(core, to, progress);

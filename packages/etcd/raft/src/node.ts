@@ -174,8 +174,8 @@ export class RaftNode {
 
   /** Reports that the transport has connected to `node`, which may have missed earlier messages. */
   reportReachable(node: NodeId): void {
-    // The leader sends a heartbeat on each new connection and needs the reply to resume
-    // replication. Clear the flag so that the reply is not skipped.
+    // Clear this flag, so that the reply to the next heartbeat is not skipped. The leader sends a heartbeat
+    // on each new connection, and needs the reply to resume replication.
     this.#core.hasRepliedToAppend = false;
     if (this.#core.role === 'leader') leadership.onReachable(this.#core, node);
     else election.onReachable(this.#core, node);

@@ -281,7 +281,7 @@ async function saveState(path: string, state: string): Promise<void> {
   await syncPath(`${path}.tmp`);
   await rename(`${path}.tmp`, path);
   await syncPath(dir);
-  // The data directory may be new too.
+  // Also sync the parent directory, because the data directory may have just been created in it.
   await syncPath(dirname(dir));
 }
 

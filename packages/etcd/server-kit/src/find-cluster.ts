@@ -30,7 +30,8 @@ export async function lookUpInitialCluster(
 ): Promise<BootstrapConfig['initialCluster']> {
   const { discovery, discoverySrv, initialAdvertisePeerUrls } = options.config;
   const members = await findMembers(options);
-  // With a discovery URL, `-initial-cluster` has only its default value.
+  // Skip the check of the peer URLs if there is a discovery URL, because `-initial-cluster` then has only its
+  // default value.
   if (discovery !== undefined) return members;
   const peerUrls = [...members.values()]
     .flat()

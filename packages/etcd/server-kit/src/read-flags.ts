@@ -38,7 +38,7 @@ export function readFlags<Config>(
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
     if (error.code === 0) return exitResult(0, error.message);
-    // etcd2's messages must match those of etcd 2.3, whose binary was called etcd.
+    // Call etcd2 "etcd" in the help hint, because its messages must match those of etcd 2.3.
     const command = program.name === 'etcd2' ? 'etcd' : program.name;
     return exitResult(
       error.code,

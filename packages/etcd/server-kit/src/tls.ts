@@ -94,7 +94,8 @@ export function ensureAutoTlsCertificate(options: {
     const hosts = [...new Set(urls.map((url) => unbracketHost(new URL(url).hostname)))];
     const { server } = issueCertificates({ authorityName: 'etcd', hosts, now, days });
     mkdirSync(dir, { recursive: true, mode: 0o700 });
-    // Sync the key first. After a power loss, a valid certificate would be reused with a damaged key.
+    // Sync the key before the certificate. Otherwise a power loss could leave a damaged key next to a valid
+    // certificate, and the next start would reuse both.
     writeFileSync(keyFile, server.key, { mode: 0o600, flush: true });
     writeFileSync(certFile, server.cert, { flush: true });
   }

@@ -58,8 +58,8 @@ export type ListenAddress = {
  * Go, an empty host means all interfaces.
  */
 export function parseListenAddress(url: BaseUrl): ListenAddress {
-  // `URL` normalizes the host, but rejects some that `parseUrl` accepts, such as an empty host or
-  // an IPv6 address with a zone.
+  // Normalize the host with `URL`, and fall back to the raw host and port if `URL` rejects them. `parseUrl`
+  // accepts more hosts than `URL` does, such as an empty host or an IPv6 address with a zone.
   const [, rawHost = '', rawPort = ''] = /\/\/(.*):(\d+)$/.exec(url) ?? [];
   const wsUrl = url.replace(/^https?:/, 'ws:');
   const { hostname, port } =

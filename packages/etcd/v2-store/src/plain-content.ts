@@ -31,8 +31,8 @@ export function importContent(content: PlainContent, options: ContentOptions): S
   const tree = new Tree(options.namespaces);
   for (const node of content.nodes) addNode(tree, node);
   const history = new EventHistory(options.historyMax);
-  // Imported events do not list the children of a removed directory. A watch on such a child
-  // therefore misses the removal when it replays the history.
+  // Leave `removedNames` unset, because imported events do not list the children of a removed directory. A
+  // watch on such a child therefore misses the removal when it replays the history.
   for (const event of trailingEvents(content.events, index))
     history.add({ event, removedNames: undefined });
   return { index, counters: { ...newCounters(), ...content.counters }, tree, history };
@@ -82,7 +82,7 @@ function trailingEvents(events: readonly Event[], index: number): readonly Event
     node: { ...node, modifiedIndex: index, createdIndex: 0 },
     prevNode: undefined,
     storeIndex: index,
-    // Refresh events are not delivered to watchers.
+    // Mark the placeholder as a refresh, because refresh events are not delivered to watchers.
     refresh: true,
     created: false,
   };

@@ -396,7 +396,8 @@ export function getPartitionSides(links: readonly DirectedLink[]): PartitionSide
   const from = [...new Set(links.map((link) => link.from))];
   const [first = ''] = from;
   const isMutual = links.some(({ to }) => to === first);
-  // If links go both ways, the targets of the first node's links make up the other side.
+  // Take the targets of the first node's links as the right side. If links go both ways, these nodes are also
+  // in `from`, so remove them from the left side.
   const right = new Set(links.filter((link) => link.from === first).map(({ to }) => to));
   return {
     left: isMutual ? from.filter((name) => !right.has(name)) : from,

@@ -208,7 +208,8 @@ export class Etcd3Caller {
     try {
       return (await this.call('authenticate', { name, password })).token;
     } catch (error) {
-      // A client with credentials also works against a cluster that has auth disabled.
+      // Continue without a token if the cluster has auth disabled, so that a client with credentials still
+      // works.
       if (isEtcd3Failure(error, failures.authNotEnabled)) return undefined;
       throw error;
     }

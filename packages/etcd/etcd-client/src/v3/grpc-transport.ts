@@ -59,7 +59,7 @@ export class GrpcTransport implements Transport {
     try {
       let body = '';
       for await (const chunk of response.setEncoding('utf8')) body += String(chunk);
-      // The status of a unary call is known only after its body has been read.
+      // Read the status last, because the status of a unary call is known only after its body has been read.
       const { statusCode = 0, headers } = response;
       return { ok: true, answer: { status: statusCode, headers, body } };
     } catch (error) {
@@ -182,7 +182,8 @@ export class GrpcTransport implements Transport {
         host: dialMap?.(name) ?? name,
         port: port === '' ? 443 : Number(port),
         ALPNProtocols: ['h2', 'http/1.1'],
-        // As for HTTP/1.1, so that an idle watch notices when the member's machine is gone.
+        // Enable TCP keep-alive, as the HTTP/1.1 transport does, so that an idle watch notices when the
+        // member's machine is gone.
         keepAlive: true,
         keepAliveInitialDelay: 1_000,
         ...toTlsOptions(this.#options),

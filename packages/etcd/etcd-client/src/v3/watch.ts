@@ -61,8 +61,8 @@ export async function* watchResponses(
   const signal = combineSignals(task.signal, userSignal);
   const isAborted = (): boolean => signal.aborted;
   let startRevision = request.startRevision ?? 0;
-  // A member sends no progress notifications for a watch that starts at a future revision, so start
-  // one revision earlier.
+  // If the caller wants progress notifications and gave no revision, start at the current revision instead of
+  // the next. A member sends no such notifications for a watch that starts at a future revision.
   let rewindRevisions = startRevision === 0 && request.progressNotify === true ? 1 : 0;
   if (startRevision === 0) {
     const { key, rangeEnd } = request;

@@ -89,7 +89,7 @@ export class HpackDecoder {
       dynamicIndex < 0
         ? staticTable[index]
         : this.#entries[this.#entries.length - 1 - dynamicIndex];
-    // An index past the oldest entry hits an evicted slot or falls outside the array.
+    // Reject an index past the oldest entry. Such an index hits an evicted slot or falls outside the array.
     if (field === undefined) throw new HpackError(`no header field has index ${index}`);
     return field;
   }

@@ -41,7 +41,7 @@ let output = Buffer.allocUnsafe(4_096);
  * undefined for an invalid code.
  */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string | undefined {
-  // The shortest code has five bits.
+  // Size the output for the worst case, in which every byte has the shortest code, of five bits.
   const outputMax = Math.ceil(((end - start) * 8) / 5);
   if (output.length < outputMax) output = Buffer.allocUnsafe(outputMax * 2);
   let length = 0;
@@ -64,7 +64,8 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
       }
     }
   }
-  // Fewer than eight bits remain: possibly some short codes, then padding of ones.
+  // Decode any short codes in the remaining bits, which are fewer than eight. The bits after those codes are
+  // padding, and must all be ones.
   while (bitCount > 0) {
     const entry =
       lookupTables[table + (((bits << (8 - bitCount)) | (0xff >> bitCount)) & 0xff)] ?? 0;

@@ -207,7 +207,7 @@ export class FrameSender {
     this.#isFlushing = false;
     const length = this.#length;
     if (length > 0) this.#write();
-    // The socket's 'drain' event triggers the next flush.
+    // Stop if the socket is full. Its 'drain' event triggers the next flush.
     if (this.#needsDrain()) return;
     if (this.#isEnding) this.#socket.end();
     else if (length >= writeBytesMax || this.#hasSendableData()) this.#continueLater();

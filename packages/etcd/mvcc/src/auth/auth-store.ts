@@ -168,7 +168,8 @@ export class AuthStore {
   ): AuthError | undefined {
     if (!this.#enabled) return undefined;
     if (revision === 0) return 'emptyUserName';
-    // A JWT carries the revision of its login, so any later change to users or roles makes its client log in again.
+    // Reject a JWT that was issued before the last change to users or roles, so that its client logs in
+    // again. A JWT carries the auth revision at the time of its login.
     if (revision < this.#revision) return 'oldAuthRevision';
     const user = this.#users.get(name);
     if (user === undefined) return 'permissionDenied';

@@ -234,7 +234,7 @@ function evaluateKeyCompare({ index }: Keyspace, compare: Compare, revision: num
 
 function matches(compare: Compare, kv: KeyValue | undefined): boolean {
   const target = compareTargets[compare.target];
-  // A missing key has no value, not even an empty one.
+  // Fail every value comparison on a missing key, because such a key has no value, not even an empty one.
   if (target === 'value' && kv === undefined) return false;
   const [actual, expected] =
     target === undefined ? [0, 0] : [(kv ?? missingKey)[target], compare[target]];

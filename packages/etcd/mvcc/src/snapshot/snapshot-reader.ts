@@ -91,7 +91,7 @@ class KeyspaceLoader {
       this.keyspace.load(kv);
       return;
     }
-    // Every revision has at least one change, so none may be missing.
+    // Reject a history that skips a revision, because every revision has at least one change.
     const firstRevision = Math.max(compactRevision, 2);
     const isConsecutive =
       log.end === log.start

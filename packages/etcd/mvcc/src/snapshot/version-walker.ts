@@ -24,7 +24,7 @@ export class VersionWalker {
     this.revision = revision;
     this.compactRevision = keyspace.compactRevision;
     this.#keyspace = keyspace;
-    // Before the first compaction, the log contains every version.
+    // Skip the walk of the index if nothing has been compacted, because the log then contains every version.
     if (this.compactRevision <= 1) this.#nextKey = undefined;
     this.#position = keyspace.log.find(this.compactRevision);
     this.#end = keyspace.log.find(revision + 1);

@@ -196,7 +196,8 @@ export class WatchHub {
     const batch = yield* withCompactionHeld(keyspace, task);
     if (isClosed(watcher)) return { kind: 'events', events: [], isLive: false };
     watcher.nextRevision = Math.max(watcher.nextRevision, batch.nextRevision);
-    // A snapshot may have been restored during the read, adding later revisions.
+    // Compare with the current keyspace, not the one that was read. A snapshot with later revisions may have
+    // been restored during the read.
     const isLive = watcher.nextRevision > this.#keyspace.revision;
     if (isLive) this.#joinGroup(watcher);
     return { kind: 'events', events: batch.events, isLive };

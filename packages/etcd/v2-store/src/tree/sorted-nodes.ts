@@ -28,7 +28,7 @@ export class SortedNodes {
       const nodes = this.#nodes.slice(this.#sortedCount, this.#sortedCount + runLength);
       this.#sortedCount += nodes.length;
       this.#runs.push({ nodes: nodes.sort((a, b) => compareNames(a.name, b.name)), position: 0 });
-      // A sorted array is a valid heap.
+      // After the last run, build the heap of runs by sorting them. A sorted array is a valid heap.
       if (this.#sortedCount === this.#nodes.length) this.#runs.sort(compareRuns);
       return nodes.length * Math.ceil(Math.log2(nodes.length + 1));
     }

@@ -137,7 +137,7 @@ class PartPlanner {
       start = end + 1;
     };
     for (const fieldLayout of getListFields(layout)) {
-      // Repeated numbers are packed under one length prefix, so they cannot be split.
+      // Do not split a list of numbers, because its elements are packed under one length prefix.
       if (fieldLayout.wireType !== 2) continue;
       addFieldsUntil(layout.fieldLayouts.indexOf(fieldLayout));
       const value = fieldLayout.field.repeated

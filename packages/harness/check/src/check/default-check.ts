@@ -120,7 +120,8 @@ function listWorkloads(
     return { api, through, clients: Math.max(count, through.length) };
   };
   const memberNames = members.map(({ name }) => name);
-  // A proxy spreads requests over the members, so its local reads may go back in time.
+  // Send no local reads through a proxy. It spreads requests over the members, so a later read could return
+  // older data.
   const throughProxy = { mix: { ...workloads.watch.mix, localGet: 0 }, watchers: 1 };
   return [
     { ...workloads.watch, ...pinTo(memberNames, Math.max(clients, 2 * members.length)) },

@@ -15,7 +15,7 @@ export async function readLines(
   { bytesMax, lineBytesMax }: LineLimits,
   onLine: (line: string) => void,
 ): Promise<void> {
-  // A pipe has no size, so the bytes are also counted below.
+  // Reject an oversized file before reading it. A pipe has no size, so the loop below also counts the bytes.
   if ((await stat(path)).size > bytesMax) throw new TooLargeError(bytesMax);
   let fileBytes = 0;
   let line = { number: 1, bytes: 0, parts: [] as Buffer[] };

@@ -24,7 +24,8 @@ export function hasRecovered(
     .reduce((latest, write) => Math.max(latest, endTime(write)), -Infinity);
   if (endsInOutage(writes, lastAcknowledgedAt)) return false;
   const readAt = findFirstRead(operations, Math.max(lastAcknowledgedAt, faultAt ?? -Infinity));
-  // A write that timed out has no end time, so only a later successful read can show when the outage ended.
+  // If a write timed out after the last acknowledged one, require a successful read within the limit. Such a
+  // write has no end time, so only a later read can show when the outage ended.
   const endsInTimeout = writes.some(
     ({ invokedAt, returnedAt }) => returnedAt === undefined && invokedAt >= lastAcknowledgedAt,
   );

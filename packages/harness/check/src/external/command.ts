@@ -104,7 +104,7 @@ function signalGroup(pid: number | undefined, signal: NodeJS.Signals): void {
   try {
     process.kill(-pid, signal);
   } catch (error) {
-    // ESRCH means that the whole group has already exited.
+    // Ignore ESRCH, which means that the whole group has already exited.
     if (systemErrorCode(error) !== 'ESRCH') throw error;
   }
 }

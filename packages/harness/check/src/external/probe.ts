@@ -54,13 +54,13 @@ class V3Probe implements Probe {
       memberId: toHex(header?.memberId),
       leaderId: leader === 0n ? undefined : toHex(leader),
       term: raftTerm,
-      // Older etcd versions do not report the applied index.
+      // Fall back to the Raft index, because older etcd versions do not report the applied index.
       applied: raftAppliedIndex === 0 ? raftIndex : raftAppliedIndex,
     };
   }
 
   async fetchCluster(): Promise<{ readonly id: string; readonly members: readonly Member[] }> {
-    // A non-linearizable list works without quorum, but may be stale.
+    // Request a non-linearizable list, because that works without a quorum. The list may be stale.
     const { header, members } = await this.#client.call('memberList', { linearizable: false });
     return {
       id: toHex(header?.clusterId),

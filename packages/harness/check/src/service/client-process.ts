@@ -45,7 +45,7 @@ export class ClientProcess {
     this.#onViolation = onViolation;
     const lines = new LineSplitter(lineBytesMax);
     let stderr = '';
-    // A failed write means that the process has ended, which `exited` reports.
+    // Ignore write errors. They mean that the process has ended, which `exited` reports.
     child.stdin?.on('error', () => undefined);
     child.stdout?.on('data', (chunk: Buffer) => {
       for (const { text } of lines.push(chunk)) this.#receive(text.trim());
@@ -78,7 +78,7 @@ export class ClientProcess {
   kill(): void {
     this.#isKilled = true;
     this.#child.kill('SIGKILL');
-    // A daemon that the program has started may keep the pipes open.
+    // Close the pipes explicitly, because a daemon that the program has started may keep them open.
     for (const stream of this.#child.stdio) stream?.destroy();
   }
 

@@ -45,7 +45,8 @@ export async function prepareWorkload(
 
 async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWorkload> {
   const oldIds = new Set(parseIds(await callUntilOk(pool, { op: 'read' }, options)));
-  // Reading every copy also keeps the faults from starting while a replica is still being set up.
+  // Try `read-copy` on every node, not just on one. This also keeps the faults from starting while a replica
+  // is still being set up.
   const supportByNode = await Promise.all(
     options.nodes.map((node) =>
       isSupported(pool, { op: 'read-copy' }, { ...options, nodes: [node] }),

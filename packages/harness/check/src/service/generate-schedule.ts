@@ -53,7 +53,7 @@ export function* generateRounds(
     return toRound([{ kind: 'pause', nodes: shuffle(spared, prng).slice(0, 1), atMs: 0 }, fault]);
   };
   const createLongRound = (): readonly Round[] => {
-    // Corral does not know which node leads the service, so the nodes take turns.
+    // Target the nodes in turn, because Corral does not know which one leads the service.
     const node = drawNode();
     if (kinds.includes('partition')) {
       const order = [node, ...layout.targets.filter((other) => other !== node)];
@@ -64,8 +64,8 @@ export function* generateRounds(
     const kind = shuffle(kinds, prng).find((other) => other === 'kill' || other === 'pause');
     return kind === undefined ? [] : [toRound([{ kind, nodes: [node], atMs: 0 }], longHoldMs)];
   };
-  // The hardest tests of durability and of failover follow the opening round, during which the service
-  // gathers data. They come this early so that even a short run has both.
+  // Open with a short round, during which the service gathers data. Then schedule a crash (the hardest test
+  // of durability) and a long round (the hardest test of failover), so that even a short run has both.
   const crash = (['power-loss', 'kill', 'kill-unit'] as const).find((kind) => kinds.includes(kind));
   const [opening = 'kill', ...remaining] = shuffle(
     kinds.filter((kind) => kind !== crash),
@@ -94,7 +94,7 @@ function createFaultSource(
   const drawSize = createDeck([...new Set(sizes)], prng);
   const drawShape = createDeck(listShapes(layout), prng);
   const drawMode = createDeck(['flip', 'truncate'] as const, prng);
-  // Damage may never be repaired, so it stays within one minority for the whole run.
+  // Corrupt the same minority of nodes for the whole run, because the damage may never be repaired.
   const corruptible = shuffle(layout.diskTargets, prng).slice(0, sizes[0]);
   return (kind) => {
     if (kind === 'corrupt')

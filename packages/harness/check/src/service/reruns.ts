@@ -43,7 +43,9 @@ export function findSmallestSchedule(
       const service = canReset ? await disposable.reset(signal) : undefined;
       if (service !== undefined) return await runCheck(service, rerunOptions);
     } catch (error) {
-      // Data outside the disks survives a reset. The service then returns that data, or fails to start.
+      // Unless the run was aborted or the client broke its contract, ignore the error and recreate the
+      // cluster below. Data outside the disks survives a reset, and the service then returns that data or
+      // fails to start.
       if (signal.aborted || error instanceof ContractError) throw error;
     }
     canReset = false;

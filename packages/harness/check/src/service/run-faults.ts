@@ -162,7 +162,8 @@ export class FaultRunner {
     this.#periods.push(period);
     const active: FaultRecord[] = [];
     try {
-      // The time that an injection takes does not count, so that a slow host holds each fault as long.
+      // Count only the scheduled waits, not the time that injections take, so that a slow host does not
+      // shorten the faults.
       let elapsedMs = 0;
       for (const fault of plan.faults.filter(({ atMs }) => atMs <= round.holdMs)) {
         await hold(fault.atMs - elapsedMs);
@@ -207,11 +208,13 @@ export class FaultRunner {
       this.#damage.push(...(record?.damage ?? []).map(describeDamage));
       return record === undefined ? [] : [record];
     } catch (error) {
-      // The unit may have exited because of an overlapping fault, and its files may not exist yet.
+      // Skip a fault that finds no process to kill or no file to corrupt. The unit may have exited because of
+      // an overlapping fault, and its files may not exist yet.
       const hasNoTarget =
         (fault.kind === 'kill-unit' && errorMessage(error).includes('found no process')) ||
         (fault.kind === 'corrupt' && hasErrorCode(error, 'E_FAULT_UNAVAILABLE'));
-      // A replay that left out a fault would pass for a fixed bug.
+      // Never skip a fault when replaying a schedule, because the run could then pass as if the bug were
+      // fixed.
       if (!hasNoTarget || this.#options.schedule !== undefined)
         throw toHarnessError(`cannot inject ${text}`, error);
       this.#misses.add(`${text} (${errorMessage(error)})`);
@@ -236,7 +239,8 @@ export class FaultRunner {
     void Promise.allSettled(workloadProblems).then(() => workloadsSettled.abort());
     const downNodes: string[] = [];
     const unitProblems = targets.map(async (node) => {
-      // A unit may exit only some time after the healing, for example when it notices that its lease has expired.
+      // Keep checking the unit until the waits for the workloads have ended. A unit may exit some time after
+      // the healing, for example when it notices that its lease has expired.
       for (;;) {
         const isLastCheck = workloadsSettled.signal.aborted;
         const state = await this.#service.restoreUnit(node, recoveryMs, signal);

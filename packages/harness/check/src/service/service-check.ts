@@ -73,7 +73,8 @@ export async function runServiceCheck(
   const prepared = await prepareWorkload(pool, { ...options, nodes, withinMs, signal });
   if (prepared.hasOldData && options.needsEmptyService === true)
     throw new ClusterError('E_FAILED', 'the service still has the data of an earlier run');
-  // A real service was installed long before a fault, so an early power loss must not undo the setup.
+  // Sync the disks, so that an early power loss cannot undo the setup. A real service would have been
+  // installed long before a fault.
   await service.syncDisks();
   await using workload = service.workload({ ...prepared.calls, nodes, clients, rate });
   signal.addEventListener('abort', () => void workload.halt());
@@ -87,7 +88,8 @@ export async function runServiceCheck(
   const faultRun = await runner.run([workload]);
   const tookMs = systemClock.now() - startedAt;
 
-  // After a failed round, that round stays the last step, which the progress output shows as failed.
+  // Report no new step after a failed round, because the progress output shows the last step as the failed
+  // one.
   const finishRead = faultRun.runError ? undefined : startStep('final read', options);
   const readError = await workload
     .stop(withinMs, signal)

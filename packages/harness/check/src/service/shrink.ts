@@ -91,7 +91,8 @@ class Search<Evidence> {
       () => true,
     );
     await this.#confirm(this.#smallest);
-    // A fault on fewer nodes is hardly simpler, so it must not make the result less reliable.
+    // Accept a schedule with fewer nodes only if it reproduces the anomaly at least as often. It is hardly
+    // simpler, so it is not worth a less reliable result.
     await this.#reduce(listWithFewerNodes, async (candidate, current) => {
       await this.#confirm(candidate);
       return candidate.failures >= current.failures;
@@ -141,7 +142,7 @@ class Search<Evidence> {
     const startedAt = systemClock.now();
     signal.throwIfAborted();
     const evidence = await rerun(rounds, signal);
-    // A rerun that was cut short proves nothing.
+    // Discard the result after an abort, because a rerun that was cut short proves nothing.
     signal.throwIfAborted();
     this.#reruns += 1;
     if (evidence !== undefined) this.#rerunMs = systemClock.now() - startedAt;
@@ -175,7 +176,8 @@ function listWithFewerFaults(
 ): readonly (readonly Round[])[] {
   const farthestFirst = rounds.toSorted((a, b) => ranking.indexOf(b) - ranking.indexOf(a));
   return [
-    // The last round stays, even without faults, because it sets how long the workload runs.
+    // Never drop the only remaining round, even if it has no faults, because it sets how long the workload
+    // runs.
     ...(rounds.length > 1 ? farthestFirst : []).map((round) =>
       rounds.filter((other) => other !== round),
     ),

@@ -172,7 +172,8 @@ export const clusterRules = {
   failNext: [true, true, true],
   client: [client],
   etcd3: [{ ...client, username: true, password: true }],
-  // A workload for the user's service rejects unknown options itself.
+  // Accept any options for a workload on the user's service, because that workload rejects unknown ones
+  // itself.
   workload: [(options: unknown) => isForService(Object(options) as object) || workload],
   runFaults: [scheduledFaults],
   recordingClient: [{ apis: true }],

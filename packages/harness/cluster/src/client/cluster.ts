@@ -357,8 +357,8 @@ export class Cluster extends FaultShorthands {
     checkRemovable(this.folder);
     const workloadsHalted = Promise.all(this.#workloads.map((workload) => workload.halt()));
     await withReplacementLock(this.#state, async () => {
-      // The shutdown may miss a daemon that is already exiting. `sweep` removes what that daemon
-      // leaves behind.
+      // Sweep after the shutdown, because the shutdown may miss a daemon that is already exiting. The sweep
+      // removes what that daemon leaves behind.
       await this.#daemon.shutDownAndRemove();
       await this.#provider.sweep(this.#state, { remove: true });
       this.#state.remove();

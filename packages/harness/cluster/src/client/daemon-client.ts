@@ -111,8 +111,8 @@ export class DaemonClient {
       );
       await this.waitForExit(wait);
     } catch (error) {
-      // The user was told that the daemon will be killed, and can prevent that with Ctrl-C. The exception is
-      // a temporary cluster, whose removal is part of the command's cleanup.
+      // Kill an unresponsive daemon, unless the user pressed Ctrl-C to prevent the announced kill. Ignore
+      // Ctrl-C for a temporary cluster, because its removal is part of the command's cleanup.
       const isCanceled = processWaits.isInterrupted && !isTemporary;
       if (isCanceled || !(await this.#killIfUnresponsive())) throw error;
     }
@@ -129,7 +129,7 @@ export class DaemonClient {
     if (pid === undefined && (await this.isListening())) throw foreignListenerError(this.#state);
     const daemons = pid === undefined ? [] : [identifyProcess(pid)];
     signalProcesses(daemons, 'SIGKILL');
-    // A node that is still running could write to the directory during its removal.
+    // Also kill the nodes and wait for them, because they could write to the directory during its removal.
     await waitForTeardown('the killed cluster daemon and its processes to exit', () => {
       if (daemons.some(isRunning)) return false;
       const leftovers = findLeftovers(dir);

@@ -93,7 +93,7 @@ export class EventReader {
     // Ignore errors, because the action that precedes this call has already taken effect.
     const params = { after: highestEventId(this.#events), elections };
     const history = await this.#daemon.callIfRunning('events', params).catch(() => undefined);
-    // A concurrent call may already have added some of these events.
+    // Skip the events that a concurrent call has added in the meantime.
     const lastId = highestEventId(this.#events);
     this.#events.push(...(history?.events ?? []).filter(({ id }) => id > lastId));
     for (const healing of history?.healings ?? []) {

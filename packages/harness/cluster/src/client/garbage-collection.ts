@@ -81,7 +81,7 @@ export async function collectGarbage(
       } else if (!wasBooted(state) && !isAlive(state.creatorPid)) disposable.push(state);
     } catch (error) {
       if (error instanceof WaitInterruptedError) throw error;
-      // The cluster may be in use, so its processes are spared too.
+      // Skip the cluster that could not be checked, and spare its processes, because it may be in use.
       managedDirs.add(state.dir);
       skipped.push({ path: state.dir, reason: errorMessage(error) });
     }

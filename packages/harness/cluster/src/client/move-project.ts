@@ -59,7 +59,8 @@ export async function moveProject(
   signal?: AbortSignal,
 ): Promise<void> {
   await holdReplacementLock(state, async () => {
-    // The daemon or another command may have changed the plan since the caller read it.
+    // Read the plan again, because the daemon or another command may have changed it since the caller read
+    // it.
     const plan = state.readPlan();
     const movedPlan = planMove(plan, clusterFile);
     if (movedPlan === undefined) return;

@@ -36,7 +36,8 @@ export async function replaceOutdatedDaemon(
     // fault has killed or paused. A node that cannot be healed must not prevent the replacement.
     if (state.readPlan().runtime === 'docker')
       await callDaemon(state, 'heal', {}).catch(rethrowAbandonedWait);
-    // On SIGTERM, every release stops process nodes gracefully and leaves containers running.
+    // Use SIGTERM, on which the daemon of every release stops process nodes gracefully and leaves containers
+    // running.
     process.kill(pid, 'SIGTERM');
     await new DaemonClient(state).waitForExit();
     await startSuccessor();
@@ -61,8 +62,8 @@ export async function withReplacementLock(
   work: () => Promise<void>,
 ): Promise<void> {
   const lock = daemonLock(join(state.dir, 'replacement'));
-  // A current secret does not prove that a replacement is over, because the new daemon writes its secret
-  // before the cluster is back. So also check whether the lock is held.
+  // Skip locking only if the daemon's secret is current and nobody holds the lock. The secret alone does not
+  // prove that a replacement is over, because the new daemon writes it before the cluster is back.
   if (!hasOutdatedSecret(state) && !(await mayBeListening(lock.socketPath))) return work();
   return holdReplacementLock(state, work);
 }

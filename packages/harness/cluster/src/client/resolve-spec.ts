@@ -137,7 +137,8 @@ export function selectRuntime({
   if (existing !== undefined) return { runtime: existing.runtime, why: '' };
   if (caller === 'up' || caller === 'check' || (caller === 'run' && runtime === 'auto'))
     return undefined;
-  // Without cloud-configs, the members can be bare processes on any system.
+  // Use the process runtime for `run` without a cluster file. There are no cloud-configs then, so the members
+  // can be bare processes, which work on any system.
   if (caller === 'run' && file === undefined) return { runtime: 'process', why: '' };
   const prefersDocker = caller === 'fixture' && environment?.['CORRAL_RUNTIME'] === 'docker';
   return { runtime: prefersDocker ? 'docker' : defaultRuntime(), why: '' };
@@ -164,7 +165,8 @@ function listLayers(inputs: SpecInputs): ReadonlyMap<Source, SpecRequest> {
       // Drop the stored `--from`, because the imported files may no longer exist.
       from: undefined,
       ...(preset && { cloudConfigs: {} }),
-      // Repeating the stored settings of a running cluster could undo those of a concurrent command.
+      // Drop the stored settings of a running cluster, because applying them again could undo the changes of
+      // a concurrent command.
       ...(isRunning === true && { set: {} }),
     });
   }

@@ -132,7 +132,8 @@ export async function runUpgrade(
   await daemon.isRunningOrAdopt();
   const system = await findSystem(state, provider, options, true);
   const hasExplicitSource = options.to !== undefined || options.from !== undefined;
-  // The daemon deletes the new system's directory, because the upgrade may outlive this process.
+  // Leave it to the daemon to delete the new system's directory, because the upgrade may outlive this
+  // process.
   const upgrade = daemon.call(
     'upgrade',
     { system, isNamed: hasExplicitSource },

@@ -63,7 +63,7 @@ export async function repairMounts(
     signal?.throwIfAborted();
     const { name, state, faults } = node;
     pending.delete(name);
-    // A node that is down mounts the new source at its next boot.
+    // Skip a node that is down, because it mounts the new source at its next boot anyway.
     if (state === 'stopped' || state === 'killed') continue;
     if (state === 'paused' || faults.length > 0) {
       onProgress?.({ kind: 'warning', text: describeSkippedNode(name, cluster.plan) });

@@ -84,15 +84,15 @@ function splitFault(
   nextStart = Infinity,
 ): readonly { readonly spec: Fault; readonly until: number }[] {
   const { spec } = event;
-  // A one-shot fault takes effect at some point during its injection.
+  // End a one-shot fault when its injection finishes, because it takes effect at some point before then.
   if (event.fault === null) return [{ spec, until: eventEndTime(event) }];
   if (!('node' in spec) || ends.length === 0)
     return [{ spec, until: ends.at(-1)?.until ?? Infinity }];
   const unhealed = getAffectedNodes(spec).filter((node) =>
     ends.every(({ nodes }) => !nodes.includes(node)),
   );
-  // For the nodes that were not healed, this part ends at the fault's next `fault` event. After a partial
-  // healing has failed, the daemon records such an event for all nodes that still have the fault.
+  // Add a part for the unhealed nodes, which ends at the next `fault` event with the same fault ID. After a
+  // failed partial healing, the daemon records such an event for all nodes that still have the fault.
   return [{ nodes: unhealed, until: nextStart }, ...ends]
     .filter(({ nodes }) => nodes.length > 0)
     .map(({ nodes, until }) => ({ spec: { ...spec, node: nodes.join(',') }, until }));

@@ -147,7 +147,7 @@ export async function requireApplicable(
     await checkFlags(spec, plan.etcd);
   }
   if (listDifferences(spec, plan, isRunning).length === 0) return;
-  // Throws on an invalid cloud-config. That error takes precedence, because it must be fixed first.
+  // Call this only to throw on an invalid cloud-config, which the user must fix before the error below.
   withCloudConfigs(plan, spec);
   throw clusterExistsError(spec, plan, wasRunning);
 }
@@ -203,8 +203,8 @@ function planStart(
   requireEtcd(newPlan);
   requireMounts(newPlan);
   const start: Step = {
-    // List the differences as if the cluster were running. A running cluster would reject them, but a start
-    // applies them.
+    // Pass `true` (running) to also list the differences that a running cluster would reject, because the
+    // start applies them.
     changes: [
       ...listDifferences(spec, plan, true).map((text) => `update ${text}`),
       ...listAddedRules(plan, spec),
@@ -236,7 +236,8 @@ async function planRollout(
   const { publish, loadImage = [] } = spec;
   const daemon = new DaemonClient(state);
   const warnings = [...listChangedFileWarnings(spec, plan)];
-  // The nodes cannot be inspected while another command boots them for the first time.
+  // Skip the status until the first boot has finished, because the nodes cannot be inspected while another
+  // command is still running that boot.
   const status = state.isVerified ? await cluster.status({ units: false }) : undefined;
   const downNodes = status ? selectNodesToStart(status, await cluster.faults()) : [];
   const images = status

@@ -76,7 +76,8 @@ export async function listenForDashboard(options: DashboardListenerOptions): Pro
     const { process, inTransit } = current;
     current.sentCount += 1;
     inTransit.add(socket);
-    // The spawn failed because the host is out of file descriptors. An `error` event follows.
+    // Do not send the socket if the spawn failed, as it does when the host is out of file descriptors. An
+    // `error` event follows.
     if (!process.connected) return;
     // Keep the socket open until it has been sent. If the server exits first, Node loses track of
     // the sockets that were queued for it.

@@ -23,7 +23,7 @@ export class DirChanges {
     const target = findExistingDir(dir);
     const watcher = tryOrUndefined(() => watch(target, { persistent: false }, onChange));
     if (watcher !== undefined) this.#watchers.set(dir, watcher.on('error', onChange));
-    // The directory may have been created before the watch on its parent began.
+    // Mark the directory as changed if it was created just before the watch on its parent began.
     if (target !== dir && findExistingDir(dir) !== target) onChange();
     return true;
   }

@@ -75,7 +75,8 @@ export class ExitLog {
       errorMessage(error),
       error instanceof Error ? error.stack : undefined,
     ];
-    // A background task that finds no free descriptor must not take the whole cluster down.
+    // Only log a lack of file descriptors, so that one failed background task does not take the whole cluster
+    // down.
     if (this.#hasStarted && isOutOfDescriptors(error)) {
       this.#logger.error('a task failed for lack of file descriptors', { error: message, stack });
       return;

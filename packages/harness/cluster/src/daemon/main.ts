@@ -159,8 +159,8 @@ async function createDockerRuntime(): Promise<NodeRuntime> {
  * the cluster is also deleted.
  */
 function shutDown(cause: ExitCause, remove: boolean, orderly: boolean, warn?: Warn): Promise<void> {
-  // A forced shutdown interrupts a graceful one by killing all nodes. A cluster that is being
-  // deleted has no data to save.
+  // If a forced shutdown is requested during a graceful one, kill all nodes to cut it short. A cluster that
+  // is being deleted has no data to save.
   if (shutdownPromise !== undefined && !orderly) void controller.killAll().catch(() => undefined);
   shutdownPromise ??= (async () => {
     await controller.shutdown({ orderly, remove }, warn);

@@ -29,7 +29,8 @@ export async function readFromDeposedLeader(
 
   const queuedReads = oldLeader.tryGet(key);
   await resume();
-  // A local read needs no quorum, so it shows that the member runs and still has the old value.
+  // Also send a local read, which needs no quorum, to confirm that the old leader runs and still has the old
+  // value.
   const [queuedValues, laterValues, localValues] = await Promise.all([
     queuedReads,
     oldLeader.tryGet(key),

@@ -110,7 +110,7 @@ export async function inject(
   cluster: SequenceCluster,
   fault: FaultSpec,
 ): Promise<() => Promise<unknown>> {
-  // A `reset` fault is instantaneous, and `inject` prints a warning if such a fault is given a duration.
+  // Give a `reset` fault no duration, because it is instantaneous and `cluster.inject` would print a warning.
   const forMs = fault.kind === 'reset' ? 0 : autoHealMs;
   const record = await cluster.inject(fault, withoutWarnings(forMs));
   return async () => record && cluster.heal({ id: record.id });

@@ -104,7 +104,8 @@ async function findApis(url: string): Promise<{ apis: readonly ApiName[]; gaps: 
       gaps.push(`the ${api} API (needs a login)`);
     else open.push(api);
   }
-  // If every API needs a login, the first request of the check reports that.
+  // If every API needs a login, use the first one anyway, so that the check's first request reports the
+  // problem.
   return { apis: open.length > 0 ? open : served.slice(0, 1), gaps };
 }
 

@@ -88,7 +88,8 @@ export async function buildComponent(component: Component, tree: string): Promis
       format: 'esm',
       codeSplitting: false,
       sourcemap: 'hidden',
-      // The bundle is moved to the nodes, so relative paths would not lead back to the sources.
+      // Use absolute URLs in the source map. The bundle is moved to the nodes, where relative paths would not
+      // lead back to the sources.
       sourcemapPathTransform: (source, mapPath) =>
         pathToFileURL(resolve(dirname(mapPath), source)).href,
     });
@@ -97,7 +98,7 @@ export async function buildComponent(component: Component, tree: string): Promis
   } catch (error) {
     throw buildError(component, tree, extractLogs(error));
   }
-  // An unresolved import stays in the bundle, and would fail on the node at run time.
+  // Fail the build on an unresolved import, which would stay in the bundle and fail on the node at run time.
   if (unresolved.length > 0) throw buildError(component, tree, unresolved);
   const stamped = addHashAndSourceMap(code, map ?? undefined);
   const ms = Math.round(performance.now() - startedAt);
@@ -154,7 +155,7 @@ function sourcesPlugin(component: Component, tree: string): Plugin {
 function generateEntry({ entry, library, validator }: Component, tree: string): string {
   const quote = (path: string): string => JSON.stringify(locateSource(tree, path));
   const quoted = quote(entry);
-  // The tree of an earlier release has no validators for most programs.
+  // Check that the validator's file exists, because earlier releases have no validators for most programs.
   const hasValidator = validator !== undefined && existsSync(locateSource(tree, validator));
   if (library === undefined && !hasValidator) return `import ${quoted};\n`;
   return [

@@ -51,7 +51,8 @@ export async function listOutdatedCode(
   ): boolean => {
     if (node === undefined) return false;
     if (status.runtime === 'docker' || program === 'etcd2') return node.code === currentCode;
-    // Only a program that runs as a unit can have picked up a rebuild. coreos-cloudinit runs inside the daemon.
+    // Count a program as current only if it runs as a unit. Others cannot have picked up a rebuild:
+    // coreos-cloudinit, for example, runs inside the daemon.
     return renewal.by === 'unit' && node.predatesBuild !== true;
   };
   // Cache the searches for changed sources, because nodes share their code and components share packages.
@@ -64,7 +65,7 @@ export async function listOutdatedCode(
   const warnings = components.flatMap((component): readonly Hint[] => {
     const { name, program } = component;
     const hosts = listHosts(component, status);
-    // A package.json that is being edited must not break the status.
+    // Ignore errors while listing the packages, so that a half-edited package.json does not break the status.
     const dirs =
       hosts.length === 0
         ? []

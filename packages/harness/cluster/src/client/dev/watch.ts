@@ -101,7 +101,7 @@ export class Coalescer {
     this.#pending = false;
     this.#running = this.#run().finally(() => {
       this.#running = undefined;
-      // `poke` was called during the run. Its timer may have fired without effect, so start a new one.
+      // If `poke` was called during the run, call it again, because its timer may have fired without effect.
       if (this.#pending) this.poke();
     });
   }

@@ -172,8 +172,8 @@ export class BootTracker {
     for (const { name, damage, unreachable, clientUrls } of status.nodes) {
       if (!this.includes(name)) continue;
       if (damage !== undefined && hasBooted) this.#excludedNodes.add(name);
-      // A new cluster only tolerates an unreachable node that requires a client certificate. Any other cause
-      // is a mistake in the cloud-config.
+      // Skip an unreachable node. At the first boot, do so only if the node requires a client certificate,
+      // because any other cause is a mistake in the cloud-config.
       else if (
         unreachable !== undefined &&
         (hasBooted || (await requiresClientCertificate(this.#context, clientUrls[0])))
@@ -213,7 +213,7 @@ export class BootTracker {
 
   async #startOrExclude(name: string): Promise<void> {
     const { start, detectRemoval, signal, hasBooted, isShuttingDown } = this.#context;
-    // The boot may have been aborted while the node was queued. If the node started now, nothing would stop it.
+    // Do not start the node if the boot was aborted while it was queued, because nothing would stop it again.
     signal.throwIfAborted();
     if (isShuttingDown?.() === true)
       throw new ClusterError('E_FAILED', `the cluster was shut down before ${name} started`);

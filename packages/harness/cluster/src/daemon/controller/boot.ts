@@ -279,7 +279,7 @@ export async function verifyAddedNode(
 ): Promise<string | undefined> {
   const { store, clock, prng, signal } = context;
   const [url] = handle.clientUrls;
-  // A worker whose cloud-config runs no etcd has no URL to write through.
+  // Skip a worker whose cloud-config runs no etcd, because it has no URL to write through.
   if (url === undefined) return undefined;
   if (await requiresClientCertificate(context, url))
     return 'no test write was made, because this node demands a client certificate';

@@ -234,7 +234,7 @@ export class Controller implements ControllerParts {
       if (!runtimeKillsNodes) await Promise.all(handles.map((handle) => handle.kill()));
       await Promise.all([this.nodes.publisher.close(), runtime.close(options.remove)]);
     } catch (error) {
-      // The daemon keeps running, and must be able to start nodes again.
+      // Allow nodes to start again, because the daemon keeps running after a failed shutdown.
       this.lifecycle.isShuttingDown = false;
       throw error;
     }

@@ -61,7 +61,8 @@ export class Corruption {
     try {
       const result = (await handle.machine?.corrupt?.({ files, mode, seed })) ?? 'not-mounted';
       if (typeof result === 'string') {
-        // E_FAULT_UNAVAILABLE would tell the caller that the node was not touched.
+        // Reuse only the message, and report E_FAILED. The code E_FAULT_UNAVAILABLE would tell the caller
+        // that the node was not touched, although it was killed.
         const { message } = this.#explain(node, result);
         this.#errors.push(
           new ClusterError('E_FAILED', `killed ${node}, but damaged no file: ${message}`),
@@ -70,7 +71,7 @@ export class Corruption {
     } catch (cause) {
       const failure = createFailure(node, cause);
       this.#errors.push(failure);
-      // The first failure may name a damaged file, so a failed kill must not replace it.
+      // If the kill fails too, throw both errors, because the first one may name a damaged file.
       await handle.kill().catch((killError: unknown) => throwAll([failure, killError]));
     }
   }

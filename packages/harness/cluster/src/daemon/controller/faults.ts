@@ -170,7 +170,7 @@ export class FaultManager {
       await runtime.discovery.stop();
       return this.#healAfter(this.#register(spec, facts, at), forMs, clock.now());
     }
-    // Throws before the fault is registered if there are no links between members.
+    // Call this only to throw if there are no links between members, before the fault is registered.
     this.#affectedLinks(spec);
     const record = this.#register(spec, facts, at);
     try {
@@ -215,8 +215,7 @@ export class FaultManager {
       if ('node' in spec && getAffectedNodes(spec).includes(node))
         return this.#healNodes(fault, spec, [node]);
       if (!this.#affectedLinks(spec).some(involvesNode(node))) return;
-      // A `no-leader` fault cannot be healed partially, because reconnecting even one node may
-      // allow an election.
+      // Heal a `no-leader` fault completely, because reconnecting even one node may allow an election.
       if (!('links' in spec)) return this.heal(id);
       await this.#healLinks(fault, node).catch((error: unknown) => {
         const remaining = this.#active.get(id)?.record.spec;

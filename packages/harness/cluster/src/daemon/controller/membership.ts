@@ -113,7 +113,7 @@ export function findUnstartedMember<T extends Pick<Member, 'name' | 'peerUrls'>>
   node: NodePlan,
   members: readonly T[] = [],
 ): T | undefined {
-  // Bare nodes all share one address, so the host in a peer URL does not identify the node.
+  // Skip bare nodes. They all share one address, so the host in a peer URL does not identify the node.
   if (node.barePorts !== undefined) return undefined;
   const hosts = [node.address, node.hostname, linkHost(node)];
   const isOnNode = (url: string): boolean => hosts.some((host) => url.includes(`//${host}:`));

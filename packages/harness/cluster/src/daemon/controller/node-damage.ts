@@ -100,7 +100,7 @@ export class DamageTracker {
     }
     if (ageMs < logCacheMs) return lastRecord?.damage;
     const loggedDamage = await this.#readExitCause(handle);
-    // An etcd that was merely killed by a signal is not damaged, and restarts by itself.
+    // Record no new damage if etcd was merely killed by a signal, because it restarts by itself.
     if (loggedDamage === undefined && /SIG[A-Z]|signal/.test(reason)) return lastRecord?.damage;
     // Fall back to the known damage, because the log shows no cause while etcd is starting again.
     return this.#record(

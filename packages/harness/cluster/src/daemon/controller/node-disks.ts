@@ -112,7 +112,8 @@ export function findStoreDiskFault(
   if (fault === undefined || node === undefined) return fault;
   const disks = selectRules(plan.disk, node).map(({ path }) => path);
   if (!isStoreOnDisk(node, disks)) return plan.etcd === undefined ? fault : undefined;
-  // On a real disk, a member can write until its preallocated log is used up.
+  // Do not assume that a full disk is a problem yet. On a real disk, a member can write until its
+  // preallocated log is used up.
   return fault.problem === 'full' ? { ...fault, problem: undefined } : fault;
 }
 

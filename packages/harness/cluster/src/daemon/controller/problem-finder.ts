@@ -94,8 +94,8 @@ export class ProblemFinder {
         ({ faults, slowToAnswer, unreachable }) =>
           faults.length === 0 && (slowToAnswer !== true || unreachable !== undefined),
       );
-    // Members that Corral cannot query do not count as a disturbance. They may well have a quorum, which the
-    // services on the nodes would see.
+    // Start the recovery period if the cluster is unstable, unless it has no faults and Corral cannot query
+    // some node. The members may then well have a quorum, which the services on the nodes would see.
     const hasUnreachableNode = nodes.some(({ unreachable }) => unreachable !== undefined);
     const hasFaults = nodes.some(({ faults }) => faults.length > 0);
     if (!isStable && (hasFaults || !hasUnreachableNode)) this.startRecoveryPeriod();
@@ -121,7 +121,8 @@ export class ProblemFinder {
       return { problems: [], unconfirmed: [] };
     }
     const { handle, info, result } = observation;
-    // The services of a removed node are expected to have lost their member.
+    // Report no service problems on a removed node, whose services are expected to have lost their etcd
+    // member.
     const serviceProblems =
       node.removed === true
         ? []
@@ -210,8 +211,8 @@ export class ProblemFinder {
     const list = await this.#options.store.listMembers(node.clientUrls[0] ?? '', probeTimeoutMs);
     const ids = list?.kind === 'done' ? list.value.map(({ id }) => id) : undefined;
     if (ids?.includes(otherLeader.memberId ?? '') === false) return observed(true);
-    // A removed node that still leads has its own cluster, unless it has a fault. A leader that a fault has
-    // cut off has just not learned of its removal, and cannot commit anything.
+    // Assume that a removed node leads its own cluster, unless it has a fault. A leader that is cut off by a
+    // fault has merely not learned of its removal, and cannot commit anything.
     if (node.removed === true) return observed(node.faults.length === 0);
     return ids === undefined && otherLeader.raft?.term === member.term
       ? notObserved(`${otherLeader.name} is the leader too, and the member list cannot be read`)
@@ -233,7 +234,8 @@ export class ProblemFinder {
       this.#stalls.forget(node.name);
       return undefined;
     }
-    // A leader may take a while to reconnect to a member that was down.
+    // During the recovery period, report no new stall for a member that has applied all commits it knows of.
+    // The leader may take a while to reconnect to a member that was down.
     const mayBeReconnecting = !hasRecovered && first.applied >= first.commit;
     if (mayBeReconnecting && this.#brokenServices.get(node.name)?.includes(storeUnit) !== true)
       return undefined;

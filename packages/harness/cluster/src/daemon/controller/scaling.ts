@@ -116,7 +116,8 @@ async function dropNode(
   const { options, nodes, lifecycle, faults } = parts;
   const { name } = handle.plan;
   const status = await nodes.status({ units: false });
-  // If no member can be queried, only the node's log shows whether its member was already removed with etcdctl.
+  // If no member can be queried, check the node's log to see whether its member was already removed with
+  // etcdctl.
   if (
     membersOf(status.nodes).every(({ raft }) => raft === null) &&
     status.nodes.some((node) => node.unreachable)

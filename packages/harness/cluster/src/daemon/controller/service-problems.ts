@@ -77,7 +77,8 @@ function findUnitProblem(
     return withLogs(`has not finished starting${reason === '' ? '' : `: ${reason}`}`, true);
   if (!isStartedAtBoot(node, service)) return undefined;
   const isMasked = reason === 'it is masked';
-  // In a container, a unit is only skipped because of a condition that its author has set.
+  // Report a skipped unit only on a process node. In a container, a unit is skipped only because of a
+  // condition that its author has set.
   if (state === 'skipped' && !isMasked)
     return cluster.runtime === 'process' ? withLogs(`cannot run: ${reason}`) : undefined;
   const isStopped = ['inactive', 'deactivating', 'skipped'].includes(state) && detail !== 'done';
@@ -113,7 +114,8 @@ function isStartedAtBoot(node: NodePlan, service: string): boolean {
   if (service === storeUnit) return currentUrls(node).client.length > 0;
   const isRequested = command !== undefined;
   if (service !== locksmithUnit) return isRequested;
-  // With the strategy "off", which a file or a drop-in can also set, locksmithd exits at once.
+  // Do not expect locksmithd to run if the reboot strategy is "off", because it then exits at once. Search
+  // the whole cloud-config, because a file or a drop-in can also set the strategy.
   if (/reboot.strategy\W+(off|false)/i.test(node.cloudConfig.text)) return false;
   return isRequested || data.config.update.has('reboot_strategy');
 }

@@ -186,7 +186,7 @@ export class StatusCollector {
     const url = memberUrl();
     const result = await this.#members.query(url);
     if (result === 'late') {
-      // The node may be unresponsive because it was paused or killed during the request.
+      // Read the node's state again, because it may have been paused or killed during the request.
       const { state } = await handle.inspect({ units: false });
       return { handle, info: { ...info, state }, result: state === 'running' ? result : 'none' };
     }
@@ -206,10 +206,12 @@ export class StatusCollector {
 
   #isExpected(plan: NodePlan, result: RaftStatus | NoResponse): boolean {
     const { nodes, others } = this.#options.membership.current;
-    // If the member list has an entry with a worker's address, the worker may be about to become that member.
+    // Treat a worker as unexpected if the member list has an entry with its address, because the worker may
+    // be about to become that member.
     if (!isCentral(plan)) return findMemberOfNode(plan, others, this.#options.store) === undefined;
     if (typeof result === 'string') return false;
-    // If the response has the member ID of another node, this node has become a proxy and forwarded the request.
+    // Treat a response with another node's member ID as unexpected. It means that this node has become a
+    // proxy and forwarded the request.
     return !Object.entries(nodes).some(
       ([name, { id }]) => id === result.memberId && name !== plan.name,
     );
@@ -228,8 +230,8 @@ export class StatusCollector {
     const disk = isRunningMember
       ? await findDiskProblem(handle, info.root, view, fault)
       : undefined;
-    // Do not report damage during an injected disk error, which explains a failed start. That also holds for
-    // a worker, and for a node that is down.
+    // Do not report damage during an injected disk error, because the error explains a failed start. Check
+    // `fault` too, because `disk` is never set for a worker or for a node that is down.
     const mayBeDamaged = disk === undefined && fault?.isError !== true;
     const damage = mayBeDamaged ? await this.#options.damage.find(handle, info, view) : undefined;
     return {
@@ -242,7 +244,7 @@ export class StatusCollector {
       peerUrls,
       ...(doorUrls.length === 0 ? {} : { doorUrls }),
       memberId: view.memberId,
-      // A PID inside a container is meaningless on the host.
+      // Omit the PID of a container node, because a PID inside a container is meaningless on the host.
       pid: info.container === null ? info.pid : null,
       container: info.container,
       hostname: plan.hostname,

@@ -51,13 +51,15 @@ export class UserUnitTracker {
   }
 
   #findFailure(node: string, unit: NodeUnitInfo): UserUnit['problem'] {
-    // An active unit has no uptime if it has never restarted, or has no main process.
+    // Treat a missing uptime as long enough to be stable. An active unit reports none if it has never
+    // restarted, or has no main process.
     const { name, restarts, uptimeMs = Infinity } = unit;
     const state = toState(unit);
     if (state === 'failed') return 'failed';
     if (restarts === undefined) return state === 'restarting' ? 'failed' : undefined;
     const key = `${node} ${name}`;
-    // The unit's restart count drops after a reboot or a manual start, which makes the saved count stale.
+    // Forget the saved restart count if the unit's count has dropped below it, as after a reboot or a manual
+    // start.
     if (restarts < (this.#stableRestarts.get(key) ?? 0)) this.#stableRestarts.delete(key);
     if (['stopped', 'completed', 'skipped'].includes(state)) return undefined;
     if (state === 'running' && restarts > 0 && uptimeMs >= stableUptimeMs)

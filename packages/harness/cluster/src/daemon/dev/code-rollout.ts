@@ -39,7 +39,7 @@ export async function rollOutCode(
 ): Promise<CodeRolloutReport> {
   const { component, text, names } = request;
   const change = new CodeChange(request);
-  // Deployed code can be removed from a node in any state.
+  // When removing deployed code (`text` is undefined), accept nodes in any state, even those that are down.
   const result = await runRollout(change, { names, inAnyState: text === undefined }, rolloutEnv);
   const { nodes, skipped, ms } = result;
   const { name, program } = component;

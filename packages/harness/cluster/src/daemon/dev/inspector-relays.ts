@@ -180,7 +180,7 @@ class Relay {
         if (systemErrorCode(error) !== 'EADDRINUSE' || port >= firstPort + portCount) throw error;
       }
     }
-    // A failed accept must not crash the daemon.
+    // Ignore later server errors, so that a failed accept does not crash the daemon.
     this.#server.on('error', () => undefined);
   }
 
@@ -223,7 +223,7 @@ class Relay {
     client.on('close', () => {
       this.#clients.delete(client);
       this.#setPaused(client, false);
-      // The inspector resumes the program when its input ends.
+      // End the inspector's input, which makes it resume the program.
       input.end();
       output.unpipe(client).resume();
     });

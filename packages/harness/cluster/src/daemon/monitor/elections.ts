@@ -36,7 +36,7 @@ type ParsedLine = Omit<TermStep, 'node'> | Omit<FollowStep, 'node'>;
 
 function parseCorralLine(line: string, resolveName: ResolveName): ParsedLine | undefined {
   const message = corralMessages.find((text) => line.includes(`"msg":"${text}"`));
-  // The last line may be incomplete.
+  // Also skip a line without a closing brace, because the log's last line may be incomplete.
   if (message === undefined || !line.endsWith('}')) return undefined;
   const fields = JSON.parse(line) as Readonly<Record<string, string>>;
   const memberName = (field: string): string => {

@@ -42,8 +42,8 @@ export class EventLog {
   /** Returns the events after the event with this ID. An `id` of 0 requests all retained events. */
   after(id: number): EventHistory {
     const oldestId = this.#events[0]?.id ?? this.#nextId;
-    // An ID that this log has not issued yet must come from an earlier log, before the system clock
-    // was set back.
+    // If this log has not issued the ID yet, return all events and mark them as incomplete. Such an ID must
+    // come from an earlier log, before the system clock was set back.
     if (id >= this.#nextId) return { events: this.#events, isWhole: false };
     return {
       events: this.#events.filter((event) => event.id > id),

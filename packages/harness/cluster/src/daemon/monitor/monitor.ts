@@ -134,7 +134,7 @@ export class StatusMonitor {
     const from = after ?? this.log.nextId - 1;
     const isFirst = this.#watchers.size === 0 || this.#lastStatus === undefined;
     if (isFirst) {
-      // Nothing polls while nobody watches, so the last status and counters are stale.
+      // Drop the stale counters and poll now, because nothing polls while nobody watches.
       this.#lastCounters = undefined;
       await this.#poll();
     }

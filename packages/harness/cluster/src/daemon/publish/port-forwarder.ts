@@ -49,7 +49,7 @@ export class PortForwarder {
    */
   setState(isUp: boolean, rules: PortRules): Promise<void> {
     const { toNode, toClient } = rules;
-    // A killed container does not close its own connections.
+    // Reset the connections of a node that is down, because a killed container does not close them itself.
     if (!isUp) this.reset();
     if (rules !== this.#rules)
       for (const connection of this.#connections) connection.setRules(toNode, toClient);

@@ -175,7 +175,8 @@ class Rollout {
   }
 
   async #waitAndDescribe(node: NodeHandle, units: NodeStatus['units']): Promise<string> {
-    // Without a quorum, there is no healthy state to wait for.
+    // Skip the wait if the cluster had no quorum before the rollout, because there is no healthy state to
+    // wait for.
     if (!canCheckHealth(this.#baseline)) return 'restarted';
     const status = await this.#waitUntilHealthy(
       node,

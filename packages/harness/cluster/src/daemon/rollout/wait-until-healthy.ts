@@ -63,7 +63,8 @@ export async function waitUntilHealthy(
   for (let current = firstStatus; ; current = await quickStatus()) {
     let problem = await findProblem(handle, before, current, targetIndex, rolloutEnv);
     if (await waitForDebuggers(rolloutEnv)) {
-      // The rollout was aborted during a pause in a debugger. The change cannot be verified, so the node keeps it.
+      // If the rollout was aborted while a debugger had paused a program, return without an error. The change
+      // cannot be verified, so the node keeps it.
       if (signal.aborted) return current;
       startedAt = clock.now();
       continue;

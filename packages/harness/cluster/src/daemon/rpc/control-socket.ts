@@ -91,7 +91,8 @@ export async function sendControlCall(
       return state.secret();
     } catch (error) {
       if (isOutOfDescriptors(error)) throw error;
-      // The cluster's directory is being removed, so the daemon is about to exit.
+      // Report the daemon as gone. An unreadable secret means that the cluster's directory is being removed,
+      // so the daemon is about to exit.
       throw daemonGoneError(state);
     }
   };
@@ -160,7 +161,8 @@ async function sendWhenReachable(
       return await sendCall(lock.socketPath, prepare, options);
     } catch (error) {
       if (systemErrorCode(error) === 'EAGAIN') {
-        // The backlog is full, because the daemon accepts no connections at the moment.
+        // Wait and retry. EAGAIN means that the socket's backlog is full, because the daemon accepts no
+        // connections at the moment.
         await systemClock.sleep(reconnectIntervalMs);
         continue;
       }

@@ -72,7 +72,8 @@ export async function probeDaemon(dir: string, signal?: AbortSignal): Promise<vo
       socket.unref().resume().write('{}\n');
     });
     signal?.throwIfAborted();
-    // A full backlog gives EAGAIN on Linux, and ECONNREFUSED on macOS.
+    // Retry while the daemon is alive but accepts no connections. A full socket backlog gives EAGAIN on
+    // Linux. On macOS it gives ECONNREFUSED, so check whether the lock still has a holder.
     const isRefused = errorCode === 'ECONNREFUSED' || errorCode === 'ENOENT';
     const isUnreachable = isRefused && lock.findUnreachableHolder() !== undefined;
     if (errorCode !== 'EAGAIN' && !isUnreachable) return;
@@ -88,8 +89,8 @@ export async function probeDaemon(dir: string, signal?: AbortSignal): Promise<vo
  */
 export function findDaemonPid(dir: string): number | undefined {
   const lock = daemonLock(dir);
-  // Where the lock is a directory, it records the holder's PID. On Linux, the holder is the process that
-  // listens on the socket.
+  // Read the PID from the lock on systems where the lock is a directory. On Linux, take the PID of the
+  // process that listens on the socket.
   let pid = lock.findUnreachableHolder();
   const listener = lock.verifyListener((candidate) => {
     pid = candidate;

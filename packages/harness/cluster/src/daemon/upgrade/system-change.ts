@@ -149,8 +149,8 @@ export class SystemChange implements NodeChange {
 export function hasSystem(node: NodeHandle, current: System, target: System): boolean {
   const { image = current.image, code } = target;
   if (current.code !== code || current.image !== image) return false;
-  // Installed programs have no hash to compare, and may have been rebuilt since the node booted. In
-  // that case, query the node.
+  // If the target has neither a code hash nor an image, ask the node whether it runs the installed programs.
+  // They have no hash to compare, and may have been rebuilt since the node booted.
   return code !== null || image !== undefined || node.runsInstalledCode?.() === true;
 }
 
