@@ -50,7 +50,7 @@ export function createApp(options: AppOptions): FastifyInstance {
     // Report a store failure as 503, so that the bootstrapping etcd retries. Other errors carry
     // their own status, such as 413 or 400.
     const code = error instanceof DiscoveryServiceError ? 503 : (error.statusCode ?? 500);
-    // The route's pattern, unlike the path, does not contain the token.
+    // Log the route's pattern instead of the path, because the path contains the discovery token.
     const route = request.routeOptions.url;
     if (code === 500) options.logger.error('a request failed', { route, ...errorFields(error) });
     return reply

@@ -18,8 +18,8 @@ export function findSimilar(input: string, candidates: readonly string[]): reado
   );
   if (prefixMatches.length > 0)
     return prefixMatches.sort((a, b) => a.length - b.length).slice(0, suggestionsMax);
-  // Allow fewer typos in short words. The filter below also assumes that the first letter is rarely
-  // mistyped.
+  // Allow fewer typos in short words. Also require a candidate to start with one of the first two typed
+  // letters, because the first letter is rarely mistyped.
   const limit = Math.max(1, Math.floor(typed.length / 3));
   return candidates
     .filter((candidate) => typed.slice(0, 2).includes(stripDashes(candidate).slice(0, 1)))

@@ -185,7 +185,7 @@ class DevSession {
       const totalMs = Math.round(performance.now() - startedAt);
       if (format === 'table') printOut(context, formatSummary(report, totalMs, built));
       await this.#announceInspectors(report, progress);
-      // In watch mode, the next change does not wait for this type check.
+      // In watch mode, do not wait for the type check, so that it does not delay the next rebuild.
       const reportingTypes =
         typeCheck === undefined ? undefined : reportTypeCheck(typeCheck, flags, context, signal);
       const typeReport = flags.watch === true ? undefined : await reportingTypes;

@@ -55,8 +55,8 @@ export async function runExport(
   if (flags.data !== undefined) {
     const dataDir = resolve(context.folder, flags.data);
     requirePrintablePath(dir === undefined ? dataDir : toRelativePath(dir, dataDir));
-    // The exported commands that restore the data mount it into a container. The mounted path starts with the
-    // Compose file's directory, so both directories must be valid in a mount.
+    // Reject directories that cannot appear in a container mount. The exported restore commands mount the
+    // data directory, by a path that starts with the Compose file's directory.
     if (target === 'compose' && exported.store.kind === 'etcd') {
       requireMountablePath(dataDir, 'choose another directory with --data DIR');
       if (dir !== undefined) requireMountablePath(dir, 'choose another directory with --out DIR');

@@ -83,7 +83,8 @@ export async function injectNodeFault(
   if (flags.check === true && needsMachineControl(kind)) await cluster.checkFault(spec);
   const descriptor = nodeFaults[kind];
   const names = nodes.map(formatNodeWithRole).join(', ');
-  // Only a fault that takes a node down is certain to cause an election.
+  // Expect a new leader only if the fault takes the current leader down. A fault without an `action` takes
+  // no node down, so it may not cause an election.
   const lostNodes = descriptor.action === undefined ? [] : nodes;
   const leader = lostNodes.find(({ raft }) => raft?.role === 'leader');
   await injectAndReport(cluster, flags, context, {

@@ -110,7 +110,8 @@ export async function requireFleet(cluster: Cluster, { name }: ClusterStatus): P
   if (fleetUnits.some(({ state }) => state === 'active')) return;
   const [unit] = fleetUnits;
   const unitState = unit === undefined ? '' : `. On ${unit.node}, fleet.service is ${unit.state}`;
-  // If the status has notes, they name a setting of the host that prevents fleet from running on any node.
+  // Prefer the status notes as the reason, because they name a host setting that prevents fleet from
+  // running on any node.
   const reason = notes.length > 0 ? notes.join('; ') : unit?.reason;
   const cause = reason === undefined ? unitState : `${unitState}: ${reason}`;
   const runningNodes = nodes
@@ -149,7 +150,7 @@ function createMachineRunner(cluster: Cluster, context: Context): MachineRunner 
         return await (line === '' ? node.shell(ends) : node.run(['sh', '-c', line], ends));
       } catch (error) {
         if (!hasErrorCode(error, 'E_HOST_FILES')) throw error;
-        // fleetctl would print the message without its remedies.
+        // Report the error here, because fleetctl would print the message without the suggested remedies.
         await reportError(error, context, {});
         return errorExitCode(error);
       }

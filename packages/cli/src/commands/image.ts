@@ -152,7 +152,7 @@ function parseImageTarget(arg: string): ImageTarget {
 function openArchive(file: string, { signal }: Context): Readable {
   const path = file === '-' ? '/dev/stdin' : file;
   try {
-    // Opening a directory succeeds; only reading it fails.
+    // Reject a directory explicitly, because opening it would succeed and only the later read would fail.
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
       throw new Error('it is a directory');
     return openInput(path, { signal });

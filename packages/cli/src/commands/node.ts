@@ -193,15 +193,15 @@ export async function runNodeAction(
   context: Context,
 ): Promise<void> {
   readOutputFormat(flags);
-  // A kill is a fault, and an interrupted command heals its fault. A closed output pipe, as with `| head -1`,
-  // must not count as such an interruption.
+  // For a kill, ignore a closed output pipe, as with `| head -1`. It would otherwise count as an
+  // interruption, and an interrupted command undoes its kill.
   if (action === 'kill') context.ignoreClosedPipes?.();
   const cluster = await openRunningCluster(flags, context);
   const { name } = await cluster.resolve(target);
   const progress = createProgress(flags, context, `corral node ${action}`);
   const report = async (): Promise<void> => {
     const settleOptions = action === 'stop' || action === 'kill' ? { lost: name } : {};
-    // Ctrl-C heals a kill, so it must also end the wait for the cluster to settle after the kill.
+    // After a kill, let Ctrl-C abort the wait for the cluster to settle, because Ctrl-C must undo the kill.
     const signal = action === 'kill' ? context.signal : undefined;
     const settling = cluster.settle({ withinMs: settleTimeoutMs, signal, ...settleOptions });
     const status = await progress.during('settling', settling);

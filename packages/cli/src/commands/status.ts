@@ -81,8 +81,8 @@ async function watchStatus(
     const current = Cluster.attach(context.home, cluster.name);
     const view = await withFleet(current, await watcher.read(current));
     if (liveness.isUnresponsive) return;
-    // On a terminal, redraw every time to keep the ages current. Elsewhere, print only when this
-    // snapshot changes, which is why it leaves out the ages.
+    // Redraw a table on a terminal every time, to keep the elapsed times current. Otherwise print only when
+    // `snapshot` changes. It omits the elapsed times, because they always change.
     const snapshot = JSON.stringify([view.status, view.faults, view.fleet]);
     if (context.terminal.screen && isTable) {
       context.streams.stdout(clearScreen);
@@ -111,7 +111,7 @@ async function withFleet(
     units.some(({ name, state }) => name === 'fleet.service' && state === 'active'),
   );
   if (!runsFleet) return view;
-  // Without a quorum, a query of fleet's registry would only time out.
+  // Skip the query of fleet's registry if there is no quorum, because it would only time out.
   if (view.status.state === 'no-quorum') return { ...view, fleet: null };
   const fleet = await cluster
     .fleet()

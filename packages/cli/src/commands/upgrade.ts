@@ -53,7 +53,8 @@ function runWithProgressAndTimeout<T>(
   work: (options: Parameters<Cluster['upgrade']>[0]) => Promise<T>,
 ): Promise<T> {
   const { to, from, timeout } = flags;
-  // Commander sets `flags.pull` to true unless `--no-pull` is given. Passing true on would force a pull.
+  // Pass on only an explicit `--no-pull`. Commander defaults `flags.pull` to true, which would force a
+  // pull.
   const pull = flags.pull === false ? false : undefined;
   const progress = createProgress(flags, context, 'corral upgrade', 'finishing');
   const cleanupMessage =

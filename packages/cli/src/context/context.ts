@@ -94,7 +94,7 @@ export function withNpxPrefix({ environment }: Context, text: string): string {
  */
 function findNpxPrefix(environment: Context['environment']): string {
   const { npm_config_local_prefix: project, npm_config_package: packages } = environment;
-  // npm separates the values of a list with an empty line.
+  // Repeat each `-p` option that npx was given. In the variable, npm separates them with an empty line.
   if (packages) return `npx -p ${packages.split('\n\n').map(shellQuote).join(' -p ')} `;
   const existsInProject = (path: string): boolean =>
     project !== undefined && existsSync(join(project, path));

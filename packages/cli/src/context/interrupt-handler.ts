@@ -97,8 +97,8 @@ export class InterruptHandler {
     if (signal === 'SIGHUP' && this.#ignoresHangUp) return;
     if (this.#childListeners.size > 0) this.#forwardSignal(signal);
     else if (!this.signal.aborted) this.#abort(signal === 'SIGINT' ? undefined : signal);
-    // Both the shell and the kernel send SIGHUP for a closed terminal, so a second one is not a
-    // request to exit immediately.
+    // Ignore a SIGHUP during cleanup instead of exiting immediately. A closed terminal causes two of them,
+    // one from the shell and one from the kernel.
     else if (signal === 'SIGHUP') return;
     else if (!this.#hasIgnoredDuplicate && isChildOfNpm(this.#process.ppid))
       this.#hasIgnoredDuplicate = true;
@@ -110,7 +110,8 @@ export class InterruptHandler {
     if (!['EIO', 'EPIPE'].includes(systemErrorCode(error) ?? '')) throw error;
     if (stream.isTTY === true) this.#onSignal('SIGHUP');
     else if (this.#childListeners.size > 0) this.#forwardSignal('SIGPIPE');
-    // As in `corral logs | head`, a reader that closes stdout has all the output it wanted.
+    // Abort the command, and record which pipe closed. A closed stdout is not a failure, because the reader
+    // has all the output it wanted, as in `corral logs | head`.
     else if (!this.#ignoresClosedPipes)
       this.#abort(stream === this.#process.stdout ? 'stdout closed' : 'stderr closed');
   }

@@ -13,7 +13,8 @@ export async function consumeStdin<T>(
   consume: (input: Readable) => Promise<T>,
 ): Promise<T> {
   const input = addAbortSignal(signal, stdin.pipe(new PassThrough()));
-  // The signal may abort before `consume` starts reading. A later read still reports the error.
+  // Ignore the error event, which would be unhandled if the signal aborts before `consume` starts reading.
+  // A later read still reports the error.
   input.on('error', () => undefined);
   try {
     return await consume(input);

@@ -81,7 +81,7 @@ function addPartitions(fault: Command, context: Context): void {
   addTimedFaultOptions(
     fault
       .command('partition')
-      // `corral status` shows a partition as "cut".
+      // Also accept "cut", because `corral status` shows a partition under that name.
       .alias('cut')
       .description(linkFaults.cut.help)
       .argument(

@@ -60,7 +60,8 @@ export async function findCandidates(
 ): Promise<{ readonly project: Project | undefined; readonly names: readonly string[] }> {
   const { home, folder, environment } = context;
   let project = await findProject(home, folder);
-  // A cluster whose state directory was lost may still exist in Docker.
+  // If no cluster is found, try to recover clusters from Docker, where they may still exist after their
+  // state directories were lost.
   if ((project?.clusters ?? listSelectableClusters(context)).length === 0) {
     const recovered = await recoverClusters(home, environment);
     if (recovered.length > 0) project = await findProject(home, folder);

@@ -11,7 +11,7 @@ import { packageDir } from '../context/version.js';
  */
 export function rejectUncopiedExample(file: string, cwd = '.'): void {
   const isMissing = file.startsWith('examples/') && !existsSync(resolve(cwd, file));
-  // A shell passes a glob through unchanged if it matches nothing.
+  // For a glob, look for its directory instead. The shell leaves a glob unexpanded if it matches nothing.
   const shippedPath = file.includes('*') ? dirname(file) : file;
   if (!isMissing || !existsSync(join(packageDir, shippedPath))) return;
   // Do not overwrite examples that the user has already copied and may have edited.

@@ -88,7 +88,7 @@ function printDetails(details: Readonly<Record<string, unknown>>, context: Conte
     const source = lines[line - 1];
     if (source === undefined || line < 1) continue;
     const margin = ' '.repeat(String(line).length);
-    // The error message already contains the first finding's text.
+    // Do not annotate the first finding, because the error message already contains its text.
     const annotation = i === 0 ? '' : ` ${hint === undefined ? message : `${message}; ${hint}`}`;
     const excerpt = `  ${line} | ${source}\n  ${margin} | ${' '.repeat(column - 1)}^${annotation}\n`;
     context.streams.stderr(escapeForTerminal(`  ${file}\n${excerpt}`));

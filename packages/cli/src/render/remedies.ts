@@ -39,7 +39,8 @@ function adaptSuggestion(
   const { prefix = '', extraArgs } = suggestion;
   const testCommand = command.map(shellQuote).join(' ');
   if (suggestion.kind === 'rerun') {
-    // With `--list`, the command is a template that `corral run` cannot fill in.
+    // With `--list`, suggest the placeholder COMMAND, because the test command is then a template that
+    // `corral run` cannot fill in.
     const args = [
       ...formatBootFlags(flags),
       ...extraArgs,

@@ -56,10 +56,10 @@ export function formatUnitProblems(
     nodesByProblem.set(text, [...(nodesByProblem.get(text) ?? []), node]);
   };
   for (const { name, state, units, removed, problems = [], warnings = [] } of nodes) {
-    // No unit runs on a node that is down, and its row in the table already says so.
+    // Skip a node that is not running, because its row in the table already explains why no unit runs.
     if (state !== 'running') continue;
     for (const unit of units) {
-      // The store of a removed member is expected to exit.
+      // Skip the store unit of a member that was removed from the cluster, because it is expected to exit.
       if (removed === true && unit.name === storeUnit) continue;
       const isListed = problems.some(({ service, isLimit }) => service === unit.name && !isLimit);
       if (unit.state !== 'active' && !isListed) add(name, `${unit.name}  ${formatUnitState(unit)}`);

@@ -247,7 +247,8 @@ function describeConvergence(
   headline: string,
 ): string | undefined {
   if (equalAfterMs !== undefined) return `after ${equalAfterMs} ms`;
-  // A check that stops at a violation does not wait for the members to converge.
+  // Report "not checked" if the run recorded neither convergence nor an error. A check that stops at a
+  // violation does not wait for the members to converge.
   if (trouble === undefined) return tested && 'not checked';
   const finding = troubleExitCode(troubleId) === undecidedExitCode ? 'unknown' : 'no';
   return trouble === headline ? finding : `${finding}: ${trouble}`;

@@ -46,7 +46,8 @@ export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exi
     }
   }
   const home = resolveHomeDir(user);
-  // An interrupted creation may have added the user's own group, whose ID the home directory has.
+  // Treat the ID of a group with this user's name as free. An interrupted attempt to create the user may
+  // have added that group, and already given the home directory that ID.
   const usedIds = new Set(
     [...passwd, ...groups]
       .filter(([name]) => name !== user.name)

@@ -83,7 +83,8 @@ export function planCloudConfig(
   { onFailure, network = emptyNetworkConfig }: PlanOptions = {},
 ): Step[] {
   const { hostname, users, sshAuthorizedKeys: keys, writeFiles, lines, ...rest } = config;
-  // A type error here names a field of CloudConfig that nothing plans yet.
+  // Check at compile time that every field of CloudConfig is planned. A type error here names the missing
+  // field.
   rest satisfies {
     [Field in keyof typeof rest]: Field extends FileField | UnitField | 'discovery'
       ? unknown

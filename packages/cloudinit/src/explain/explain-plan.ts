@@ -145,10 +145,10 @@ function explainStep(step: Step, unitInfos: UnitInfos): Explanation | undefined 
     case 'note':
     case 'problem':
       return explainProblem(step.text);
-    // An unmask step has no effect at boot, because it targets /run, which starts out empty.
+    // Omit unmask steps, which have no effect at boot: they target /run, which starts out empty.
     case 'unmask':
     case 'daemon-reload':
-    // Only a provider's network configuration produces these steps.
+    // Omit these steps too, because they come only from a provider's network configuration.
     case 'take-down':
     case 'load-module':
       return undefined;

@@ -128,7 +128,7 @@ function renderSections(sections: readonly Section[]): string {
   const invalidLine = sections
     .flatMap(([, lines]) => lines)
     .find((line) => /[\0-\x1f\x7f]/.test(line));
-  // A newline in a value would inject another setting.
+  // Reject control characters, because a newline in a value would inject another setting.
   if (invalidLine !== undefined)
     throw netconfError(`invalid characters in ${JSON.stringify(invalidLine)}`);
   return sections

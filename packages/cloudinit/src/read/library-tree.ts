@@ -191,8 +191,8 @@ function parseDocument(text: string, lines: LineCounter): Document | undefined {
     for (const token of parser.next(lexeme)) {
       for (const document of composer.next(token)) return document;
     }
-    // The parser's stack may have two entries more than the nesting depth: the document at the
-    // bottom, and a scalar on top.
+    // Enforce the nesting limit on the parser's stack. Allow two extra entries, for the document at the
+    // bottom and a scalar on top.
     const deepest = parser.stack[limits.depth + 2];
     if (deepest !== undefined) throw tooDeepError(text.slice(0, deepest.offset));
   }

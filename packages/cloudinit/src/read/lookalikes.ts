@@ -64,7 +64,7 @@ export type LookalikeMatch = {
 /** Finds the first character in a line that looks like YAML syntax but is not. */
 export function findSyntaxLookalike(line: string): LookalikeMatch | undefined {
   const syntaxPrefix = syntaxPrefixPattern.exec(line)?.[0] ?? '';
-  // YAML accepts a tab as whitespace, except in indentation.
+  // Report a tab only in the indentation, because YAML accepts it as whitespace elsewhere.
   const indentLength = /^[\s-]*/.exec(syntaxPrefix)?.[0].length ?? 0;
   const globalPattern = new RegExp(anyLookalikePattern, 'gu');
   for (const { 0: character, index } of syntaxPrefix.matchAll(globalPattern)) {

@@ -108,8 +108,8 @@ class SimpleYamlParser {
     const position = this.#positionAt(column);
     const items: TreeNode[] = [];
     do {
-      // A list may be indented as far as the keys of its parent map. In that case, a line without a
-      // hyphen is the map's next key.
+      // End the list at a line without a hyphen. A list may have the same indentation as its parent map's
+      // keys, so that line may be the map's next key.
       if (!this.#isListItem(column)) break;
       items.push(this.#readValue(skipSpaces(this.#lineText, column + 1), column, false));
     } while (this.#column === column);
@@ -183,7 +183,8 @@ class SimpleYamlParser {
     for (this.#lineIndex = startLine; this.#lineIndex < this.#lineCount; this.#lineIndex += 1) {
       const line = this.#lines[this.#lineIndex] ?? '';
       if (!line.startsWith(margin) && skipSpaces(line, 0) < line.length) break;
-      // A leading blank line with more spaces than the first content line is a YAML error.
+      // Fall back to the YAML library if a leading blank line has more spaces than the first content line,
+      // because that is a YAML error.
       if (this.#lineIndex < firstContentLine && line.length > indentation)
         throw new UnsupportedSyntaxError();
       lines.push(line.slice(indentation));

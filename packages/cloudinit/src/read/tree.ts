@@ -25,7 +25,8 @@ export function parseYamlTree(text: string): TreeResult {
 
 /** If the text is too large, returns an error at the position where it exceeds the limit. */
 function checkSizeLimit(text: string): YamlError | undefined {
-  // A UTF-16 code unit takes at most three bytes in UTF-8.
+  // Skip encoding a text that is too short to exceed the limit. A UTF-16 code unit takes at most three
+  // bytes in UTF-8.
   if (text.length * 3 <= limits.textBytes) return undefined;
   const bytes = Buffer.from(text);
   if (bytes.length <= limits.textBytes) return undefined;

@@ -123,8 +123,8 @@ function predictLibyamlError(
       if (position.column > lines.contentColumn(line))
         return { message, line: lines.findColonLine(position) };
       if (lines.textFrom(position).startsWith('- ')) return { message: missingKeyMessage, line };
-      // This line has no colon. libyaml treats the first line of a block as a plain value, and any
-      // later line as a key with a missing colon.
+      // Choose the message that libyaml gives for a line without a colon. It treats the first line of a
+      // block as a plain value, and any later line as a key with a missing colon.
       const previousLine = lines.findLineAbove(position);
       const isFirstKey = previousLine === 0 || lines.contentColumn(previousLine) < position.column;
       return {

@@ -4,7 +4,7 @@ import { errorMessage } from '@corral/kit';
 /** `location` is the file or URL to name in error messages. */
 export function parseJson(bytes: Buffer, location: string): unknown {
   try {
-    // Some editors begin a file with a byte order mark.
+    // Strip the byte order mark that some editors put at the start of a file.
     return JSON.parse(bytes.toString('utf8').replace(/^\ufeff/, '')) as unknown;
   } catch (error) {
     throw new Error(`${location}: ${errorMessage(error)}`, { cause: error });

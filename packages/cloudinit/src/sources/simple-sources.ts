@@ -38,7 +38,7 @@ export function procCmdlineSource(
     type: 'proc-cmdline',
     location: withoutPassword(url),
     mayBecomeAvailable: false,
-    // The URL is not contacted until the user-data is fetched.
+    // Check only that a URL is set. It is not contacted until the user-data is fetched.
     checkAvailability: () =>
       url === '' ? `there is no ${urlParameter}=URL in ${file}` : undefined,
     userData: () => fetcher.get(url, {}, limits.textBytes),

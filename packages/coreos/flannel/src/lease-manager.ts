@@ -77,8 +77,8 @@ export class LeaseManager {
     } catch (error) {
       if (signal.aborted) return;
       this.#logProblem(error);
-      // Rethrowing causes a quick retry. Do not retry quickly after an address conflict, because
-      // each attempt modifies the other node's lease.
+      // Rethrow to trigger a quick retry, unless another node uses the same address. In that case, each
+      // attempt would modify the other node's lease.
       if (!(error instanceof FlannelError && error.code === 'E_ADDRESS_IN_USE')) throw error;
     }
   }

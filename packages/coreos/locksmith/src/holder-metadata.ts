@@ -36,7 +36,8 @@ export class HolderMetadataStore {
     const nodes = await this.#keys.get(this.#dir, { ...options, quorum: true }).then(
       ({ node }) => node.nodes,
       (error: unknown) => {
-        // A server error, such as a timeout during an election, does not mean that there is none.
+        // Treat only a client error as missing metadata. After a server error, such as a timeout during an
+        // election, the metadata may still exist.
         if (error instanceof EtcdApiError && error.status < 500) return [];
         throw error;
       },

@@ -225,8 +225,8 @@ async function openOrBootCluster(
     environment,
   });
   const { name, runtime, central, workers, store } = spec;
-  // For the default check, validate only `kill`. That check skips its partitions on a cluster with a single
-  // member, so they must not cause an error here.
+  // For the default check, validate only the `kill` fault. That check skips partitions on a single-member
+  // cluster, so such a cluster must not be rejected here.
   checkBeforeBoot(options.isDefault ? { ...options, faults: ['kill'] } : options, central);
   if (store !== 'etcd') requireFreshBuild();
   if (flags.quiet !== true) {

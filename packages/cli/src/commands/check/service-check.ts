@@ -72,7 +72,8 @@ export async function checkService(
     throw error;
   });
   progress.close();
-  // The evidence is saved before the search, whose resets destroy the service's state.
+  // Save the run and the logs now, because the search for the smallest fault schedule below resets the
+  // service and destroys its state.
   let metadata = save(dir, run);
   if (run.runError !== undefined || run.result.verdict !== 'passed') await saveLogs();
 

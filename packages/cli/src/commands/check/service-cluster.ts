@@ -75,7 +75,8 @@ async function bootHost(
     ...parseOptions(pickOptions(flags)),
   };
   const resolved = await resolveSpec({ caller: 'check', request, file, environment });
-  // The project's own cluster may hold the file's host ports, and the client gets the addresses anyway.
+  // Drop the fixed host ports of the cluster file, because the project's own cluster may be using them. The
+  // client does not need fixed ports, since it is given the addresses.
   const publish = resolved.spec.publish?.map(withoutHostPort);
   const spec = { ...resolved.spec, ...(publish && { publish }) };
   const { name, runtime, central, workers } = spec;

@@ -58,7 +58,8 @@ export async function runEtcdctl(
   const cluster = await openCluster(undefined, flags, context, 'ambiguous');
   const view = await loadStatusView(cluster);
   requireRunning(view.status);
-  // Check here, because etcdctl cannot tell the user how to enable v3 on this cluster.
+  // Check that the cluster serves v3 before running etcdctl, whose own error would not say how to enable
+  // v3.
   if (api === '3') checkServesV3(cluster.plan);
   const environment = {
     ...baseEnvironment,

@@ -30,8 +30,8 @@ export async function suggestOtherApi(
       if (command !== undefined)
         printErr(context, `corral: that key exists in the v3 API: ${command}\n`);
     }
-    // In v3 a missing key is not an error, so every successful read needs the extra lookup. Do it
-    // only on a terminal, so that scripts are not slowed down.
+    // Look for the key in v2 after every successful v3 read, because v3 also succeeds for a missing key. Do
+    // this only on a terminal, so that scripts are not slowed down.
     if (api === '3' && code === 0 && context.terminal.live) {
       const command = await findV2Command(cluster, read);
       if (command !== undefined)

@@ -222,7 +222,8 @@ export function wasFaultInjected({
   faults,
   missedFaults,
 }: CompletedRun): boolean {
-  // A `fault` event does not prove that a planned fault ran, because tests can inject their own.
+  // Return false if every planned fault was missed. The events alone cannot show this, because tests can
+  // inject faults of their own.
   if (missedFaults.length === faults.length) return false;
   return events.some(
     (event) => event.kind === 'fault' && eventEndTime(event) <= startWallTime + durationMs,
@@ -286,7 +287,7 @@ async function runWithFaults(
 ): Promise<CompletedRun> {
   const { cluster, command, context, harness, guard, warning } = session;
   const lastEventId = highestEventId((await cluster.events()).events);
-  // Many test runners disable colors when their output is piped.
+  // Force colors if Corral's own output has them, because many test runners disable colors when piped.
   const colorVariables = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
   const baseEnvironment = { ...colorVariables, ...withUserPath(context.environment) };
   const environment = await buildCommandEnv(cluster, baseEnvironment, harness);
@@ -372,7 +373,8 @@ async function runFaultCommand(
   const streams = { stdout: () => undefined, stderr: (text: string) => void (errorOutput += text) };
   const argv = ['fault', ...args, ...extraArgs, '-q', '-n', cluster.name];
   const adaptError = (error: unknown) => adaptRemedies(error, { name: 'run', flags, command });
-  // The fault must not change how `corral run` itself reacts to an interruption.
+  // Disable the interruption hooks for the nested `corral fault` command, so that it cannot change how
+  // `corral run` reacts to an interruption.
   const interruptions = { onLeave: () => undefined, ignoreClosedPipes: undefined };
   const code = await runCli(argv, { ...context, ...interruptions, streams, adaptError });
   if (code !== 0 && !context.signal.aborted)

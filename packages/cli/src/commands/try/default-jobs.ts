@@ -56,7 +56,8 @@ export function chooseDefaultJobs(protocol: ProtocolName, machine = inspectMachi
 function inspectMachine(): Machine {
   return {
     cpuCount: availableParallelism(),
-    // macOS fills its memory with caches, and `freemem` does not count what it could reclaim.
+    // Except on Linux, assume that at least half of the memory is available. macOS fills its memory with
+    // reclaimable caches, which `freemem` does not count as free.
     availableBytes: process.platform === 'linux' ? freemem() : Math.max(freemem(), totalmem() / 2),
     readFile(path) {
       try {

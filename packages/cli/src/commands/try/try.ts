@@ -95,7 +95,8 @@ export async function runTry(
     if (verdict === 'broken') return 9;
     if (context.signal.aborted) return 130;
     const [problem] = findings.problems;
-    // The JSON document already includes the problem. Throwing would print a second document.
+    // With structured output, return the exit code instead of throwing. The printed document already
+    // includes the problem, and throwing would print a second document.
     if (problem !== undefined && tryOptions.format !== 'table') return errorExitCode(problem);
     if (problem !== undefined) throw problem;
     return verdict === 'untested' ? exitCodes.E_TIMEOUT : 0;

@@ -228,7 +228,8 @@ function adviseOnName(settings: Etcd2Settings): Advice[] {
   const names = [...new Set(members.map((member) => member.name))];
   if (names.length === 0 || /[$<{%]/.test(name) || source.text.includes('ETCD_NAME')) return [];
   if (name === '') {
-    // By default, CoreOS uses the machine ID as the member name.
+    // Accept a missing name if a member's name looks like a machine ID, which is the default name on
+    // CoreOS.
     if (names.some((memberName) => /^[0-9a-f]{32}$/.test(memberName))) return [];
     const message = 'this member has no name: etcd2 cannot find itself in initial-cluster';
     const hint = `add name: ${names.join(' or ')}`;

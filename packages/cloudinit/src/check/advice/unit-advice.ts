@@ -96,7 +96,8 @@ function adviseOnDuplicateUnit(unit: TreeNode, previous: TreeNode): Advice[] {
   const position = findValuePosition(unit);
   const hint = 'remove one of them';
   if (content !== '' && previousContent !== '' && content !== previousContent) {
-    // systemd reads /etc before /run.
+    // The later entry wins, unless it alone is a runtime unit. Runtime units are written to /run, and
+    // systemd prefers the file in /etc.
     const isShadowed = isTrue(unit, 'runtime') && !isTrue(previous, 'runtime');
     const outcome = isShadowed
       ? 'that entry is used, because this one is "runtime"'

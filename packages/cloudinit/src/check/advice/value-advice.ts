@@ -100,7 +100,7 @@ function checkUnknownVariable({ text }: ScalarNode): ValueAdvice | undefined {
  */
 function checkDecimalMode({ text }: ScalarNode): ValueAdvice | undefined {
   const intendedMode = decimalToOctalMode(text);
-  // A number that contains 8 or 9 is not a valid mode, and the validator reports it.
+  // Skip a number that contains 8 or 9, because the validator already reports it as an invalid mode.
   if (intendedMode === undefined || commonModes.has(text) || /[89]/.test(text)) return undefined;
   return {
     rule: 'decimal-mode',

@@ -88,7 +88,7 @@ export async function startFlanneld(
     problems[source] = text;
     onProblem?.(problems.lease || problems.etcd);
   };
-  // The lease is only reread once a minute.
+  // Probe etcd separately to report an outage promptly, because the lease is reread only once a minute.
   const probe =
     onProblem && startEtcdProbe(clock, (abort) => registry.probe(abort), reportAs('etcd'));
   const leaseManager = new LeaseManager({
@@ -99,7 +99,8 @@ export async function startFlanneld(
     previous: readPreviousSubnet(options.subnetFile),
     onSubnet(localSubnet) {
       const { network } = config;
-      // Write the file first. If that throws, the kernel is left unchanged.
+      // Write the subnet file first, so that the kernel's network settings stay unchanged if the write
+      // fails.
       publishSubnetFile(
         options,
         formatSubnetFile({ network, subnet: localSubnet, mtu: backend.mtu, ipMasq }),

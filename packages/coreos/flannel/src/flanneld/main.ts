@@ -72,8 +72,8 @@ async function main(): Promise<void> {
     etcd: connect(settings, logger),
     prefix: settings['etcd-prefix'],
   });
-  // The dial variable is set for nodes that run as local processes. They share the host's network,
-  // so flanneld must not change it.
+  // Refuse to run network commands on a node that runs as a local process, because it shares the host's
+  // network. `dialVariable` is set for such nodes.
   const run = process.env[dialVariable] === undefined ? runProgram : rejectingRunner;
   const closeController = new AbortController();
   let hasTimedOut = false;

@@ -123,7 +123,8 @@ export class Agent {
       this.#statePublisher.abandon(),
       this.#heartbeats.abandon(),
     ]);
-    // The countdown may expire while the other tasks wait for their last requests.
+    // Close the fence last. It must still stop the units if its deadline passes while the tasks above wait
+    // for their last requests.
     await this.#fence?.close();
   }
 
@@ -178,7 +179,7 @@ export class Agent {
     await Promise.all(unitsToLoad(desired, byName).map((job) => loaded.load(job)));
     await loaded.reload();
     await Promise.all(unitsToStop(desired, byName).map(({ name }) => loaded.stop(name)));
-    // The machine's lease may have expired in the meantime.
+    // Start no units if the machine's registration may have expired during the steps above.
     if (this.#heartbeats.aliveSinceMs === undefined) return;
     for (const start of unitsToStart(desired, byName)) void loaded.start(start);
     for (const { name, run } of desired.values()) {

@@ -83,7 +83,7 @@ export class EtcdMemberProber {
     const added = await Promise.all(
       listed.filter(isNew).map((member) => this.#resolveAddress(member)),
     );
-    // The probe of another member may have added them in the meantime.
+    // Filter again, because a concurrent probe may have added the same members during the wait above.
     this.#members = [...this.#members, ...added.filter(isNew)];
     this.#mergedIds.add(id);
     return result;

@@ -144,7 +144,8 @@ export class Fence {
       this.#hasRefreshFailed = false;
       return;
     }
-    // Probe even while votes are won, because the machines may lose each other later.
+    // The heartbeat is late, so probe the etcd members. Do so even while the other machines confirm an
+    // outage by vote, because they may become unreachable later.
     if (!this.#isFenced) await this.#probeMembers();
   }
 
@@ -153,7 +154,8 @@ export class Fence {
     // Take the timestamp before probing. The store may recover right after it responds, so a later
     // time would overstate the outage.
     const probedAtMs = clock.now();
-    // A firewall also refuses connections, so trust a refusal only if there is no peer to poll.
+    // Treat a refused connection as no response, because it may come from a firewall. Take it as proof that
+    // the member is down only if there are no other machines to poll.
     const results = (await members.probeAll()).map((result) =>
       result === 'refused' && peers.hasPeers ? 'silent' : result,
     );
@@ -181,7 +183,8 @@ export class Fence {
 
   async #pollPeers(): Promise<void> {
     const { peers, clock } = this.#options;
-    // Votes that arrive after the deadline may have been cast after an engine moved the units.
+    // Accept the result only before the deadline. Later votes may have been cast after an engine moved the
+    // units.
     const polledAtMs = await peers.confirmOutage(() => clock.now() < this.#deadlineMs);
     if (polledAtMs === undefined || this.#isFenced || this.#isClosed) return;
     this.#logOutage('most machines cannot reach etcd; units keep running');
@@ -195,7 +198,8 @@ export class Fence {
 
   #restartCountdown(fromMs: number): void {
     const { storage, clock } = this.#options;
-    // A slow heartbeat may have started before the last vote.
+    // Never move the countdown's start backward. `fromMs` may be the start of a slow heartbeat that was
+    // sent before the last outage vote.
     this.#countdownFromMs = Math.max(this.#countdownFromMs, fromMs);
     storage.keep(clock.now() - this.#countdownFromMs);
     this.#isFenced = false;

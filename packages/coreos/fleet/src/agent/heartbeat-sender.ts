@@ -86,7 +86,8 @@ export class HeartbeatSender {
   /** Removes the machine from the registry. Rejects if the store does not respond. */
   async close(): Promise<void> {
     await this.abandon();
-    // A late renewal would register the machine again.
+    // Wait for pending renewals first, because one that arrived after the removal would register the
+    // machine again.
     await Promise.allSettled(this.#pendingRenewals);
     await this.#options.presence.leave();
   }

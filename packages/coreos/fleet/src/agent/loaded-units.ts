@@ -104,7 +104,7 @@ export class LoadedUnits {
       this.#byName.delete(name);
       this.#failedStops.delete(name);
       this.#options.onChange(name);
-      // Conflicting units may be waiting for this one to leave.
+      // Reconcile again, because conflicting units may be waiting for this unit to be unloaded.
       this.#options.requestReconcile();
     } catch (error) {
       this.#recordProblem(name, { isLeaving: false }, error);
@@ -203,7 +203,8 @@ export class LoadedUnits {
     for (const { name, fragmentPath = '' } of adopted) {
       if (await this.#hasGlobalFile(name, fragmentPath)) this.#adoptedGlobals.add(name);
     }
-    // Record all at once, because the first record starts the tracking of the recorded units.
+    // Record all units without awaiting in between. The first `#update` starts watching systemd for the
+    // recorded units, so the list must be complete by the time that watch runs.
     for (const { name, activeState } of adopted)
       this.#update(name, { isStarted: activeState !== 'inactive' });
   }
@@ -212,7 +213,8 @@ export class LoadedUnits {
     try {
       return readRequirements(name, parseUnitText(await this.#options.readUnitFile(path))).isGlobal;
     } catch {
-      // Stopping a global unit is safer than running a movable one twice.
+      // Treat a unit with an unreadable file as not global, so that fencing stops it. Stopping a global
+      // unit by mistake is safer than running any other unit on two machines.
       return false;
     }
   }

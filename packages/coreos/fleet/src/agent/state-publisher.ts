@@ -54,7 +54,7 @@ export class StatePublisher {
   /** Call this when a unit is added, is removed or changes state. */
   markChanged(unit: string): void {
     const { units, loaded } = this.#options;
-    // A machine without units has no reason to follow systemd.
+    // Subscribe to systemd only at the first change, because a machine without units has nothing to watch.
     this.#unsubscribe ??= units.onChange(
       ({ name }) => {
         if (loaded.byName.has(name)) this.#markDirty(name);
@@ -78,7 +78,7 @@ export class StatePublisher {
   /** Stops publishing, and leaves the states in the registry to expire. */
   async abandon(): Promise<void> {
     this.#unsubscribe?.();
-    // A unit that changes later must not subscribe again.
+    // Store a no-op instead of undefined, so that a later `markChanged` does not subscribe again.
     this.#unsubscribe = () => undefined;
     for (const { timer } of this.#stopped.values()) timer.cancel();
     await this.#publishTask.close();
@@ -109,7 +109,8 @@ export class StatePublisher {
       for (const name of names) this.#dirty.add(name);
       throw error;
     }
-    // A short TTL needs a larger share of it to outlast an election.
+    // Refresh proportionally earlier if the TTL is short, so that the remaining time outlasts an etcd
+    // election.
     if (isRefreshDue) this.#refreshDueMs = nowMs + ttlMs * (ttlMs > 10_000 ? 3 / 4 : 5 / 12);
   }
 
@@ -156,10 +157,12 @@ export class StatePublisher {
     };
     const text = JSON.stringify([state, isLaunched]);
     const previous = this.#published.get(name);
-    // fleet ignores a state that lacks the hash of the unit's text.
+    // Skip a state without the hash of the unit's text, because fleet would ignore it. Also skip an
+    // unchanged state until its refresh is due.
     if (state.hash === '' || (!isRefreshDue && previous?.text === text)) return;
     if (previous?.text === text) {
-      // The order matters only for a change, and concurrent writes share their wakeups and their fsync.
+      // Refresh the unchanged keys concurrently, so that the writes can share a wakeup and an fsync. Their
+      // order matters only when the state changes.
       await Promise.all([
         presence.report(state),
         ...(isLaunched ? [presence.setLaunched(name)] : []),

@@ -66,7 +66,8 @@ function parseChange(operation: unknown): MetadataChange | string {
   // Reject "." and "..", which would address other keys of the registry.
   if (/^\.{0,2}$/.test(machineId) || /^\.{0,2}$/.test(key)) return 'machine metadata path invalid';
   if (op === 'remove') return { machineId, key, value: undefined };
-  // fleet's documentation shows a string, but fleet itself expects an object with a `value` string.
+  // Accept both a plain string, as fleet's documentation shows, and an object with a `value` string, as the
+  // original fleet expects.
   const text = asObject(value)?.['value'] ?? value;
   if (typeof text !== 'string' || text === '') {
     return 'invalid value: add and replace require a value';

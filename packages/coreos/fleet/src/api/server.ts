@@ -131,7 +131,7 @@ function registerResources(
   for (const { path, methods, unsupportedMethod } of resources) {
     app.all(`${prefix}${path}`, async (request, reply) => {
       const handler = methods[request.method as Method];
-      // A trailing slash yields an empty unit name.
+      // Respond with 404 to an empty unit name, which the router produces for a path with a trailing slash.
       if ((request.params as { unit?: string }).unit === '') return send(reply, errorResponse(404));
       return send(
         reply,

@@ -41,7 +41,8 @@ export function stateResources(
           snapshots.respond(request, (snapshot) => {
             const state = findUnitState(snapshot, request.unit);
             if (state !== undefined) return { status: 200, json: stateToJson(state) };
-            // fleetctl 1.0 polls this while a unit is starting, and crashes on a 404.
+            // Return an empty object for an existing unit that has no state yet. fleetctl 1.0 polls this
+            // route while a unit is starting, and crashes on a 404.
             return snapshot.jobs.has(request.unit) ? { status: 200, json: {} } : unitNotFound;
           }),
       },

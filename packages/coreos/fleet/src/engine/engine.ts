@@ -130,7 +130,8 @@ export class Engine {
     await leadership.acquireOrRenew(leadership.isLeading ? view.digest : undefined);
     this.#recordStoreResponse();
     const leadingSinceMs = this.#updateRole();
-    // A view from before this engine led may rest on the events of a lagging member.
+    // Schedule only as the leader, and only from a view that was read since becoming the leader. An older
+    // view may be based on watch events from a lagging etcd member.
     if (leadingSinceMs === undefined || view.readAtMs < leadingSinceMs) return;
     view.refreshIfBehind(leadership.leaseIndex ?? 0);
     const cluster = view.latest;
@@ -145,7 +146,8 @@ export class Engine {
     const decision = planScheduling(cluster, { ...options, mayHaveOutageVote });
     this.#logDecision(decision);
     const isWaiting = decision.holdReason !== undefined;
-    // The watch may be hanging, so it cannot be trusted to end the wait.
+    // Reread the registry periodically while waiting for missing machines. The watch may be hanging, and
+    // would then miss the change that ends the wait.
     if (isWaiting && clock.now() - view.readAtMs >= intervalMs) view.refresh();
     const isDone = await this.#taskRunner.run(decision.tasks, cluster);
     // Keep scheduling while units are left on missing machines. The wait for those machines can end
@@ -163,7 +165,7 @@ export class Engine {
       knownCount: options.liveness.lastSeenMs.size,
       trustsSilence: hasOutlastedVoters(cluster, options),
     });
-    // A machine may have returned during the poll.
+    // Check again that the machines are missing, because one may have returned during the poll.
     return isConfirmed && !missing.some((id) => view.latest?.machines.has(id) === true);
   }
 
@@ -177,7 +179,8 @@ export class Engine {
     this.#lastResponse = { nowMs, wallMs };
     if (isLongOutage(silenceMs, agentTtlMs)) {
       this.#liveness = { ...this.#liveness, storeAvailableSinceMs: nowMs };
-      // With a slow store, every heartbeat can end such a gap.
+      // Reread the registry only on the leader and the standby engines. The other engines get here from
+      // heartbeats, and with a slow store every heartbeat can look like the end of an outage.
       if (this.#isStandby || this.#leadingSinceMs !== undefined) view.refresh();
     }
     if (view.latest !== undefined)

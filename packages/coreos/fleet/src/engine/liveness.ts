@@ -32,7 +32,8 @@ export function updateLiveness(
   for (const id of machines.keys()) lastSeenMs.set(id, nowMs);
   if (isMinority(machines.size, lastSeenMs.size))
     return { ...liveness, lastSeenMs, lastMinorityMs: nowMs };
-  // Missing machines must still count while they may be voting for an outage.
+  // Remember missing machines while they may still be voting that the store is down: for two TTLs after an
+  // outage or the loss of most machines, and while any of them has units placed on it.
   const { storeAvailableSinceMs, lastMinorityMs = -Infinity } = liveness;
   const wasMinority = nowMs - Math.max(lastMinorityMs, storeAvailableSinceMs) < 2 * agentTtlMs;
   if (wasMinority || listMissingTargets(cluster).length > 0) return { ...liveness, lastSeenMs };

@@ -39,7 +39,8 @@ export class TaskRunner {
     if (!(await this.#runAll(removals))) return false;
     const additions = tasks.filter(({ kind }) => kind === 'place');
     const reversals = await this.#findReversals(additions);
-    // The other decisions are outdated then, and the next view starts another round.
+    // If a lost machine has returned, only give it its units back, because the other placements are now
+    // outdated. Refreshing the view starts another scheduling round.
     if (reversals.length > 0) this.#options.view.refresh();
     if (!(await this.#runAll(reversals))) return false;
     this.#uncheckedRemovals.clear();
@@ -100,7 +101,8 @@ export class TaskRunner {
       if (!(await placements.remove(unit, machineId))) return;
       logger.info('removed a unit from its machine', { unit, machineId, why: task.reason });
     }
-    // The digest must show the change even if the watch hangs.
+    // Reread the registry, so that the view's digest includes this change even if the watch hangs. Other
+    // machines check their own views against that digest.
     view.refresh();
   }
 }

@@ -180,7 +180,8 @@ export class Fleetd {
 
   /** Stops the daemon, leaving the units and the registry untouched for this machine's next fleetd. */
   async abandon(): Promise<void> {
-    // Requests in flight can take seconds, so the agent stays until the end to stop units in time.
+    // Stop the agent last. The engine's and the view's pending requests can take seconds, and the agent
+    // must still stop the units if the machine's TTL runs out meanwhile.
     await Promise.all([this.#engine?.abandon(), this.#view.close()]);
     await this.#shutDown([this.#agent.abandon()]);
   }

@@ -65,7 +65,7 @@ export class OutageVoter {
 
   /** Records that a majority voted for an outage, in a poll that started at `atMs`. */
   recordMajority(atMs: number, majority?: Omit<Majority, 'ageMs'>): void {
-    // Polls overlap, so an earlier one can end later.
+    // Ignore a poll that started before the recorded one. Polls overlap, so they can finish out of order.
     if (atMs < this.#lastMajorityMs) return;
     this.#lastMajorityMs = atMs;
     this.#lastMajority = majority;

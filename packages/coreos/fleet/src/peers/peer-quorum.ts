@@ -75,7 +75,8 @@ export class PeerQuorum {
       this.#outageQuorum(this.#peers.size + 1) - 1,
       [...this.#peers.values()].map(async (peer) => {
         const vote = await this.#request('POST', peer);
-        // Engines may have forgotten a machine that was cut off much earlier, so its vote binds nobody.
+        // Ignore the vote of a machine that lost the store much earlier than this one. Engines may have
+        // forgotten that machine, so its vote would not keep them from moving units.
         if (vote?.isolatedMs === undefined || vote.isolatedMs > isolatedMs + ttlMs / 2)
           return false;
         majority.voteCount += 1;
@@ -84,7 +85,8 @@ export class PeerQuorum {
       }),
     );
     if (!isOutage || !isInTime()) return undefined;
-    // Late votes still add to `majority`, for machines that know more peers and so need more votes.
+    // Record `majority` itself, not a copy, so that late votes still add to it. It is sent to other machines,
+    // which may know more peers and so need more votes.
     voter.recordMajority(startMs, majority);
     return startMs;
   }
@@ -140,7 +142,8 @@ export class PeerQuorum {
 
   async #request(method: 'GET' | 'POST', { id, publicIp }: Peer): Promise<OutageVote | undefined> {
     const { transport, port, ttlMs, leaseMs } = this.#options;
-    // An agent waits long for the votes of slow machines. An engine must act before its lease expires.
+    // Use a long timeout when an agent collects votes (POST), so that slow machines can respond. Use a
+    // short one when an engine reads votes (GET), because it must act before its lease expires.
     const timeoutMs = method === 'POST' ? ttlMs / 3 : Math.min(1_000, ttlMs / 8, leaseMs / 3);
     const request = { method, path: outageVotePath, timeoutMs };
     const url = peerUrl(publicIp, port);

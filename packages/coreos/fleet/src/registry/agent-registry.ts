@@ -33,7 +33,8 @@ export class AgentRegistry {
     const { node } = await this.#keys.read(parts);
     const existing = decodeMachine(node?.value ?? '');
     if (existing !== undefined && existing.publicIp !== machine.publicIp) return false;
-    // A machine that was only late has no news for the watchers.
+    // If this agent wrote the key and it still exists, the heartbeat was only late. Renew the key instead
+    // of rewriting it, so that watchers are not notified needlessly.
     if (node !== undefined && this.#written.has(parts.join('/'))) {
       await this.renew(machine);
       return true;
@@ -43,7 +44,8 @@ export class AgentRegistry {
       ...condition,
       ttlMs: this.#ttlMs,
     });
-    // The key expired in between, or an earlier attempt that had timed out was applied.
+    // Start over if the key has changed since the read. It may have expired, or an earlier write that timed
+    // out may have been applied.
     if (written === undefined) return this.announce(machine);
     this.#written.set(parts.join('/'), encodeMachine(machine));
     return true;

@@ -121,7 +121,8 @@ export class ClusterView {
   /** Keeps the leader's view so recent that the watches of other machines can replay what its digest lacks. */
   refreshIfBehind(storeIndex: number): void {
     const isBehind = storeIndex - (this.#latest?.index ?? 0) > replayedEventsMax / 2;
-    // In a busy store, a view is behind as soon as it is read.
+    // Limit the rate of these refreshes, because in a busy store a view is behind again as soon as it is
+    // read.
     if (isBehind && this.#options.clock.now() - this.#verifiedAtMs >= retryIntervalMs)
       this.refresh();
   }
@@ -175,12 +176,13 @@ export class ClusterView {
 
   #getPollMs(name: 'job' | 'machines', lastReadMs: number): number {
     if (!this.#isThrottled || this.#latest === undefined) return 0;
-    // Outage votes rely on a recent list of machines.
+    // Poll the machines at the shortest interval, because outage votes rely on a recent list of machines.
     if (name === 'machines') return burstPollMs;
     const { machineId, verifyIntervalMs } = this.#options;
     const { machines, jobs } = this.#latest;
     const entryCount = jobs.size + entriesPerRequest;
-    // Different intervals keep the machines from reading all at once.
+    // Vary the interval by this machine's position in ID order, so that the machines do not all read at
+    // once.
     const rank = [...machines.keys()].filter((id) => id < machineId).length;
     const readerCount = machines.size / 2 + rank;
     const shareMs = (readerCount * entryCount) / polledEntriesPerMs;
@@ -203,10 +205,12 @@ export class ClusterView {
       for (const mirror of this.#mirrors) if (!mirror.isPolling) mirror.invalidate();
     }
     const reads = this.#mirrors.map((mirror) => mirror.readIfStale());
-    // No read may outlast a failed round, because it starts a watch.
+    // Wait for all reads before throwing the error of any. A read starts a watch when it completes, so it
+    // must not outlive a failed update.
     await Promise.allSettled(reads);
     await Promise.all(reads);
-    // Count from the end, so that a slow store gets a pause.
+    // Time the next verification from the end of the reads, not their start, so that a slow store gets a
+    // pause.
     if (isDue || Math.min(jobs.readAtMs, machines.readAtMs) >= startMs)
       this.#verifiedAtMs = clock.now();
     await this.#publish();

@@ -29,7 +29,8 @@ export function readMachines(
   const machines = new Map<string, Machine>();
   for (const entry of sortedChildren(directory)) {
     const node = findChild(entry, 'object');
-    // The machine is down. Its directory can remain, because it holds metadata that users have set.
+    // Skip a machine without an `object` key, because it is down. Its directory can remain to hold metadata
+    // that users have set.
     if (node === undefined) continue;
     const machine = decodeMachine(node.value ?? '');
     if (machine?.id !== keyBasename(entry)) {
@@ -60,7 +61,8 @@ export function readJobEntries(
   return sortedChildren(directory).flatMap((entry) => {
     const name = keyBasename(entry);
     const node = findChild(entry, 'object');
-    // The unit was destroyed, but a late write from an agent has recreated its directory.
+    // Skip a unit without an `object` key. It was destroyed, but an agent's late write recreated its
+    // directory.
     if (node === undefined) return [];
     const hash = decodeJobHash(node.value ?? '');
     const problem = validateUnitName(name);

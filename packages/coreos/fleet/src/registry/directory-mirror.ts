@@ -93,7 +93,7 @@ export class DirectoryMirror {
   /** Replaces the watch, which may be hanging. Call this if the content was current shortly before `storeIndex`. */
   resumeWatch(storeIndex: number): void {
     const { index } = this.#content;
-    // The index goes back when the store is restored from a backup.
+    // Reread the directory if the store's index has decreased, as it does after a restore from a backup.
     if (storeIndex < index) this.invalidate();
     if (!this.#isStale && !this.isPolling)
       this.#startWatch(Math.max(index, storeIndex - replayedEventsMax) + 1);
@@ -135,7 +135,8 @@ export class DirectoryMirror {
         this.invalidate();
         logger.warn('cannot watch the registry; polling instead', errorFields(error));
       } else if (clock.now() - startMs < burstWindowMs) {
-        // The store is so busy that another resumed watch would fail too.
+        // Reread the directory instead of resuming the watch. The watch fell out of etcd's event history
+        // right after it started, so the store is too busy for another one to keep up.
         this.#requestRead();
       } else onWatchLost();
     });
@@ -147,7 +148,7 @@ export class DirectoryMirror {
     let isFirst = true;
     for await (const event of etcd.watch(key, { recursive: true, waitIndex, signal })) {
       if (signal.aborted) return;
-      // The event is older than the request for it.
+      // Detect that the watch is lagging: the event had already happened when the watch requested it.
       const isBacklog = !isFirst && event.node.modifiedIndex <= event.etcdIndex;
       isFirst = false;
       const next = this.#apply(event, isBacklog);
@@ -163,7 +164,8 @@ export class DirectoryMirror {
     const nowMs = this.#options.clock.now();
     const windowCount = Math.floor((nowMs - this.#burst.startMs) / burstWindowMs);
     if (windowCount > 0) {
-      // A slow machine never reaches the rate of a burst.
+      // Treat a watch that lags after the window has ended as a burst. A slow machine handles events too
+      // slowly to ever reach the count limit below.
       if (isBacklog) return true;
       this.#burst = {
         startMs: nowMs,
@@ -182,12 +184,14 @@ export class DirectoryMirror {
     const { needsRead, onChange, getPollMs } = this.#options;
     const root = this.#content.node;
     const isRemoval = removalActions.has(action);
-    // An event omits the children of a directory.
+    // Reread the directory if the event cannot be applied to the local copy. For example, an event for a
+    // directory omits its children.
     if (root === undefined || !node.key.startsWith(`${root.key}/`) || (node.dir && !isRemoval))
       return 'read';
     const isIgnored = isLaunchedMarker(node);
     if (!isIgnored && needsRead(node, childToward(root, node.key))) return 'read';
-    // fleet 1.0 rewrites its markers all the time, which must not cause reads while the watch keeps up.
+    // While the watch keeps up, do not count a launched marker toward a burst, because fleet 1.0 rewrites
+    // these keys constantly. If polling is throttled, a marker whose value changed still counts.
     const isFree =
       isIgnored && !isBacklog && (node.value === prevNode?.value || getPollMs(0) === 0);
     const changed = isIgnored ? root : replaceKey(root, node.key, isRemoval ? [] : [node]);

@@ -98,9 +98,11 @@ export async function reboot(context: CommandContext): Promise<number> {
       );
   if (problem === undefined) return 0;
   stderr(`Error rebooting: ${problem}\n`);
-  // Only release a lock that this command acquired. An earlier holder may still need it.
+  // Keep the lock if this machine held it before this command, because whoever acquired it may still need
+  // it.
   if (outcome === 'held') return 1;
-  // A shutdown kills systemctl too, possibly before its signal reaches this process.
+  // Wait briefly for a signal before releasing the lock. systemctl may have failed only because the
+  // shutdown killed it before signaling this process.
   await context.clock.sleep(shutdownGraceMs, { signal }).catch(() => undefined);
   if (signal.aborted && !wasInterrupted) {
     stderr('This machine may be shutting down, so it still holds the lock.\n');

@@ -46,7 +46,7 @@ export class RebootSlot {
         logger.info(`Waiting for ${formatGoDuration(waitMs)} to reboot.`);
         await clock.sleep(waitMs, { signal });
       } else if (await this.#tryLock(signal)) {
-        // The window may have closed while the lock request was in flight.
+        // Check the reboot window again, because it may have closed while the lock request was in flight.
         if (this.isInWindow()) return;
       }
     }

@@ -84,7 +84,8 @@ function splitPath(path: string): string[] {
 /** Returns the target of a symbolic link, or undefined if the path is not a link. */
 export function readLinkTarget(hostPath: string): string | undefined {
   try {
-    // Most unit paths do not exist, and creating an error costs more than the system call.
+    // Call lstat first, to avoid an exception for a missing path. Most unit paths do not exist, and
+    // creating an error costs more than the system call.
     const stats = lstatSync(hostPath, { throwIfNoEntry: false });
     return stats?.isSymbolicLink() === true ? readlinkSync(hostPath) : undefined;
   } catch {

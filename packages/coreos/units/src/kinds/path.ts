@@ -97,7 +97,7 @@ class PathEventSource implements PolledEventSource {
   reset(): void {
     for (const path of this.#paths) {
       const current = tryOrUndefined(() => this.#fingerprint(path));
-      // Without a fingerprint, the next poll records the state.
+      // If the path cannot be inspected, drop its old fingerprint, so that the next poll records a new one.
       if (current === undefined) this.#fingerprints.delete(path);
       else this.#fingerprints.set(path, { last: current, stable: current });
     }

@@ -31,8 +31,8 @@ export class ChangeTracker {
     const names = [...listed.keys()].filter(
       (name) => this.#isWanted(name) && listed.get(name) !== this.#lastStates.get(name),
     );
-    // systemd drops stopped units from the list, so query those by name. A unit that is known to
-    // have stopped can only change with its file.
+    // Query unlisted units by name, because systemd drops stopped units from the list. Skip a unit that is
+    // already known to be stopped, unless its file may have changed.
     for (const [name, state] of this.#lastStates) {
       if (listed.has(name) || state === notFoundState) continue;
       if (options.mayFilesDiffer || !state.endsWith(' inactive dead')) names.push(name);

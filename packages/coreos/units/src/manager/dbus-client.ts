@@ -61,7 +61,8 @@ export class DbusClient {
   #connect(): Socket {
     const socket = connect(this.#path);
     const user = Buffer.from(String(process.geteuid?.())).toString('hex');
-    // Calls wait for the response, because systemd can overlook one that arrives together with BEGIN.
+    // Send only the authentication now. Method calls are held until systemd responds, because it can
+    // overlook a call that arrives together with BEGIN.
     socket.write(`\0AUTH EXTERNAL ${user}\r\nBEGIN\r\n`);
     socket.on('data', (data: Buffer) => {
       try {

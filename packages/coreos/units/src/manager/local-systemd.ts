@@ -64,8 +64,8 @@ async function watch(
   },
 ): Promise<void> {
   const { clock, signal, listener } = options;
-  // A query of a stopped unit makes systemd load and drop the unit, with signals for both. Querying
-  // such units after every signal would therefore never end.
+  // Query stopped units again only if their files may have changed. Such a query makes systemd load and
+  // drop the unit, which emits more signals, so querying after every signal would never end.
   let mayFilesDiffer = false;
   let pauseMs = throttleMs;
   let wake = (): void => undefined;

@@ -172,7 +172,8 @@ async function watch(
     if (!signal.aborted) listener(unit);
   };
   while (!signal.aborted) {
-    // systemd does not respond while it is reloading or shutting down. The next poll catches up.
+    // Ignore a failed poll, because systemd does not respond while it is reloading or shutting down. The
+    // next poll catches up.
     (await tracker.findChanges({ mayFilesDiffer: true }).catch(() => [])).forEach(notify);
     await clock.sleep(pollIntervalMs, { signal }).catch(() => undefined);
   }

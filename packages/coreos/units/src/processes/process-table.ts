@@ -43,10 +43,12 @@ export function findInvocationProcesses(invocationId: string): readonly ProcessI
     const entry = identify(pid);
     if (entry === undefined) return [];
     scan.set(pid, entry);
-    // A process without an ID is read again, because it may be a wrapper that gets one at its exec.
+    // Skip kernel threads and processes known to have another invocation ID. Reread a process that had no
+    // ID, because it may be a wrapper that gets one when it calls exec.
     if (entry.isKernelThread || (entry.invocationId ?? invocationId) !== invocationId) return [];
     const id = readInvocationId(pid);
-    // So is one that has only inherited the ID of a systemd unit in which this process runs.
+    // Do not cache an ID that was only inherited from the systemd unit in which Corral itself runs, because
+    // an exec may still replace it.
     entry.invocationId = id === inheritedId ? undefined : id;
     return id === invocationId ? (readProcess(pid) ?? []) : [];
   });
@@ -93,8 +95,8 @@ function hasNoEnvironment(pid: number): boolean {
   if (stat === undefined) return true;
   const { flags, codeStart, environmentStart: start, environmentEnd: end } = stat;
   const isKernelThread = (flags & kernelThreadFlag) !== 0;
-  // The environment is also empty in the middle of an exec. The kernel only sets `codeStart` after
-  // that phase, so a nonzero value rules it out.
+  // Trust an empty environment only if `codeStart` is set. The environment is also empty in the middle of
+  // an exec, and the kernel sets `codeStart` only after that phase.
   const isEmpty = start === end && end !== 0 && codeStart !== 0;
   return isKernelThread || isEmpty;
 }
@@ -128,7 +130,7 @@ export function findInSameNamespace(
   if (namespace === undefined) return undefined;
   const isMatch = (pid: number): boolean =>
     readPidNamespace(pid) === namespace && readProcess(pid)?.inside === namespacePid;
-  // The process has usually just started.
+  // Search from the end of the PID list, because the process has usually just started.
   const hostPid = listPids().findLast(isMatch);
   return hostPid === undefined ? undefined : readProcess(hostPid);
 }

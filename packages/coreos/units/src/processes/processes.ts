@@ -264,7 +264,7 @@ function hasLiveMember(group: number): boolean {
   try {
     const isMember = (pid: number): boolean => readParentAndGroup(pid)?.group === group;
     if (isMember(group)) return true;
-    // The PIDs of the members usually follow that of their leader.
+    // Check the PIDs above the group leader's first, because the other members are usually among them.
     const pids = listPids();
     return [...pids.filter((pid) => pid > group), ...pids.filter((pid) => pid < group)].some(
       isMember,

@@ -141,8 +141,8 @@ export class CommandBuilder {
     extraEnvironment: Readonly<Record<string, string>>,
   ): ProcessRequest {
     const { service, sockets } = this.#options;
-    // `onReady` is set only for Corral's own servers. They open their own ports, so they inherit no
-    // sockets.
+    // Pass sockets only to an ExecStart= command. Exclude Corral's own servers, the only commands with
+    // `onReady`, because they open their own ports.
     const isMainProcess = onReady === undefined && service.execStart.includes(line);
     const passedSockets = (isMainProcess ? sockets?.() : undefined) ?? [];
     if (passedSockets.length === 0) return this.#build(line, onReady, extraEnvironment);
@@ -229,7 +229,8 @@ export class CommandBuilder {
   #commonFields(): Pick<ProcessRequest, 'logFile' | 'umask' | 'stdio' | 'setup'> {
     const { service, root, logFile, mapping } = this.#options;
     const { mounts } = mapping;
-    // The host opens these files, which would bypass a read-only mount.
+    // Reject a standard stream whose file is in a read-only mount. The file is opened on the host, where
+    // the mount would not protect it.
     const toHostPath = (path: string): string => {
       const hostPath = resolveInRoot(root, path, {
         mounts: mounts?.filter(({ isWritable }) => isWritable),

@@ -57,7 +57,8 @@ export class MainProcess {
     this.#runToken = runToken;
     const [line] = service.execStart;
     if (!service.hasNotifySocket || line === undefined || builder.isCorralServer(line)) return;
-    // A service that only reports its status can run without the socket.
+    // If notify sockets are unavailable, run without one, unless the service needs it for readiness or a
+    // watchdog.
     const needsSocket = service.type === 'notify' || service.watchdogMs > 0;
     if (!needsSocket && notifyUnavailableReason !== undefined) return;
     const path = `/run/systemd/notify.${invocationId.slice(0, 12)}`;

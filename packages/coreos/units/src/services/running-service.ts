@@ -143,7 +143,7 @@ export class RunningService {
       if (startup.isTimedOut || !(error instanceof CommandFailedError)) {
         journal.warn(`${name}: Failed with result '${result}'.`, { reason: description });
       }
-      // An invalid or unsupported unit would fail in the same way on every restart.
+      // Do not restart an invalid or unsupported unit, because it would fail in the same way every time.
       const isPermanent = error instanceof UnitError && error.code !== 'E_UNIT_START';
       this.#handleTermination(result, description, { isPermanent });
       return startup.isTimedOut ? 'timeout' : 'failed';
@@ -306,7 +306,7 @@ export class RunningService {
     if (active !== 'active' || execReload.length === 0) return 'failed';
     this.state.set('reloading', 'reload');
     const isDone = await this.#commands.runWithTimeout(timeoutStartMs, execReload);
-    // The service may have exited or been stopped during the reload.
+    // Restore the previous state, unless the service exited or was stopped during the reload.
     if (this.state.sub === 'reload') this.state.set(active, sub);
     return isDone ? 'done' : 'failed';
   }
@@ -347,7 +347,8 @@ export class RunningService {
   #scheduleRestart(delayMs = this.#options.service.restartMs): void {
     const { clock, processes } = this.#options;
     this.#restartTimer = clock.setTimer(delayMs, () => {
-      // Starts that fail through no fault of the service would use up its start limit.
+      // Postpone the restart while file descriptors are scarce, because the failed attempts would use up
+      // the service's start limit.
       if (processes.canStart?.() === false) this.#scheduleRestart(postponedRestartMs);
       else void this.start();
     });

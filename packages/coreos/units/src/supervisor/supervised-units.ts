@@ -148,7 +148,8 @@ export class SupervisedUnits implements UnitManager {
   #getStatus(name: string): UnitStatus {
     const running = this.#units.started.get(name)?.running;
     const load = (): UnitLoadInfo => getNodeUnitLoadInfo(this.#node, name);
-    // A started unit must be able to report a change of its state while no file descriptor is free.
+    // Assume that a started unit is loaded if its file cannot be read, so that it can report state changes
+    // even when no file descriptor is free.
     const loadInfo: UnitLoadInfo =
       running === undefined ? load() : (tryOrUndefined(load) ?? { loadState: 'loaded' });
     const baseStatus: UnitStatus = {

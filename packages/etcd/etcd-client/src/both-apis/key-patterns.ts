@@ -15,7 +15,7 @@ export const openRangeEnd = '\0';
 export function rangeToPattern({ key, rangeEnd }: KeyRange): string | undefined {
   if (rangeEnd === openRangeEnd && (key === openRangeEnd || key === '')) return '/*';
   const text = Buffer.from(key, 'latin1').toString();
-  // JSON can only carry valid UTF-8.
+  // A key that is not valid UTF-8 has no v2 pattern, because patterns are sent as JSON.
   if (key === openRangeEnd || toByteString(text) !== key) return undefined;
   const path = text.startsWith('/') ? text : `/${text}`;
   if (rangeEnd === '') return path.endsWith('*') ? undefined : path;

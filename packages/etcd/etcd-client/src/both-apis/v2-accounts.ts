@@ -39,8 +39,8 @@ export class V2Accounts implements AccountsApi {
   }
 
   async checkAccess(): Promise<void> {
-    // A member reads accounts from its local store. A quorum read of any key ensures that this
-    // store is up to date.
+    // Do a quorum read of an arbitrary key first, so that the member is up to date. It reads accounts from
+    // its local store.
     await this.#client.keys
       .get('/_quorum', { ...this.#callOptions, quorum: true })
       .catch((error: unknown) => {

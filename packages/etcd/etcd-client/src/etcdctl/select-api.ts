@@ -22,8 +22,8 @@ export type Api = '2' | '3';
 export function selectApi(argv: readonly string[], variable?: string): Api {
   const args = argv[0] === 'help' ? argv.slice(1) : argv;
   if (variable === undefined) {
-    // First try both APIs with either set of credential flags allowed. The credential flags decide
-    // only if this finds no single match.
+    // First parse the command for each API while accepting the credential flags of both. If exactly one API
+    // fits, choose it. Only otherwise do the credential flags affect the choice.
     const [fitsV2, fitsV3] = [matchV2(args, true) === 'all', isValidV3Command(args)];
     if (fitsV2 !== fitsV3) return fitsV2 ? '2' : '3';
   }
@@ -96,7 +96,8 @@ function matchV3(args: readonly string[], mayUseBothApis = false): MatchLevel {
 function isValidV3Command(args: readonly string[]): boolean {
   const parsed = parseV3(args, true);
   if (parsed === undefined || lookUpCommand(parsed.name) === undefined) return false;
-  // v2 takes peer URLs as a second argument, whereas v3 takes them as a flag.
+  // Reject a `member` command with a second argument. That is how v2 takes peer URLs, whereas v3 uses a
+  // flag.
   return !(parsed.name.startsWith('member ') && parsed.args.length > 1);
 }
 

@@ -48,7 +48,8 @@ async function restart(context: CommandContext, unit: UnitView): Promise<boolean
     const [state] = await fleet.states(name);
     checkers.recordStateBeforeStart(name, state);
     await fleet.setTargetState(name, 'launched');
-    // systemd may have started the unit as a dependency. Its agent can stop it only once it is launched.
+    // If the unit is already running, for example as a systemd dependency, wait until it is launched and
+    // then relaunch it. The agent can stop only a launched unit.
     if (state !== undefined && runningStates.includes(state.activeState)) {
       const isLaunched = await waitForUnits(
         context,

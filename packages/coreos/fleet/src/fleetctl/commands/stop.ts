@@ -30,7 +30,8 @@ export async function run(context: CommandContext): Promise<number> {
   const checker = command === 'stop' ? checkers.checkStopped : checkers.checkUnloaded;
   if (!(await waitUnlessNoBlock(context, changed, checker)) || !isSuccess) return 1;
   if (command === 'stop') {
-    // Check these last, because they may stop together with a changed unit, through BindsTo=.
+    // Check the units whose target state was already "loaded" last, because BindsTo= may stop them together
+    // with one of the units stopped above.
     const loaded = units.filter((unit) => unit.targetState === 'loaded').map(({ name }) => name);
     if (!(await waitForUnits(context, loaded, checkers.checkAlreadyStopped))) return 1;
   }

@@ -80,7 +80,7 @@ async function readConnectionOptions(
   };
   if (!flags.bool('debug')) return options;
   const onRequest: ClientSettings['onRequest'] = (endpoint, { path, body = '' }) => {
-    // Auth requests contain passwords.
+    // Do not log the body of an auth request, because it may contain a password.
     const loggedBody = path.includes('/auth/') ? '...' : body;
     io.stderr(`POST ${endpoint}${path} ${loggedBody}\n`);
   };
