@@ -81,7 +81,8 @@ export async function bindListeners(
       dialMap,
       dialPorts,
       secureContext: () => peerTls.dialContext(),
-      // Peers cannot verify the self-signed certificates that each member generates.
+      // Accept any peer certificate with automatic TLS, because each member generates a self-signed certificate
+      // that its peers cannot verify.
       takesAnyCertificate: config.autoTls.peer && config.peerTls.certFile === undefined,
     },
     get peers() {

@@ -249,7 +249,8 @@ export class MemberConnection {
     this.#stallTimer?.cancel();
     this.#stallTimer = undefined;
     const isIdle = this.#pending.length === 0;
-    // A response may arrive before the member has read the whole request.
+    // Do not reuse an idle connection that has extra response bytes or unsent request bytes. Bytes can remain
+    // unsent because a member may respond before it has read the whole request.
     const isClean = rest.length === 0 && this.#socket.writableLength === 0;
     if (!isKeepAlive || (isIdle && !isClean)) this.#socket.destroy();
     else if (isIdle) {

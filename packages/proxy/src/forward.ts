@@ -245,7 +245,8 @@ function serializeRequest(
   const proxies = via === undefined ? `1.1 ${viaToken}` : `${via}, 1.1 ${viaToken}`;
   const clients = forwardedFor === undefined ? address : `${String(forwardedFor)}, ${address}`;
   const proxyHeaders = `via: ${proxies}\r\nx-forwarded-for: ${clients}\r\n`;
-  // Host is optional in HTTP/1.0, which health checks of load balancers use, but required in HTTP/1.1.
+  // Add a Host header if it is missing, because HTTP/1.1 requires one. The health checks of load balancers use
+  // HTTP/1.0, where it is optional.
   const hostLine = headers.host === undefined ? `host: ${new URL(memberUrl).host}\r\n` : '';
   const head = `${method} ${url} HTTP/1.1\r\n${proxyHeaders}${hostLine}${lines}\r\n`;
   return body.length === 0 ? head : head + body.toString('latin1');

@@ -123,7 +123,8 @@ export class MemberDirectory {
    */
   async #fetchCluster(): Promise<RemoteCluster | undefined> {
     const knownUrls = this.#peerUrls;
-    // The cluster ID is no secret, so a cluster that uses TLS is never looked for without it.
+    // If all known peers use TLS, query the configured peers only over TLS too. The cluster ID is not a secret,
+    // so it cannot authenticate a peer.
     const configuredUrls = knownUrls.every((url) => url.startsWith('https:'))
       ? this.#configuredPeerUrls.map(toHttps)
       : this.#configuredPeerUrls;
@@ -141,8 +142,9 @@ export class MemberDirectory {
         return false;
       },
     });
-    // Restoring a backup changes the cluster ID. As with etcd, restarting the proxy makes it follow
-    // the restored cluster at the saved addresses.
+    // If the proxy has not found its cluster since it started, accept a cluster with another ID at the saved
+    // addresses. Restoring a backup changes the ID, and etcd's proxy also follows the restored cluster after a
+    // restart.
     if (cluster === undefined && !this.#hasJoined) return other?.cluster;
     if (other !== undefined) this.#reportOtherCluster(other.peerUrl, other.cluster.clusterId);
     return cluster;
@@ -228,7 +230,8 @@ export class MemberDirectory {
   refreshSoon(): void {
     if (this.#closing.signal.aborted || this.#isRefreshRequested) return;
     this.#isRefreshRequested = true;
-    // A running refresh schedules the next one. Concurrent refreshes would pile up on slow members.
+    // If a refresh is running, let it schedule the next one, because concurrent refreshes would pile up on slow
+    // members.
     if (!this.#isRefreshing) this.#schedule();
   }
 

@@ -70,8 +70,8 @@ export class MemberProber {
 
   constructor(options: MemberProberOptions) {
     this.#options = options;
-    // Only the probe's own timeout applies. A shorter one would make a silent member "unreachable",
-    // and every request would then wait for another probe.
+    // Disable the pool's timeouts, so that only the probe's own timeout applies. A shorter timeout would mark a
+    // silent member as "unreachable", and every request would then wait for another probe.
     const timeouts = { dialTimeoutMs: 0, writeTimeoutMs: 0, readTimeoutMs: 0 };
     this.#pool = new ConnectionPool({ ...options, ...timeouts });
   }

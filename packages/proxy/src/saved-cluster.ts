@@ -79,7 +79,8 @@ function replaceFile(path: string, text: string): void {
       closeSync(file);
     }
     renameSync(`${path}.bak`, path);
-    // A proxy that loses these entries to a power loss cannot start while discovery is down.
+    // Sync the directories, so that the file survives a power loss. Without the file, the proxy cannot start
+    // while the discovery service is down.
     syncDirectories(resolve(dirname(path)), dirname(resolve(firstNewDir ?? dirname(path))));
   } catch (error) {
     throw new ProxyError('E_PROXY_DATA', `cannot write ${path}: ${errorMessage(error)}`, {

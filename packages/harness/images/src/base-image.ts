@@ -106,7 +106,7 @@ export async function pullBaseImage(
 async function existsInContainer(container: Docker.Container, path: string): Promise<boolean> {
   try {
     const response = (await container.infoArchive({ path })) as NodeJS.ReadableStream;
-    // An unread response would keep its connection open, which would keep this process alive.
+    // Drain the response, because its connection would otherwise stay open and keep this process alive.
     response.resume();
     return true;
   } catch (error) {

@@ -239,8 +239,8 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
       onLine: options.onLine,
     }),
   );
-  // The image was rebuilt on a different base under the same tag, which left the previous image
-  // untagged.
+  // Remove the previous image if it has no tag left. The rebuild on a different base has moved its tag to the
+  // new image.
   if (existing !== undefined) await removeIfUntagged(engine, existing.id);
   const image = await engine.docker.getImage(reference).inspect();
   return { target, reference, id: image.Id, bytes: image.Size, cached: false };

@@ -159,7 +159,7 @@ export async function loadImage(
   try {
     const response = await engine.docker.loadImage(archive);
     await followProgress(response, ({ stream = '' }) => {
-      // Podman lists all images on one line.
+      // Split the names at commas, because Podman lists all images on one line.
       names.push(...(/^Loaded image: (\S+)/.exec(stream)?.[1]?.split(',') ?? []));
     });
   } catch (error) {

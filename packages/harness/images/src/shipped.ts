@@ -25,7 +25,7 @@ TimeoutStartSec=0
 [Install]
 WantedBy=multi-user.target
 `,
-  // Users' units may depend on etcd.service, the unit's name in etcd 0.4.
+  // Also provide etcd.service, the unit's name in etcd 0.4, because users' units may depend on it.
   'etcd.service': `[Unit]
 Description=etcd 0.4 (provided by etcd2)
 Requires=etcd2.service

@@ -33,6 +33,7 @@ function isExpected(error: Error): boolean {
   if (error instanceof CodedError || /^(Abort|Timeout)Error$/.test(error.name)) return true;
   const code = systemErrorCode(error);
   if (code === undefined) return false;
-  // `E_` is the prefix of the pure packages, which throw only if an invariant is violated.
+  // Treat `E_` codes as unexpected, because the pure packages throw them only if an invariant is violated.
+  // Node's `ERR_` codes are unexpected too, unless they match `expectedNodeCodePattern`.
   return !/^E(RR)?_/.test(code) || expectedNodeCodePattern.test(code);
 }

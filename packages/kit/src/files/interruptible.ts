@@ -22,7 +22,8 @@ export type OpenInputOptions = {
  */
 export function openInput(path: string, { signal }: OpenInputOptions = {}): Readable {
   const stream = createStream(path, openSync(path, constants.O_RDONLY | constants.O_NONBLOCK));
-  // The signal may abort before the caller starts reading. A later read still reports the error.
+  // Avoid an unhandled error event if the signal aborts before the caller starts reading. A later read still
+  // reports the error.
   stream.on('error', () => undefined);
   return signal === undefined ? stream : addAbortSignal(signal, stream);
 }
@@ -48,7 +49,8 @@ export function readInterruptibly<T>(stats: Stats | undefined, read: () => T): T
 
 function createStream(path: string, fd: number): Readable {
   try {
-    // The event loop polls sockets and terminals, so their reads occupy no thread.
+    // Read a pipe as a socket and a terminal as a terminal stream. The event loop polls those streams, so a
+    // waiting read does not occupy a thread.
     if (fstatSync(fd).isFIFO()) return new Socket({ fd, readable: true, writable: false });
     return isatty(fd) ? new TerminalStream(fd) : createReadStream(path, { fd });
   } catch (error) {

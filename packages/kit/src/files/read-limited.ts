@@ -67,7 +67,7 @@ function readChunksSync(file: string | number, bytesMax: number): Buffer {
 }
 
 function statWithinLimit(path: string, bytesMax: number): Stats | undefined {
-  // A missing file is reported by the attempt to open it.
+  // Ignore a missing file here, because the later attempt to open it reports the error.
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats?.isFile() === true && stats.size > bytesMax) throw new TooLargeError(bytesMax);
   return stats;

@@ -30,7 +30,8 @@ export function formatDropNotice(bytes: number): string {
 
 /** Returns the files of the log at `path`. `temporary` exists only during a rotation. */
 export function toLogFiles(path: string): { current: string; old: string; temporary: string } {
-  // The suffixes have the same length, because a unit's name may be as long as a file's.
+  // Replace `.log` with suffixes of the same length, because the log of a unit with a long name may already
+  // have the longest possible file name.
   const stem = path.replace(/\.log$/, '');
   return { current: path, old: `${stem}.old`, temporary: `${stem}.tmp` };
 }
@@ -105,7 +106,8 @@ export class RotatedLog {
    */
   isStale(wallTime: number): boolean {
     const { old, temporary } = toLogFiles(this.#path);
-    // The order matters, because a rotation ends by renaming `temporary` to `old`.
+    // Check `temporary` before `old`. A rotation ends by renaming `temporary` to `old`, so the opposite order
+    // could miss a rotation that ends between the two checks.
     const startedAt = statSync(temporary, { throwIfNoEntry: false })?.mtimeMs;
     if (startedAt !== undefined && Math.abs(wallTime - startedAt) < rotationMaxMs) return true;
     return statSync(old, { throwIfNoEntry: false })?.ino !== this.#old?.inode;
@@ -143,14 +145,15 @@ export function rotateLog(path: string, keepBytes: number): void {
   try {
     const currentFd = openSync(path, 'r+');
     fds.push(currentFd);
-    // A leftover could be a symbolic link, which must not be followed.
+    // Remove any leftover temporary file, because it could be a symbolic link, which must not be followed.
     rmSync(temporary, { force: true });
     const temporaryFd = openSync(temporary, 'wx', fstatSync(currentFd).mode);
     fds.push(temporaryFd);
     const { start, data } = takeNewest(log, currentFd, keepBytes);
-    // Renaming over the old file would make ext4 write the new one to the disk at once, which delays etcd's syncs.
+    // Delete the old file before the rename. Renaming over an existing file makes ext4 flush the new file to
+    // disk at once, which delays etcd's syncs.
     rmSync(old, { force: true });
-    // Write only now, because the truncation has made room on a full disk.
+    // Write only after `takeNewest` has truncated the log, because that frees space on a full disk.
     writeFileSync(temporaryFd, `${formatDropNotice(start)}\n`);
     writeFileSync(temporaryFd, data);
     renameSync(temporary, old);
@@ -168,13 +171,14 @@ function takeNewest(
   keepBytes: number,
 ): { readonly start: number; readonly data: Buffer } {
   const start = findLineStart(log, Math.max(log.start, log.end - keepBytes), keepBytes);
-  // The spare room is for what programs append meanwhile.
+  // Allocate twice `keepBytes`, to leave room for what programs append while the log is being read.
   const buffer = Buffer.allocUnsafe(2 * keepBytes);
   let length = 0;
   // A write between the last read and the truncation is lost, so do nothing else in between.
   for (let count = -1; count !== 0; length += count)
     count = log.readSync(buffer.subarray(length), buffer.length - length, start + length);
-  // A full buffer lacks the newest bytes. A log cannot have a gap, so all of it then counts as dropped.
+  // If the buffer filled up, drop the whole log. The newest bytes may not have fit, and keeping only the older
+  // ones would leave a gap in the log.
   const kept =
     length < buffer.length
       ? { start, data: buffer.subarray(0, length) }

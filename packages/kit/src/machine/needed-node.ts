@@ -14,7 +14,7 @@ export function checkNodeVersion(version = process.versions.node): string | unde
     const [[major = 0, minor = 0] = [], [majorMin = 0, minorMin = 0] = []] = numbers;
     return major > majorMin || (major === majorMin && minor >= minorMin);
   };
-  // Node 21 to 22.1 lack `zlib.crc32`, which the store needs.
+  // Also reject Node 21 to 22.1, because they lack `zlib.crc32`, which the store needs.
   if (isAtLeast(isAtLeast('21') ? '22.2' : nodeVersionMin)) return undefined;
   const current = `${version} (${process.execPath})`;
   return (

@@ -57,7 +57,8 @@ export class EtcdProblemTracker {
   }
 
   #report(problem: string): void {
-    // A report starts a process, which a timeout's changing duration is not worth.
+    // Skip the report if the problem is unchanged apart from a duration such as "500 ms", because each report
+    // starts a process.
     const kind = problem.replaceAll(/\d+ ms/g, '');
     if (kind !== this.#problemKind) this.#onProblem(problem);
     this.#problemKind = kind;

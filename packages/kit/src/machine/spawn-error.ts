@@ -18,8 +18,8 @@ export function normalizeSpawnError(error: Error, { env, cwd }: SpawnOptions = {
   const program = 'path' in error ? error.path : undefined;
   if (systemErrorCode(error) !== 'EACCES' || typeof program !== 'string') return error;
   if (program.includes('/')) return error;
-  // A child inherits the same PATH as the program did. It also fails to start if the EACCES came
-  // from the working directory.
+  // Search in a shell with the program's `env` and `cwd`, so that it sees the same PATH. If the working
+  // directory caused the EACCES, the shell fails to start too, and the original error is returned.
   const search = spawnSync('/bin/sh', ['-c', searchScript, program], { env, cwd, stdio: 'ignore' });
   if (search.status !== 127) return error;
   const missingError = new Error(`spawn ${program} ENOENT`, { cause: error });

@@ -98,7 +98,8 @@ export async function serveCalls(
   options: ServeOptions = {},
 ): Promise<CallServer> {
   const sockets = new Set<Socket>();
-  // Some callers half-close the connection after sending the call, and then wait for the response.
+  // Allow half-open connections, because some callers close their side after sending the call, and then wait
+  // for the response.
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));

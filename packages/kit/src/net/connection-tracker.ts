@@ -90,8 +90,8 @@ export class ConnectionTracker {
     if (isComplete) onComplete();
     else request.once('end', onComplete);
     response.once('close', () => {
-      // If the response finished before the request body, the request must not be marked complete
-      // later. If a pipelined request has already arrived, the socket must not become evictable.
+      // Stop waiting for the request body, so that a body that ends after the response cannot exempt the socket
+      // from eviction. Then make the socket evictable, unless a pipelined request has already arrived.
       request.off('end', onComplete);
       if (this.#latestResponses.get(socket) === response && !socket.destroyed)
         this.#markEvictable(request.socket);

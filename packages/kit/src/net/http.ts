@@ -183,11 +183,11 @@ async function openRequest(
       signal,
       options,
     );
-    // Recent Node versions fail a request with "socket hang up" if its socket already has unread
-    // bytes, as it does after a quick TLS handshake response. A plain stream has no such check.
+    // Wrap the socket in a plain stream. Recent Node versions fail a request with "socket hang up" if a real
+    // socket already has unread bytes, as it does after a quick TLS handshake response.
     const stream = Duplex.from({ readable: socket, writable: socket });
     const createConnection = (): Socket => connectTls({ socket: stream, ...tls });
-    // An agent would dial the target itself instead of using the tunnel.
+    // Use no agent, because an agent would dial the target directly instead of using the tunnel.
     const tunnelOptions = { ...base, agent: undefined, path, createConnection };
     return send(httpsRequest(tunnelOptions), body);
   }

@@ -101,7 +101,7 @@ export function toHostEntry(url: string): string {
 
 /** Host names are not resolved: a name is the cluster's own only if it is listed. */
 function isOutside(url: string, { hosts }: LocalEtcd): boolean {
-  // A program cannot connect to an invalid URL, and reports it itself.
+  // Do not count an invalid URL as outside. The program cannot connect to it, and reports that error itself.
   if (!URL.canParse(url) || url.startsWith('unix')) return false;
   const host = normalizeHost(new URL(url).hostname);
   if (host === '' || hosts.includes(host) || hosts.includes(toHostEntry(url))) return false;

@@ -123,7 +123,8 @@ class RequestLineEncoder {
         : bytes.subarray(0, this.#bodyBytesRemaining);
     this.#feedParser(chunk);
     if (this.#bodyBytesRemaining !== undefined) this.#bodyBytesRemaining -= chunk.length;
-    // A chunked body ends with a blank line, but may also contain blank lines.
+    // Check that the parser ends the body at a possible position: after Content-Length bytes or, if the body is
+    // chunked, at a blank line. A chunked body may also continue after a blank line.
     const mayEnd =
       this.#bodyBytesRemaining === undefined
         ? this.#tail.equals(blankLine)

@@ -38,7 +38,7 @@ export class RunProcesses {
 
   private constructor(owner: ProcessIdentity, runNumber = '') {
     this.#owner = owner;
-    // The 19 digits of an ID fit into a resource limit.
+    // Keep the ID to 19 digits, so that it can be stored as the value of a process's resource limit.
     this.#id = `7${toDigits(owner.pid, 7)}${toDigits(owner.startTime, 5)}${runNumber}`;
   }
 
@@ -143,7 +143,8 @@ export class RunProcesses {
         if (parent !== undefined && parent.startTime <= startTime) lineage.add(parent);
       }
       const chain = [...lineage];
-      // The search for a daemon ends at the oldest match, because an owner may itself run under one.
+      // Look for shared daemons only up to the oldest ancestor that belongs to the run, because the run's owner
+      // may itself be a descendant of such a daemon.
       const runChain = chain.slice(0, chain.findLastIndex(matches) + 1);
       const isShared = (member: ProcessEntry): boolean =>
         member.pid !== this.#sessionLeader?.pid &&
@@ -161,7 +162,8 @@ export class RunProcesses {
   #findSessionId(entriesByPid: ReadonlyMap<number, ProcessEntry>): number | undefined {
     const leader = this.#sessionLeader;
     if (leader === undefined) return undefined;
-    // The leader's PID can be reused once its session is empty.
+    // Ignore the session if its leader's PID now belongs to a process with another start time. The PID can be
+    // reused once the session is empty.
     const { startTime } = entriesByPid.get(leader.pid) ?? leader;
     return startTime === leader.startTime ? leader.pid : undefined;
   }

@@ -22,15 +22,18 @@ export function isSessionProgram({
   environment,
   parentPid,
 }: Pick<ProcessEntry, 'name' | 'args' | 'environment'> & { readonly parentPid?: number }): boolean {
-  // Chrome sets its title, which puts the whole command line into the first argument.
+  // Match against the joined arguments, because Chrome sets its process title, which puts the whole command
+  // line into the first argument.
   const commandLine = args.join(' ');
   if (browserPattern.test(name) || macBrowserPattern.test(name)) {
-    // The command line is empty during an exec.
+    // Do not count a headless Firefox as the user's browser. The same goes for a process whose flags are
+    // unknown because its command line is empty, as it is during an exec.
     if (commandLine === '' || environment.some((entry) => /^MOZ_HEADLESS=./.test(entry)))
       return false;
     return !testBrowserPattern.test(commandLine) && !browserHelperPattern.test(commandLine);
   }
-  // With -L or -S, tmux starts a private server. On macOS, a server differs from a client only in its parent.
+  // Match a tmux server, unless -L or -S made it a private one. On macOS, the server has the same name as a
+  // client, so recognize it by its parent, PID 1.
   if (name === 'tmux: server' || (name === 'tmux' && parentPid === 1))
     return !/^\S+( -[2CDlNuv]+| -[cfT] ?\S+)* -[2CDlNuv]*[LS]/.test(commandLine);
   // The server of GNU Screen has its name in capitals.

@@ -47,7 +47,8 @@ function matchesAny(
   patterns: readonly RegExp[],
   [program = '', ...args]: readonly string[],
 ): boolean {
-  // A process that has set its title has the whole text in its first argument.
+  // Strip the program's directory, unless a space comes before any slash. In that case the process has set its
+  // title, and the first argument holds the whole title instead of a path.
   const name = /^[^/]* /.test(program) ? program : basename(program);
   const commandLine = [name, ...args].join(' ').trimEnd();
   return patterns.some((pattern) => pattern.test(commandLine));

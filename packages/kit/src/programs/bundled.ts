@@ -55,7 +55,7 @@ export function readBundle(
     usesLocalCache && builtCache === undefined
       ? openLocalCache(file, source, nodeOptions)
       : undefined;
-  // Bundles contain only ASCII.
+  // Decoding as Latin-1 is safe, because bundles contain only ASCII.
   const script = new Script(source.toString('latin1'), {
     filename: fileURLToPath(file),
     cachedData: builtCache?.code ?? localCache?.code,

@@ -38,11 +38,13 @@ const hashFactor = 0x01000193;
  */
 export function openLocalCache(bundle: URL, source: Buffer, nodeOptions: string): LocalCache {
   const { ctimeMs, uid } = statSync(bundle);
-  // The checksum only samples the source, so it could miss an upgrade in place. The ctime does not.
+  // Include the bundle's ctime in the key, to detect an upgrade in place. The cache's checksum could miss the
+  // upgrade, because it only samples the source.
   const key = hashText(`${nodeFingerprint()} ${ctimeMs}`) >>> 0;
   const file = new URL(`local-cache.${key}`, bundle);
   const { code, runCount = 0 } = readCodeCache(file, source) ?? {};
-  // Node's options may change V8's flags, and V8 rejects a cache that was written with other flags.
+  // Save no cache if Node was started with options. They may change V8's flags, and V8 rejects a cache that was
+  // written with other flags.
   const hasNodeOptions = process.execArgv.length > 0 || nodeOptions !== '';
   return {
     code,

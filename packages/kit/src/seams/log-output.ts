@@ -16,7 +16,7 @@ export function fileLogWriter(fd: number): (line: string) => void {
     try {
       writeSync(fd, line);
     } catch {
-      // The log is the only place to report this.
+      // Ignore the failed write, because the only place to report it would be this same log.
     }
   };
 }

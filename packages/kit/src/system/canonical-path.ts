@@ -7,7 +7,7 @@ import { tryOrUndefined } from '../errors/try-or-undefined.js';
 export function canonicalPath(path: string): string {
   const absolute = resolve(path);
   if (absolute === dirname(absolute)) return absolute;
-  // Node's own implementation keeps the caller's letter case.
+  // Use the native realpath outside Linux, because Node's JavaScript version does not restore the letter case.
   const realpath = process.platform === 'linux' ? realpathSync : realpathSync.native;
   return (
     tryOrUndefined(() => realpath(absolute)) ??

@@ -56,7 +56,8 @@ function listSince(startTime: number): readonly ProcessEntry[] {
   requireProcFs();
   const entries: ProcessEntry[] = [];
   const visited = new Set<number>();
-  // A daemon may fork and exit between the listing and the reads. Its child is in the next listing.
+  // List the processes again until no new ones appear. A daemon may fork and exit before its details are read,
+  // and its child then shows up only in the next listing.
   for (let listing = 0; listing < listingsMax; listing++) {
     const pids = listPids().filter((pid) => !visited.has(pid));
     if (pids.length === 0) break;

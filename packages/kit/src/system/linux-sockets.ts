@@ -37,7 +37,7 @@ export function findInodeOwner(inode: string, isClient = false): number | undefi
 /** Each of the kernel's two tables takes milliseconds to read, so a caller that stops early may save one. */
 function* listTcpSockets({ ports, onlyListening }: TcpSocketFilter): Generator<TcpSocket> {
   const suffixes = ports?.map((port) => `:${port.toString(16).toUpperCase().padStart(4, '0')} `);
-  // Java uses IPv6 sockets even for IPv4 connections.
+  // Read the IPv6 table too, because Java uses IPv6 sockets even for IPv4 connections.
   for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
     const lines = tryOrUndefined(() => readFileSync(table, 'latin1').split('\n')) ?? [];
     for (const line of lines.slice(1, -1)) {

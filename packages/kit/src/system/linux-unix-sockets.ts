@@ -12,7 +12,8 @@ export const linuxUnixSockets: UnixSockets = { daemonLock, shortenPath };
 
 function daemonLock(dir: string): DaemonLock {
   const hash = createHash('sha256').update(dir).digest('hex');
-  // The name fills all bytes after the NUL, because Node 20 pads shorter names.
+  // Pad the name to the maximum length, so that all Node versions use the same address. Node 20 would add its
+  // own padding to a shorter name.
   const socketPath = `\0corral-${hash}`.padEnd(pathBytesMax + 1, '.');
   return {
     socketPath,

@@ -7,7 +7,7 @@ import { runLsof } from './lsof.js';
 import type { OpenFile } from './lsof.js';
 
 export function listPipelineFiles(pid: number): readonly Stats[] {
-  // The range excludes mapped libraries, and most descriptors of large applications.
+  // List only descriptors 0 to 63, to leave out mapped libraries and most descriptors of large applications.
   const table = runLsof(['-a', '-u', String(currentUserId()), '-d', '0-63']);
   return followPipes(table, pid).flatMap((path) => tryOrUndefined(() => statSync(path)) ?? []);
 }
@@ -25,7 +25,8 @@ export function followPipes(table: readonly OpenFile[], pid: number): readonly s
 
 function isSamePipe(output: OpenFile, input: OpenFile): boolean {
   if (output.type !== input.type) return false;
-  // On macOS, each end of a pipe has an address, and is named after the other end's.
+  // On macOS, check whether the output points to the input. lsof shows the address of a pipe's end as its
+  // device, and the address of the opposite end as its name.
   if (output.type === 'PIPE') return output.name.split(',')[0] === `->${input.device}`;
   return output.type === 'FIFO' && output.inode === input.inode;
 }

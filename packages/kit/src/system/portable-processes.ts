@@ -35,7 +35,8 @@ export const portableProcesses: ProcessTable = {
 };
 
 function read(pids: readonly number[]): readonly PsRow[] {
-  // This often saves running ps, which would also reject a number that is not a valid PID.
+  // Drop the PIDs that do not exist first. This often avoids running ps at all, and ps would fail on a number
+  // that is not a valid PID.
   const existing = pids.filter(pidExists);
   const rows = existing.length === 0 ? [] : runPs(existing);
   const omitted = existing.find((pid) => rows.every((row) => row.pid !== pid) && pidExists(pid));
@@ -84,7 +85,8 @@ function listSince(startTime: number): readonly ProcessEntry[] {
         fileLockLimit: undefined,
       });
     }
-    // Otherwise a process has started another program, or has exited and may have left a child.
+    // Stop once every listed process has an entry. Otherwise list them again, because a process has meanwhile
+    // executed another program, or has exited and may have left a child.
     if (rows.every(({ pid }) => entries.has(pid))) break;
   }
   return [...entries.values()];

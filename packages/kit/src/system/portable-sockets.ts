@@ -71,7 +71,9 @@ function parseSocket(
   const local = parseAddress(family, localText);
   const remote = parseAddress(family, remoteText);
   const isListening = remote.port === 0;
-  // The two tools may disagree on the family of a socket that serves both, and on the scope of an IPv6 address.
+  // Build an ID that is the same for netstat and lsof: use `*` for any wildcard host, and only the ports for a
+  // connection. The tools may disagree on the family of a dual-stack socket, and on the scope of an IPv6
+  // address.
   const host = isWildcardHost(local.host) ? '*' : local.host;
   const id = isListening ? `${host}:${local.port}` : `${local.port}->${remote.port}`;
   return { local, remote, isListening, id };

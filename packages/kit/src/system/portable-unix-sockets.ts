@@ -41,7 +41,7 @@ function daemonLock(dir: string): DaemonLock {
     socketPath,
     acquire: () => acquire(lockDir, socketPath),
     findUnreachableHolder: () => listHolders(lockDir).find(isRunning)?.pid,
-    // No other user can listen in the private directory.
+    // Assume that the lock's holder is the listener, because no other user can listen in the private directory.
     verifyListener: () => listHolders(lockDir).find(isRunning)?.entry,
   };
 }
@@ -68,11 +68,12 @@ function acquire(lockDir: string, socketPath: string): { release(): void } {
   unlinkIfExists(socketPath);
   const release = (): void => {
     process.off('exit', release);
-    // If someone has deleted the lock, the socket may belong to another daemon.
+    // Remove nothing if this process's lock has been deleted, because the socket may now belong to another
+    // daemon.
     if (listHolders(lockDir).every((holder) => holder.entry !== entry)) return;
     unlinkIfExists(socketPath);
     unlinkIfExists(join(lockDir, entry));
-    // This fails if the next daemon already holds the lock.
+    // Ignore a failure to remove the directory, because the next daemon may already hold the lock.
     tryOrUndefined(() => rmdirSync(lockDir));
   };
   process.on('exit', release);

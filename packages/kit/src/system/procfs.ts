@@ -65,7 +65,7 @@ export function readProcStat(pid: number): ProcStat | undefined {
 }
 
 function parseStat(text: string): ProcStat {
-  // The name is in parentheses, and may contain any character.
+  // Find the end of the parenthesized name by the last `)`, because the name may contain any character.
   const nameEnd = text.lastIndexOf(')');
   const fields = text.slice(nameEnd + 2).split(' ');
   return {

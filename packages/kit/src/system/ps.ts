@@ -11,13 +11,15 @@ const rowPattern =
 
 /** With `showsEnvironment`, the environment follows each command line, and the names are not usable. */
 export function runPs(pids: readonly number[] | 'all', showsEnvironment = false): readonly PsRow[] {
-  // On both systems, `e` means the environment only in a first argument without a dash.
+  // Pass the flags as the first argument and without a dash. Only then does `e` show the environment on both
+  // Linux and macOS.
   const flags = showsEnvironment ? 'wwe' : 'ww';
   const selection =
     pids === 'all' ? [`ax${flags}`] : [flags, '-p', [...new Set([process.pid, ...pids])].join(',')];
   const format = columns.flatMap((column) => ['-o', `${column}=`]);
   const rows = parsePs(runSystemTool('ps', [...selection, ...format]));
-  // The ps of macOS exits with 0 if it cannot read the kernel's table. This process proves that it could.
+  // Treat output that lacks the current process as a failure, because the ps of macOS exits with 0 even if it
+  // cannot read the kernel's process table.
   if (!rows.some(({ pid }) => pid === process.pid))
     throw new Error('cannot list processes: the output of ps lacks the current process');
   return pids === 'all' ? rows : rows.filter(({ pid }) => pids.includes(pid));
@@ -36,7 +38,7 @@ export function parsePs(output: string): readonly PsRow[] {
       startTime: Date.parse(`${start} UTC`) / 1000,
       name,
       isZombie,
-      // `l` marks a process that still has several threads.
+      // A zombie has not fully exited while it still has several threads, which ps marks with `l`.
       hasExited: isZombie && !state.includes('l'),
       commandLine: commandLine.trimEnd(),
     };
@@ -45,7 +47,7 @@ export function parsePs(output: string): readonly PsRow[] {
 
 /** ps joins the arguments with spaces. This restores only the program's path, which ends with the name. */
 export function splitCommandLine({ name, commandLine, isZombie }: PsRow): readonly string[] {
-  // These are placeholders for arguments that cannot be read.
+  // Return no arguments if ps could not read them. It then prints nothing, or a placeholder such as `(name)`.
   if (isZombie || ['', `(${name})`, `[${name}]`].includes(commandLine)) return [];
   const words = commandLine.split(' ');
   for (let count = 1; commandLine.startsWith('/') && count <= words.length; count++) {

@@ -19,7 +19,8 @@ export function joinSplitPaths(words: readonly string[]): readonly string[] {
 /** Returns how many of the words complete the name of a file or directory that starts at the end of `arg`. */
 function countRestOfName(arg: string | undefined, words: readonly string[]): number {
   if (arg === undefined) return 0;
-  // The path may be the value of an option, the last entry of a class path, or a Java argument file.
+  // Strip what precedes the path: an option's `name=`, the earlier entries of a class path, or the `@` of a
+  // Java argument file.
   const path = arg.replace(/^.*[=:]|^@/s, '');
   let count = 0;
   let candidate = path;

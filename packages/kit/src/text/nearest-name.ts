@@ -5,7 +5,7 @@ export function nearestName(input: string, names: readonly string[]): string | u
   let best: string | undefined;
   let bestDistance = Math.floor(input.length / 4) + 1;
   for (const name of names) {
-    // The distance is at least the difference in length.
+    // Skip a name whose length differs too much, because the edit distance is at least that difference.
     if (Math.abs(name.length - input.length) > bestDistance) continue;
     const distance = editDistance(input, name);
     if (distance < bestDistance || (distance === bestDistance && best === undefined)) {

@@ -75,7 +75,8 @@ export function buildCertificate(template: CertificateTemplate): string {
 function buildExtensions(template: CertificateTemplate): Buffer[] {
   const { subject, issuer, hosts = [], purposes = [] } = template;
   const isCa = subject === issuer;
-  // The number of unused bits, then digitalSignature for TLS, and keyCertSign and cRLSign for a CA.
+  // Encode the key usage as a DER bit string. The first byte is the number of unused bits. The second sets
+  // digitalSignature (0x80) for TLS, and keyCertSign and cRLSign (0x06) for a CA.
   const keyUsage = [isCa ? 1 : 7, (purposes.length > 0 ? 0x80 : 0) | (isCa ? 0x06 : 0)];
   const purposeIds = sequence(...purposes.map((purpose) => objectId(keyPurposeIds[purpose])));
   const names = sequence(...hosts.map(encodeAltName));

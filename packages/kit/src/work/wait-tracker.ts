@@ -99,7 +99,8 @@ export class WaitTracker {
 
   #giveUp({ subject, error }: Stall, controller: AbortController): void {
     const message = `gave up waiting for ${subject}`;
-    // An interrupted command prints no error, although its cleanup may now be incomplete.
+    // Show a notice if the command is already ending. An interrupted command prints no error, so the user would
+    // not otherwise learn that its cleanup may be incomplete.
     if (this.#isEnding) this.#notify(message);
     controller.abort(error ?? new ClusterError('E_TIMEOUT', message));
   }

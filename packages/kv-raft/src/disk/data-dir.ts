@@ -104,7 +104,8 @@ export function inspectDataDir(dataDir: string): {
  */
 export function rejectLostMember(dataDir: string): void {
   const path = join(dataDir, versionMarkerName);
-  // An interrupted creation can leave the version marker too.
+  // Ignore the version marker if an unfinished member exists, because an interrupted creation can leave the
+  // marker behind too.
   if (!existsSync(path) || existsSync(join(dataDir, unfinishedMemberName))) return;
   throw new DiskError(
     'E_WAL_DAMAGED',
@@ -163,7 +164,8 @@ export type NewMember = {
 async function buildMember(options: DataDirOptions, member: NewMember): Promise<void> {
   const { dataDir, fs = realDiskFs, segmentBytes = defaultSegmentBytes } = options;
   const tempDir = join(dataDir, unfinishedMemberName);
-  // An injected file system holds nobody else's files.
+  // Remove what an interrupted creation left behind. Check for unrelated files first only on the real file
+  // system, because an injected one cannot contain any.
   await (fs === realDiskFs ? removeUnfinishedMember(dataDir) : fs.remove(tempDir));
   await fs.makeDirectory(join(tempDir, 'snap'));
   let format = requiredLevelForEntries(member.entries);
@@ -370,7 +372,8 @@ async function openLastSegment(
       await file.readAt(offset - lastRecordOffset, lastRecordOffset),
       lastRecordOffset,
     );
-    // If the directory was just copied here, the rest of the file may not be on disk either.
+    // Sync the whole file, because its earlier records may not be on disk yet if the directory was just copied
+    // here.
     await file.sync();
     return { file, fileBytes: await file.size() };
   } catch (error) {

@@ -96,7 +96,7 @@ function isHeldBy(lockPath: string, markerName: string): boolean {
   try {
     return readHolder(lockPath) === markerName;
   } catch {
-    // A read error does not mean that another process holds the lock.
+    // Assume that the lock is still held, because a read error does not show that another process has taken it.
     return true;
   }
 }
@@ -133,7 +133,7 @@ async function acquire(
     const takeoverPath = join(options.dir, `${holder}.next`);
     await acquire(takeoverPath, markerName, options);
     try {
-      // Another process may have taken over the lock first.
+      // Start over if another process has taken over the lock in the meantime.
       if (readHolder(lockPath) !== holder) continue;
       rmSync(join(options.dir, holder), { force: true });
       rmSync(lockPath, { force: true });
@@ -173,6 +173,6 @@ function readHolder(lockPath: string): string | undefined {
     if (systemErrorCode(error) === 'ENOENT') return undefined;
     if (systemErrorCode(error) !== 'EINVAL') throw error;
   }
-  // The lock is a regular file, which a crash may have left empty.
+  // The lock is not a symlink, so read it as a regular file. Use a placeholder name if a crash left it empty.
   return basename(readFileSync(lockPath, 'utf8')) || `${basename(lockPath)}.unknown`;
 }

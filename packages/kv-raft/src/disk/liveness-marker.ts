@@ -123,7 +123,7 @@ function readPidNamespace(): string {
 
 function isOnLocalFs(dir: string): boolean {
   const { type } = statfsSync(dir);
-  // macOS has no fixed numbers for its file systems, but it boots from a local one.
+  // On macOS, file system types have no fixed numbers, so compare with the type of `/`, which is local.
   return localFsTypes.has(type) || (process.platform === 'darwin' && type === statfsSync('/').type);
 }
 
@@ -159,7 +159,8 @@ function tryListen(server: Server, path: string): Promise<Error | undefined> {
 async function isSocketAlive(dir: string, name: string): Promise<boolean> {
   const address = shortenSocketPath(join(dir, name));
   try {
-    // On macOS, a full backlog looks like a dead owner, but the PID lock still applies.
+    // On macOS, this wrongly reports a live owner as dead if the socket's backlog is full. The PID lock still
+    // protects the directory in that case.
     return await mayBeListening(address.path);
   } finally {
     address.release();

@@ -150,10 +150,9 @@ async function replaySegments(
       throw corruptionError(path, 0, state, `its original name was ${name}`);
     checkSameIdentity(path, header.identity, state.identity);
     if (header.previousCrc !== state.crc) {
-      // The checksum chain is broken. If the previous segment ends in garbage, report that as the
-      // cause.
-      // When the chain is intact, such garbage is harmless. It is a torn tail that was zeroed, but
-      // the zeroing was lost in a failed sync.
+      // The checksum chain is broken, so report any garbage at the end of the previous segment as the cause.
+      // With an intact chain, such garbage is harmless: it is a partly written record whose erasure was lost in
+      // a failed sync.
       if (previousFile.used > end.offset) throw corruptRecordError(end, state);
       throw corruptionError(path, 0, state, 'it does not continue the previous segment');
     }
@@ -223,8 +222,8 @@ function readSegment(path: string, bytes: Buffer, state: ReplayState): SegmentEn
     lastRecordOffset = offset;
     offset += record.length;
   }
-  // Every segment has a first record, even after a crash, because it only gets its final name once
-  // that record is durable.
+  // Treat a segment without records as corrupt. A crash cannot cause this, because a segment gets its final
+  // name only after its first record is durable.
   if (lastRecordOffset === 0)
     throw corruptionError(path, offset, state, 'its first record is missing');
   return { path, offset, lastRecordOffset, segmentBytes };
@@ -241,8 +240,8 @@ function findTornTail(
 ): ReplayResult['torn'] {
   const { path, offset, segmentBytes } = end;
   const isClean = used <= offset;
-  // A crash cannot shorten a segment, because its size is durable before it gets its final name. A
-  // shorter file may have lost records, unless it still ends in zeros.
+  // Treat a shortened segment as corrupt, unless zeros after its last record show that no record was cut off. A
+  // crash cannot shorten a segment, because its size is durable before it gets its final name.
   if (bytes.length < segmentBytes && (!isClean || bytes.length < offset + recordPrefixBytes)) {
     throw corruptionError(
       path,
@@ -253,7 +252,7 @@ function findTornTail(
   }
   if (isClean) return undefined;
   if (readRecord(bytes, offset) !== undefined) {
-    // A crash cannot leave a complete record that is out of sequence.
+    // Report corruption, because this record is complete but out of sequence, which a crash cannot cause.
     throw corruptionError(
       path,
       offset,

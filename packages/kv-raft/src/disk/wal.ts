@@ -197,7 +197,8 @@ export class Wal {
     await this.#write('wait', recordType.batch, encodeBatch(batch));
     const previous = this.#hardState;
     this.#hardState = batch.hardState ?? previous;
-    // No sync, which would compete with the writes of the election.
+    // Update the log end marker after a new term or vote. Do not sync the marker, because that would compete
+    // with the election's own disk writes.
     if (this.#hardState?.term !== previous?.term || this.#hardState?.vote !== previous?.vote)
       this.#markLogEnd({ sync: false });
     if (batch.installed !== undefined) {

@@ -17,7 +17,8 @@ export type LockInfo = {
 
 /** Whether any process holds a lock on the file. Throws if that cannot be determined. */
 export function isLocked(path: string): boolean {
-  // macOS does not list locks, but etcd keeps every locked file open.
+  // On macOS, which does not list locks, check whether the file is open instead. etcd keeps every locked file
+  // open.
   if (process.platform !== 'linux') return isOpenElsewhere(path);
   const fd = openSync(path, 'r');
   try {

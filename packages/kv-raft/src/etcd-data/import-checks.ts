@@ -122,7 +122,7 @@ export async function rejectChangedSource(
   try {
     change = await describeChangesSince(from, record);
   } catch (error) {
-    // The user may delete the original directory after the import.
+    // Skip the check if the original directory is gone, because the user may delete it after the import.
     if (systemErrorCode(error) === 'ENOENT') return;
     logger.warn(
       `cannot determine whether a real etcd wrote to ${from.dataDir} after its data was ` +

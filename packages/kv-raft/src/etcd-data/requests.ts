@@ -71,7 +71,7 @@ const knownFields = [
 
 /** Decodes the data of a log entry. Throws EtcdDataError for a request from a newer etcd version. */
 export function readEtcdRequest(data: Buffer): EtcdRequest {
-  // A new leader appends an empty entry.
+  // Skip an empty entry, which a new leader appends and which holds no request.
   if (data.length === 0) return undefined;
   const fields = readDelimitedFields(data);
   // Field 2 has two meanings. In a bare v2 request, it is the method name. In etcd 3's wrapper, it

@@ -50,7 +50,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Identity
   const data = await readInitialData(path, { skipsHash, bumpRevision, clock, logger });
   const content = buildInitialMemberState(data, plan);
 
-  // Sorting puts a parent first, if one directory contains the other.
+  // Sort the paths, so that the parent is created first if one directory contains the other.
   const newDirs = [dataDir, walDir]
     .filter((dir) => dir !== undefined)
     .sort()
@@ -58,7 +58,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Identity
   const diskOptions = { dataDir, walDir, clock, logger, pid };
   const lock = await acquireDataDirLock(diskOptions);
   try {
-    // A concurrent restore may have finished first.
+    // Check again while holding the lock, because a concurrent restore may have finished first.
     if (inspectDataDir(dataDir).content !== 'empty') throw dirExistsError('data-dir', dataDir);
     await createMemberFromState(diskOptions, content).catch(async (error: unknown) => {
       await removeUnfinishedMember(dataDir);

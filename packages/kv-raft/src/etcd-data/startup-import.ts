@@ -90,7 +90,8 @@ async function createImportedMember(
     await createFromEtcd(diskOptions, data, newMember);
   } catch (error) {
     if (lock === undefined && isLockedError(error)) throw error;
-    // This rejects if the failure was caused by a directory that is in the way.
+    // Remove the partly created member. If the import failed because that directory holds unrelated files, this
+    // call throws its own error about them instead.
     if (lock !== undefined) await removeUnfinishedMember(dataDir);
     throw new EtcdDataError(
       'E_ETCD_PLACE',

@@ -198,7 +198,8 @@ async function readFiles(
   const version = toMajorMinor(state.members.clusterVersion);
   rejectNewerVersion(dirs, version);
   const database = findDatabase(snap, snapshot?.index ?? 0);
-  // The IDs of a backup match no member. etcdctl writes a backup without the database.
+  // Skip the database check for a backup, because etcdctl writes backups without the database. A backup is
+  // recognized by its member ID, which is not in the member list.
   const isLiveV3Member =
     Number.parseInt(version ?? '') >= 3 && state.members.get(log.memberId) !== undefined;
   if (readV3 !== undefined && snapshot !== undefined && isLiveV3Member)
@@ -243,7 +244,7 @@ function findDatabase(snapDir: string, snapshotIndex: number): string {
 function rejectOutdatedDatabase(path: string, snapshotIndex: number): void {
   const isMissing = !existsSync(path);
   const appliedIndex = readAppliedIndex(path);
-  // etcd 3.0 leaves the index at 0 until the v3 API is used.
+  // Also accept an index of 0, because etcd 3.0 leaves it at 0 until the v3 API is used.
   if (!isMissing && (appliedIndex === 0 || appliedIndex >= snapshotIndex)) return;
   const problem = isMissing ? 'is missing' : `ends at entry ${appliedIndex}`;
   throw new EtcdDataError(

@@ -76,8 +76,8 @@ export function readV3Data(
     const logged = decodeLoggedCommand(data);
     if (logged === undefined) continue;
     if (logged.userWithoutHash !== undefined) {
-      // The database may already have this user and the password hash. Up to etcd 3.3, its applied
-      // index (`consistent_index`) does not advance for changes to users.
+      // Skip the entry if the database already has this user and the password hash. This happens up to etcd
+      // 3.3, where changes to users do not advance the database's applied index (`consistent_index`).
       if (machine.auth.user(logged.userWithoutHash) !== undefined) continue;
       const dataDir = path.replace(/\/member\/snap\/db$/, '');
       throw new EtcdDataError(

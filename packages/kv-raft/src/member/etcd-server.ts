@@ -280,7 +280,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     const reachable = [...voters].filter(
       (id) => id === this.memberId || this.transport.connected(id),
     );
-    // A member that is joining a cluster does not know any voters yet.
+    // Do not count a member that knows no voters yet as alone, because it is still joining a cluster.
     return leader === undefined && voters.size > 0 && reachable.length <= voters.size / 2;
   }
 
@@ -341,8 +341,9 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   onTick(): void {
     this.#proposer.resume();
     this.#proposals.expire((proposal) => this.#failover.classifyProposalTimeout(proposal));
-    // A full disk may still take writes into preallocated space. Once it does not, this member
-    // applies nothing more, and a prompt error lets the client try another member.
+    // Fail the reads that wait for entries to be applied if the disk is both full and stalled, so that clients
+    // can try another member. This member then applies nothing more. A disk that is only full may still accept
+    // writes into preallocated space.
     const isOutOfSpace = this.#diskFullHandler.isFull && this.#host.isDiskStalled;
     for (const reads of this.#readQueues) {
       if (isOutOfSpace) reads.failConfirmed('E_DISK_FULL');
@@ -362,8 +363,9 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     // In the `quick` failover mode, `onSoftState` is about to resend all pending requests to the
     // new leader. Do not flush now, or they would be sent twice.
     if (hasNewLeader && this.#options.failover === 'quick') return;
-    // As in etcd, a blocked leader still appends proposals to its log, where they are lost if it is
-    // replaced. A follower with a slow disk forwards them only between saves.
+    // A leader batches proposals, unless an overdue disk write blocks its loop. It then appends them at once,
+    // as etcd does, and they are lost if it is replaced. A follower forwards proposals to the leader, but not
+    // while a slow disk write is in progress.
     if (this.#core.role === 'leader') this.#proposer.flush(!this.#host.isBlocked);
     else if (!this.#host.isSavingSlowly) this.#proposer.flush();
     for (const reads of this.#readQueues) reads.flush();

@@ -135,8 +135,8 @@ export class PeerConnection {
     }
     const keepsLocalDial =
       this.#dialingSocket !== undefined && !this.#dialingSocket.connecting && self < id;
-    // If both sides dialed at once, the peer may have abandoned its own attempt. The hello of that
-    // attempt can still arrive late, and must not replace the working connection.
+    // Reject a connection that the peer has already abandoned because both sides dialed at once. Its hello can
+    // arrive late, and must not replace the working connection.
     const isAbandonedDial = dial !== undefined && dial === this.#peerAbandonedDial;
     if (keepsLocalDial || isAbandonedDial) {
       respond({ ok: false, reason: 'simultaneous', message: 'both sides dialed at once' });

@@ -257,7 +257,7 @@ export class PeerTransport implements Transport {
       discardSocket(socket);
     };
     if (initialBytes.length < magic.length) {
-      // TCP may split the magic bytes across chunks.
+      // Wait for more data, because TCP may split the magic bytes across chunks.
       socket.once('data', (chunk: Buffer) => {
         timer.cancel();
         this.#onPeerProtocol(socket, Buffer.concat([initialBytes, chunk]));

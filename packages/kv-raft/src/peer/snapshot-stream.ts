@@ -108,7 +108,7 @@ export async function receiveSnapshot(options: {
   try {
     if (rest.length > 0) reader.push(rest);
     await writeAll(chunks, writer);
-    // By default, leaving the loop destroys the socket, which is still needed for the response.
+    // Keep the socket open when the loop below exits, because it is still needed for the response.
     const incoming = socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
     if (!sawEnd()) {
       for await (const data of incoming) {

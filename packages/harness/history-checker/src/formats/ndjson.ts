@@ -94,7 +94,7 @@ export class HistoryReader {
   /** Parses the next line. Throws a HistoryFormatError if it is invalid. */
   add(line: string): void {
     this.#lineNumber += 1;
-    // Some editors begin a file with a byte order mark.
+    // Strip the byte order mark that some editors put at the start of a file.
     const text = this.#lineNumber === 1 ? line.replace(/^\ufeff/, '') : line;
     if (text.trim() === '') return;
     const event = this.#parse(text);

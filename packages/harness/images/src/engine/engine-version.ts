@@ -48,7 +48,7 @@ function fetchPingHeaders(modem: Modem): Promise<IncomingMessage['headers']> {
     const options = { path: '/_ping', method: 'GET', isStream: true, statusCodes };
     modem.dial(options, (error, response) => {
       if (error !== null) reject(error);
-      // An unread response would keep its connection open.
+      // Drain the response with `resume`, because its connection would otherwise stay open.
       resolve(response?.resume().headers ?? {});
     });
   });

@@ -284,7 +284,8 @@ export class App implements FastPathHandler {
   #rejectWhileDraining({ method }: IncomingMessage, response: ServerResponse, path: string): void {
     const { backend, v3 } = this.#options;
     this.#drainRejectionCount += 1;
-    // Nothing was proposed, so the client can safely retry on another endpoint.
+    // Reject the request and close the connection. The client can safely retry on another endpoint, because the
+    // request was never proposed to Raft.
     response.setHeader('Connection', 'close');
     if (v3?.turnAway(response, path) === true) return;
     const stoppedError = { code: 300, cause: 'etcdserver: server stopped', index: 0 };

@@ -81,7 +81,7 @@ export class CallMetrics {
         this.#durations.add(clock.now() - startedAt, labels),
       );
     }
-    // Without durations, all calls of a method can share one observer.
+    // Share one observer among all calls of a method, because no per-call durations are being measured.
     let observer = this.#observers.get(path);
     if (observer === undefined) {
       observer = this.#createObserver(labels);

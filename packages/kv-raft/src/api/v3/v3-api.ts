@@ -169,11 +169,12 @@ export class V3Api implements V3Service {
       socket.destroy();
       return;
     }
-    // Handles non-gRPC requests over HTTP/2, which only occur with TLS. Node's HTTP/1.1 server
-    // accepts any duplex stream as a connection.
+    // Forward non-gRPC requests to Node's HTTP/1.1 server, which accepts any duplex stream as a connection.
+    // Such requests arrive over HTTP/2 only with TLS.
     const http: HttpHandler = (request) =>
       forwardToHttp1(request, (connection) => void Reflect.apply(toNode, undefined, [connection]));
-    // Over TLS, etcd uses Go's HTTP server, which does not limit the rate of pings.
+    // Do not limit the rate of pings over TLS, because etcd then uses Go's HTTP server, which has no such
+    // limit.
     const tlsOptions = 'encrypted' in socket ? { http, pingIntervalMinMs: 0 } : {};
     const connection = serveGrpc(socket, firstBytes, { ...this.#grpcOptions, ...tlsOptions });
     this.#connections.add(connection);

@@ -138,7 +138,8 @@ export class MemberChanges {
         pending.sent = true;
         this.enqueue(pending.request, reject);
       } else if (isLearnerChange(pending.request) && !gate.supports(leader, formatLevel.learners)) {
-        // An older leader would close the connection on a request that it does not support.
+        // Reject the change here, because a leader that is too old to support learners would close the
+        // connection.
         reject(unsupportedRejection(gate.formatRejection(leader, formatLevel.learners)));
       } else {
         pending.sent = sendToLeader(leader, pending.request);

@@ -234,8 +234,9 @@ export class RaftHost {
     this.#guard(() => {
       const { core, listener } = this.#options;
       this.#watchdog.tick();
-      // Saving only the commit index never blocks, because etcd does not sync it.
-      // Run for one tick after each sync, so that the syncs of a save do not add up to one silence.
+      // Block the loop during an overdue save, unless it saves only the commit index, which etcd does not sync.
+      // Unblock the loop for one tick after each sync, so that peers do not see a save with several syncs as
+      // one long silence.
       const isOverdue = this.isSaving && this.#watchdog.isOverdue && !this.#watchdog.hasJustSynced;
       if (isOverdue && !this.#isBlocked) this.#isLastAppendDue = core.commit === core.lastIndex;
       this.#isBlocked = isOverdue;
@@ -292,8 +293,9 @@ export class RaftHost {
     if (ready.soft !== undefined) listener.onSoftState(ready.soft);
     this.#send(ready.messages);
     this.#saveQueue.add(ready);
-    // Count from the last batch, so that all members save the commit index at the same time. If only
-    // some of the slow disks were busy with it, the next write would cause an election.
+    // Restart the idle flush countdown at each batch that needs a sync, so that all members save the commit
+    // index at the same time. If the disks are slow and only some were busy saving it, the next write would
+    // cause an election.
     if (ready.mustSync)
       this.#ticksUntilIdleFlush = Math.max(this.#ticksUntilIdleFlush, idleFlushTicks);
     if (ready.snapshot !== undefined) this.#restore(ready.snapshot);
@@ -360,8 +362,8 @@ export class RaftHost {
 
   #onSaved(readyNumber: number, messages: readonly Message[]): void {
     this.#guard(() => {
-      // Start writing the batch that accumulated during this save. If the loop was blocked, leave
-      // that to its next run, which adds the entries that have waited in the core.
+      // Start writing the batch that accumulated during this save. If the save was slow enough to block the
+      // loop, leave that to the loop's next run, which first adds the entries that have waited in the core.
       if (!this.#isBlocked) this.#saveQueue.flush();
       this.#isBlocked = false;
       this.#options.core.saved(readyNumber);

@@ -42,7 +42,7 @@ export class SaveWatchdog implements Pick<Storage, 'save'> {
    * segment does not make a save overdue.
    */
   get isOverdue(): boolean {
-    // The sync may have started just before the first tick.
+    // Do not count the first tick, because the sync may have started just before it.
     return (this.#syncTicks - 1) * this.#tickMs >= this.#overdueMs;
   }
 
@@ -69,8 +69,9 @@ export class SaveWatchdog implements Pick<Storage, 'save'> {
     const { fsyncs } = this.#storage.stats;
     this.#hasJustSynced = fsyncs !== this.#fsyncsAtLastTick;
     this.#fsyncsAtLastTick = fsyncs;
-    // A save that starts a new segment has several syncs, and stays overdue between them. Otherwise
-    // a leader would resume ticking while followers on an equally slow disk cannot reply, and step down.
+    // Keep a save overdue until it completes, even between the several syncs that a new segment needs.
+    // Otherwise a leader would resume ticking and step down, because followers on equally slow disks cannot
+    // reply yet.
     if (this.#pendingSaves > 0 && this.isOverdue) return;
     this.#syncTicks = this.#storage.isSyncing?.() === true ? this.#syncTicks + 1 : 0;
   }

@@ -80,7 +80,8 @@ export class EtcdReadQueue implements ReadQueue {
   }
 
   confirm(round: number, index: number): void {
-    // A second response to a finished request means that the first was slow enough to cause a retry.
+    // Count a slow read if this request has already finished. A second response means that the first one was
+    // slow enough to cause a retry.
     if (this.#lastRound === round) this.#options.metrics?.readsSlow.add();
     if (this.#request?.round !== round) return;
     this.#request.index ??= index;

@@ -172,7 +172,8 @@ export class EtcdFailover implements FailoverPolicy {
   }
 
   classifyProposalTimeout({ startedAt, sentAt, data }: PendingProposal): RequestFailure {
-    // The proposal timed out while it waited for a leader, rather than for this member's disk.
+    // Report an unsent v3 proposal as never sent only if there is no leader. With a leader, the proposal was
+    // waiting for this member's disk instead.
     const awaitsLeader = sentAt === undefined && this.#dependencies.core.leader === undefined;
     if (awaitsLeader && isV3Command(data)) return 'E_RAFT_NEVER_SENT';
     return this.classifyReadTimeout(startedAt);

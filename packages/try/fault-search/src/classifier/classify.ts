@@ -129,8 +129,8 @@ function checkCause(
   if (category === 'missed' || category === 'skipped') return { verdict: 'missed', next };
   if (category === 'survived') return { verdict: 'survived', next };
   if (!isReportable(category) || next !== undefined) return { verdict: 'unclear', next };
-  // The statistics only apply to failed tests. If the test passed, the rule has already requested the repetitions
-  // that it needs.
+  // Skip the statistical confirmation if the bug is proven or the test passed. The statistics apply only to
+  // failed tests. For a passed test, the rule has already requested the repetitions that it needs.
   if (run.code === 0 || isProven) return { verdict: 'broken', next };
   const purpose = planConfirmation(counts, controls);
   return {

@@ -78,7 +78,8 @@ export class ListingRenderer {
       this.#openDirHasChildren[last] = true;
     }
     if (position === 'leaf') return separator + renderLeaf(node, this.#now);
-    // A directory always has at least one field before "nodes".
+    // Open the directory. Its first child can add `,"nodes":[` with a leading comma, because a directory always
+    // has at least one field before "nodes".
     this.#openDirHasChildren.push(false);
     return `${separator}{${renderLeadingFields(node, this.#now)}`;
   }

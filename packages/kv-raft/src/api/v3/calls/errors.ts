@@ -26,8 +26,8 @@ const goCodeNames: ReadonlyMap<number, string> = new Map([
 ]);
 
 export function raftError(failure: RequestFailure, detail?: string): GrpcError {
-  // etcd exits on a full disk, so its clients get UNAVAILABLE and try another member. The error
-  // `noSpace` would make them look for an alarm, and compact the store.
+  // Report a full disk as UNAVAILABLE, so that clients try another member, as they do when etcd exits on a full
+  // disk. The error `noSpace` would make them look for an alarm and compact the store.
   if (failure === 'E_DISK_FULL')
     return new GrpcError(grpcStatus.unavailable, 'etcdserver: the disk of this member is full');
   const error = etcdError(failureNamesByRaftCode[failure]);

@@ -146,7 +146,8 @@ export class V3Member {
     // Copy the bytes, because a retry happens after the caller has reused its buffer.
     const bytesCopy = Buffer.from(bytes);
     let outcome = await this.backend.writeV3({ type, bytes: bytesCopy });
-    // While a cluster is starting, members have not all published their capabilities yet.
+    // Retry for a while if some member is not known to support v3, because the members of a starting cluster
+    // may not have published their capabilities yet.
     for (
       let waitedMs = 0;
       isNotCapable(outcome) && waitedMs < capabilityTimeoutMs;

@@ -67,7 +67,8 @@ export class WatchRegistry {
 
   close(): void {
     for (const timer of this.#timers) timer.cancel();
-    // In the 'etcd' failover mode, clients just lose their connections, without an error.
+    // Send the waiting calls an error only in the 'quick' failover mode. In the 'etcd' mode, clients just lose
+    // their connections.
     const { failover } = this.#member.backend;
     if (failover === 'quick') this.#waitingCalls.close(etcdError('serverStopped'));
   }
@@ -80,8 +81,8 @@ export class WatchRegistry {
     const { backend } = this.#member;
     // Like etcd, keep watches open without a leader. `LeaderMonitor` ends those that require one.
     if (backend.failover === 'etcd') return;
-    // The message must not be "no leader", because Go clients give up on that one. On any other
-    // message, they reconnect to another member.
+    // Fail the waiting calls after too long without a leader, so that clients reconnect to another member.
+    // Avoid the message "no leader", because it makes Go clients give up instead.
     if (backend.raft.leaderlessMs > this.#leaderlessTimeoutMs && backend.members().length > 1) {
       this.#waitingCalls.failAll(
         new GrpcError(grpcStatus.unavailable, 'etcdserver: lost the leader'),

@@ -43,7 +43,8 @@ export function findSourceFrames(
   classification: Classification,
 ): RequestCaller['frames'] {
   const frames = findBlamedFrames(run, classification);
-  // The `caller` of a Kubernetes request describes its client, and has no frames.
+  // If no frames are blamed, fall back to those of the faulted request. Skip that for Kubernetes, where a
+  // request's `caller` describes its client and has no frames.
   if (frames.length > 0 || run.protocol === 'kubernetes') return frames;
   return findFrames(run, run.seen.filter(isFaulted).slice(0, 1));
 }

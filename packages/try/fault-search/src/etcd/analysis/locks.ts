@@ -79,7 +79,7 @@ export function findReleaseOrTakeover(
 export function removesKey(request: EtcdRequestRecord, write: KeyWrite): boolean {
   const { name, text, sort, lease } = request;
   if (name.startsWith('LeaseRevoke')) return lease === write.lease;
-  // The lock and election services name their keys after the lease.
+  // Match `Unlock` and `Resign` by the lease ID, because the lock and election services end their keys with it.
   if (/^(Unlock|Resign) /.test(name)) return text.endsWith(`/${write.lease}`);
   return sort === 'write' && targetsKey(request, write) && /\bdelete /i.test(name);
 }

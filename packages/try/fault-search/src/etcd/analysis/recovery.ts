@@ -77,8 +77,9 @@ export function checkRecovery(evidence: Evidence, check: RecoveryCheck): Recover
   if (heldRun !== undefined) {
     const held = readTrace(heldRun);
     if (hasRecovered(held)) return { status: 'late' };
-    // Check that the application was able to recover while the test was held. For example, the runner's plug-in
-    // also holds a test that fails in a callback of the application, and that blocks the application itself.
+    // Draw a conclusion only if the application had a chance to recover while the test was held (delayed). For
+    // example, it had none if the test failed in one of the application's callbacks, because holding the test
+    // there blocks the application too.
     const { isHoldable, at: reportedAt } = heldRun.result?.failure ?? {};
     const isConclusive =
       (isHoldable !== false || reportedAt === undefined) &&

@@ -48,7 +48,8 @@ export const appliedTwice: Rule = {
     if (isDifferent.kind === 'missing') return skipCheck(isDifferent);
     if (!isDifferent.value) return undefined;
     return {
-      // If the test passes, the second write may be harmless, like a gap in a sequence of numbers.
+      // Leave the run undecided if the test passed, because the second write may be harmless. For example, it
+      // may only leave a gap in a sequence of numbers.
       category: run.code === 0 ? 'undecided' : 'finding',
       message:
         'The retry applied the write a second time, so the store ended up with different contents.',
