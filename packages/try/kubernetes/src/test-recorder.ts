@@ -58,8 +58,8 @@ export class TestRecorder {
       throw error;
     }
     const changes = await this.#changeLog.take();
-    // An incomplete recording stays incomplete. If the cause was transient, return false to request a new
-    // process, which gets a new recording.
+    // If changes are missing for a transient reason, return false to request a new process with a new recording.
+    // The current recording would stay incomplete.
     if (changes.kind === 'missing') return changes.isTransient !== true;
     if (keepsObjects) this.#sharedObjects.update(changes.value);
     return true;

@@ -29,7 +29,8 @@ async function main([home, name]: readonly string[]): Promise<void> {
   const source = Cluster.attach(home, name);
   const app = createDashboardServer({ source, token, environment });
   await app.ready();
-  // Node buffers IPC messages until a listener is added, so no early connection is lost.
+  // It is safe to start listening this late. Connections arrive as IPC messages, which Node buffers until a
+  // listener is added.
   serveParentConnections(app.server, process, { clock: systemClock, idleMs });
 }
 

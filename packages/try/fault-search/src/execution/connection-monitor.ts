@@ -90,9 +90,9 @@ export class ConnectionMonitor implements TestEnvironment {
   async run(options: RunOptions): Promise<RunResult> {
     if (this.#isConnected) return this.#environment.run(options);
     const isAborted = (): boolean => options.signal?.aborted === true;
-    // No run has reached the cluster so far. If another program listens on the default port, the tests may have
-    // been using that program, so do not go on to run the whole command. The test environment cannot rule this
-    // out: it watches the connections of the tests, but not those of a container that they start.
+    // Refuse to run the whole command if the earlier runs never reached the cluster and another program listens
+    // on the default port. The tests may be using that program unnoticed, because the test environment does not
+    // watch the connections of containers that they start.
     const isWholeCommand = options.invocation === undefined;
     if (isWholeCommand && this.#hasRun && (await this.#checkPortInUse()))
       throw this.createNoRequestError('');
@@ -241,7 +241,8 @@ export class ConnectionMonitor implements TestEnvironment {
     try {
       return (this.#environment.requestsSoFar?.() ?? 0) > 0;
     } catch {
-      // The proxy has failed while handling a request. The run reports that error.
+      // Count an error as a request, because it means that the proxy failed while handling one. The run reports
+      // the error itself.
       return true;
     }
   }

@@ -55,7 +55,8 @@ export async function advance(
   });
   const execute = async (runOptions: RunOptions): Promise<RunResult> => {
     const run = await monitor.observe(runOptions, { isBuild });
-    // The steps may have failed only because the default port was opened too late for them.
+    // Ask to repeat failed steps if Corral now listens on the default port. They may have failed only because the
+    // port was opened too late for them.
     return { ...run, isToRepeat: monitor.hasDefaultPort && run.code !== 0 };
   };
   const steps = await wrapper.advance(execute, code).finally(() => timer.cancel());

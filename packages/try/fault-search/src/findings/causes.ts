@@ -116,8 +116,8 @@ function coversIdentity(a: Identity, b: Identity): boolean {
 
 function identify({ shown: run, classification }: ClassifiedOutcome): Identity {
   const { evidence: rule } = classification;
-  // For Kubernetes, the rule does not identify the bug. Each rule detects a symptom, and one bug can have
-  // several.
+  // Leave the identity empty for Kubernetes. Each of its rules detects a symptom, and one bug can have several
+  // symptoms, so the rule does not identify the bug.
   if (run.protocol === 'kubernetes') return { rule: undefined, source: undefined };
   // Ignore the source line for `no-failover`. That bug is in the client's configuration, whichever line sends
   // the request.

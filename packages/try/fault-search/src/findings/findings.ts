@@ -203,8 +203,8 @@ function groupOutcomes(
   // Sort the strongest evidence first, because the first outcome of a group represents the group. If that outcome
   // is confirmed, the whole group counts as confirmed.
   const credible = outcomes.filter(isCredible).sort((a, b) => rateEvidence(b) - rateEvidence(a));
-  // These tests passed, and their Kubernetes objects differed in too few runs to be credible. They are only
-  // reported if a finding has the same cause.
+  // Also group the outcomes whose test passed and whose Kubernetes objects differed in too few runs to be
+  // credible. They are only reported as part of a finding with the same cause.
   const rare = outcomes.filter((outcome) => passedWithDifferences(outcome) && !isCredible(outcome));
   return groupByCause([...credible, ...rare])
     .filter(([first]) => isCredible(first))
@@ -230,7 +230,8 @@ function isConfirmed({ verdict }: Outcome): boolean {
  */
 function isCredible(outcome: Outcome): boolean {
   const isTraceOnly = outcome.shown.code === 0 && !passedWithDifferences(outcome);
-  // If the Kubernetes objects differed in only one passing run, the cause is usually the timing of that run.
+  // Do not trust a difference in the Kubernetes objects that appeared in only one passing run, because it is
+  // usually caused by the timing of that run.
   const isSeenOnce = passedWithDifferences(outcome) && outcome.failed === 1;
   return isConfirmed(outcome) || isTraceOnly || (!isSeenOnce && isSuspect(outcome));
 }

@@ -115,7 +115,8 @@ function describeDoubt(result: Findings): string | undefined {
     return 'Your tests are flaky, and reordering their requests did not reveal the cause';
   }
   const planned = countPlanned(result);
-  // An `overtaken` fault needs a competing request. If there was none, the missed fault is not a gap in coverage.
+  // Do not count missed `overtaken` faults as gaps in coverage. Such a fault can only be injected if there is a
+  // competing request.
   const withoutRace = missed.filter(({ failure }) => failure.kind === 'overtaken').length;
   // Faults on requests from the test code are not a gap in coverage either. This only applies to etcd, where a
   // stack trace proves who sent the request.

@@ -43,8 +43,8 @@ export function createTestSnippet(
   const format =
     language === vitest && !wording.hasTestLibrary ? formatJavaScript : language?.format;
   const { heading, lines } = (format ?? formatShell)({ ...fault, name });
-  // The snippet only counts the requests that are sent after it runs. If the fault targets a repeated request, the
-  // heading tells the user to put the snippet before the first one.
+  // If the fault targets a later occurrence of a request, tell the user to put the snippet before the first
+  // occurrence. The snippet only counts the requests that are sent after it runs.
   return {
     heading: count > 1 ? `${heading}, before your tests first send this request` : heading,
     lines,

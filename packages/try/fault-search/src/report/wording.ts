@@ -175,8 +175,8 @@ export function explainFinding(finding: Finding): readonly string[] {
   const { shown: run, failure: fault } = outcome;
   const wording = getProtocolWording(run);
   const { proof = [] } = ranking;
-  // The faulted request may come from the test code. Corral can only rule that out if the test sends its own
-  // requests to the direct endpoint, which bypasses the fault proxy.
+  // Add a hint that the faulted request may come from the test code. Omit it if the application's source line is
+  // known, or if the test sends its own requests to the direct endpoint, which bypasses the fault proxy.
   const source = describeSource(finding);
   const mayBeTestRequest = run.usesDirect === false && fault.name !== '' && source.length === 0;
   return [

@@ -22,7 +22,7 @@ export function readOutput(path: string): string {
 /** Reads the events that a plug-in has appended to a file, one JSON value per line. A missing file has none. */
 export function readEvents(path: string): readonly unknown[] {
   try {
-    // A running or killed process may leave an incomplete last line.
+    // Drop the text after the last newline, because a running or killed process may leave an incomplete line.
     const lines = readOutput(path).split('\n').slice(0, -1);
     return lines.map((line) => JSON.parse(line) as unknown);
   } catch (error) {

@@ -53,7 +53,8 @@ export function parsePanics(lines: readonly string[]): Panic[] {
  */
 export function toPanic(message: string, trace: readonly string[]): Panic {
   const allFrames = parseFrames(trace);
-  // A deferred function may panic again. The original panic is the outermost one.
+  // Keep only the frames that led to the outermost `panic` call, which is the original panic. A deferred function
+  // may have panicked again.
   const frames = allFrames.slice(allFrames.findLastIndex(({ name }) => name === 'panic') + 1);
   const culprit = frames.find(isProjectFrame);
   // Blame the test if a `testing.T` was used after the test ended, even if application code made the call.

@@ -79,7 +79,8 @@ export function findFailureLocation(lines: readonly string[]): Location | undefi
   if (ginkgoLine !== undefined) return parseLocation(ginkgoLine);
   const goLocation = findGoFailure(lines)?.location;
   if (goLocation !== undefined && isInTestFile(goLocation)) return goLocation;
-  // JavaScript prints the innermost frame first, and Python prints it last.
+  // Pick the innermost frame in a test file. That is the first one in a JavaScript stack trace, which begins at
+  // `stackStart`. Without such a trace, take the last one, because Python prints the innermost frame last.
   const stackStart = lines.findIndex((line) => /^\s+(at \S|stack: )/.test(line));
   const locations = lines
     .slice(Math.max(0, stackStart))

@@ -162,8 +162,8 @@ function isCleanup(
     countOccurrences(requests) <= countOccurrences(baselineRequests) &&
     tail.every(({ name, answer }, i) => {
       const expected = baselineRequests.at(i - tail.length);
-      // If `original` was applied and `request` gets a different response than in the baseline run, `request` is
-      // probably a retry and not cleanup.
+      // If `original` changed a key, require that `request` (at index 0) gets the same response as in the
+      // baseline run. With a different response, it is probably a retry and not cleanup.
       const isUsualResponse = i > 0 || answer === expected?.answer || !original.wrote?.length;
       return name === expected?.name && isUsualResponse;
     })

@@ -70,9 +70,8 @@ export function createFollowUpSpec(
   if (followUp.purpose === 'baseline') return createBaselineSpec(search, isolated);
   if (followUp.purpose === 'fault') {
     const spec = createFaultSpec(search, isolated, followUp.planned);
-    // This run repeats a suspicious fault from a batch, and may be the last one needed to confirm the finding,
-    // so no other run may overlap with it. That does not apply to a test in a sequence, whose confirmation only
-    // starts after this run.
+    // Let no other run overlap with this one. It repeats a suspicious fault from a batch, and may be the last run
+    // needed to confirm the finding. Exempt a test in a sequence, whose confirmation only starts after this run.
     return { ...spec, isExclusive: spec.isExclusive || state.test?.sequence === undefined };
   }
   const common = createCommonFields(search, run.batch === undefined ? isolated : state);

@@ -45,8 +45,8 @@ export class SequencePlanner {
   continue(): RunSpec | undefined {
     const batch = this.#runningBatch;
     const tests = batch?.sequence === undefined ? [] : this.#listTests(batch.sequence, batch);
-    // Only continue if a remaining test has a run that is due. The process cannot skip the tests before that
-    // test, so give them any useful run, even one with a low priority.
+    // Continue the sequence only if a remaining test needs a run that has priority (`due`). Then return the first
+    // useful run of any priority, because the process cannot skip the earlier tests anyway.
     return this.#selectFirst(tests, 'due') && this.#selectFirst(tests, 'any');
   }
 

@@ -49,8 +49,9 @@ export function collectBacklog(tests: readonly TestState[], settings: SearchSett
       const { fault, key, tier } = planned;
       // A `late-start` fault names no request. It affects the first request that the test sends.
       const request = fault.name === '' ? state.plan?.trace[0]?.request : planned.request;
-      // A fault on setup or cleanup that the tests share is normally tried in only one test. The most promising
-      // faults (tier 0) are tried in every test, because a bug may show in just one.
+      // Try a fault on shared setup or cleanup only in the fastest test. The exception is the most promising
+      // faults (tier 0), whose bug may show in just one test. Try those in every test, until the application is
+      // seen to pass the fault's error on.
       const isWorthRepeating = tier === 0 && !propagatedKeys.has(key);
       if (request === undefined || !sharedRequests.has(request) || isWorthRepeating) {
         specific.push({ state, planned, isShared: false });

@@ -55,10 +55,9 @@ export function combineStates(batched: TestState, isolated: TestState, entries: 
       if (repeat !== undefined) return chooseResult(trial, repeat);
       if (!isReportable(trial.outcome.classification.rank))
         return hasLeftBatch ? { ...trial, next: undefined } : trial;
-      // Decide whether the follow-up run stays in the batch. After a passing test, the batch's process keeps
-      // running, so further runs are much quicker there. However, a test in a sequence (see `Test.sequence`)
-      // needs another pass through that sequence for each run. That only pays off for urgent runs, which may
-      // show that the fault is harmless.
+      // Keep the follow-up run in the batch if the test passed, because reusing the batch's process is much
+      // quicker. For a test in a sequence (see `Test.sequence`), each run costs another pass through the
+      // sequence, so keep only urgent runs there, which may show that the fault is harmless.
       const isQuick = batched.test?.sequence === undefined || trial.next?.isUrgent === true;
       const staysInBatch =
         trial.run.code === 0 && trial.next !== undefined && isQuick && !hasLeftBatch;
@@ -93,7 +92,8 @@ function chooseResult(suspect: Trial, repeat: Trial): Trial {
     listInformerStarts(run).some(({ failure }) => failure !== undefined);
   if (classification.rank === 'missed' || hitsInformer(repeat) !== hitsInformer(suspect))
     return { ...markUnconfirmed(suspect), next: undefined };
-  // If the batch has already confirmed a difference in the objects, it is enough to see it once in isolation.
+  // Keep the batch's confirmed result if `repeat` shows one of the same differences in the objects. The batch has
+  // already confirmed that difference, so one isolated run is enough.
   const isReproduced =
     suspect.outcome.verdict === 'broken' &&
     repeat.run.code === 0 &&

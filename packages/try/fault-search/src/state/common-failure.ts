@@ -36,7 +36,7 @@ export function findCommonFailure(tests: readonly TestState[]): CommonFailure | 
   const excludedCount = failed.filter(({ exclusion }) => exclusion !== undefined).length;
   if (run === undefined || excludedCount < excludedTestsMin || !haveSameReason(runs))
     return undefined;
-  // A skipped test says nothing about the others, so another one takes its place in the sample.
+  // Leave skipped tests out of the sample, because they do not show whether the other tests would fail.
   const runnable = tests.filter(({ exclusion }) => exclusion?.reason !== 'skipped');
   const nextSample = selectSample(runnable).find(({ baselines }) => baselines.length === 0);
   return { run, failedCount: failed.length, nextSample };

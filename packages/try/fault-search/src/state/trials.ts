@@ -88,8 +88,8 @@ export function collectTrials(
     };
     const tallies = { all: tally, controls: countFailures(selectRuns(entries, 'control')) };
     const classifyTrial = (): Assessment => classify(planned.fault, evidence, rules, tallies);
-    // The cached result does not depend on runs with other faults, because they normally do not affect it. However,
-    // a rule can request such a run (a `probe`). If it has, bypass the cache, because the run may exist by now.
+    // Bypass the cache if the cached result is waiting for a run with another fault (a `probe`), because that run
+    // may exist by now. Such runs are not in `inputs`, because they normally do not affect the result.
     const inputs = [settings, ...entries, ...baselines, ...controls];
     const cached = cachedAssessment(first, inputs, classifyTrial);
     const { outcome, next } = cached.next?.purpose === 'probe' ? classifyTrial() : cached;

@@ -27,7 +27,8 @@ export function writeShims(dir: string, { env, port, secret }: ShimOptions): str
   mkdirSync(binDir, { recursive: true });
   writeFileSync(client, readPlugin('javascript/shim-client.cjs'));
   writeFileSync(join(dir, 'server.json'), JSON.stringify({ port, secret }), { mode: 0o600 });
-  // Only installed programs get a shim, because wrappers choose their runner with `command -v`.
+  // Write shims only for installed programs. A wrapper may choose its runner with `command -v`, and a shim would
+  // make a missing runner look installed.
   for (const name of new Set((env['PATH'] ?? '').split(delimiter).flatMap(listDirOrEmpty))) {
     const [, args] = programs.find(([pattern]) => pattern.test(name)) ?? [];
     if (args === undefined || findTool(name, env, []) === undefined) continue;

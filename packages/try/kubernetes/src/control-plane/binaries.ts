@@ -43,7 +43,7 @@ export function findBinaries(
     if (path !== undefined) return path;
     const assets = environment['KUBEBUILDER_ASSETS'] ?? '';
     const message = `${name} was not found in KUBEBUILDER_ASSETS${assets === '' ? '' : ` (${assets})`}${usesProject ? ', in bin/k8s' : ''} or on PATH`;
-    // setup-envtest does not provide the controllers.
+    // Suggest only conda if controllers are needed, because setup-envtest does not provide them.
     const remedies = hasControllers
       ? ([condaRemedy] as const)
       : cwd !== undefined && mayDownloadAssets(cwd)

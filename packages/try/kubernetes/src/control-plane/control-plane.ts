@@ -150,8 +150,8 @@ export class ControlPlane implements AsyncDisposable {
       'service-account-signing-key-file': accountsKey,
       'service-account-key-file': accountsKey,
       'service-cluster-ip-range': '10.96.0.0/16',
-      // Without controllers, nothing creates the service accounts that this plugin requires for
-      // pods. envtest disables it too.
+      // Disable the ServiceAccount admission plugin if no controllers run, as envtest does. The plugin requires a
+      // service account for each pod, and only the controllers create those accounts.
       ...(binaries.controllers === undefined && { 'disable-admission-plugins': 'ServiceAccount' }),
       ...this.#options.flags,
     });
@@ -171,7 +171,7 @@ export class ControlPlane implements AsyncDisposable {
       ...commonFlags,
       'service-account-private-key-file': accountsKey,
       'root-ca-file': this.secrets.caFile,
-      // The default is a system path, which the controller manager would try to create at startup.
+      // Override the default directory, a system path that the controller manager would try to create at startup.
       'flex-volume-plugin-dir': join(this.#options.folder, 'volume-plugins'),
     });
     this.#spawn(controllers.scheduler, commonFlags);

@@ -174,7 +174,8 @@ export class EnvtestLauncher {
     const flags = {
       ...secrets.servingFlags,
       'secure-port': String(port),
-      // Tests of aggregated APIs have their own front proxy, which the server must still trust.
+      // Trust the test's front proxy CA as well as Corral's, because tests of aggregated APIs run their own
+      // proxy.
       ...(testProxyCa && {
         [clientCaFlag]: secrets.write(`ca-${port}.crt`, `${testProxyCa}\n${secrets.ca}`),
       }),

@@ -37,7 +37,8 @@ export async function backdateCrds(
       continue;
     if (!(await shouldBackdate(crd.metadata.name))) continue;
     established.lastTransitionTime = new Date(now - backdatedMs).toISOString().replace(/\.\d+/, '');
-    // If another write wins the race, its watch event triggers a new attempt.
+    // Write only if the CRD is unchanged. A conflict needs no retry here, because the watch event of the other
+    // write triggers a new attempt.
     await store.txn({
       if: [{ key: kv.key, modRevision: kv.modRevision }],
       then: [{ put: kv.key, value: JSON.stringify(crd) }],

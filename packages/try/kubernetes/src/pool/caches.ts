@@ -44,8 +44,8 @@ export async function waitForCaches(
         (candidate) => candidate.kind === kind && !candidate.name.includes('/'),
       );
       if (resource === undefined) return;
-      // This list returns once the watch cache has reached `revision`. The server's own informers
-      // are fed from that cache.
+      // Wait until the API server's watch cache has reached `revision`, by sending a list request that blocks
+      // until then. The server's own informers get their data from that cache.
       const query = `resourceVersion=${revision}&fieldSelector=metadata.name=none`;
       await api.askForText('GET', `${getApiPath(apiVersion)}/${resource.name}?${query}`);
     }),

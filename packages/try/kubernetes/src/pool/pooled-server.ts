@@ -98,8 +98,8 @@ export class PooledServer {
     };
     await poll(() => isReady().catch(() => undefined), pollOptions);
     this.#baseline = await Baseline.capture(store, this.prefix);
-    // Use `findInitialCrdWrites` and not `findInstalledCrds`, which requires envtest's discovery
-    // poll. A CRD may be established before that poll.
+    // Backdate only the CRDs that were written at the start of the run. `findInstalledCrds` would not work here:
+    // it finds nothing until envtest has polled API discovery, and a CRD may be established before that.
     const shouldBackdate = async (name: string): Promise<boolean> =>
       findInitialCrdWrites(await this.#audit.read()).names.has(name);
     backdateCrds(store, this.prefix, { shouldBackdate, signal }).catch(() => this.retire());

@@ -99,7 +99,7 @@ export class ServerPool {
       .then(() =>
         this.#isClosed ? undefined : this.#options.store.delete({ prefix: server.prefix }),
       )
-      // Leftover keys are harmless, apart from the space that they use.
+      // Ignore errors, because keys that were not deleted only take up space.
       .catch(() => undefined)
       .finally(() => this.#stopping.delete(stopped));
     this.#stopping.add(stopped);

@@ -73,7 +73,8 @@ export class ConnectionScanner {
     };
     for (const { local, remote, id } of sockets.filter(({ isListening }) => !isListening)) {
       add(local, remote, id);
-      // If a local server closes the connection first, only its end stays in the table.
+      // Also treat the socket as the server's end of a connection. If a local server closes the connection first,
+      // only its end stays in the table.
       add(remote, local, undefined);
     }
     return connections;

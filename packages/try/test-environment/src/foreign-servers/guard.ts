@@ -94,8 +94,9 @@ export class ForeignServerGuard {
     if (this.#error !== undefined) throw this.#error;
     const run = { testId, controller: new AbortController() };
     const hasServers = this.#servers.list().length > 0;
-    // Only the run of a test counts here. A setup step may legitimately start a container on the server's port,
-    // and connect to it to check that it is ready.
+    // Remember if a test runs unmonitored, so that the next scan suspects it of connections to a new server.
+    // Exempt setup steps (no `testId`), which may legitimately start a container on the server's port and connect
+    // to it to check that it is ready.
     this.#wasTestUnwatched = !hasServers && testId !== undefined;
     if (!hasServers) return start(run.controller.signal);
     this.#openTracer();

@@ -116,14 +116,15 @@ export async function bootTemporaryCluster(
   const { file } = flags;
   const request = { ...parseOptions(pickOptions(flags)), name, ports };
   const resolved = await resolveSpec({ caller: 'run', request, file, environment });
-  // A cluster file may have cloud-configs, which need full nodes and choose their own ports.
+  // Do not use bare nodes or spare ports with a cluster file. The file may have cloud-configs, which need full
+  // nodes and choose their own ports.
   const isPlainProcess = resolved.spec.runtime === 'process' && file === undefined;
   const spec = {
     ...resolved.spec,
     isBare: isPlainProcess && process.platform !== 'linux',
     memberPorts: isPlainProcess && canUseSparePorts(commandName, flags) ? sparePorts : undefined,
   };
-  // Paths under `home` are added to PATH and KUBECONFIG, so `home` must be valid in such a list.
+  // Reject a `home` that cannot appear in a list of paths, because paths under it go into PATH and KUBECONFIG.
   checkSearchPathEntry(home);
   if (!homeAllowsPrograms(home)) {
     context.printErr(

@@ -21,7 +21,7 @@ export function withoutOutputs(environment: Environment, dir: string): Environme
     ...environment,
     ...Object.fromEntries(activeDirVariables.map((name) => [name, dir])),
     ...Object.fromEntries(snapshotVariables.map((name) => [name, undefined])),
-    // coverage.py and LLVM write into the working directory by default.
+    // Always set these two variables, because coverage.py and LLVM otherwise write into the working directory.
     COVERAGE_FILE: join(dir, '.coverage'),
     LLVM_PROFILE_FILE: join(dir, '%p.profraw'),
     INSTA_UPDATE: 'no',

@@ -68,8 +68,8 @@ export async function runUnderTest(
   const userEnv = { ...withUserPath(context.environment), ...userVariables };
   const discardedOutputDir = join(setup.cluster.folder, 'discarded');
   emptyDirectory(discardedOutputDir);
-  // `CORRAL_TRY` tells tests that request their own fault not to fail if it is never injected,
-  // because the search chooses the faults.
+  // Set `CORRAL_TRY` to tell the tests that the search chooses the faults. A test that requests its own fault
+  // then knows not to fail if that fault is never injected.
   const base = {
     ...withoutOutputs(userEnv, outputDir ?? discardedOutputDir),
     ...(outputDir !== undefined && userVariables),
@@ -77,8 +77,8 @@ export async function runUnderTest(
     CORRAL_TRY: '1',
   };
   const overrides = Object.entries(userVariables).filter(([name]) => defaultVariables.has(name));
-  // `setup.finalize` applies `--env` after these variables, so `--env` overrides the values from a wrapper such
-  // as a Makefile.
+  // Let a wrapper such as a Makefile override Corral's defaults. `--env` still takes precedence, because
+  // `setup.finalize` applies it later.
   const variables = { ...setup.variables, ...Object.fromEntries(overrides) };
   const standardEnv = await buildCommandEnv(setup.cluster, base, { ...setup, variables });
   const result = await guard.watch(testId, async (guardSignal) => {

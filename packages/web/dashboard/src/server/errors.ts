@@ -30,7 +30,8 @@ export function toErrorResponse(error: unknown): {
     const { code: id, message, remedies } = error;
     return { status: statusByErrorCode[id] ?? 500, body: { id, message, remedies } };
   }
-  // Other errors normally come from Fastify, for example for a body that is too large or not JSON.
+  // Use the error's own status code, if any. Errors that get here normally come from Fastify, which rejects a
+  // body that is too large or not JSON, for example.
   const { statusCode: status = 500 } = error as Partial<FastifyError>;
   const id = status < 500 ? 'E_USAGE' : 'E_FAILED';
   const message =

@@ -122,7 +122,7 @@ class SendQueue {
 
   async *chunks(): AsyncGenerator<string> {
     for (;;) {
-      // A Map iterator also visits entries that are added during the iteration.
+      // This loop also yields chunks that are added while it runs, because a Map iterator visits new entries.
       for (const [key, text] of this.#chunks) {
         this.#remove(key);
         yield text;

@@ -62,7 +62,7 @@ async function parseQuery(
   { node, unit = 'etcd2', since, tail, follow }: Query,
   { source, environment }: LogContext,
 ): Promise<UnitLogsOptions> {
-  // A unit name with a slash could point to a file in another directory.
+  // Reject a unit name with a slash, because it could point to a file in another directory.
   if (typeof unit !== 'string' || unit.includes('/')) {
     throw new ClusterError('E_USAGE', 'specify exactly one unit name, such as unit=etcd2');
   }

@@ -63,7 +63,8 @@ export const ignoredLeaseError: Rule = {
     );
     if (trace.effect !== 'lease-loss' || rejected === undefined) return undefined;
     if (!hasFailedOnResult(run)) return undefined;
-    // Logging, or a call of an error handler, is all that background work can do to report an error.
+    // Count a logged error as reported if the write was sent in the background. Background work can only report
+    // an error by logging it or by calling an error handler.
     const isReported = isSentInBackground(rejected) && isErrorLogged(trace);
     const reaction = isReported ? 'only logged' : 'did not report';
     return {
@@ -97,10 +98,12 @@ function findUnguardedWrites({ requests }: FaultTrace): readonly EtcdRequestReco
 function assessHarm(trace: FaultTrace): Category {
   const { run, requests } = trace;
   if (run.code !== 0) {
-    // If the test failed with the lease error itself, it has not shown that the write did harm.
+    // Downgrade the finding to `to-review` if the test failed with the lease error itself, because such a failure
+    // does not show that the write did harm.
     return run.result?.failure === undefined || !isErrorPropagated(trace) ? 'finding' : 'to-review';
   }
-  // Until its next renewal, even a correct client cannot know that its lease is gone.
+  // Ask for a review only if the application kept writing after etcd told it that the lease is gone. Before that
+  // response to a renewal, even a correct client cannot know of the loss.
   const noticedAt = requests.find(({ answer }) => answer === 'lease is gone')?.at ?? Infinity;
   const hasIgnoredNotice = findUnguardedWrites(trace).some(({ at }) => at > noticedAt + reactionMs);
   return hasIgnoredNotice ? 'to-review' : 'undecided';

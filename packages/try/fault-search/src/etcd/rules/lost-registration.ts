@@ -68,7 +68,8 @@ function diagnose(evidence: Evidence, isAffected: typeof isLost): Diagnosis | un
     category: 'undecided',
     message: 'A key vanished with its lease, and the test ended before it was written again.',
   } as const;
-  // The application only learns of an expiry at its next renewal, which is due within half of the TTL.
+  // If the application has not noticed the expiry yet, allow it half of the TTL to do so. It only learns of an
+  // expiry at its next renewal, which is due within that time.
   const isUnnoticed = !isLost(trace, put);
   const grant = findOrigin(run, put);
   const noticeMs = isUnnoticed ? (grant.ttlMs ?? Infinity) / 2 : 0;
@@ -93,8 +94,8 @@ function diagnose(evidence: Evidence, isAffected: typeof isLost): Diagnosis | un
 
   if (recovery.status === 'late') return run.code === 0 ? undefined : slowRecovery;
   if (recovery.status === 'unknown') return { ...undecided, next: recovery.next };
-  // If the application did not try to renew its lease while the test was delayed, it may already have been
-  // stopped. The run then proves nothing.
+  // Leave the result undecided if the application did not learn of the expiry even in the run with a delayed test
+  // (`heldRun`). The application may already have been stopped, so that run proves nothing.
   if (isUnnoticed && heldRun?.seen.some(({ answer }) => answer === 'lease is gone') !== true)
     return undecided;
   const message =
@@ -152,8 +153,8 @@ function isLost(trace: FaultTrace, put: EtcdRequestRecord): boolean {
   if (isWrittenAgain(trace, put) || trace.effect === 'interleaving') return false;
   const notice = findExpiryNotice(trace, put);
   if (notice !== undefined) return (findRemoval(trace.requests, put)?.at ?? Infinity) > notice.at;
-  // etcd has not told the application that the lease expired, so check whether the key is missing at the end. That
-  // alone is not enough, because many tests delete all keys at their end.
+  // etcd has not reported an expiry, so count the key as lost if it is missing at the end and the application has
+  // stopped renewing its lease. A missing key alone is not enough, because many tests end by deleting all keys.
   const stored = observeWrittenKey(trace.run, put);
   return stored.kind === 'present' && stored.value.length === 0 && isAbandoned(trace, put);
 }

@@ -52,8 +52,8 @@ export const missedEvents: Rule = {
       if (recovery.status === 'unknown')
         return { ...details, category: 'undecided', next: recovery.next };
     }
-    // Name the closed watch as the source of the error. The application may have returned that error to the
-    // test, and the test may have ignored it and reopened the watch itself.
+    // List the closed watch in `errorSources`, so that a finding is downgraded if the test may have ignored the
+    // watch's error. In that case, the test itself may have reopened the watch.
     return {
       ...details,
       category: run.code === 0 ? 'to-review' : 'finding',

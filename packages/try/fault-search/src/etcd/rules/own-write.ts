@@ -17,8 +17,8 @@ export const ownWrite: Rule = {
     const retry = later.findLast(({ failure }) => failure !== undefined) ?? findRetry(faulted, run);
     const isKeyGone = /^no (such key|keys deleted)$/.test(retry?.answer ?? '');
     if (retry === undefined || (retry.answer !== conditionUnmet && !isKeyGone)) return undefined;
-    // If the injected error reached the test, the second write may not be a retry. The test may have repeated the
-    // write itself, to provoke a conflict.
+    // Report nothing if no retry succeeded and the injected error reached the test. The test may then have sent
+    // the second write itself, to provoke a conflict.
     if (findSuccessfulRetry(trace, faulted) === undefined && isErrorPropagated(trace))
       return undefined;
     return {

@@ -31,8 +31,8 @@ export const crashed: Rule = {
       failure?.origin === 'application' && programmingErrorPattern.test(failure.message);
     if (!isProgrammingError && (!hasCrashed(run) || isErrorPropagated(readTrace(run))))
       return undefined;
-    // The test may be to blame for a nil pointer panic. If a Go test ignores an error, it may then call a method on
-    // nil, and the panic occurs in application code.
+    // Downgrade a nil pointer panic to `to-review` if the test may have ignored the error. A Go test that ignores
+    // an error may call a method on nil, which then panics in application code.
     const mayBeCausedByTest =
       mayTestDiscardError(run, readTrace(run).faulted) &&
       /nil pointer/.test(failure?.message ?? '');
@@ -56,7 +56,8 @@ export const hung: Rule = {
       const message = 'The test hung, perhaps only because it waits for a key that has expired.';
       return { category: 'to-review', message, cause };
     }
-    // The test may be waiting for one of its own threads or tasks, which the injected error has ended.
+    // Downgrade the hang to `to-review` in the next two cases, because the application may not be to blame. The
+    // test may be waiting for one of its own threads or tasks, which the injected error has ended.
     const abandoned = findAbandonedRequest(trace);
     if (abandoned !== undefined && isErrorLogged(trace)) {
       const message = 'The injected error was logged, and then the test hung.';

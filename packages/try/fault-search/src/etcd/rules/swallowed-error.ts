@@ -44,8 +44,8 @@ export const swallowedError: Rule = {
       });
       if (recovery.status === 'late') return slowRecovery;
       if (recovery.status === 'unknown') {
-        // The trace of an outage cannot show that the application did not retry, because retries do not reach the
-        // proxy during an outage.
+        // Report nothing for an outage if no further run is planned. Retries do not reach the proxy during an
+        // outage, so the application may have retried although the trace shows no retry.
         if (recovery.next === undefined && trace.effect === 'outage') return undefined;
         const message = 'A request failed, and the test failed on its result before any retry.';
         return { ...details, category: 'undecided', message, next: recovery.next };

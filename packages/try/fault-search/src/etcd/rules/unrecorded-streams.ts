@@ -15,7 +15,8 @@ export function requireRecordedStreams(rule: Rule): Rule {
       const diagnosis = rule.check(evidence);
       const { unrecordedStream } = evidence.run;
       if (diagnosis !== undefined || unrecordedStream === undefined) return diagnosis;
-      // A fault that fails one request or reorders two requests cannot have affected the unrecorded stream.
+      // Do not report the check as skipped if the fault only fails one request or reorders two. Such a fault
+      // cannot have affected the unrecorded stream.
       const { effect } = readTrace(evidence.run);
       if (effect === 'error' || effect === 'interleaving') return undefined;
       return skipCheck(notObserved(unrecordedStream));

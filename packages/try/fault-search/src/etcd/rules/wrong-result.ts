@@ -24,7 +24,8 @@ export const wrongResult: Rule = {
   check({ run, findProbe }) {
     const trace = readTrace(run);
     if (run.code === 0 || run.result?.failure?.kind === 'timeout') return undefined;
-    // A conflict that the application reports is the right response to a race.
+    // After an injected race (`overtaken`), only report a test that failed on a wrong result. An application that
+    // returns a conflict error has handled the race correctly.
     if (trace.kind === 'overtaken' && !hasFailedOnResult(run)) return undefined;
     if (trace.effect === 'interleaving') {
       return { category: 'finding', message: 'The result was wrong, although no request failed.' };

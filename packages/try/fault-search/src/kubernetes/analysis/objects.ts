@@ -161,7 +161,7 @@ function replayHistory(history: readonly ObjectChange[], mask: NameMask): Object
 }
 
 function flattenFields(object: KubernetesObject, maskNames: NameMask): Fields {
-  // A path has several values if map keys differ only in their masked parts.
+  // Keep a list of values for each path, because masking can turn different map keys into the same path.
   const fields = new Map<string, readonly string[]>();
   const record = (path: string, json: string): void =>
     void fields.set(path, [...(fields.get(path) ?? []), json]);

@@ -104,8 +104,8 @@ export function needsBaseline(reason: string, { run, baselines }: Evidence): boo
   const comparedCount = baselines.filter(
     (baseline) => observeObjects(baseline).kind === 'present',
   ).length;
-  // A difference that appears after the test's final checks may just be a value that varies between runs. It
-  // takes several baseline runs to recognize such values.
+  // Require several baseline runs if the difference appeared after the test's final checks. It may just be a
+  // value that varies between runs, which a single baseline run cannot reveal.
   const isAfterChecks = reason === lateFaultReason || reason === ambiguousCleanupReason;
   const comparedMin = isAfterChecks ? maskingBaselinesMin : 1;
   return (
@@ -132,8 +132,8 @@ function analyze({ run, repetitions, baselines }: Evidence): PassedRunResult {
   if (analysis.value === 'unchanged') {
     const reason = findOmissionReason([...faultedRuns, ...comparedBaselines]);
     if (reason !== undefined) return notObserved(reason);
-    // The result `unchanged` relies on the runs that showed no difference. Check that they were not compared too
-    // early, at a write that was mistaken for the start of the cleanup.
+    // Do not report `unchanged` if a run without differences may have been compared too early. That happens when
+    // one of the test's writes is mistaken for the start of its cleanup.
     const isAmbiguous = comparisons.some(
       (comparison) =>
         comparison.differences.length === 0 &&
@@ -185,7 +185,8 @@ function analyzeDifferences(
   const pause = createPause(run, isUnsettled ? settledMs : recoveryMs);
   const hadTimeToRecover = wasQuietFor(longestRun, recoveryMs);
   const isPauseTooShort = !hadTimeToRecover && findPausedRun(faultedRuns, pause) !== undefined;
-  // If the operator never got enough time, ignore intermediate states that also occur without the fault.
+  // If even the paused run gave the operator too little time to recover, drop the differences that may only mean
+  // that it is slow (`isLagging`). Runs without the fault pass through those states too.
   const differences = lasting.differences.filter(({ isLagging }) => !isPauseTooShort || !isLagging);
   const occurrences = lasting.runs.length;
   const isIntermittent = faultedRuns.length - occurrences > confirmation.missesMax;

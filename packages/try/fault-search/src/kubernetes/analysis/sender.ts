@@ -52,7 +52,8 @@ export function identifySender(
   if (request.sender !== undefined) {
     return { sender: findErrorRecipient(run) === 'test' ? 'test' : 'operator' };
   }
-  // A `stale-cache` fault delays watch events. That only affects the operator, whoever sent the write.
+  // Choose the operator if the sender is not in doubt. Also do so for a `stale-cache` fault, whoever sent the
+  // write, because its delayed watch events only affect the operator.
   if (request.failure === 'stale-cache' || !isSenderAmbiguous(request, getRequests(run), roles)) {
     return { sender: 'operator' };
   }
@@ -90,7 +91,7 @@ function chooseProbe(
   { failure: fault }: TestRun,
   { sort }: KubernetesRequestRecord,
 ): RequestFault | undefined {
-  // A watch event has no response that could carry an error.
+  // Return no fault for a watch event, because an event has no response that could carry the error.
   if (fault === undefined || sort === 'event') return undefined;
   if (fault.kind === 'refused' && (fault.times ?? 1) === 1) return undefined;
   return { name: fault.name, count: fault.count, kind: 'refused' };

@@ -8,8 +8,8 @@ export function listSkippedChecks(
   { reason }: MissingObservation,
   { run, repetitions, baselines }: Evidence,
 ): readonly SkippedCheck[] {
-  // If the names of the objects were recorded and only their fields were omitted, the `duplicate` check was
-  // still made.
+  // Do not list `duplicate` as skipped if the recording only omitted the fields of the objects. That check needs
+  // just their names.
   const hasNames = reason === findOmissionReason([run, ...repetitions, ...baselines]);
   const rules = hasNames ? ['changed-state'] : ['duplicate', 'changed-state'];
   return rules.map((rule) => ({ rule, reason }));

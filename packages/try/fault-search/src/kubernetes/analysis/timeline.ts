@@ -120,11 +120,11 @@ export function findMatchingTime(baseline: TestRun, run: TestRun): number {
  * fault had ended and the operator was still running.
  */
 export function measureQuietMs(run: TestRun): number {
-  // If the test calls `Reconcile` directly and runs no controller manager, waiting has no effect. The reconciler
-  // only finishes its work in a paused run, where Corral calls it again.
+  // Ignore elapsed time if the test only calls `Reconcile` directly, because no controller manager works while it
+  // waits. Return Infinity if Corral let the reconciler finish by calling it again in a pause, and 0 otherwise.
   if (hasOnlyDirectCalls(run)) return run.pause?.reconcileCall === undefined ? 0 : Infinity;
-  // If the proxy had to guess the sender of a request, it may have delayed a request of the operator. The lack
-  // of changes then proves nothing.
+  // Return 0 if the proxy had to guess the sender of a request. The objects may then have stayed unchanged only
+  // because the proxy delayed a request of the operator.
   if (getRequests(run).some(({ isSenderGuessed }) => isSenderGuessed)) return 0;
   const end = Math.min(findCheckTime(run), findOperatorEnd(run));
   const faultEnd = findFaultEnd(getRequests(run));

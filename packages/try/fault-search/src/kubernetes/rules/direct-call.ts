@@ -41,8 +41,8 @@ export const unrepeatableCall: Rule = {
     if (control === undefined) return undefined;
     const unpaused = baselines.filter(({ pause }) => pause === undefined);
     const comparison = findDifferences(run, unpaused);
-    // Continue even if the objects cannot be compared. If `control` failed too, that still explains a failed
-    // test.
+    // If the objects cannot be compared, continue with no differences. This rule can still match if the test also
+    // failed in the run without the fault (`control`).
     const differences = comparison.kind === 'present' ? comparison.value : [];
     const duplicates = differences.filter(isDuplicate);
     const versusControl = findDifferences(run, [{ ...control, pause: undefined }]);

@@ -36,8 +36,8 @@ export const ineffectivePause = createFailedRunRule(name, ({ pausedRun, hadTimeT
 export const failsWithPauseAlone = createFailedRunRule(name, (analysis) => {
   const { pausedRun, pausedControl, longestRun } = analysis;
   if (pausedRun === undefined || pausedControl === undefined) return undefined;
-  // Ignore the paused run without a fault if it failed only in its cleanup. The pause may have used up the time for
-  // the cleanup, and the test's checks have still passed.
+  // Do not match if the paused run without a fault (`pausedControl`) failed only in its cleanup, unlike the run
+  // with the fault. Its checks have passed, and the pause may just have used up the time for the cleanup.
   const isUnrelated = hasFailedInCleanup(pausedControl) && !hasFailedInCleanup(longestRun);
   if (pausedControl.code === 0 || isUnrelated) return undefined;
   const location = formatLocation(summarizeFailure(pausedControl)) ?? 'its end';

@@ -27,8 +27,8 @@ export function foldRows(rows: readonly Row[], difference: Row | undefined): rea
   const sections: Section[] = [];
   let hidden: Line[] = [];
   for (const [i, line] of lines.entries()) {
-    // `hidden` is flushed at each visible line. The last line (the end of the run) is always visible, so no flush
-    // is needed after the loop.
+    // At each visible line, first add the hidden lines before it, folded into one section if there are enough. No
+    // hidden lines remain after the loop, because the last line (the end of the run) is always visible.
     if (visible.has(i) || line[0]?.faulted?.label !== undefined) {
       if (hidden.length >= foldedLinesMin) sections.push(hidden);
       else sections.push(...hidden.map((hiddenLine) => [hiddenLine]));

@@ -90,7 +90,8 @@ function selectArrows(request: RecordedRequest, run: TestRun): Arrows {
   const overrides = (fault && getProtocolWording(run).describeFault(fault, request)?.arrows) ?? {};
   if (type === 'event')
     return { response: answer === undefined ? 'broken' : 'whole', ...overrides };
-  // A request that has not reached the store has no response.
+  // Leave out the response arrow if no response was recorded, or if the fault kept the request from reaching the
+  // store (`overrides.request`).
   const hasResponse = answer !== undefined && overrides.request === undefined;
   return { request: 'whole', ...(hasResponse && { response: 'whole' }), ...overrides };
 }

@@ -32,7 +32,7 @@ export function parseCommand(command: readonly string[]): Command | undefined {
     .filter(
       (arg, i, all) => !arg.startsWith('--message-format') && all[i - 1] !== '--message-format',
     );
-  // `--tests` selects the same targets as the default, except for doctests.
+  // Pass `--tests` unless the user has chosen targets. It selects Cargo's default targets without the doctests.
   const targets = options.some((arg) => targetFlagPattern.test(arg)) ? [] : ['--tests'];
   return { head: command.slice(0, verb + 1), options: [...targets, ...options], harnessArgs };
 }

@@ -99,8 +99,8 @@ function toFailure(panic: Panic, { workspace, cwd }: SourceRoots): TestFailure {
   const file = resolve(workspace, panic.file);
   const { before, code } = readSourceAt(file, panic);
   const kind = classifyPanic(panic, code);
-  // Only a crash or a timeout can originate in the test code. Any other error that the test unwraps
-  // is assumed to come from the application.
+  // Blame the test only for a crash or a timeout in its own code. Assume that any other error that the test
+  // unwraps comes from the application.
   const mayBeFromTest =
     kind === 'crash' || (kind === 'error' && timeoutErrorPattern.test(panic.message));
   const isFromTest = mayBeFromTest && (testPath.test(panic.file) || endsInTestItem(before));

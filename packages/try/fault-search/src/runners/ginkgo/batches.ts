@@ -190,7 +190,7 @@ class Worker implements BatchProcess, WorkerListener, Inspector {
   }
 
   look(): Promise<Activity | undefined> {
-    // No test code runs between two specs.
+    // Return no stacks while the process waits for its next spec, because no test code is running then.
     if (this.#resume !== undefined) return Promise.resolve({ phase: this.#phase, stacks: [] });
     return this.#isInSuite ? this.#requester.request() : Promise.resolve(undefined);
   }

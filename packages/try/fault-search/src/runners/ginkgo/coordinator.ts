@@ -55,7 +55,7 @@ export class Coordinator implements Disposable {
   get worker(): { readonly flags: readonly string[]; readonly env: Invocation['env'] } {
     const { port } = this.#server.address() as AddressInfo;
     const flags = [
-      // Ginkgo only contacts a coordinator if it believes that there are several workers.
+      // Claim that there are two workers, because Ginkgo only contacts a coordinator if there are several.
       '-ginkgo.parallel.total=2',
       '-ginkgo.parallel.process=1',
       `-ginkgo.parallel.host=http://127.0.0.1:${port}${this.#prefix}`,
@@ -91,7 +91,7 @@ export class Coordinator implements Disposable {
         this.#listener.onSuiteStart?.();
     }
     await once(request.resume(), 'end');
-    // The remaining requests ask about the other workers, which do not exist.
+    // Respond to all remaining requests with success. Ginkgo may ask about the other workers, which do not exist.
     return { SuiteSucceeded: true };
   }
 }

@@ -139,9 +139,9 @@ function findInterruption(lines: readonly string[], roots: SourceRoots): TestFai
 function findCrash(lines: readonly string[], roots: SourceRoots): TestFailure | undefined {
   const panic = parsePanics(lines).findLast(({ frames }) => frames.length > 0);
   if (panic === undefined) return undefined;
-  // Ginkgo panics when an assertion fails in a goroutine without GinkgoRecover. The panic does not include the
-  // assertion's message, but it may quote the assertion's source line. Some versions print "Your Test Panicked" on
-  // the line after `panic:`.
+  // Detect the panic that Ginkgo raises when an assertion fails in a goroutine without GinkgoRecover. It lacks
+  // the assertion's message, but `nextLine` may quote the assertion's source line. Allow a line break after
+  // `panic:`, which some versions print.
   const [heading, nextLine = ''] =
     /^panic:\s*Your Test Panicked.*\n?(.*)/.exec(panic.message) ?? [];
   if (heading === undefined) return toPanicFailure(panic, roots);

@@ -59,7 +59,8 @@ export class ProgressInspector implements Inspector {
   }
 
   #consumeReportLine(report: string[], line: string): boolean {
-    // The delimiter may have extra indentation, because GinkgoWriter writes a log line's indentation separately.
+    // End the report at the delimiter line. Accept extra indentation before the delimiter, because GinkgoWriter
+    // writes a log line's indentation separately from its text.
     if (line === delimiter || line === `  ${delimiter}`) {
       this.#finish(this.#toActivity(parseProgress(report)));
       return true;

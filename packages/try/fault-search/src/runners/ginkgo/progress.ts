@@ -112,7 +112,7 @@ export function listTestStacks(progress: Progress): string[][] {
 /** Returns the spec's goroutine, and the goroutines that the test has started to run its own code. */
 export function findTestGoroutines({ goroutines }: Progress): Goroutine[] {
   const testGoroutines = goroutines.filter(runsNode);
-  // If no node is running, no test code is running either.
+  // Return nothing if no Ginkgo node (such as `It` or `BeforeEach`) is running, because no test code runs then.
   if (testGoroutines.length === 0) return [];
   for (const goroutine of goroutines) {
     const { frames, parent } = goroutine;

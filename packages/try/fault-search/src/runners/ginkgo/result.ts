@@ -32,7 +32,8 @@ export function toSuiteResult(
   const keys = new Set(selection.specs.map(({ key }) => key));
   const isSelected = (node: SpecReport): boolean => keys.has(toSpec(node).key);
   const specs = report.SpecReports.filter(isSpec);
-  // If other specs ran, the suite has overridden Corral's selection, and the run says nothing about this test.
+  // Report `not-run` if specs ran that Corral did not select. The suite has then overridden the selection, so the
+  // run says nothing about this test.
   if (specs.some((node) => hasRun(node) && !isSelected(node))) return { status: 'not-run' };
 
   const selected = specs.filter(isSelected);
@@ -72,7 +73,8 @@ export function toSuiteResult(
       ...details,
     };
   }
-  // A spec that calls Skip() has a `Failure` with its message. A spec that was filtered out has none.
+  // Use `Failure` to tell a spec that called Skip() from one that was filtered out. Ginkgo stores the message of
+  // Skip() there, and leaves it unset for a filtered spec.
   const skipsItself = (node: SpecReport): boolean => node.Failure !== undefined;
   const isSuiteSkipped = report.SpecReports.some((node) => !isSpec(node) && skipsItself(node));
   const reached = new Set(

@@ -55,7 +55,7 @@ async function listTests(
 ): Promise<Test[]> {
   const { entry, roots } = launcher;
   const all = listSpecs(report);
-  // A dry run reports the specs that would run as passed.
+  // Return no tests if no spec would run. In a dry run, the state `passed` marks the specs that would run.
   if (!all.some(({ state }) => state === 'passed')) return [];
   const units = await findUnits(all, async (seed) => {
     const shuffle = [`-ginkgo.seed=${seed}`, '-ginkgo.randomize-all', focusOnNothing];

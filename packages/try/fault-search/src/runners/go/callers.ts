@@ -55,8 +55,8 @@ export function identifyCaller(
     isStream || rpcCalls.length > 0
       ? rpcCalls
       : findCalls(httpCall).filter((call) => !isTestOnly(call));
-  // The request may come from a background goroutine, and not from a function that the test has called. In that
-  // case, any call that the test is currently making may return the request's error.
+  // If the request may come from a background goroutine, check all of the test's current calls for a discarded
+  // error. Any of those calls could return the request's error.
   const isBackground = calls.length === 0 || calls.some(({ entry }) => entry === undefined);
   const testGoroutines = goroutines.filter(({ frames }) => frames.some(isTestFrame));
   const mayDiscard =

@@ -74,8 +74,8 @@ function reportsError(line: SourceLine, message: string): boolean {
   const argument = errorArgument.exec(statement);
   if (argument === null || nilMessage.test(message)) return false;
   const actual = message.replace(/\b(?:want|expect)\w*[\s:=']+<nil>(?:\(<nil>\))?/gi, '');
-  // `<nil>` in the message suggests that the error was nil. However, another argument may have printed it. So if
-  // the error is the last argument, only a `<nil>` at the end of the message counts.
+  // Assume that the error was nil if the message contains `<nil>`. If the error is the last argument, look only
+  // at the end of the message, because an earlier `<nil>` may come from another argument.
   const isLastArgument = argument[1] !== undefined;
   return !(isLastArgument ? /<nil>\W*$/ : /<nil>/).test(actual);
 }

@@ -95,7 +95,8 @@ function findOperandStart(code: string, end: number): number {
     if (')]}'.includes(character)) depth += 1;
     else if (depth > 0) depth -= Number('([{'.includes(character));
     else if (character !== '.' && !identifierCharacter.test(character)) {
-      // A chain of calls continues on the next line after a dot.
+      // Skip whitespace that follows a dot, because a chain of calls may continue on the next line. Any other
+      // character here marks the start of the expression.
       const before = code.slice(0, start).trimEnd();
       if (!before.endsWith('.')) break;
       start = before.length;

@@ -41,8 +41,8 @@ export function findReportedFailure(
   const own = frames.filter(isProjectFrame);
   const check = toCheck(first, output);
   const failure = toFailure(check, roots, first.message === '' ? check.location : own[0]);
-  // Check whether a later failure reports an error. The test may have checked a call's return value before its
-  // error.
+  // Set `mayIgnoreErrors` if a later failure reports an error. The first failure may then come from checking a
+  // call's result before checking the error that the call returned.
   const hasLaterError = later.some((event) => {
     const { message } = toCheck(event, output);
     return classifyCheck(event.frames.find(isProjectFrame), message, roots).kind === 'error';
@@ -134,7 +134,8 @@ function toFailure(
   roots: SourceRoots,
   statement = location,
 ): TestFailure {
-  // testify's suites recover from a panic, and report it with its stack.
+  // Report this message as a panic. testify's suites recover from a panic, and print it with its stack trace as
+  // an ordinary failure.
   if (message.startsWith('test panicked')) {
     const lines = message.split('\n');
     return toPanicFailure(toPanic(takeUntil(lines, goroutineHeader).join('\n'), lines), roots);

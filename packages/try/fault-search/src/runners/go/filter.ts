@@ -19,8 +19,8 @@ export function parseFilter({ run, skip }: { run: string; skip: string }): Filte
       parts.every((part, i) => levels[i]?.pattern.test(part) ?? true),
     );
   return {
-    // A -skip pattern with several levels, such as `TestA/x`, skips subtests but not the top-level test. If several
-    // alternatives match, the first one decides, as in Go.
+    // Select a test that matches -run, unless a -skip pattern with one level matches it. A pattern with more
+    // levels, such as `TestA/x`, only skips subtests. As in Go, the first matching alternative of -skip decides.
     selects: (name) =>
       findMatching(included, [name]).length > 0 && findMatching(skipped, [name])[0]?.length !== 1,
     patternFor(name) {

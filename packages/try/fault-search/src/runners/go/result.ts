@@ -32,7 +32,8 @@ export function toGoResult(
     return hasEnded || mayBeTruncated ? { status: 'passed', ...retried } : { status: 'not-run' };
   }
 
-  // Without a stack trace, a line that starts with `panic:` is ordinary output.
+  // Only accept a panic that has a stack trace or reports a timeout. Any other line that starts with `panic:` is
+  // ordinary output.
   const panics = exit.code === 0 ? [] : parsePanics(output.printed);
   const panic = panics.findLast(({ frames, isTimeout }) => frames.length > 0 || isTimeout);
   const hasStarted = hasEnded || output.started.has(name) || mayBeTruncated;
@@ -45,8 +46,8 @@ export function toGoResult(
   const reason = exit.code > ownExitCodeMax ? [] : findExitReason(output.printed, reasonLinesMax);
   const printedFailure = findPrintedFailure(output, failedTest, panic, roots);
   const failure: TestFailure = findReportedFailure(reportedFailures, output, roots) ??
-    // The plug-in did not report this failure when it happened, so the test may clean up before Corral can delay
-    // it.
+    // Fall back to the failure in the output. Unless it is a panic, record that Corral cannot delay the test
+    // there: the plug-in did not report the failure when it happened, so the test may clean up first.
     (printedFailure && {
       ...printedFailure,
       ...(panic === undefined && { isHoldable: false }),

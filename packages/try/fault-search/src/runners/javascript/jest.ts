@@ -99,7 +99,7 @@ async function queryConfig(
   const exit = await context.exec({ words: command, stdoutFile });
   let config;
   try {
-    // A configuration file may print other text before the JSON.
+    // Skip any text before the JSON, because a configuration file may print its own output.
     const text = readOutput(stdoutFile);
     config = JSON.parse(text.slice(text.search(/^\{\n\s+"configs"/m))) as JestConfig;
   } catch (error) {

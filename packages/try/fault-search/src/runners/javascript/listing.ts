@@ -65,7 +65,8 @@ export function createTests(
   return listedTests.map((test) => {
     const path = toRelativePath(test.file, context.cwd);
     const file = test.project ? `[${test.project}] ${path}` : path;
-    // The plug-ins number repeated titles, but names can still collide if a title contains " > ".
+    // Append a number if the name is already taken. The plug-ins number repeated titles, but names can still
+    // collide if a title contains " > ".
     const name = [file, ...test.titles].join(' > ');
     let id = name;
     for (let count = 2; ids.has(id); count++) id = `${name} #${count}`;

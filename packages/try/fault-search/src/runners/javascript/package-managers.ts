@@ -71,7 +71,8 @@ export function parseManagerCall(words: readonly string[], cwd: string): Manager
   index++;
   if (manager === 'npm') {
     skipFlags();
-    // npm treats every flag before `--` as its own.
+    // Unless `--` came first, count the first flag among the script's arguments as a flag of npm. npm does not
+    // pass flags before `--` on to the script.
     const rest = words[index - 1] === '--' ? [] : words.slice(index);
     flags.push(...rest.filter((word) => word.startsWith('-')).slice(0, 1));
   } else if (words[index] === '--') index++;
@@ -100,7 +101,7 @@ export function findPackage(directory: string): Package | undefined {
     return { root, manifest, scripts: Object.fromEntries(scripts) };
   } catch (error) {
     rethrowIfTooLarge(error);
-    // The package manager reports the broken file when Corral runs the whole command.
+    // Ignore a broken package.json. The package manager reports it when Corral runs the whole command.
     return undefined;
   }
 }

@@ -38,7 +38,7 @@ export function takeReports(directory: string, runName: string): TestCase[] {
       });
   } catch (error) {
     rethrowIfTooLarge(error);
-    // Maven ended before it wrote a report.
+    // Return no test cases if the reports cannot be read, because Maven may have ended before it wrote any.
     return [];
   }
 }

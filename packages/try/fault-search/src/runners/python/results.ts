@@ -47,7 +47,7 @@ function describeEarlyExit(events: readonly PluginEvent[], { code, lines }: Exit
   const phase = change?.event === 'phase' ? change.phase : 'set-up';
   const phaseField: Pick<TestFailure, 'phase'> =
     phase === 'body' || phase === 'unknown' ? {} : { phase };
-  // The thread method of pytest-timeout prints this line and exits.
+  // Detect a timeout from the output. In its `thread` mode, pytest-timeout prints this line and exits.
   if (lines.some((line) => /\++ Timeout \++$/.test(line))) {
     return { kind: 'timeout', message: 'Timeout from pytest-timeout', ...phaseField };
   }

@@ -41,7 +41,7 @@ export class LeaderKiller {
   /** Restarts the killed member and waits until the cluster is healthy. Returns false if no kill was attempted. */
   async restore(): Promise<boolean> {
     if (this.#pendingKill === undefined) return false;
-    // If the kill failed, the reason is already recorded with the request.
+    // Ignore a failed kill, because its error is already recorded with the request that triggered it.
     await this.#pendingKill.catch(() => undefined);
     await this.#election;
     this.#pendingKill = undefined;

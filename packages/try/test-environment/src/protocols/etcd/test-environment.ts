@@ -283,7 +283,7 @@ async function createResources(
     ports.forwardTo(faultProxy);
     const memberIds = await fetchMemberIds(members);
     const releasePort = (port: number): void => {
-      // A port that the user passed with `--port` keeps forwarding to the cluster.
+      // Do not release a port that the user passed with `--port`. It keeps forwarding to the cluster.
       if (!addresses.ports.includes(port)) ports.suspend(port);
     };
     const shim = await EtcdShim.open({

@@ -35,7 +35,7 @@ export function readUserCertificate(
     throw new UsageError(`--tls-cert ${tlsCert} --tls-key ${tlsKey}: ${pairProblem}`);
   const leaf = new X509Certificate(certificateBlocks(cert)[0] ?? '');
   const hostName = findLoopbackName(leaf);
-  // With `--port`, the tests choose the host name themselves.
+  // Require a certificate for a loopback name, except with `--port`, where the tests choose the host name.
   const hasUsableName = hostName !== undefined || port !== undefined;
   const problem = findValidityProblem(leaf) ?? (hasUsableName ? undefined : describeNames(leaf));
   if (problem !== undefined) throw new UsageError(`--tls-cert ${tlsCert}: ${problem}`);

@@ -56,8 +56,8 @@ export class KubernetesTestEnvironment implements TestEnvironment {
     const { failure: fault, vocabulary, spares, pause, inspector, onSplit } = runOptions;
     const { witness: faultProxy, variables } = this.#testbed;
     const clients = { kill: this.#options.kill, isNamed: true };
-    // When `CORRAL_DIRECT_ENDPOINTS` differs from `ETCD_ENDPOINTS`, tests know to skip their own
-    // fault injection.
+    // Use a member's own URL for `CORRAL_DIRECT_ENDPOINTS`, so that it differs from `ETCD_ENDPOINTS`. That
+    // difference tells tests to skip their own fault injection.
     const [member] = await directMemberUrls(this.#cluster);
     const output = onSplit && recordTestOutput();
     if (output !== undefined) onSplit?.(createRunSplitter(this.#testbed, output));
@@ -95,7 +95,7 @@ export class KubernetesTestEnvironment implements TestEnvironment {
 
   requestsSoFar(): number {
     const { seen: requests, usesDirect } = this.#testbed.witness;
-    // The recorded requests do not include the test's direct reads.
+    // Return at least 1 if the test has sent direct requests, because its direct reads are not recorded.
     return Math.max(requests.length, usesDirect ? 1 : 0);
   }
 

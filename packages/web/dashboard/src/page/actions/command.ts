@@ -63,7 +63,7 @@ function faultParameterFlags(spec: NodeFault | LinkFault): readonly string[] {
     const text = type === 'switch' ? [] : [parameterTypes[type].format(Number(value))];
     return [{ value, args: [`--${flag}`, ...text] }];
   });
-  // An omitted flag means 0, except that an omitted seed is random.
+  // Omit flags whose value is 0, which is the default. Keep `--seed 0`, because an omitted seed is random.
   const nonZero = flags.filter(({ value, args }) => value !== 0 || args[0] === '--seed');
   // The command requires at least one parameter flag, so keep the first one if all are zero.
   return (nonZero.length === 0 ? flags.slice(0, 1) : nonZero).flatMap(({ args }) => args);

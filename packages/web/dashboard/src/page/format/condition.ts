@@ -53,7 +53,7 @@ function classifyNode(node: NodeStatus, absenceReason: string | undefined): Cond
   if (state !== 'running') return state;
   if (node.damage !== undefined) return 'damaged';
   if (disk !== undefined) return `disk ${disk.problem}`;
-  // A `no-leader` fault stops all members from voting, but the node itself is healthy.
+  // Show the node as healthy during a `no-leader` fault, which only stops the members from voting.
   if (faults.includes('no-leader')) return 'well';
   if (absenceReason?.startsWith('cut off') === true) return 'cut off';
   if (unreachable !== undefined) return 'unreachable';

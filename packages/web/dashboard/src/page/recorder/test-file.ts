@@ -73,8 +73,8 @@ type ReplayContext = {
 function generateStep(step: Step, context: ReplayContext): readonly string[] {
   const { variables } = context;
   const { order: action, before } = step;
-  // A `heal` or `start` action must target the same node as the earlier fault, so do not rebind
-  // that node to the test's current leader.
+  // Pass no leader for a `heal` or `start` action, so that the generated test does not look up the current
+  // leader. The action must target the same node as the earlier fault.
   const binding = variables.bind(
     listAffectedNodes(step),
     isRecovery(action) ? null : before.leader,

@@ -237,12 +237,13 @@ function getLeaseStatus(
 ): 'alive' | 'ended' | 'unknown' {
   const [grant] = requests;
   if (grant?.ttlMs === undefined) return 'unknown';
-  // The ID was granted again after the put. etcd allows that only once the earlier lease has ended.
+  // Treat the lease as ended if its ID was granted again after the put, because etcd does not grant an ID that is
+  // still in use.
   if (grant.at >= getResponseTime(put)) return 'ended';
   const revocations = requests.filter(({ name }) => name.startsWith('LeaseRevoke'));
   const revocation = revocations.find(({ answer }) => answer === 'taken');
-  // If the put was sent before the grant completed, or after the revocation, it may have used another lease
-  // with the same ID.
+  // Return `unknown` if the put was sent before the grant completed, or after the revocation. The put may then
+  // have used another lease with the same ID.
   if (getResponseTime(grant) > put.at || (revocation && getResponseTime(revocation) < put.at))
     return 'unknown';
   const renewal = requests.findLast(({ answer }) => answer === 'renewed') ?? grant;

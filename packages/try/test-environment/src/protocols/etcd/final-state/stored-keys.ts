@@ -137,8 +137,8 @@ async function readCurrent(
   for (;;) {
     const contents = await read(member, signal);
     if (contents === undefined) {
-      // The tests may have used an API that cannot be read here. For example, an old etcd serves the v3 API
-      // over gRPC, but not at the JSON gateway's current path.
+      // This API cannot be read, so fail if the tests have used it, and otherwise report no keys. For example, an
+      // old etcd serves the v3 API to the tests over gRPC, but not at the JSON gateway's current path.
       if (requests.some(({ revision }) => revision !== undefined))
         throw new UnreadableError('etcd does not list its keys over HTTP');
       return { revision: 0, keys: [] };

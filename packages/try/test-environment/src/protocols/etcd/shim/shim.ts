@@ -92,7 +92,7 @@ export class EtcdShim {
   }
 
   addToPath(environment: Environment): Environment {
-    // If PATH is unset, programs search the system's default path.
+    // If PATH is unset, start from the system's default path, which programs would otherwise search.
     const { PATH = '/usr/local/bin:/usr/bin:/bin' } = environment;
     // npm prepends `node_modules/.bin` to PATH, so Corral's own `etcd` binary may shadow the shim.
     // That binary reads this variable and runs the shim.
@@ -125,7 +125,7 @@ export class EtcdShim {
       const response = await this.#queue.run(() => this.#handleRequest(request));
       socket.end(renderResponse(response));
     } catch {
-      // The shim reports the missing response itself.
+      // Just close the connection, because the shim reports an error when it gets no response.
       socket.destroy();
     }
   }
@@ -208,7 +208,8 @@ export class EtcdShim {
       detach();
     });
     this.proxiedCount += 1;
-    // etcd requires advertised URLs whenever listen URLs are set.
+    // Advertise the default URL if the test has set neither listen URLs nor advertised URLs. Corral sets a listen
+    // URL here, and etcd then requires an advertised one.
     const needsAdvertised =
       listenUrls === undefined && settings.get('advertise-client-urls') === undefined;
     return {

@@ -134,7 +134,8 @@ export class KeyTree {
       directory.sorted = undefined;
     }
     if (childPath !== path) {
-      // The store creates parent directories implicitly, and sends an event only for the key.
+      // Add the directory that leads to the key, if it is missing. The store creates parent directories
+      // implicitly, and sends no events for them.
       const implicitDirectory = {
         key: childPath,
         dir: true,
@@ -144,7 +145,7 @@ export class KeyTree {
       if (!this.#keys.has(childPath)) this.#put(implicitDirectory, now);
       return childPath;
     }
-    // Updating a directory's TTL keeps its contents.
+    // Forget the old contents at this path, unless the event only updates a directory's TTL.
     if (!dir || event.action !== 'update') this.#deleteSubtree(path);
     this.#put(event.node, now);
     return path;

@@ -101,7 +101,7 @@ export function findByPrefix(
     0,
     rows.findIndex(({ key }) => key.path === selected),
   );
-  // A single letter skips the selected row, so that repeating it cycles through the matches.
+  // For a single letter, start after the selected row, so that repeating the letter cycles through the matches.
   const startIndex = prefix.length === 1 ? selectedIndex + 1 : selectedIndex;
   const matches = ({ key }: Row): boolean =>
     basename(key.path).toLowerCase().startsWith(prefix.toLowerCase());
