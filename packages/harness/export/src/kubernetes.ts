@@ -381,7 +381,7 @@ const formatDataMount = (
 
 function formatEnvironment(cluster: ExportedCluster, member: ExportedNode, count: number): string {
   const name = objectName(cluster.name);
-  // Kubernetes expands $(NAME) in a value, and reads $$ as a single $.
+  // Escape each $ as $$, because Kubernetes would otherwise expand $(NAME) in a value.
   const escapeDollars = (text: string): string => text.replaceAll('$', '$$$$');
   const settings = Object.fromEntries(
     Object.entries(member.settings).map(([variable, value]) => [variable, escapeDollars(value)]),

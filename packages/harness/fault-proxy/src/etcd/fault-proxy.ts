@@ -230,7 +230,8 @@ export class FaultProxy {
 
   #admitConnection(): boolean {
     this.#connectionCount += 1;
-    // The first connection starts the outage of a `late-start` fault.
+    // Notify the run before admitting the connection, because the first connection starts the outage of a
+    // `late-start` fault.
     if (this.#outage !== undefined) this.#run.beforeFault();
     return this.#outage?.admitConnection() ?? true;
   }
@@ -239,8 +240,8 @@ export class FaultProxy {
     for (const proxy of this.#proxies) proxy.setPortClosed(isClosed);
     for (const listener of this.#listeners) {
       if (isClosed) listener.shut();
-      // Reopening fails if another process has taken the port. The listener's owner detects that
-      // before the next run.
+      // Ignore a failure to reopen, which happens if another process has taken the port. The listener's owner
+      // detects that before the next run.
       else listener.reopen().catch(() => undefined);
     }
   }

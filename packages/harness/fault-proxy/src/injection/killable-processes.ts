@@ -135,6 +135,6 @@ function getJavaProgramName(args: readonly string[]): string | undefined {
   if (main?.isJar === true) return main.arg.replace(/(surefirebooter)[\d_-]+/, '$1');
   if (main !== undefined && (main === first || javaMainClassPattern.test(main.arg)))
     return main.arg;
-  // The main class is in an argument file, as when Surefire tests a module.
+  // Fall back to the name of the `@` argument file that holds the main class, as when Surefire tests a module.
   return first?.arg.slice(1).replace(/[_-]?\d{6}[\d_-]*(?=[^/]*$)/, '');
 }

@@ -27,7 +27,8 @@ export function checkDurability(history: History): Durability {
     const { key, action, outcome, returnedAt = Infinity } = write;
     if (action.kind === 'get' || outcome.kind !== 'ok') continue;
     const readAt = finalReads.get(key)?.invokedAt ?? -Infinity;
-    // Operations with equal timestamps are concurrent, so the read may have missed the write.
+    // Count a missing write as lost only if it returned strictly before the final read started. With equal
+    // timestamps, the two are concurrent, so the read may have missed the write.
     if (returnedAt < readAt && missing.has(write)) lost.push(write);
     else if (returnedAt > readAt || missing.has(write)) unread += 1;
   }

@@ -75,7 +75,7 @@ function readSource(file: string, path: string): FileSource {
 }
 
 async function loadFile(source: FileSource, scope: PathScope): Promise<ClusterFile> {
-  // Commands without a cluster file do not need to load the YAML library.
+  // Import the parser lazily, so that commands without a cluster file do not load the YAML library.
   const { parseClusterFile } = await import('./parse.js');
   const values = { ...parseClusterFile(source) };
   for (const key of fileKeys) {

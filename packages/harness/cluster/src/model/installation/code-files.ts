@@ -157,7 +157,7 @@ export async function loadCode<T>(dir: string, program: string, installed: T): P
   const text = readCode(dir, program);
   if (text === undefined) return installed;
   process.setSourceMapsEnabled(true);
-  // Node caches modules by URL, so the hash gives each version its own URL.
+  // Add the hash to the URL so that a new version is really loaded, because Node caches modules by URL.
   const url = pathToFileURL(join(dir, `${program}.mjs`));
   return (await import(`${url.href}?${parseCodeHash(text) ?? ''}`)) as T;
 }

@@ -46,6 +46,6 @@ function readLines(
     position += bytesRead;
     for (const { text } of splitter.push(chunk.subarray(0, bytesRead))) lines.push(text);
   }
-  // If reading started in the middle of the log, the first line is partial.
+  // Drop the first line if reading started in the middle of the log, because that line is partial.
   return [...lines, splitter.rest()].slice(from > log.start ? 1 : 0);
 }

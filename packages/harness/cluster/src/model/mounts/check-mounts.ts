@@ -59,7 +59,8 @@ export function requireSource(mount: MountRule): void {
     const reason = 'it is neither a directory nor a regular file';
     throw mountError(mount, reason, 'use a directory or a regular file');
   }
-  // A new symlink could lead to files that the checks at the cluster's creation would have rejected.
+  // Reject a source whose path now contains a symlink. It could lead to files that would have been rejected
+  // when the cluster was created.
   const target = realpathSync(mount.source);
   if (target !== mount.source)
     throw mountError(mount, `a symlink now redirects it to ${target}`, restoreRemedy);

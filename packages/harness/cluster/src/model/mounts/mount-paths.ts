@@ -83,7 +83,7 @@ function listStorePaths({ runtime, etcd }: ClusterPlan, node: NodePlan): readonl
 function listCloudConfigPaths(node: NodePlan): readonly ReservedPath[] {
   const userData = getUserData(node);
   if (userData.kind !== 'cloud-config') return [];
-  // Failures are reported when the cloud-config is validated and applied.
+  // Ignore failures here, because they are reported when the cloud-config is validated and applied.
   return planCloudConfig(userData.config, {}, { onFailure: () => undefined }).flatMap((step) => {
     const location = `${node.cloudConfig.file}${step.line === undefined ? '' : `:${step.line}`}`;
     if (step.kind === 'file')

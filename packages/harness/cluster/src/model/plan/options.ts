@@ -59,7 +59,7 @@ export const clusterOptions: {
     flag: 'name',
     ...text('name'),
     schema: { type: ['string'], pattern: namePattern.source },
-    // The CLI adds this flag to all commands that select a cluster.
+    // List no commands here, because the CLI itself adds `--name` to all commands that select a cluster.
     help: {},
     key: { description: "The cluster's name.", example: 'myapp' },
   },

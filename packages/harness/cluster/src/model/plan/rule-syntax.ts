@@ -73,7 +73,8 @@ export function parseDiskRules(text: string): readonly DiskRule[] {
     const [, nodePath, size] = /^(\/[^:]*)(?::([^:/]*))?$/.exec(value) ?? [];
     if (nodePath === undefined) {
       throw optionError('disk', text, 'expected [NODES=]PATH[:SIZE]', [
-        // A target without a path may come from YAML, which splits [w1,w2=/data] at the comma.
+        // If the value is only a role or a node, also suggest quoting. It may come from a YAML list such as
+        // [w1,w2=/data], which YAML splits at the comma.
         isCloudConfigTarget(text)
           ? `use a value such as ${text}=/data; in a YAML list, quote one with commas: ["w1,w2=/data"]`
           : 'use one absolute path on the node, as in worker=/data:512M; for a host directory, use --mount',

@@ -98,7 +98,7 @@ function checkSameCluster(first: NodePlan, node: NodePlan): void {
       { remedies: ['set discovery-srv in the files of all central nodes, or in none'] },
     );
   }
-  // With discovery, etcd uses the discovery URL as the token.
+  // Skip comparing the tokens if discovery is used, because etcd then takes the discovery URL as its token.
   if (storeVariables(first)?.has('ETCD_DISCOVERY') === true) return;
   const [firstToken, token] = [first, node].map(
     (member) => storeVariables(member)?.get(tokenVariable) ?? defaultToken,

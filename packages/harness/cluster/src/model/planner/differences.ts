@@ -80,7 +80,7 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
     diffs.push({ text: `data: ${plan.data?.path ?? 'its own'} -> ${spec.from}` });
   }
   if (spec.devCodeDir !== undefined) diffs.push({ text: '--dev needs a first boot' });
-  // A stopped cluster gets the v3 API at its next start.
+  // Report a missing v3 API only for a running cluster, because a stopped one enables it at its next start.
   if (running && spec.enableV3 === true && !servesV3(plan)) {
     diffs.push({ text: 'v3 API: off -> on', remedy: enableV3Command(spec.name) });
   }
@@ -123,8 +123,8 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
   );
   for (const role of ['central', 'worker'] as const) {
     diffs.push(...compareNodeCount(spec, plan, role));
-    // A stopped cluster picks up a requested cloud-config at its next start, so that is not a
-    // difference. But a start never switches back to the built-in file unless that is requested.
+    // Skip the comparison if the cluster is stopped and a cloud-config is requested, because the next start
+    // applies that file. If none is requested, still compare: a start does not restore the built-in file.
     const requested = requestedCloudConfig(spec, role, plan);
     if (running || requested === undefined) {
       diffs.push(...compareCloudConfig(spec, plan, role, requested));
@@ -262,8 +262,8 @@ function compareCloudConfig(
   });
   const sharingNodes = nodesSharingFile(plan.nodes, role);
   if (sharingNodes.length === 0) {
-    // No node uses the role's file, so it only matters for nodes that are added later. `node add` rereads the
-    // file, so an edit does not count as a difference. If no file is stored, `node add` uses the preset.
+    // No node uses the role's file, so compare the file that `node add` would use: the stored file, or else the
+    // preset's. Ignore edits to the stored file, because `node add` rereads it.
     const stored = findRoleCloudConfig(plan, role);
     if (requested === undefined || (stored ?? spec.cloudConfigs[role]) === undefined) return [];
     const current = stored ?? builtInCloudConfig(role, plan);
@@ -389,9 +389,9 @@ export function clusterExistsError(
       remedies: [
         // Keep at most two, so that recreating the cluster is among the three remedies that are shown.
         ...remedies.slice(0, 2),
-        // Suggest `corral reset` or `corral start` only as a fallback, and never if `--from`,
-        // `--mount` or `--disk` differs or with `--dev`, because neither command applies those. A
-        // reset deletes data, and resolves no difference.
+        // Suggest `corral reset` only if nothing differs, because it deletes data and resolves no difference.
+        // Suggest `corral start` only if there is no remedy above. Suggest neither with `--dev` or a changed
+        // `--from`, `--mount` or `--disk`, because they do not apply those options.
         ...((running ? diffs : remedies).length > 0 ||
         requestsDifferentData(spec, plan) ||
         compareMountsAndDisks(spec, plan).length > 0 ||

@@ -133,7 +133,8 @@ export function makePlan(
 export function planAddedNode(plan: ClusterPlan, role: Role, nodeFile?: CloudConfigFile): NodePlan {
   checkCanAddNode(plan, role, nodeFile);
   const index = findFreeIndex(plan.nodes, role);
-  // A bare node's cloud-config contains its ports, so it cannot be shared.
+  // Do not reuse the role's cloud-config for bare nodes (which have a `portBlock`), because each bare node's
+  // file contains that node's own ports.
   const roleFile = plan.portBlock === undefined ? findRoleCloudConfig(plan, role) : undefined;
   const cloudConfigs = { [role]: roleFile, [slotName(role, index)]: nodeFile };
   const preset = inferPreset(planToSpec(plan));

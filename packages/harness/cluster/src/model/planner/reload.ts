@@ -205,8 +205,8 @@ function withRequestedFile(plan: ClusterPlan, node: NodePlan, spec: ClusterSpec)
   if (file === undefined || spec.kept?.includes(target) === true) return { node, warnings: [] };
   if (file.text === node.cloudConfig.text)
     return { node: { ...node, cloudConfig: file }, warnings: [] };
-  // The built-in file's text differs only because another version of Corral generated it. The user
-  // requested no change, so keep the old text.
+  // Keep the old text if the node already uses this built-in file. The user requested no change, and the text
+  // differs only because another version of Corral generated it.
   const isBuiltIn = spec.cloudConfigs[target] === undefined;
   if (isBuiltIn && file.file === node.cloudConfig.file) return { node, warnings: [] };
   return withCloudConfig(plan, node, file, spec);

@@ -41,8 +41,8 @@ find [0-9]*/fd -lname '/*' -perm -u+w -xtype f -printf 'file %p %l\n' -exec stat
 export function parsePrograms(output: string): readonly UserProgram[] | undefined {
   const select = (pattern: RegExp): readonly (readonly [string, string])[] =>
     [...output.matchAll(pattern)].map(([, key = '', value = '']) => [key, value]);
-  // With cgroup v1, only systemd's hierarchy is certain to name the unit, so it takes precedence.
-  // With v2, the kernel may list that hierarchy too, with every process at its root.
+  // Prefer a process's path in the `name=systemd` hierarchy, because with cgroup v1 only that path is certain
+  // to name the unit. Ignore it if it is just `/`, which cgroup v2 may report for every process.
   const cgroups = new Map([
     ...select(/^(\d+)\/cgroup:0::(.*)$/gm),
     ...select(/^(\d+)\/cgroup:\d+:name=systemd:(\/.+)$/gm),

@@ -68,8 +68,8 @@ export function listCapacityWarnings(plan: SizedPlan, capacity: Capacity): reado
   const cores = Math.floor((sum('cores') / idleLoadMax) * 10) / 10;
   if (cores > capacity.cores)
     needs.push(`${cores} CPU cores, but ${machine} allows ${capacity.cores}; ${resizeAdvice}`);
-  // The second term counts the daemon's listening sockets: one relay from each node to each other node's
-  // fleetd.
+  // Count the open files of the nodes, plus the daemon's listening sockets. The daemon has one socket for the
+  // relay from each node to each other node's fleetd.
   const openFiles = count * nodeCosts.process.openFiles + fleetCount * (count - 1);
   if (openFiles > (capacity.openFiles ?? Infinity))
     needs.push(

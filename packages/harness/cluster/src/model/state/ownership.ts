@@ -77,7 +77,7 @@ function isRemnant(dir: string, names: readonly string[]): boolean {
     distinctiveNodePaths.map((path) => join('nodes', node, path)),
   );
   return (
-    // A crash or a full disk can leave the files empty.
+    // Count the directory as a remnant if all its files are empty, as after a crash or on a full disk.
     names.every((name) => readText(join(dir, name)) === '') ||
     Object.entries(distinctiveFiles).some(([name, pattern]) => {
       const text = readText(join(dir, name));

@@ -17,7 +17,7 @@ export function fallbackTempDir(home: string): string {
  */
 export function chooseTempDir(home: string): string {
   const dir = resolve(tmpdir());
-  // A path that contains the delimiter cannot be an entry of PATH.
+  // Do not use TMPDIR if its path contains the PATH delimiter, because it could not be added to PATH.
   if (allowsPrograms(dir, 'TMPDIR') && !dir.includes(delimiter)) return dir;
   if (!homeAllowsPrograms(home)) {
     throw new ClusterError(

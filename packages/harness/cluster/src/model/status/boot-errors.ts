@@ -30,7 +30,7 @@ export function removedNodeError({ cluster, plan }: NodeHandle): ClusterError {
 
 /** Whether the node's member has logged that it was removed, which it does before it exits. */
 export async function hasLoggedRemoval(node: NodeHandle): Promise<boolean> {
-  // A real etcd logs about 50 more lines while it shuts down.
+  // Read 100 lines, because a real etcd logs about 50 more after the removal message while it shuts down.
   const lines = await node.lastLogLines(100).catch(() => []);
   const isStart = (line: string): boolean => /starting (local )?member/.test(line);
   return lines

@@ -17,9 +17,9 @@ export function checkDisk(dir: string): DiskProblem['problem'] | undefined {
     const existingDir = findExistingDir(dir);
     accessSync(existingDir, constants.W_OK);
     const { bavail, bfree, bsize, files, ffree } = statfsSync(existingDir);
-    // Root may also use the blocks that the file system reserves.
+    // Count the file system's reserved blocks as free when running as root, because root may use them.
     const freeBytes = (process.getuid?.() === 0 ? bfree : bavail) * bsize;
-    // File systems without a fixed number of inodes report a total of 0.
+    // Check for free inodes only if the total is not 0. File systems without a fixed number of inodes report 0.
     return freeBytes < freeBytesMin || (files > 0 && ffree === 0) ? 'full' : undefined;
   } catch (error) {
     const code = systemErrorCode(error);

@@ -49,7 +49,7 @@ function parseFatalMessage(line: string, isLast: boolean): string | undefined {
   const entry = tryOrUndefined(() => JSON.parse(line) as Readonly<Record<string, unknown>>);
   const { level, msg, error } = entry ?? {};
   if (level !== 'fatal' && level !== 'panic' && !(isLast && level === 'error')) return undefined;
-  // A real etcd reports any failed start as "discovery failed".
+  // Drop the message "discovery failed", because a real etcd logs it for any failed start.
   const parts = [msg === 'discovery failed' ? undefined : msg, error];
   return parts.filter((part) => typeof part === 'string').join(': ');
 }

@@ -104,7 +104,7 @@ export class MembershipTracker {
     const list = await this.#readList(source.url, nodes);
     if ('reason' in list) return list;
     const index = appliedIndexOf(source);
-    // An overlapping refresh may have stored a newer list in the meantime.
+    // Discard this list if a concurrent refresh has stored a newer one in the meantime.
     const isOutdated = this.#listIndex !== indexBefore && index < this.#listIndex;
     if (isOutdated) return undefined;
     this.#listIndex = index;
@@ -203,7 +203,7 @@ export class MembershipTracker {
       writeMembership(this.#file, membership);
       this.#savedJson = json;
     } catch {
-      // The status must also work on a full disk. The next refresh retries the write.
+      // Ignore the error, because the status must also work on a full disk. The next refresh retries the write.
     }
   }
 }

@@ -44,7 +44,8 @@ export function matchMembers(
   nodes: readonly CentralNode[],
   store: Pick<StoreAdapter, 'getPeerUrl'>,
 ): Membership {
-  // A list without any of the known members belongs to another cluster, and proves no removal.
+  // Treat a list without any of the known members as the list of another etcd cluster. A node that is missing
+  // from such a list is not marked as removed.
   const knownIds = listMemberIds(previous);
   const isOtherCluster = knownIds.length > 0 && !list.some(({ id }) => knownIds.includes(id));
   const entries = nodes.flatMap((node): [string, NodeMembership][] => {

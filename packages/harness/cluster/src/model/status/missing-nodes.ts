@@ -220,7 +220,7 @@ function findBlockingFaults(
 
 function explainExternalVoters({ status }: QuorumView): readonly MissingNode[] {
   const voters = (status.otherMembers ?? []).filter(({ learner }) => learner !== true);
-  // Removing a member takes a quorum.
+  // Suggest `member remove` only if there is a quorum, because the command fails without one.
   const canRemove = hasQuorum(withExternalVoters(status));
   return voters
     .filter(({ raft }) => raft === null)

@@ -74,8 +74,7 @@ async function disableAuthentication(url: string, user: string): Promise<void> {
   for (const request of requests) {
     const response = await request();
     if (response === undefined) throw noResponseError(url);
-    // 404 means that the store does not serve that API, and 409 that authentication is already
-    // disabled.
+    // Also accept 404 (the store does not serve that API) and 409 (authentication is already disabled).
     if (![200, 404, 409].includes(response.status)) throw rejectionError(response.body);
   }
 }

@@ -58,7 +58,7 @@ export const v2Adapter: StoreAdapter = {
     const response = await httpProbe(`${url}${memberProbePath}`, { timeoutMs });
     if (response === undefined) return undefined;
     const learners = parseMemberProbe(response.body)?.learners;
-    // A release that serves neither the probe endpoint nor the v3 member list has no learners.
+    // Fall back to the v3 member list. If the release does not serve that either, it has no learners.
     return learners ?? (await v3Adapter.listLearners(url, timeoutMs)) ?? [];
   },
 
@@ -82,7 +82,7 @@ export const v2Adapter: StoreAdapter = {
       authorization: basicAuthHeader(user),
       timeoutMs: membershipTimeoutMs,
     };
-    // 410 means that an earlier request, whose response was lost, has already removed the member.
+    // Treat 410 as success: an earlier request, whose response was lost, has already removed the member.
     return toMemberResponse(
       await httpProbe(`${url}/v2/members/${id}`, options),
       [204, 410],

@@ -115,7 +115,8 @@ function checkEtcdSetting(
       ]);
     }
   }
-  // The member would read an empty value as 2.3, which is not the default of a new cluster.
+  // Reject an empty value for `defaults`. The member would read it as version 2.3, which is not the default of
+  // a new cluster.
   if (flagToEnvVar(name) === defaultsVariable && value === '' && store === 'corral') {
     throw settingError([name, value], 'must be 3.6 or 2.3', [
       'set a version: --set defaults=3.6',

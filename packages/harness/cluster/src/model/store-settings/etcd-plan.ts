@@ -45,8 +45,8 @@ export function planEtcd(
     ETCD_LISTEN_PEER_URLS: listenPeerUrls(node),
     ETCD_INITIAL_ADVERTISE_PEER_URLS: getPeerUrl(node),
     ETCD_INITIAL_CLUSTER: members.join(','),
-    // For programs that need the v2 API, such as fleet. etcd 3.6 has removed it, and ignores the
-    // setting.
+    // Enable the v2 API for programs that need it, such as fleet. etcd 3.6 has removed that API, and ignores
+    // the setting.
     ETCD_ENABLE_V2: 'true',
     // Log with parsable timestamps, as etcd 3.5 does by default.
     ETCD_LOGGER: 'zap',

@@ -59,7 +59,7 @@ export function readStoreSetting(command: StoreCommand, flag: string): string {
  */
 export function findStoreRole(store: StoreProcess): Role | undefined {
   if (isGateway(store)) return 'worker';
-  // etcd lets the contents of its data directory override `--proxy`.
+  // Check the data directory before `--proxy`, because etcd lets the directory's contents override the flag.
   const [dir, otherDir] = store.dataDirs;
   if (otherDir !== undefined) return undefined;
   if (dir !== undefined) return dir === 'member' ? 'central' : 'worker';

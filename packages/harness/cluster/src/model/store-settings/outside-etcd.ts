@@ -87,8 +87,8 @@ export function outsideEtcdCommand(
  * it has found, so only a new cluster can bootstrap differently.
  */
 function keptBootstrapWarnings(plan: ClusterPlan, node: NodePlan): readonly string[] {
-  // Outside addresses can only remain with an external discovery service, or if the bootstrap is left to the
-  // cloud-config. In all other cases the planner has replaced them, so skip parsing the file.
+  // Skip the check unless the cluster uses an external discovery service, or leaves the bootstrap to the
+  // cloud-config. In all other cases, the planner has already replaced any outside addresses.
   const { meeting = { by: 'file' } } = plan;
   const isExternal = meeting.by === 'discovery' && findExternalHost(meeting.url) !== undefined;
   if (!isExternal && meeting.by !== 'file') return [];
@@ -112,7 +112,8 @@ function describeLocalEtcd(plan: ClusterPlan, node: NodePlan): LocalEtcd {
   const { runtime, number, nodes, meeting, discoveryPort } = plan;
   const firstUrl = (other: NodePlan): readonly string[] => nodeUrls(other).client.slice(0, 1);
   const ownUrls = firstUrl(node);
-  // On a process node, any other loopback address or port belongs to the host or to another cluster.
+  // On a process node, count only these localhost ports and the cluster's own 127.x range as local. Any other
+  // loopback address or port belongs to the host or to another cluster.
   const ports = [2379, 4001, discoveryPort, ...clientPorts(node)];
   const networks =
     runtime === 'docker'
@@ -121,7 +122,8 @@ function describeLocalEtcd(plan: ClusterPlan, node: NodePlan): LocalEtcd {
   const plannedUrls = [
     ...(meeting?.by === 'discovery' ? [meeting.url] : []),
     ...nodes.flatMap(({ openDoor }) => (openDoor === undefined ? [] : [publicPortUrl(openDoor)])),
-    // An added member is given the current members, which may include some that are not nodes.
+    // Count the node's initial peers as local too. For an added member, they are the members at the time it was
+    // added, which may include some that are not nodes.
     ...listPeerUrls(node.environment['ETCD_INITIAL_CLUSTER'] ?? ''),
   ];
   const addresses = new Map(

@@ -44,7 +44,7 @@ export function requestedSettings(
     // Skip per-member variables, such as the node's name and how an added member joined.
     .filter(([name, value]) => checkSetting(name, value, 'corral').kind !== 'own');
   const requested = [
-    // Earlier releases gave the proxy's settings to the members, where they have no effect.
+    // Leave out any proxy settings. Earlier releases gave them to the members, where they have no effect.
     ...selectSettings(memberSettings, 'store'),
     ...listSharedEntries(nodes.map(({ options = {} }) => options)),
     ...Object.entries(discoveryOptions ?? {}),

@@ -73,7 +73,8 @@ function chooseBootstrap(
   const [first] = central;
   const settings = first === undefined ? emptySettings : storeSettings(first);
   const { enabledBy, variables } = settings;
-  // A central node without etcd, or in proxy mode, is invalid. `checkCentralNodes` reports that later.
+  // Fall back to local discovery if the first central node runs no etcd, or runs it as a proxy. Such a node is
+  // invalid, and `checkCentralNodes` reports it later.
   if (first === undefined || enabledBy === undefined || isProxyMode(variables)) {
     return { bootstrap: localDiscovery, warnings: [] };
   }
@@ -245,7 +246,7 @@ function fillUrls({ node, bootstrap, settings }: JoinContext): void {
     'ETCD_INITIAL_ADVERTISE_PEER_URLS',
     ownUrls === '' ? mappedUrls('ETCD_LISTEN_PEER_URLS') : ownUrls,
   );
-  // With discovery, etcd2 determines its advertised client URL itself.
+  // Do not fill in the advertised client URL with discovery, because etcd2 then determines it itself.
   if (bootstrap.by !== 'discovery')
     fill('ETCD_ADVERTISE_CLIENT_URLS', mappedUrls('ETCD_LISTEN_CLIENT_URLS'));
 }

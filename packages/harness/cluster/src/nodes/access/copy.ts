@@ -71,7 +71,7 @@ async function resolveSource(
   from: FileLocation,
 ): Promise<{ readonly dir: string; readonly name: string; readonly isDirectory: boolean }> {
   const path = trimDirectorySuffix(from.path);
-  // A trailing slash requires a directory, and follows a symlink to one.
+  // If the path ends in `/` or `/.`, follow a symlink there, and require that it is a directory.
   const follow = /\/\.?$/.test(from.path);
   const kind = await from.side.kindOf(path, { follow });
   if (kind === undefined) throw copyError(`no such file or directory: ${formatLocation(from)}`);

@@ -12,7 +12,7 @@ export type LogLine = {
  * undefined for other lines.
  */
 export function parseLogTime(text: string): string | undefined {
-  // Other programs may write timestamps too, but only the time zone of these formats is known.
+  // Parse only the formats below, because the time zone of other programs' timestamps is unknown.
   const corralTime = /^\{"time":"([^"]+)"/.exec(text)?.[1];
   if (corralTime !== undefined) return corralTime;
   // etcd 3.4 uses this format for its first lines. Assume UTC, which holds unless the node has

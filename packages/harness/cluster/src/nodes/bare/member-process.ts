@@ -96,12 +96,12 @@ function buildEnvironment(options: BareNodeOptions): Record<string, string> {
   const settings = { ...Object.fromEntries(storeSettings(node).variables), ...node.store };
   return {
     ...mapEnvironment(settings, { address: node.address, root }),
-    // The paths in these variables already refer to the host.
+    // Do not map these variables, because their paths already refer to the host.
     ...node.environment,
-    // Clients that read the member list must not bypass the client proxy.
+    // Advertise the client proxy's URLs, so that clients that read the member list do not bypass the proxy.
     ETCD_ADVERTISE_CLIENT_URLS: clientProxyUrls(plan, node).join(),
     PATH: hostPath,
-    // etcd 3.4 logs some times without a time zone.
+    // Run in UTC, because etcd 3.4 logs some timestamps without a time zone.
     TZ: 'UTC',
     [dialPortsVariable]: formatDialPorts(mapPeersToRelays(portBlock, node.number)),
     [nodeMarkerVariable]: `${clusterDir}#${node.name}`,

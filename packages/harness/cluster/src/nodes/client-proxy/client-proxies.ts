@@ -71,8 +71,8 @@ export class ClientProxies implements ClientListeners, RequestFaultInjector {
   }
 
   async servePorts(ports: readonly number[], route: () => readonly string[]): Promise<void> {
-    // The ports may already be open: a daemon that has adopted a running cluster can later be asked
-    // to boot it.
+    // Do nothing if the ports are already open. That happens when a daemon has adopted a running cluster, and
+    // is later asked to boot it.
     if (this.#ports.length > 0) return;
     this.#getMemberUrls = route;
     await this.#send({ kind: 'ports', ports }).catch((error: unknown) => {

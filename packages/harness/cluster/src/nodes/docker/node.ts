@@ -346,7 +346,7 @@ export class DockerNode implements NodeHandle {
     const { state, ...info } = await (isQuick ? this.stateCache.read() : this.stateCache.refresh());
     if (options?.units === false) return { state, ...info, pid: null, root: null, units: [] };
     if (options?.fresh === true) this.#unitCache.invalidate();
-    // A paused node cannot be queried, so report the units' last known state.
+    // Query the units only on a running node. A paused node cannot respond, so report their last known state.
     const useCachedUnits = options?.asTold === true && this.#unitCache.text !== '';
     if (state === 'running' && !useCachedUnits) await this.#unitCache.refresh();
     const text = state === 'running' || state === 'paused' ? this.#unitCache.text : '';
@@ -475,14 +475,14 @@ export class DockerNode implements NodeHandle {
   async #startNow(throwIfCanceled: () => void, isHealing = false): Promise<void> {
     // Wait for an image change that may be in progress.
     await this.#waitForContainer();
-    // Pass `false` so that an interrupted image change is always recovered. Even a node that has
-    // never started may have had one.
+    // Set `skipRecovery` to false, so that an interrupted image change is recovered even on a node that has
+    // never started.
     const info = await this.#inspectContainer(false);
     if (info?.State.Paused === true) {
       await this.#container.unpause().catch((error: unknown) => {
         throw this.#wrapError('continued', error);
       });
-      // Link rules that were set while the node was paused have not been applied to it yet.
+      // Apply the link rules that were set while the node was paused.
       await this.#options.onResumed(this.plan);
       await Promise.all([this.updateMemberRoutes(), this.runIfUp(reloadDnsScript)]);
       await this.unitFaults.resumePending();
@@ -651,7 +651,7 @@ export class DockerNode implements NodeHandle {
     // Prefer the image name in the label. An upgrade compares this name with the requested image's name, and
     // Podman adds a registry to the name in `Image`.
     const image = info.Config.Labels[pinnedImageLabel] ?? shortenImageReference(info.Config.Image);
-    // The tags of Corral's images are content hashes.
+    // Take the code's hash from the image tag, because Corral tags its images with a content hash.
     const code = /:([0-9a-f]{12})$/.exec(image)?.[1];
     const state = this.machine.powerLoss === undefined ? toNodeState(info.State) : 'killed';
     return { state, container: info.Id, image, code, startedAt: info.State.StartedAt };
@@ -661,7 +661,7 @@ export class DockerNode implements NodeHandle {
     try {
       await operation();
     } catch (error) {
-      // The container is gone or has already stopped.
+      // Ignore the statuses which mean that the container is gone or has already stopped.
       if (![304, 404, 409].includes(engineStatusCode(error) ?? 0))
         throw this.#wrapError(action, error);
     }
@@ -684,7 +684,7 @@ export class DockerNode implements NodeHandle {
       throw await startFailedError(this, store.reason ?? store.state);
     }
     const { name } = this.plan;
-    // The readiness check may have failed because the container exited.
+    // If the readiness check could not run or was killed, the container may be exiting, so wait for that.
     if (readiness instanceof Error || result.code > 125) await this.#waitForExit();
     const info = await this.#inspectContainer();
     if (info === undefined || toNodeState(info.State) !== 'running') {

@@ -50,8 +50,8 @@ export function dryRunRole(
   const countNodes = (role: Role, countMin: number): number => {
     const nodeFiles = listNodeFiles(cloudConfigs, role);
     const indexes = nodeFiles.map(([slot]) => slotIndex(slot));
-    // If the cloud-config is for this role, plan at least one node that has no file of its own, and so uses
-    // it.
+    // If `file` is for this whole role, make sure that some node uses it: plan at least one more node than
+    // there are node-specific files.
     return Math.max(countMin, ...indexes, target === role ? nodeFiles.length + 1 : 0);
   };
   const isSingleMachine = target === targetRole(target) && setsHostname(file);

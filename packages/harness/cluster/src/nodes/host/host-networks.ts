@@ -33,7 +33,7 @@ export async function listHostNetworks(): Promise<readonly HostNetwork[]> {
 
 /** Parses the output of `ip route`, except for the routes that lead to no other host. */
 export function parseIpRoutes(text: string): readonly HostNetwork[] {
-  // The next hops of a multipath route are on continuation lines.
+  // Do not split before an indented line, because such lines hold the next hops of a multipath route.
   return text.split(/\n(?!\s)/).flatMap((line) => {
     const [, address, length = 32, device = ''] =
       /^([\d.]+)(?:\/(\d+))?\s.*?\bdev (\S+)/s.exec(line) ?? [];
@@ -68,7 +68,7 @@ async function readRoutes(): Promise<readonly HostNetwork[]> {
     (await promisify(execFile)(file, args, { timeout: 2_000 })).stdout;
   if (process.platform !== 'linux')
     return parseNetstatRoutes(await run('/usr/sbin/netstat', '-rn', '-f', 'inet'));
-  // Some VPNs have a routing table of their own, and /proc/net/route shows only the main table.
+  // Prefer `ip route`, because /proc/net/route shows only the main routing table, and some VPNs have their own.
   return run('ip', '-4', 'route', 'show', 'table', 'all').then(parseIpRoutes, async () =>
     parseProcRoutes(await readFile('/proc/net/route', 'utf8')),
   );

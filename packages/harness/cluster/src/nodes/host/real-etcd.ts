@@ -84,7 +84,7 @@ async function inspectEtcd(file: string): Promise<RealEtcd | string> {
   const [, version = '', major = '', minor = ''] =
     /^etcd Version: ((\d+)\.(\d+)\.\S+)/m.exec(output) ?? [];
   if (version === '') return 'is not etcd';
-  // Corral's etcd does not report a real Go version.
+  // Recognize Corral's etcd by its lack of a real Go version.
   if (!/^Go Version: go\d/m.test(output)) return "is Corral's etcd";
   const isRecentEnough =
     Number(major) > versionMin.major ||

@@ -49,7 +49,7 @@ export class BoundedStream<Message> {
 
   read(chunk: Buffer): readonly Message[] {
     this.#byteCount += chunk.length;
-    // Dropping the parser also frees its buffered data.
+    // Stop parsing once the size limit is exceeded. Dropping the parser also frees its buffered data.
     if (this.#byteCount > inspectedBytesMax) this.#parse = undefined;
     const messages = this.#parse?.(chunk) ?? [];
     if (messages.length > 0) this.#byteCount = 0;

@@ -39,7 +39,7 @@ export class MemberUrlRewriter {
       (url) => !mappedUrls.flat().includes(url),
     );
     return mappedUrls.map((urls, index) => {
-      // A member that has not started yet has no client URLs, and gets none.
+      // Assign no proxy URL to a member without client URLs, because that member has not started yet.
       if (urls.length > 0 || members[index]?.length === 0) return [...new Set(urls)];
       const [next] = unusedUrls.splice(0, 1);
       return next === undefined ? [] : [next];

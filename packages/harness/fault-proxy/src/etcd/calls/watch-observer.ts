@@ -36,9 +36,8 @@ export class WatchObserver {
     if (canceledWatch !== undefined) this.#run.details?.endWatch(canceledWatch.entry, false);
     if (createRequest === undefined) return undefined;
     const label = createWatchLabel(createRequest);
-    // Only the first request on a stream is treated as requiring a leader. etcd closes an already
-    // open stream only after three election timeouts without a leader, and the fault is shorter
-    // than that.
+    // Require a leader only for the first request on a stream. etcd closes an already open stream only after
+    // three election timeouts without a leader, and a `no-leader` fault is shorter than that.
     const leaderRequirement =
       this.#isFirstRequest && this.#source.requiresLeader ? 'hasleader' : undefined;
     this.#isFirstRequest = false;
@@ -68,8 +67,8 @@ export class WatchObserver {
     }
     const watch = this.#watches.get(watchId);
     if (canceled && watch !== undefined) {
-      // A cancellation with neither a compacted revision nor a reason was requested by the application, and is
-      // not an error.
+      // Record an error only if the cancellation has a compacted revision or a reason. Otherwise the
+      // application itself has canceled the watch.
       if (compactRevision > 0) watch.entry.answer = 'refused: its first revision is compacted';
       else if (cancelReason !== '') watch.entry.answer = summarizeError(cancelReason);
       details?.endWatch(watch.entry, compactRevision > 0 || cancelReason !== '');
@@ -92,7 +91,7 @@ export class WatchObserver {
       } else action ??= eventAction;
       return entry;
     });
-    // A fault in any one event drops the whole response, so the events are delivered only if none had a fault.
+    // Mark the events as delivered only if none had a fault, because one fault drops the whole response.
     if (action === undefined) for (const entry of entries) entry.answer = 'delivered';
     return action;
   }

@@ -73,7 +73,7 @@ export class HeaderBlocks {
   /** Returns the frames to send for a HEADERS frame that the proxy built itself. */
   inject(frame: Buffer): readonly Buffer[] {
     if (!this.isTableSizeReduced) return [frame];
-    // This block empties the receiver's table, so later blocks must not refer to that table.
+    // Re-encode all later blocks, because the reset below empties the HPACK table that they may refer to.
     this.#mustReencode = true;
     return prependTableReset([frame]);
   }

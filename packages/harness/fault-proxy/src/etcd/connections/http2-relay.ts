@@ -125,7 +125,7 @@ export class Http2Relay {
     try {
       handle();
     } catch (error) {
-      // A protocol error is not a bug in the proxy, and a member would close the connection too.
+      // Do not report a protocol error as a bug in the proxy. Just close the connection, as a member would.
       const isProtocolError =
         error instanceof TooLargeError ||
         (error instanceof Error && protocolErrorNames.has(error.name));

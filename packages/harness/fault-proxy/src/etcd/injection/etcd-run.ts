@@ -107,7 +107,8 @@ export class EtcdRun extends Run {
     const wasHolding = this.#hold?.isActive === true;
     const [entry, initialAction] = super.intercept({ ...request, parts, extraFields });
     this.#leaseLosses?.onSent(entry, this.#getOwnerId(request.source));
-    // Once a fault has expired the leases, etcd may reject any write because its lease no longer exists.
+    // Record the caller of each request that may fail. After a fault has expired the leases, that includes
+    // every write, because its lease may no longer exist.
     const mayFail =
       initialAction !== undefined || (this.#hasExpiredLeases && entry.sort === 'write');
     if (mayFail || entry.sort === 'watch' || entry.name === 'LeaseGrant') this.#recordCaller(entry);
@@ -122,8 +123,8 @@ export class EtcdRun extends Run {
       delete entry.failure;
       return [entry, { ready: released }];
     }
-    // A fault that targets a watch event ends the watch even if the injection itself then fails. In that case,
-    // record the fault as `watch-ended`.
+    // If injecting a fault into a watch event fails, record `watch-ended` instead, because the watch ends
+    // anyway.
     if (entry.sort === 'event')
       void initialAction?.ready?.then(() => (entry.failure ??= 'watch-ended'));
     const action =
@@ -248,8 +249,8 @@ export class EtcdRun extends Run {
   ): FaultAction | undefined {
     const action = this.#leaderOutage.decideAction(leaderRequirement, source.connection.url);
     if (action !== undefined) this.beforeFault();
-    // A planned `no-leader` fault is recorded only on requests that the outage affects, which may
-    // be later ones (see `getOngoingFault`).
+    // Remove a planned `no-leader` fault from this request's record if the outage does not affect the request.
+    // The fault is recorded on the later requests that it does affect (see `getOngoingFault`).
     if (action === undefined && this.#hasPlannedFault) delete entry.failure;
     if (action?.error !== undefined) {
       void Promise.resolve(action.ready).then(() => this.onSettled(entry));

@@ -52,8 +52,8 @@ export class LeaderOutage {
     if (ready === undefined || requirement === undefined) return undefined;
     if (requirement === 'hasleader') return { kind, error: failures.noLeader };
     if (requirement === 'leader' || this.#membersWithReadIndex.has(member)) return { kind, ready };
-    // A member has only one ReadIndex request in flight. The read that started it fails after the
-    // election, and the reads queued behind it succeed.
+    // Fail only the first linearizable read on each member, as etcd does. A member has one ReadIndex request in
+    // flight, which fails after the election, while the reads queued behind it succeed.
     this.#membersWithReadIndex.add(member);
     return { kind, ready, error: failures.leaderChanged };
   }

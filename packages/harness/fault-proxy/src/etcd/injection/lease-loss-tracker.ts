@@ -42,8 +42,7 @@ export class LeaseLossTracker {
       if (revoked.has(lease)) this.#affectedOwners.add(owner);
     }
     this.#leasedKeys = this.#leasedKeys.filter(({ lease }) => !revoked.has(lease));
-    // A fast client may already have written a key with a new lease while `expire` was running.
-    // That client has recovered.
+    // Count a client as recovered if it has already written a key with a new lease while `expire` was running.
     for (const leasedKey of this.#leasedKeys)
       if (!keysBefore.has(leasedKey)) this.#affectedOwners.delete(leasedKey.owner);
     this.#sentAfterExpiry.add(heldRequest);
@@ -59,8 +58,8 @@ export class LeaseLossTracker {
       );
       if (lease === 'deleted' || lease === 0n) continue;
       this.#leasedKeys = [...this.#leasedKeys, { keys, lease, owner }];
-      // etcd rejects a put with a revoked lease. So this put either was applied just before the
-      // revocation (the client lost the key), or uses a new lease (the client has recovered).
+      // Count the key as lost if the put used a revoked lease. etcd rejects such puts, so this one was applied
+      // just before the revocation. Any other put uses a new lease, so its client has recovered.
       if (this.#revokedLeases?.has(lease) === true && !this.#sentAfterExpiry.has(entry)) {
         this.#affectedOwners.add(owner);
         return;

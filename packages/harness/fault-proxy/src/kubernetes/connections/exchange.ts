@@ -110,7 +110,7 @@ export class Exchange {
     try {
       await action?.ready;
       if (this.#failImmediately(entry, action)) return;
-      // The client disconnected while a fault was holding the request.
+      // Do not forward the request if the client disconnected while a fault was delaying it.
       if (action?.ready !== undefined && this.#clientGone.signal.aborted) return;
       if (entry.sort === 'watch') await this.#forwardWatch(call, entry, body);
       else await this.#forwardUnary(call, entry, body);

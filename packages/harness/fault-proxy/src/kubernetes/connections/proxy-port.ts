@@ -112,7 +112,8 @@ export class ProxyPort {
       return;
     }
     this.#stopListening();
-    // If another process has taken the port in the meantime, the next run reports the error.
+    // Listen again after the outage. Ignore a failure: if another process has taken the port in the meantime,
+    // the next run reports that.
     this.#restartTimer = this.#clock.setTimer(
       outageMs,
       () => void this.listen().catch(() => undefined),

@@ -81,7 +81,8 @@ export class DirectCalls {
   ): Pick<RequestInfo, 'sender' | 'reconcileCall'> | undefined {
     const calls = [...this.#openCalls];
     const call = calls.find(({ kind }) => kind === 'foreground');
-    // Watches and background writes come from other goroutines, and outlive the call.
+    // Do not attribute watches and background writes to the `Reconcile` call, because they come from other
+    // goroutines and outlive it.
     if (call === undefined || request.verb === 'watch' || isBackgroundResource(request))
       return undefined;
     if (calls.length > 1) {
@@ -102,12 +103,13 @@ export class DirectCalls {
     call.attempts += 1;
     const faultedRequest = requests.find(({ failure: fault }) => fault !== undefined);
     const wasFaulted = faultedRequest !== undefined;
-    // A conflict means that another client has changed the object, and a manager reconciles after that change.
+    // Treat a `conflict` fault as a requeue. A conflict means that another client has changed the object, and a
+    // controller manager would reconcile again after that change.
     const isRequeued =
       outcome === 'requeue' || requests.some(({ failure: fault }) => fault === 'conflict');
     if (wasFaulted && !isRequeued) Object.assign(faultedRequest, { isErrorSwallowed: true });
-    // A manager may also reconcile again after the operator's own writes. Corral does so only for the call that
-    // `getCallToSettle` names, because doing it in every run would break tests that check one step at a time.
+    // Repeat a call that has written something, as a controller manager may, but only if `getCallToSettle`
+    // names it. Doing so in every run would break tests that check one step at a time.
     const hasWritten =
       call.mayHaveMoreRequests || requests.some(({ wrote = [] }) => wrote.length > 0);
     call.mayHaveMoreRequests = false;

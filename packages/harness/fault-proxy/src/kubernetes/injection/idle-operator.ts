@@ -19,8 +19,8 @@ const pollMs = 20;
  */
 export async function waitUntilIdle(clock: Clock, run: RunView): Promise<boolean> {
   const { requests } = run;
-  // The operator outlives the test if its informers were running before the test. Otherwise the test has
-  // started and stopped the operator itself, and the closed watches will never be reopened.
+  // Wait for closed watches to reopen only if the operator was already watching before the test. Otherwise the
+  // test has started and stopped the operator itself, and the watches will never reopen.
   const outlivesTest = requests.some(({ isCarriedOver }) => isCarriedOver === true);
   const hasRecovered = (): boolean => {
     const faultEnd = findFaultEnd(requests);

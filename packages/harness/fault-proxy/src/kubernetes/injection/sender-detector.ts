@@ -131,7 +131,7 @@ export class SenderDetector {
   async verifyHeld(): Promise<void> {
     // A busy machine can delay one inspection beyond its timeout, so try a second one.
     const activity = (await this.#inspectTest()) ?? (await this.#inspectTest());
-    // Without stack traces, nothing shows that the test is waiting for any of the requests.
+    // If both inspections fail, assume that the test is waiting for none of the requests.
     const awaitedVerbs = activity?.stacks.map(findAwaitedVerb) ?? [];
     const held = [...this.#held];
     const blockedCount = awaitedVerbs.length - removeBlockedThreads(awaitedVerbs, held).length;

@@ -78,8 +78,8 @@ export class TestPauser {
     const pause = this.#pause;
     if (pause !== undefined && (startsCleanup || (!isWrite && this.#isDue(pause)))) {
       this.#pause = undefined;
-      // If the sender is unconfirmed, this pause may be holding a request from the operator and not from the
-      // test. It then does not count, and the test's cleanup must still wait for the operator.
+      // Count this pause only if the request is known to come from the test. Otherwise the pause may be
+      // delaying the operator instead, so the test's cleanup must still wait for the operator.
       this.#hasPaused = request.isSenderUnconfirmed !== true;
       this.#activePause = this.#waitUntilQuiet(pause.quietMs);
     } else if (startsCleanup && !this.#hasPaused)
@@ -90,7 +90,7 @@ export class TestPauser {
   #isDue({ afterWrites }: Pause): boolean {
     const { requests } = this.#run;
     if (this.#hasFault && requests.every(({ failure: fault }) => fault === undefined)) return false;
-    // Until the operator has opened a watch, the test is still in its setup.
+    // Do not pause before the operator has opened a watch, because the test is still in its setup until then.
     return (
       requests.some(({ sort }) => sort === 'watch') &&
       findTestWrites(requests).length >= afterWrites
@@ -102,7 +102,8 @@ export class TestPauser {
     const isHealed = findFaultEnd(run.requests) <= run.now();
     const extraMs = isHealed && quietMs <= settledMs ? extraWaitMs.short : extraWaitMs.long;
     const deadline = run.now() + quietMs + extraMs;
-    // A request whose sender is still being identified has not been recorded yet, and may be the operator's.
+    // Also keep waiting while a request's sender is being identified. That request has not been recorded yet,
+    // and may be the operator's.
     const isBusy = (): boolean =>
       this.#senderDetector?.isDetecting === true || this.#busyUntil() + quietMs > run.now();
     while (run.now() < deadline && isBusy()) await this.#clock.sleep(pollMs);
@@ -112,7 +113,8 @@ export class TestPauser {
   #busyUntil(): number {
     const { requests } = this.#run;
     const faultEnd = findFaultEnd(requests);
-    // If all watches have ended and no fault is still in effect, the operator has been shut down.
+    // Do not wait for an operator that has been shut down, which is the case if all its watches have ended and
+    // no fault is still in effect.
     const isStopped = faultEnd < Infinity && findWatchesEnd(requests) < Infinity;
     if (isStopped || requests.every(({ sort }) => sort !== 'watch')) return -Infinity;
     return Math.max(faultEnd, findActivityEnd(requests));

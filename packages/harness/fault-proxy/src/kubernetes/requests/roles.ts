@@ -45,7 +45,8 @@ export function inferRoles(
   requests: readonly KubernetesRequestRecord[],
   { usesDirect, word: nameFragment }: RoleHints,
 ): Roles {
-  // A direct call of `Reconcile` uses the test's client, so its requests say nothing about that client's role.
+  // Ignore the requests of direct `Reconcile` calls. They go through the test's client, so they say nothing
+  // about that client's role.
   const candidates = requests.filter(
     (request) => request.isSpared !== true && !isFromDirectCall(request),
   );
@@ -56,7 +57,8 @@ export function inferRoles(
   const isOperator = (caller: Caller): boolean => {
     if (nameFragment !== undefined) return caller.name.includes(nameFragment);
     if (watchers.length === 0) return usesDirect || !(caller.isTest || isKubectl(caller));
-    // An operator in its own process may write through a different client than the one that watches.
+    // If the watcher runs outside the test, count all clients of its program as the operator, because an
+    // operator may write through one client and watch through another.
     return watchers.some((watcher) =>
       watcher.isTest
         ? watcher.name === caller.name
@@ -67,7 +69,8 @@ export function inferRoles(
   const testCallers = distinctCallers(
     candidates.filter((request) => request.sort === 'write' && !isBackgroundResource(request)),
   ).filter((caller) => !isOperator(caller));
-  // Compare user agents and not users, because a test of permissions also acts as a second user.
+  // Tell the operator from the test by user agent and not by user, because a test that checks permissions also
+  // sends requests as a second user.
   const hasDistinctAgent = ({ program, agent }: Caller): boolean =>
     !defaultAgentPattern.test(agent) &&
     testCallers.some(

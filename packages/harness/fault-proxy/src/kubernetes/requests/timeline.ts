@@ -69,7 +69,8 @@ export function isInformerRequest(
   );
   const watch = relatedRequests.find(({ sort }) => sort === 'watch');
   if (watch === undefined || watch.at < at) return false;
-  // Only the last successful list fills the cache. An earlier one may come from the test.
+  // Accept only the last list before the watch, because an earlier one may come from the test. If this list got
+  // a fault, allow one more list after it, because only a successful list fills the cache.
   const laterLists = relatedRequests.filter(
     (other) => other.verb === 'list' && other.at > at && other.at < watch.at,
   );

@@ -63,7 +63,8 @@ export async function replaceDirectory(
     }
   };
   const rootName = target.slice(1);
-  // Docker's API cannot delete files, but it removes a directory to extract a file of the same name.
+  // Delete the old directory by first extracting an empty file of the same name over it. Docker's API has no
+  // call that deletes files.
   archive.entry({ name: rootName }, '');
   add(source, rootName).then(
     () => archive.finalize(),

@@ -144,9 +144,9 @@ async function migrateFiles(
   const { Mounts: mounts } = await oldContainer.inspect();
   // Docker returns null if there are no changes.
   const changes = ((await oldContainer.changes()) ?? []) as readonly FileChange[];
-  // `planMigration` splits its archives around the mounts that it is given, so pass it the volumes but not
-  // the bind mounts. Docker rejects a relative symlink that points out of its archive's directory, and a bind
-  // mount may be next to such a symlink, as in /etc.
+  // Pass `planMigration` the volumes but not the bind mounts, because it splits its archives around each mount.
+  // A split in a directory such as /etc could leave a relative symlink pointing out of its archive, which
+  // Docker rejects.
   const binds = mounts.filter(({ Type }) => Type === 'bind');
   const migration = planMigration(
     changes.filter(({ Path }) => !binds.some(({ Destination }) => isWithin(Path, Destination))),

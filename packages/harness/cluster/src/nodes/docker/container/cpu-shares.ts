@@ -25,7 +25,7 @@ export async function updateCpuShares(
   const workerCount = nodes.length - central.length;
   if (workerCount < workersMin) return;
   const targets = central.filter(({ name }) => [name, nodes.at(-1)?.name].includes(startedNode));
-  // Failures are harmless. A rootless engine may have no CPU controller.
+  // Ignore failures, which are harmless. For example, a rootless engine may have no CPU controller.
   await Promise.allSettled(
     targets.map(({ name }) =>
       engine.docker

@@ -47,8 +47,8 @@ export function listNodeRecords(
 
 /** Returns the address at which nodes reach the host, or undefined if the engine must resolve the host's name. */
 function findHostAddress(plan: ClusterPlan, interfaces: HostInterfaces): string | undefined {
-  // If the engine runs in a virtual machine, the network's gateway is that machine. Only the engine knows the
-  // address of the host.
+  // Leave the lookup to the engine if it runs in a virtual machine. The network's gateway is then that machine,
+  // and only the engine knows the host's address.
   if (plan.isEngineInVm === true) return undefined;
   if (plan.isEngineRootless !== true) return clusterNetwork(plan).gateway;
   // A rootless engine has its gateways in its own network namespace, so use the address of a host interface.

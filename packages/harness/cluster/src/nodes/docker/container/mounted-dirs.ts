@@ -39,7 +39,7 @@ export class MountedDirs {
   create(): void {
     for (const path of [this.dev, this.#initialFilesDir]) {
       mkdirSync(path, { recursive: true });
-      // Programs on the node may run as other users, and must be able to read the directory.
+      // Make the directory readable for everyone, because programs on the node may run as other users.
       chmodSync(path, 0o755);
     }
   }

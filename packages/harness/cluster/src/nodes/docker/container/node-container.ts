@@ -140,7 +140,7 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
       EndpointsConfig: {
         [resourceName(key, undefined)]: {
           IPAMConfig: { IPv4Address: node.address },
-          // The rules for link faults match on this MAC address.
+          // Set a fixed MAC address, because the rules for link faults match on it.
           MacAddress: macAddress(node.address),
           Aliases: [node.name, node.hostname],
         },

@@ -14,7 +14,7 @@ export async function rebindMounts(source: ContainerSource): Promise<void> {
   const ref = { engine, key, node: node.name, name: resourceName(key, node.name) };
   await recoverImageChange(ref);
   const info = await engine.docker.getContainer(ref.name).inspect().catch(ignoreNotFound);
-  // The next start reports a missing container, and recreates one that has never run.
+  // Skip a container that is missing or has never run. The next start reports it or recreates it anyway.
   if (info === undefined || info.State.Status === 'created') return;
   if (!belongsToCluster(key, info.Config.Labels) || hasPlannedSources(info, source)) return;
   // Refer to the image by name if possible, because the status shows that reference. Use the image's ID if

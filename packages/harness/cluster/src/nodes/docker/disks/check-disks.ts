@@ -24,8 +24,8 @@ export function checkDisks(
       remedies: ["use the system's Docker daemon: DOCKER_HOST=unix:///var/run/docker.sock"],
     });
   }
-  // Kernels before 5.8 cannot attach a loop device and set its autoclear flag in one step, so a crash could
-  // leave the device attached.
+  // Reject kernels before 5.8. They cannot attach a loop device and set its autoclear flag in one step, so a
+  // crash could leave the device attached.
   if (/^([34]\.|5\.[0-7]\.)/.test(kernelVersion)) {
     const message = `--disk needs Linux 5.8 or later, but Docker runs on ${kernelVersion}`;
     throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {

@@ -205,7 +205,8 @@ export class NodeDisks {
     try {
       return await runDiskTool(engine, key, info, command, operands);
     } catch (error) {
-      // A failed search for files must not end a fault that slows the disk.
+      // Lift the disk's speed limit after a failure, unless the command was `match`. That command only searches
+      // for files, so its failure must not end a fault that slows the disk.
       if (this.#mayBeLimited && command !== 'match') await this.#liftLimit();
       // The tool may have failed because the node was killed from outside. Docker can report an exit late, so
       // wait briefly for it.

@@ -128,8 +128,8 @@ function findSpared(
     containsDisk(storeDirs) ||
     storeDirs.flatMap(({ steps }) => steps.slice(-1)).some((step) => view.locate(step).length > 0);
   if (holdsStore) return [{ owner: 'etcd', path: disk.path }];
-  // A disk inside Docker's data root is spared entirely, unless it is for volumes. Volumes hold the
-  // application's data.
+  // Spare the whole disk if it is inside Docker's data root. The exception is a disk for Docker volumes,
+  // because volumes hold the application's data.
   const paths =
     containsDisk(dockerDirs) && !containsDisk(volumeDirs)
       ? [disk.path]

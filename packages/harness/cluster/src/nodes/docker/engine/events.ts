@@ -37,7 +37,7 @@ export function watchContainerEvents(
   const abortController = new AbortController();
   let closeStream = (): void => undefined;
   const filters = { ...clusterFilter(key), type: ['container'], event: ['start', 'die', 'pause'] };
-  // On a reconnect, Docker replays the events since this time, so none is missed.
+  // Remember when the stream was last connected, so that Docker can replay the missed events on a reconnect.
   let lastConnectedMs = clock.wallTime();
   const listen = async (): Promise<void> => {
     for (let isReconnect = false; !abortController.signal.aborted; isReconnect = true) {

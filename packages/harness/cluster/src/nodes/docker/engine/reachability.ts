@@ -61,7 +61,8 @@ async function isInBridgedContainer({ docker }: Engine, mountInfo: string): Prom
     .inspect()
     .catch(() => undefined);
   const mode = info?.HostConfig.NetworkMode;
-  // The modes `container:` and `ns:` join an existing network namespace, which may be the host's.
+  // Treat the modes `container:` and `ns:` like `host`, because they join an existing network namespace, which
+  // may be the host's.
   return mode !== undefined && !/^(host$|container:|ns:)/.test(mode);
 }
 
@@ -73,7 +74,7 @@ async function findMissingBridge(
   engine: Engine,
   devices: string | undefined,
 ): Promise<string | undefined> {
-  // Podman creates a bridge only while a container uses it.
+  // Skip the check on Podman, because its bridges exist only while a container uses them.
   if (devices === undefined || engine.isPodman) return undefined;
   const networks = await listEngineNetworks(engine);
   const bridges = networks.flatMap(({ bridge }) => bridge ?? []);

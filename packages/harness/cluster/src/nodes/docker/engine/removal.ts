@@ -50,7 +50,7 @@ export async function removeContainer({ docker }: Engine, name: string): Promise
     .getContainer(name)
     .remove({ force: true, v: true })
     .catch((error: unknown) => {
-      // 409 means that another removal is already in progress.
+      // Ignore 404 (the container is gone) and 409 (another removal is already in progress).
       if (![404, 409].includes(engineStatusCode(error) ?? 0))
         throw toNodeError(name, 'removed', error);
     });

@@ -42,7 +42,7 @@ export async function execInContainer(
       if (signal !== undefined) addAbortSignal(signal, stream);
       if (typeof input === 'string') stream.end(input);
       else if (input !== undefined) {
-        // Unlike `pipeline`, this keeps the output of a command that exits before the input ends.
+        // Use `pipe`, because `pipeline` would lose the output of a command that exits before its input ends.
         input.pipe(stream);
         finished(input, (error) => {
           if (error) stream.destroy(error);

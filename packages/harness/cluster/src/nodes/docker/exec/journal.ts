@@ -81,7 +81,8 @@ export class Journal {
   ): Promise<readonly JournalEntry[]> {
     if (tail === undefined) return this.#readEntries(args);
     const { count, fits: matches } = tail;
-    // Read at least one entry, because a follower needs the cursor at the end of the journal.
+    // Read at least one entry even if `count` is 0, because following the log starts at the last entry's
+    // cursor.
     let lineCount = Math.max(count, matches === undefined ? 1 : initialSearchLines);
     for (;;) {
       const entries = await this.#readEntries([...args, '-n', String(lineCount)]);

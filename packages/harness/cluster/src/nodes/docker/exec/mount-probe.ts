@@ -58,8 +58,8 @@ export class MountProbe {
       ...sources.map((stats) => [stats?.dev, stats?.ino, stats?.birthtimeNs]),
     ].join();
     const cached = this.#lastQuery?.key === key ? this.#lastQuery : undefined;
-    // A thorough call repeats a failed query. It also repeats the query if the engine runs in a virtual
-    // machine, which notices changes on the host only after a delay.
+    // With `isThorough`, bypass the cache if the last query failed. Also bypass it if the engine runs in a
+    // virtual machine, which notices changes on the host only after a delay.
     const shouldRepeat = isThorough && (isEngineInVm || cached?.hasFailed === true);
     const query: Query =
       cached !== undefined && !shouldRepeat

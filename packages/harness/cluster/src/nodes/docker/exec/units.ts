@@ -215,7 +215,7 @@ export class UnitCache {
       stdout: '',
       stderr: errorMessage(error),
     }));
-    // A slow query must not replace the result of a later one.
+    // Discard this result if a later query has already stored its own.
     if (number < this.#cachedSequence) return;
     if (code === 0) [this.#text, this.#cachedSequence, this.#failure] = [stdout, number, undefined];
     else this.#failure = notObserved(stderr.trim() || `exit code ${code}`);

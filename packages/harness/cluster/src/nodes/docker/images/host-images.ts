@@ -28,7 +28,7 @@ export async function requireHostImages(
       });
     }
     const { Arch: nodeArch } = await engine.docker.version();
-    // containerd's image store may report no architecture.
+    // Skip the warning if the image reports no architecture, which can happen with containerd's image store.
     if (imageArch && imageArch !== nodeArch) {
       warnings.push({
         text:

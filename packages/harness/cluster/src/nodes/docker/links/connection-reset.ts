@@ -15,8 +15,8 @@ export const flannelSubnetScript =
 export function listDestinations(peer: NodePlan, peerSubnet: string): readonly string[] {
   return [
     peer.address,
-    // These local ports are redirected to the peer (see container/member-routes.ts), but a socket still shows
-    // the address that was dialed.
+    // Include the local ports that are redirected to the peer (see container/member-routes.ts), because a
+    // redirected socket still shows the local address that was dialed.
     ...Object.values(peer.proxyPorts ?? {}).map((port) => `127.0.0.1:${port}`),
     ...(/^[\d.]+\/\d+$/.test(peerSubnet) ? [peerSubnet] : []),
     // Also look up the peer's subnets in the routing table, because a peer that is paused or down cannot

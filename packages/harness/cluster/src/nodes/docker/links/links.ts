@@ -102,8 +102,8 @@ export class DockerLinks {
     await this.setRule(link, rule);
     const node = link.from === clientEndpoint ? link.to : link.from;
     const stderr = this.#clientDelayFailures.get(node);
-    // A failure to delay packets matters only if there are client containers. The host's connections are
-    // delayed by the client proxy, which works on any kernel.
+    // Report a failure to delay packets only if there are client containers. The host's connections are delayed
+    // by the client proxy, which works on any kernel.
     if (
       stderr !== undefined &&
       isDelayed(rule) &&

@@ -54,8 +54,8 @@ export function filterTables(rules: readonly PeerRules[], nodeAddress: string): 
     refusedSenders.length === 0 ? [] : [`-A ${inboundChain} -m mark --mark ${marks.refused}`];
   const chains = [chain, inboundChain];
   return [
-    // The filter table repeats the cuts and the refused senders of the mangle table. In older node images,
-    // `restore-rules` preserves Corral's rules only in the filter table.
+    // Put the rules for cuts and refused senders in the filter table as well as in the mangle table, because
+    // `restore-rules` in older node images preserves Corral's rules only in the filter table.
     formatTable('filter', chains, [
       ...cuts,
       ...[...refusedSenders, ...marked].map(

@@ -70,8 +70,8 @@ function limitPeerScript({ id, peer, bytesPerSecond }: LimitedPeer): string {
         `tc filter add dev ${device} parent ${root} protocol ip prio ${id} u32 match ${match} flowid ${root}${id}`,
     )
     .join('\n');
-  // Any change of a tbf qdisc allows a new burst, so an unchanged rate is left alone. On a kernel
-  // without tbf, the class limits the rate.
+  // Update the rate limiter (a tbf qdisc) only if the rate has changed, because each update lets a new burst
+  // through. On a kernel without tbf, limit the rate with the htb class instead.
   return `if has_qdisc 'tbf ${id}:'; then
   tc -json qdisc show dev ${device} | grep -q '"handle":"${id}:"[^}]*"rate":${bytesPerSecond},' || change_rate ${id} ${rate}
 elif echo "$classes" | grep -qx ${id}; then

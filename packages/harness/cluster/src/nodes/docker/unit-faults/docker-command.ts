@@ -111,13 +111,13 @@ function parseRun(args: readonly string[]): Omit<DockerStart, 'command'> {
     if (findValue(next.options, 'name') !== undefined) [wordAfterName] = next.rest;
     [options, rest] = [[...options, ...next.options], next.rest];
   }
-  // These are the values that Go's strconv.ParseBool reads as true.
+  // Read `--detach` as true for the same values as Go's strconv.ParseBool.
   const isAttachedRun = !/^(1|t|true)$/i.test(findValue(options, 'd', 'detach') ?? '');
   const leadingName = findValue(leadingArgs.options, 'name');
   if (leadingName !== undefined) return { names: [leadingName], isAttachedRun };
   const name = findValue(options, 'name');
   if (name === undefined || wordAfterName === undefined) return { names: [], isAttachedRun };
-  // Only the text before a variable or a command substitution is known.
+  // Cut the image name off at the first variable or command substitution, whose value is unknown here.
   const imagePrefix = wordAfterName.replace(new RegExp(`[$${unknownText}].*`), '');
   return { names: [name], isAttachedRun, imagePrefix };
 }

@@ -84,8 +84,8 @@ export function parseInventory(output: string): {
       attachedIds: unitClients.map(({ id }) => id),
       starts: [
         ...listConfiguredStarts(readUnitRecord(output, unit)),
-        // If a client's container ID is unknown, use its command line instead. A node without SYS_PTRACE may
-        // be unable to read a client's memory.
+        // If the ID of a `docker` client's container is unknown, find the container by the client's command
+        // line. The ID comes from the client's memory, which a node without SYS_PTRACE may be unable to read.
         ...unitClients.flatMap(({ id, starts }) => (id === '' ? starts : [])),
       ],
     };

@@ -43,7 +43,7 @@ export function hookFileSystem(disk: NodeDisk, timers: Timers): void {
     replace(fs, name, (real) => interceptor.wrapCallback(real, hook));
     replace(fs.promises, name, (real) => interceptor.wrapPromise(real, hook));
   }
-  // Node does not export the class FileHandle, so its prototype comes from the first instance.
+  // Hook the prototype of the first FileHandle that is opened, because Node does not export that class.
   let isHandleHooked = false;
   replace(fs.promises, 'open', (open) => async (...args) => {
     const handle = (await open(...args)) as FileHandle & EventEmitter;
@@ -135,7 +135,7 @@ class Interceptor {
   wrapCallback(real: AnyFunction, hook: Hook): AnyFunction {
     return (...args) => {
       if (this.#isNested) return real(...args);
-      // Only `close` may be called without a callback.
+      // Allow for a missing callback, because `close` (and no other function) may be called without one.
       const hasCallback = typeof args.at(-1) === 'function';
       const callback = hasCallback ? (args.pop() as AnyFunction) : undefined;
       let operation: Operation | undefined;

@@ -133,8 +133,8 @@ export class NodeDisk {
       if (position === undefined) file.offset += written as number;
     };
     const isAppend = (flags & O_APPEND) !== 0;
-    // A write without a position may touch any part of the file, because concurrent ones can complete in any
-    // order.
+    // Assume that an append or a write without a position may touch the whole file, because concurrent writes
+    // can complete in any order.
     const extent: Range =
       isAppend || position === undefined ? wholeFile : [position, position + length];
     if (isDurable && this.syncDelayMs === 0 && !this.#log.isTracked(inode))
@@ -142,7 +142,8 @@ export class NodeDisk {
     const toRange = (size: number): Range => {
       if (isAppend) return [size, size + length];
       if (position !== undefined) return extent;
-      // Reads may have moved the file offset as far as the end of the file.
+      // If the file is also open for reading, extend the range past the file's end, because reads may have
+      // moved the file offset that far.
       return [offset, ((flags & O_RDWR) === 0 ? offset : Math.max(offset, size)) + length];
     };
     const onEnd = this.#startDataChange(file, toRange, { extent });
@@ -326,8 +327,8 @@ export class NodeDisk {
     { isNew = false, extent = wholeFile } = {},
   ): () => void {
     const { inode } = file;
-    // Undoing this change must not undo an earlier write that is still in flight. Writes in flight therefore
-    // count toward the file's size, and a change that may overlap one of them gets no undo record.
+    // Count the earlier writes that are still in flight toward the file's size, and record no undo for this
+    // change if it may overlap one of them. Otherwise undoing this change could undo those writes too.
     const pending = [...this.#writesInFlight].filter((write) => write.inode === inode);
     const mayOverlap = pending.some(({ extent: [from, to] }) => from < extent[1] && extent[0] < to);
     const pendingEnd = mayOverlap ? 0 : Math.max(0, ...pending.map((write) => write.extent[1]));

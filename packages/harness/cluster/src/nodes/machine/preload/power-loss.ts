@@ -66,7 +66,8 @@ export function undoUnsyncedChanges({ root, undoDir }: DiskLocation, prng: Prng)
     if (path !== undefined && (isConfined(path, root) || isConfined(path, undoDir)))
       outcomes.push(...undoWrites(path, writes, prng.fork(basename(path))));
   }
-  // File systems persist directory changes in order, so only the latest ones can be lost.
+  // Keep a random number of the oldest directory changes, and undo the rest. File systems persist these changes
+  // in order, so only the latest ones can be lost.
   const keptCount = prng.below(entries.length + 1);
   for (const entry of entries.slice(keptCount).toReversed())
     undoEntry(entry, log.keptPath(entry.sequence), root);
@@ -102,7 +103,7 @@ function undoWrites(path: string, writes: readonly DataUndo[], prng: Prng): read
     let isTailLost = true;
     return [...writes.entries()].reverse().map(([index, write]): Outcome => {
       const { position, before, sizeBefore } = write;
-      // The record may cover more than was written.
+      // Clamp the length to the file's size, because the undo record may cover more than was written.
       const sizeMax = Math.max(fstatSync(fd).size, sizeBefore, position);
       const length = Math.min(write.length, sizeMax - position);
       const ranges = listLostRanges(index, [position, position + length]);

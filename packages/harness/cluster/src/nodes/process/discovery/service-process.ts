@@ -41,7 +41,7 @@ export async function startServiceProcess({
   const [, , stderr, ownerPipe] = child.stdio as readonly unknown[] as readonly Readable[];
   let output = '';
   stderr?.setEncoding('utf8').on('data', (text: string) => {
-    // The service shares the daemon's log, as it does when it runs in the daemon.
+    // Copy the service's output to the daemon's log, where it also goes when the service runs in the daemon.
     process.stderr.write(text);
     output = `${output}${text}`.slice(-outputLengthMax);
   });

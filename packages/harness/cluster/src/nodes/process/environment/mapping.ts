@@ -113,7 +113,7 @@ export function advertiseClientProxy(
   { address, proxyAddress }: Pick<NodeLocation, 'address' | 'proxyAddress'>,
 ): Record<string, string> {
   const name = 'ETCD_ADVERTISE_CLIENT_URLS';
-  // With discovery, the variable is optional. A member then advertises its listen URLs.
+  // If the variable is unset and discovery is used, take the listen URLs, which the member then advertises.
   const usesDiscovery = (environment['ETCD_DISCOVERY'] ?? '') !== '';
   const advertisedUrls =
     environment[name] ?? (usesDiscovery ? environment['ETCD_LISTEN_CLIENT_URLS'] : undefined);

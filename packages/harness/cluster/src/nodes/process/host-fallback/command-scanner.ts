@@ -80,7 +80,7 @@ export class CommandScanner {
     const isElevated =
       inheritsElevation || prefix.some((word) => sudoLikePrograms.includes(basename(word)));
     const name = basename(program);
-    // `command -v` only looks the program up.
+    // Do not report the program after `command -v`, which looks it up without running it.
     if (!/\bcommand -[vV]\b/.test(prefix.join(' ')))
       yield { kind: 'program', name: program, isElevated };
     if (name === 'eval') {
@@ -93,7 +93,8 @@ export class CommandScanner {
       yield* this.#scanWords([...prefix, program, ...fileArgs, ...multilineArgs]);
       if (nestedCommand.length > 0) yield* this.scanCommand(nestedCommand, isElevated);
     } else if (programNamesIn('process nodes').includes(name)) {
-      // systemctl and journalctl open no files. They only talk to the node's control socket.
+      // Skip the arguments of systemctl and journalctl. Both open no files, and only talk to the node's control
+      // socket.
       yield* this.#scanWords([...prefix, program]);
     } else if (programNamesIn('everywhere').includes(name)) {
       const otherArgs = args.filter((_, index) => !hasFlag(args, index, keyPrefixFlagPattern));
@@ -116,7 +117,8 @@ export class CommandScanner {
       if (rootArgPattern.test(text)) yield { kind: 'path', path: '/' };
       for (const [fragment] of text.matchAll(this.#fragmentPattern)) {
         const path = fragment.replace(/^-[a-zA-Z]*(?=[/.])/, '');
-        // Inside a longer word, a slash by itself is a division or a delimiter.
+        // Skip a lone slash. Inside a longer word, it is a division sign or a delimiter, not the root
+        // directory.
         if (/^\/+$/.test(path)) continue;
         for (const match of expandTopLevelGlob(this.#toAbsolute(path))) {
           yield { kind: 'path', path: match };
@@ -130,7 +132,8 @@ export class CommandScanner {
     return word.replace(variablePrefixPattern, (_, braced?: string, bare?: string) => {
       const name = braced ?? bare ?? 'HOME';
       if (name === 'PWD') return this.#cwd;
-      // The shell expands an unset variable to nothing, which makes `$ROOT/etc` absolute.
+      // Expand an unset variable to nothing, as the shell does, so that `$ROOT/etc` becomes `/etc`. If the
+      // script may set the variable itself, treat its value as unknown.
       const isSetByScript = this.#scriptWords.has(name) || /^\d/.test(name);
       return this.#environment[name] ?? (isSetByScript ? unknownText : '');
     });

@@ -60,7 +60,7 @@ export async function runWithHostFiles(
   const { node, root, user, reason, args, isShell } = fallback;
   const [program = ''] = args;
   const isHostOnly = !isVisibleInSession(program, dirname(root), user);
-  // A program that exists nowhere cannot start, and `run` reports why.
+  // Skip the checks if the program exists neither on the node nor on the host. `run` reports that error.
   if (isHostOnly && !isHostExecutable(program, fallback)) return run(stdio);
   const guard = new HostGuard(fallback);
   // If the program exists only on the host, its path can only mean the host's file. Leave its directory out
@@ -178,7 +178,7 @@ class HostGuard {
   }
 
   #suggestNodePath(path: string): readonly Remedy[] {
-    // The node's devices exist only inside the sandbox.
+    // Suggest nothing for /dev and /proc, because the node has them only inside the sandbox.
     if (/^\/(dev|proc)(\/|$)/.test(path)) return [];
     const { node, root } = this.#fallback;
     const nodePath = tryOrUndefined(() => resolveInRoot(root, path)) ?? join(root, path);

@@ -35,8 +35,8 @@ export function createChrootMapping(options: ChrootMappingOptions): ChrootMappin
     runsInside: (path, args) => !runsOnHost(path, args),
     problem: findProblem,
     async refusal(lines: readonly ExecLine[]) {
-      // A first argument that starts with $ or % may expand to a subcommand such as `backup`, which
-      // is not a server.
+      // Do not count a command as a server if its first argument starts with $ or %, because that argument may
+      // expand to a subcommand such as `backup`.
       const isCertainlyServer = ({ path, words: args }: ExecLine): boolean =>
         isBuiltinServer(path, root, programs, args) && !/^[$%]/.test(args[0] ?? '');
       const sandboxedLines = lines.filter((line) => !isCertainlyServer(line));

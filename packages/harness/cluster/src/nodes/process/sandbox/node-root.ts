@@ -132,7 +132,7 @@ function writeEtcFiles(root: string, plan: RootPlan): void {
 /** Writes the node's /etc/hosts. Running programs pick up the change. */
 export function writeHosts(root: string, hosts: readonly HostsEntry[]): void {
   const entries = hosts.map(({ name, address }) => `${address} ${name}\n`).join('');
-  // A process node shares the host's network, so the loopback address is the host's.
+  // Point the host's alias at the loopback address, because a process node shares the host's network.
   const loopback = `127.0.0.1 localhost\n::1 localhost\n127.0.0.1 ${hostAlias}\n`;
   writeManagedFile(root, '/etc/hosts', loopback + entries);
 }
@@ -219,7 +219,8 @@ function prepareCodeMounts(
   const programPaths: Record<string, string> = {};
   const sourcesByTarget = new Map<string, string>();
   for (const [name, file] of Object.entries(programs)) {
-    // A program without a node_modules directory above it is a self-contained bundle.
+    // Mount the program's top-level directory, and node_modules if there is one above the program. A program
+    // without one is a self-contained bundle.
     const modulesRoot = findModulesRoot(file);
     const base = modulesRoot ?? dirname(dirname(file));
     const [topDir = ''] = relative(base, file).split(sep);

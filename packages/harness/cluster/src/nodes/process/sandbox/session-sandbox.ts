@@ -84,7 +84,7 @@ export function isReplacedInSession(
   userDirs: readonly string[],
 ): boolean {
   if (path === '/' || isHidden(path, userDirs) || isReplacedDevice(path)) return true;
-  // The overlay adds the node's files to the host's /usr.
+  // Under /usr, only the node's own files count as replaced, because they are overlaid on the host's /usr.
   return isWithin(path, '/usr') && isFile(join(root, path));
 }
 
@@ -108,8 +108,8 @@ export async function createSessionSandbox(
   }
   for (const { source, path, isWritable } of hostMounts) {
     const parent = userDirs.find((dir) => isWithin(path, dir));
-    // Repeat a `--mount` inside one of the user's directories only if its mount point exists. Creating the
-    // mount point would change the user's directory.
+    // If one of the user's directories covers a `--mount`, mount it again on top. Skip it if its mount point is
+    // missing, because creating that would change the user's directory.
     if (parent === undefined || !existsSync(path)) continue;
     const target = replacedDirs.includes(parent) ? path : resolveInRoot(root, path);
     mounts.push((isWritable ? bindReadWrite : bindReadOnly)(source, target));
@@ -150,7 +150,7 @@ export async function createSessionSandbox(
 export function findUserDirs({ environment, directories }: UserContext): readonly string[] {
   const { HOME = '', PWD = '', PATH = '' } = environment;
   const programDirs = PATH.split(':')
-    // The node has its own programs in /opt/bin.
+    // Leave out the host's /opt/bin, because the node has its own programs there.
     .filter((dir) => dir !== '/opt/bin')
     // For a bin directory, keep its parent visible, because programs also need the other files of
     // their installation.
