@@ -1,9 +1,12 @@
 // Tests `corral check run --client` on a small web service that forgets its data when it is killed.
+import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { evaluateHistory } from '@corral/cluster/check';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
@@ -59,7 +62,16 @@ beforeAll(() => {
 });
 
 it('reduces a loss to one fault, keeps the evidence, and removes its cluster', async () => {
+  // This server stands for the project's own cluster, which holds the file's host port.
+  const holder = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void holder.close());
+  await once(holder, 'listening');
+  const { port } = holder.address() as AddressInfo;
+  writeFileSync(join(home, 'fixed.yaml'), read('corral.yaml').replace('8000', `${port}:8000`));
+
   const { code, stdout, stderr } = await check(
+    '--config',
+    'fixed.yaml',
     '--schedule',
     'faults.json',
     '--shrink-time',

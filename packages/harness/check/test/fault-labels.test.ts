@@ -26,3 +26,7 @@ it('finds a fault that blocks either direction between two nodes', () => {
     'cut:n2>n1',
   ]);
 });
+
+it('parses node names with punctuation', () => {
+  expect(parseLinkLabel('cut:core-01>db.a')).toEqual({ kind: 'cut', from: 'core-01', to: 'db.a' });
+});

@@ -53,3 +53,16 @@ it('makes a task wait only for the tasks with the same key', async () => {
 
   expect(events).toEqual(['start b', 'end b']);
 });
+
+it('keeps the order of a key after its first task has ended', async () => {
+  const queue = new KeyedSerialQueue();
+  const events: string[] = [];
+  void queue.run('n1', () => Promise.resolve());
+  void queue.run('n1', () => new Promise(() => undefined));
+  await setImmediate();
+
+  void queue.run('n1', createTask(events, 'a'));
+  await setImmediate();
+
+  expect(events).toEqual([]);
+});

@@ -151,6 +151,17 @@ it('ignores the data of an earlier run, unless it needs an empty service', async
   expect((await check(client)).result.verdict).toBe('passed');
 });
 
+it('no longer suspects a client that responds again after a crash, even with a failure', async () => {
+  await using pool = new ClientPool(createClient('add:*) exit 1 ;; read:*) respond fail ;;'), {});
+  const context = { node: 'w1', signal: new AbortController().signal };
+  await expect(pool.send({ op: 'add' }, context)).rejects.toThrow('exited');
+  await expect.poll(() => pool.isCrashing).toBe(true);
+
+  await pool.send({ op: 'read' }, context);
+
+  expect(pool.isCrashing).toBe(false);
+});
+
 it('kills a process that stays silent after its timeout', async () => {
   const clock = installFakeClock();
   const timeout = new AbortController();

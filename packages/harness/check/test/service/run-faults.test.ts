@@ -73,6 +73,18 @@ it('names a node whose unit does not return, and injects nothing more', async ()
   expect(result.schedule.rounds).toHaveLength(1);
 });
 
+it('checks the units again if the workload recovers during their check', async () => {
+  const service = createFakeService({
+    async restoreUnit() {
+      const state = systemClock.now() > 6_000 ? 'failed' : undefined;
+      await systemClock.sleep(1_000);
+      return state;
+    },
+  });
+
+  expect((await run(service)).runError?.message).toContain('after pause w1 + kill-unit w2');
+});
+
 it('reports a service that runs but makes no progress', async () => {
   const { runError } = await run(createFakeService(), { schedule }, timeOut);
 

@@ -130,3 +130,28 @@ it('recreates the cluster once a reset has left data, and keeps its result after
     error: new Error('old data'),
   });
 });
+
+it.for([
+  ['lost', true],
+  ['diverged', false],
+  ['not-recovered', false],
+] as const)("for the anomaly %s, skipping the nodes' copies is %s", async ([anomaly, expected]) => {
+  const clean = () => Promise.resolve({} as CheckedService);
+  const run = { ...failedRun, anomalies: [anomaly] } as unknown as ServiceRun;
+  const options = { budgetMs: 1_000, signal: new AbortController().signal };
+  const choices = new Set<boolean | undefined>();
+
+  await installFakeClock().settle(
+    findSmallestSchedule(
+      { reset: clean, recreate: clean },
+      run,
+      options as never,
+      (_, { skipsCopies }) => {
+        choices.add(skipsCopies);
+        return Promise.resolve(run);
+      },
+    ),
+  );
+
+  expect([...choices]).toEqual([expected]);
+});

@@ -88,6 +88,15 @@ describe('a register workload', () => {
     expect((await runRegisters(override)).linearizable.kind).toBe('violation');
   });
 
+  it('does not take an HTTP error for an acknowledgment', async () => {
+    const { verdict } = await runRegisters((values): Partial<RegisterWorkloadOptions> => ({
+      write: (key, value, { node }) =>
+        Promise.resolve(node === 'w2' ? { ok: false, status: 503 } : values.set(key, value)),
+    }));
+
+    expect(verdict).toBe('passed');
+  });
+
   it('finds the loss of a key that the clients no longer use', async () => {
     const { lost } = await runRegisters(
       undefined,
@@ -165,22 +174,28 @@ describe('a set workload with nodes', () => {
     expect(lost).toHaveLength(count);
   });
 
-  it('keeps the proof of a loss if the service dies while a copy may still catch up', async () => {
-    const load = new SetWorkload(
-      {
-        nodes,
-        add: () => Promise.resolve(),
-        read: () =>
-          systemClock.now() < 20_000 ? Promise.resolve([]) : Promise.reject(new Error('down')),
-        readCopy: () => Promise.reject(new Error('down')),
-      },
-      { ids: new IdSequence() },
-    );
+  it.for([
+    [20_000, 'violation'],
+    [1_000, 'undecided'],
+  ] as const)(
+    'if reads lack IDs for %d ms and the service then dies, the verdict is %s',
+    async ([upMs, verdict]) => {
+      const load = new SetWorkload(
+        {
+          nodes,
+          add: () => Promise.resolve(),
+          read: () =>
+            systemClock.now() < upMs ? Promise.resolve([]) : Promise.reject(new Error('down')),
+          readCopy: () => Promise.reject(new Error('down')),
+        },
+        { ids: new IdSequence() },
+      );
 
-    await expect(run(load, 1)).rejects.toThrow('the final read did not succeed');
+      await expect(run(load, 1)).rejects.toThrow('the final read did not succeed');
 
-    expect(evaluateHistory(load.history).lost).not.toEqual([]);
-  });
+      expect(evaluateHistory(load.history).verdict).toBe(verdict);
+    },
+  );
 
   it('tries the final read on each node, and records the adds that a replica rejects', async () => {
     const onPrimary = <T>(node: string, call: () => T) =>

@@ -76,6 +76,25 @@ it('gives the delay program only to the receiver of a delayed link, until it is 
   expect(listNodesWithProgram()).toEqual([]);
 });
 
+it('applies a rule that changes while an earlier update is running', async () => {
+  const link = { from: 'n1', to: 'n2' };
+  const isCutByScript: boolean[] = [];
+  let healing: Promise<void> | undefined;
+  const run: DockerLinksOptions['run'] = (node, script) => {
+    if (node === 'n2') {
+      isCutByScript.push(script.includes('-j DROP'));
+      healing ??= links.setRule(link, healthyLinkRule);
+    }
+    return Promise.resolve({ code: 0, stdout: '', stderr: '' });
+  };
+  const links = new DockerLinks({ plan, getDelayProgram, run });
+
+  await links.setRule(link, { ...healthyLinkRule, cut: true });
+  await healing;
+
+  expect(isCutByScript).toEqual([true, false]);
+});
+
 it("retries the removal of a client's packet loss if it failed", async () => {
   const codes = [0, 1, 0];
   const links = new DockerLinks({
