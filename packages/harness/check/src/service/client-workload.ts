@@ -1,5 +1,4 @@
 // Translates between a workload's calls and the requests of the user's client program.
-import { ClusterError, errorMessage, hasErrorCode } from '@corral/kit';
 import { ContractError, NoEffectError, parseIds, retryCall } from '../workload/service-calls.js';
 import type { CallContext } from '../workload/service-calls.js';
 import type { RegisterWorkloadOptions, SetWorkloadOptions } from '../workload/service-options.js';
@@ -34,7 +33,10 @@ const firstTimeoutMs = 3_000;
 /** Each run writes this register first, so a later run can tell whether the service has kept its data. */
 const markerKey = 'corral';
 
-/** Waits until the service responds, and finds out which optional requests the client supports. */
+/**
+ * Waits until the service responds, and finds out which optional requests the client supports. Throws
+ * `ClusterError` E_TIMEOUT if a request never succeeds.
+ */
 export async function prepareWorkload(
   pool: Pool,
   options: PrepareOptions,
@@ -124,23 +126,7 @@ function retryFirst<T>(
   options: PrepareOptions,
 ): Promise<T> {
   const what = `the client's first "${op}" on ${options.nodes.join(' or ')}`;
-  return retryCall(attempt, { ...options, what, timeoutMs: firstTimeoutMs }).catch(
-    (error: unknown) => {
-      throw toStartError(error);
-    },
-  );
-}
-
-/** A timeout before the first fault is a mistake in the setup, and not a verdict on the service. */
-export function toStartError(error: unknown): unknown {
-  if (!hasErrorCode(error, 'E_TIMEOUT')) return error;
-  return new ClusterError('E_FAILED', `cannot start the check: ${errorMessage(error)}`, {
-    cause: error,
-    remedies: [
-      'check that the client flushes its stdout after each response, and that it can reach the service',
-      'increase --recovery-time if the service is slow to start',
-    ],
-  });
+  return retryCall(attempt, { ...options, what, timeoutMs: firstTimeoutMs });
 }
 
 function unwrap({ op }: Request, { type, value, error = `"${type}"` }: ClientResponse): unknown {

@@ -1,7 +1,7 @@
 // Runs one check of the user's service: their client program sends the requests while a schedule injects faults.
 import type { History, Operation } from '@corral/history-checker';
 import type { SetVerdict } from '@corral/history-checker/internal';
-import { ClusterError, hasErrorCode, systemClock } from '@corral/kit';
+import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { recoveryTimeoutMs } from '../check/fault-cycle.js';
 import { shiftToZero } from '../check/histories.js';
 import { asClusterError } from '../check/run.js';
@@ -14,13 +14,15 @@ import type { ServiceWorkload } from '../workload/service-workload.js';
 import { ClientPool } from './client-pool.js';
 import type { NodeAddresses } from './client-pool.js';
 import type { ClientCommand } from './client-process.js';
-import { prepareWorkload, toStartError } from './client-workload.js';
+import { prepareWorkload } from './client-workload.js';
 import type { ClientWorkload, ServiceWorkloadName } from './client-workload.js';
 import { FaultRunner } from './run-faults.js';
 import type { FaultRun, FaultRunOptions, FaultableService } from './run-faults.js';
 
 export interface CheckedService extends FaultableService {
   readonly addresses: NodeAddresses;
+  /** Returns an error with the unit's log if the unit has failed or is being restarted on some node. */
+  findUnitFailure(): Promise<ClusterError | undefined>;
   /** Writes all cached data to the disks of the service's nodes. */
   syncDisks(): Promise<unknown>;
   workload(options: ClientWorkload['calls']): ServiceWorkload;
@@ -70,7 +72,14 @@ export async function runServiceCheck(
   const runner = new FaultRunner(service, { ...options, signal });
 
   const finishSetup = startStep('setup', options);
-  const prepared = await prepareWorkload(pool, { ...options, nodes, withinMs, signal });
+  const rejectStart = async (error: unknown): Promise<never> => {
+    signal.throwIfAborted();
+    if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
+    throw (await service.findUnitFailure().catch(() => undefined)) ?? toStartError(error);
+  };
+  const prepared = await prepareWorkload(pool, { ...options, nodes, withinMs, signal }).catch(
+    rejectStart,
+  );
   if (prepared.hasOldData && options.needsEmptyService === true)
     throw new ClusterError('E_FAILED', 'the service still has the data of an earlier run');
   // Sync the disks, so that an early power loss cannot undo the setup. A real service would have been
@@ -78,10 +87,7 @@ export async function runServiceCheck(
   await service.syncDisks();
   await using workload = service.workload({ ...prepared.calls, nodes, clients, rate });
   signal.addEventListener('abort', () => void workload.halt());
-  await workload.start(withinMs).catch((error: unknown) => {
-    signal.throwIfAborted();
-    throw toStartError(error);
-  });
+  await workload.start(withinMs).catch(rejectStart);
   finishSetup(`${unit} on ${nodes.join(' ')} accepts writes`);
 
   const startedAt = systemClock.now();
@@ -108,6 +114,18 @@ export async function runServiceCheck(
     tookMs,
     clientCrashes: pool.crashes,
   };
+}
+
+/** A timeout before the first fault is a mistake in the setup, and not a verdict on the service. */
+function toStartError(error: unknown): ClusterError {
+  return new ClusterError('E_FAILED', `cannot start the check: ${errorMessage(error)}`, {
+    cause: error,
+    remedies: [
+      "read the service's logs for the reason",
+      'check that the client flushes its stdout after each response, and that it can reach the service',
+      'increase --recovery-time if the service is slow to start',
+    ],
+  });
 }
 
 /** A unit can run although the service in it does not respond. */

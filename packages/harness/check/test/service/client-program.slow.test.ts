@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ClusterError } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { ClientPool, requireStartableClient } from '../../src/service/client-pool.js';
 import type { ClientCommand } from '../../src/service/client-process.js';
@@ -39,12 +40,14 @@ function createClient(cases: string): ClientCommand {
 function check(
   client: ClientCommand,
   options: Partial<ServiceCheckOptions> = {},
+  unitFailure?: ClusterError,
 ): Promise<ServiceRun> {
   const service = {
     ...createFakeService({
       heal: () => writeFile(join(client.cwd, 'healed'), ''),
     }),
     addresses: {},
+    findUnitFailure: () => Promise.resolve(unitFailure),
     syncDisks: () => Promise.resolve(),
     workload: (calls: object) =>
       new SetWorkload(calls as SetWorkloadOptions, { ids: new IdSequence() }),
@@ -116,6 +119,14 @@ it('injects no fault until every copy can be read', async () => {
   await expect(check(client, { recoveryMs: 4_000 })).rejects.toThrow(
     /^cannot start the check: .*"read-copy" on w3/,
   );
+});
+
+it('blames the unit instead of the client if the unit fails during the setup', async () => {
+  const failure = new ClusterError('E_FAILED', 'db.service does not stay up');
+
+  await expect(
+    check(createClient('setup:*) respond fail ;;'), { recoveryMs: 1 }, failure),
+  ).rejects.toBe(failure);
 });
 
 it('names a node whose unit runs but whose copy cannot be read', async () => {

@@ -33,6 +33,7 @@ export type ServiceSelection = {
  * peers are still down.
  */
 const startIntervalMs = 10_000;
+const quotedLogLines = 20;
 /**
  * Starts the unit that is named in `$0`. `reset-failed` also lifts systemd's limit on starts, which repeated
  * kills can reach.
@@ -65,6 +66,7 @@ export async function openService(
   return {
     layout,
     addresses,
+    findUnitFailure: () => findUnitFailure(cluster, unit),
     syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),
     inject: (spec, options) => cluster.inject(spec, options),
     heal: (faults) => cluster.heal(faults),
@@ -142,6 +144,27 @@ function selectUnit(nodes: ClusterStatus['nodes'], requestedUnit: string | undef
         : 'name one of them with --unit, or with the option "unit" in a test',
     ],
   });
+}
+
+async function findUnitFailure(
+  cluster: HostCluster,
+  unit: string,
+): Promise<ClusterError | undefined> {
+  const node = (await cluster.status()).nodes.find(({ userUnits = [] }) =>
+    userUnits.some(
+      ({ name, problem }) => name === unit && (problem === 'failed' || problem === 'restart-loop'),
+    ),
+  );
+  if (node === undefined) return undefined;
+  const log = await cluster.access(node, process.env).lastLines(unit, quotedLogLines);
+  return new ClusterError(
+    'E_FAILED',
+    `cannot start the check: ${unit} does not stay up on ${node.name}`,
+    {
+      details: { node: node.name, log },
+      remedies: ["fix the cause that the unit's log shows"],
+    },
+  );
 }
 
 /** Names each disk, because a plain `sync` would also flush the disks of other clusters on this host. */

@@ -25,13 +25,14 @@ function createCluster({ runtime = 'docker', code = 0 } = {}) {
     timeline: new Timeline(),
     status: () => Promise.resolve({ nodes }),
     fleet: () => ({ unit: () => Promise.reject(new Error('fleet does not run')) }),
+    access: () => ({ lastLines: () => Promise.resolve(['no such file']) }),
     waitFor: { unit: () => Promise.resolve() },
     exec(node: string, command: readonly string[]) {
       commands.push(`${node}: ${command.join(' ')}`);
       return Promise.resolve({ code, stderr: 'I/O error\n' });
     },
   } as unknown as HostCluster;
-  return { cluster, commands };
+  return { cluster, commands, nodes };
 }
 
 it('targets the nodes on which the only long-running unit runs', async () => {
@@ -56,6 +57,16 @@ it("syncs only the service's disks, and fails if that fails", async () => {
 
   await expect(service.syncDisks()).rejects.toThrow('cannot sync the disks of w1: I/O error');
   expect(commands).toEqual(['w1: sync --file-system /srv/db']);
+});
+
+it('quotes the log of a unit that keeps exiting', async () => {
+  const { cluster, nodes } = createCluster();
+  const service = await openService(cluster, {});
+  expect(await service.findUnitFailure()).toBeUndefined();
+
+  Object.assign(nodes[2]?.userUnits[0] ?? {}, { problem: 'restart-loop' });
+
+  expect((await service.findUnitFailure())?.details).toEqual({ node: 'w2', log: ['no such file'] });
 });
 
 it('marks a unit as back on the timeline only if it stays up', async () => {
