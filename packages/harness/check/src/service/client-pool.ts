@@ -24,6 +24,7 @@ export class ClientPool {
   /** The processes that have no request in flight, with their nodes. */
   readonly #idle = new Map<ClientProcess, string>();
   readonly #crashedAt = new Map<string, number>();
+  readonly #lastErrors = new Map<string, string>();
   readonly #broken = new AbortController();
   #crashes = 0;
   #isClosed = false;
@@ -62,6 +63,7 @@ export class ClientPool {
     try {
       const response = await client.send({ ...request, node, addresses: this.#addresses });
       this.#crashedAt.delete(node);
+      this.#logError(node, response);
       this.#idle.set(client, node);
       return response;
     } finally {
@@ -74,6 +76,16 @@ export class ClientPool {
     this.#isClosed = true;
     for (const client of this.#processes) client.kill();
     await Promise.all([...this.#processes].map(({ exited }) => exited));
+  }
+
+  /** Logs the error of a response, unless the previous response for that node had the same error. */
+  #logError(node: string, { type, error }: ClientResponse): void {
+    const text = error === undefined || error === null ? '' : `${type}: ${JSON.stringify(error)}`;
+    if (text !== '' && text !== this.#lastErrors.get(node)) {
+      const time = new Date(systemClock.wallTime()).toISOString();
+      this.#command.log(Buffer.from(`${time} ${node} ${text}\n`));
+    }
+    this.#lastErrors.set(node, text);
   }
 
   #start(node: string): ClientProcess {
@@ -106,7 +118,11 @@ export async function requireStartableClient(
     'E_USAGE',
     `before its first request, the client "${command.command}" ${status}`,
     {
-      remedies: ['run the command by hand: it must keep running, and wait for requests on stdin'],
+      remedies: [
+        /^exited with code 12[67]\b/.test(status)
+          ? 'name the program with its path, as in ./client.py, and make it executable with chmod +x'
+          : 'run the command by hand: it must keep running, and wait for requests on stdin',
+      ],
     },
   );
 }

@@ -8,7 +8,7 @@ export type ClientCommand = {
   readonly command: string;
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Receives what the program prints on stderr. */
+  /** Receives what the program prints on stderr, and the errors in its responses. */
   readonly log: (chunk: Buffer) => void;
 };
 

@@ -173,6 +173,22 @@ it('no longer suspects a client that responds again after a crash, even with a f
   expect(pool.isCrashing).toBe(false);
 });
 
+it("logs the errors in a node's responses, without repeating them", async () => {
+  const lines: string[] = [];
+  const client = createClient(
+    `add:*) field id; echo '{"id":'$found',"type":"fail","error":"down"}' ;;`,
+  );
+  await using pool = new ClientPool(
+    { ...client, log: (chunk) => void lines.push(String(chunk)) },
+    {},
+  );
+
+  for (const op of ['add', 'add', 'read', 'add'])
+    await pool.send({ op }, { node: 'w1', signal: new AbortController().signal });
+
+  expect(lines.join('')).toMatch(/^(\S+Z w1 fail: "down"\n){2}$/);
+});
+
 it('kills a process that stays silent after its timeout', async () => {
   const clock = installFakeClock();
   const timeout = new AbortController();
