@@ -162,7 +162,7 @@ type Row = readonly [name: string, text: string | undefined];
  */
 function describePass(
   result: CheckResult,
-  { tested, notTested, faults, silentNodes }: CheckMetadata,
+  { tested, notTested, faults, silentNodes, notCovered }: CheckMetadata,
 ): string {
   const { set, watches, locks } = getCheckStatuses(result);
   const registerClaim =
@@ -172,6 +172,9 @@ function describePass(
   return [
     set === undefined ? registerClaim : 'the final read returned every acknowledged write',
     ...(String(faults).startsWith('none') ? ['no fault was injected'] : []),
+    ...(String(notCovered).includes('(the run was too short)')
+      ? ['some faults need a longer --time']
+      : []),
     ...(watches?.kind === 'skipped' ? ['watches were not checked'] : []),
     ...(locks?.kind === 'skipped' ? ['locks were not checked'] : []),
     ...(silentNodes === undefined

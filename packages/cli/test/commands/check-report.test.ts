@@ -319,6 +319,14 @@ describe('the results of `corral check run`', () => {
     });
   });
 
+  it('say in the headline that the run was too short for some faults', async () => {
+    const meta = { ...run, notCovered: 'pause (the run was too short)' };
+
+    expect((await report(indexedWriteAndRead, meta)).headline).toBe(
+      `${etcdHeadline}; some faults need a longer --time`,
+    );
+  });
+
   it('say in the headline that no fault was injected, and that services were not tested', async () => {
     const meta = { ...run, faults: 'none', notTested: 'app.service', advice: 'test it' };
 

@@ -161,6 +161,7 @@ export class FaultRunner {
     this.#rounds.push(round);
     this.#periods.push(period);
     const active: FaultRecord[] = [];
+    let heldUntil: number;
     try {
       // Count only the scheduled waits, not the time that injections take, so that a slow host does not
       // shorten the faults.
@@ -175,6 +176,7 @@ export class FaultRunner {
         active.push(...records);
       }
       await hold(round.holdMs - elapsedMs);
+      heldUntil = systemClock.now();
     } finally {
       if (signal?.aborted === true)
         round.holdMs = Math.min(round.holdMs, Math.ceil(systemClock.now() - period.from));
@@ -186,8 +188,8 @@ export class FaultRunner {
     const healedAt = systemClock.now();
     await this.#waitForRecovery(round);
     period.to = systemClock.now();
-    const seconds = ((period.to - healedAt) / 1_000).toFixed(1);
-    return `${describeRounds([round])} · recovered ${seconds} s after healing`;
+    const toSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+    return `${describeRounds([round])} · healed in ${toSeconds(healedAt - heldUntil)} · recovered ${toSeconds(period.to - healedAt)} later`;
   }
 
   /** Returns the records to heal, or undefined if the fault found nothing to hit. */

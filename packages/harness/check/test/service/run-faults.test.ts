@@ -163,3 +163,14 @@ it("gives a power loss the run's seed, so that a replay repeats it", async () =>
 
   expect(service.events[0]).toBe('1000 power-loss w1, seed 7');
 });
+
+it("reports the time of the healing apart from the service's recovery", async () => {
+  const steps: unknown[] = [];
+  const service = createFakeService({ heal: () => systemClock.sleep(9_000) });
+
+  await run(service, { schedule, onProgress: (step) => void steps.push(step) });
+
+  expect(steps.at(-1)).toMatchObject({
+    text: 'kill w3 for 5 s · healed in 9.0 s · recovered 0.5 s later',
+  });
+});
