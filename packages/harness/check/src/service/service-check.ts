@@ -22,7 +22,7 @@ import type { FaultRun, FaultRunOptions, FaultableService } from './run-faults.j
 export interface CheckedService extends FaultableService {
   readonly addresses: NodeAddresses;
   /** Returns an error with the unit's log if the unit has failed or is being restarted on some node. */
-  findUnitFailure(): Promise<ClusterError | undefined>;
+  findUnitFailure(environment: ClientCommand['environment']): Promise<ClusterError | undefined>;
   /** Writes all cached data to the disks of the service's nodes. */
   syncDisks(): Promise<unknown>;
   workload(options: ClientWorkload['calls']): ServiceWorkload;
@@ -75,7 +75,10 @@ export async function runServiceCheck(
   const rejectStart = async (error: unknown): Promise<never> => {
     signal.throwIfAborted();
     if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-    throw (await service.findUnitFailure().catch(() => undefined)) ?? toStartError(error);
+    const failure = await service
+      .findUnitFailure(options.client.environment)
+      .catch(() => undefined);
+    throw failure ?? toStartError(error);
   };
   const prepared = await prepareWorkload(pool, { ...options, nodes, withinMs, signal }).catch(
     rejectStart,

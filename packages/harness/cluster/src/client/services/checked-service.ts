@@ -5,6 +5,7 @@ import type { CheckedService, ServiceLayout } from '@corral/check/internal/servi
 import { withUnitType } from '@corral/fleet/client';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';
+import type { Environment } from '../../model/runtime/provider.js';
 import { isCentral } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import type { ServiceCluster } from './service-cluster.js';
@@ -66,7 +67,7 @@ export async function openService(
   return {
     layout,
     addresses,
-    findUnitFailure: () => findUnitFailure(cluster, unit),
+    findUnitFailure: (environment) => findUnitFailure(cluster, unit, environment),
     syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),
     inject: (spec, options) => cluster.inject(spec, options),
     heal: (faults) => cluster.heal(faults),
@@ -149,6 +150,7 @@ function selectUnit(nodes: ClusterStatus['nodes'], requestedUnit: string | undef
 async function findUnitFailure(
   cluster: HostCluster,
   unit: string,
+  environment: Environment,
 ): Promise<ClusterError | undefined> {
   const node = (await cluster.status()).nodes.find(({ userUnits = [] }) =>
     userUnits.some(
@@ -156,7 +158,7 @@ async function findUnitFailure(
     ),
   );
   if (node === undefined) return undefined;
-  const log = await cluster.access(node, process.env).lastLines(unit, quotedLogLines);
+  const log = await cluster.access(node, environment).lastLines(unit, quotedLogLines);
   return new ClusterError(
     'E_FAILED',
     `cannot start the check: ${unit} does not stay up on ${node.name}`,

@@ -62,11 +62,14 @@ it("syncs only the service's disks, and fails if that fails", async () => {
 it('quotes the log of a unit that keeps exiting', async () => {
   const { cluster, nodes } = createCluster();
   const service = await openService(cluster, {});
-  expect(await service.findUnitFailure()).toBeUndefined();
+  expect(await service.findUnitFailure({})).toBeUndefined();
 
   Object.assign(nodes[2]?.userUnits[0] ?? {}, { problem: 'restart-loop' });
 
-  expect((await service.findUnitFailure())?.details).toEqual({ node: 'w2', log: ['no such file'] });
+  expect((await service.findUnitFailure({}))?.details).toEqual({
+    node: 'w2',
+    log: ['no such file'],
+  });
 });
 
 it('marks a unit as back on the timeline only if it stays up', async () => {
