@@ -158,7 +158,9 @@ export const testGroups = [
     ],
     phase: 1,
     workers: 3,
-    options: { globalSetup: ['./e2e/support/reserve-released-numbers.ts'] },
+    options: {
+      globalSetup: ['./packages/harness/cluster/test/support/reserve-released-numbers.ts'],
+    },
   },
   {
     name: 'exclusive',

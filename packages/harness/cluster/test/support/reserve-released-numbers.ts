@@ -3,9 +3,9 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { lockClusterNumber } from '../../packages/harness/cluster/src/nodes/process/number-lock.js';
+import { lockClusterNumber } from '../../src/nodes/process/number-lock.js';
 
-const dir = join(import.meta.dirname, '../corpus/released');
+const dir = join(import.meta.dirname, '../../../../../e2e/corpus/released');
 
 export async function setup(): Promise<() => void> {
   const archives = readdirSync(dir).filter((name) => name.endsWith('.tar.gz'));
