@@ -14,8 +14,9 @@ export function shortenSocketPath(path: string): SocketPath {
 }
 
 /**
- * False only if a connection attempt proves that nothing listens at `path`. Other errors, such as a full backlog, denied
- * permission or a lack of file descriptors, prove nothing. macOS reports a full backlog as ECONNREFUSED.
+ * Connects to `path` to find out whether a server listens there. Returns true if in doubt, for example after a
+ * full backlog, denied permission or a lack of file descriptors. On macOS, a full backlog gives a wrong false,
+ * because it is reported as ECONNREFUSED.
  */
 export function mayBeListening(path: string): Promise<boolean> {
   return new Promise((resolve) => {

@@ -1,5 +1,5 @@
-// Implements `corral cloud-config plan`, which lists the steps that a node performs for a file, and
-// the parts that a process node skips.
+// Implements `corral cloud-config plan`, which lists the steps with which a node applies a cloud-config. It
+// also lists the parts that a node skips if it runs as a process instead of a container.
 import {
   checkUserData,
   explainPlanWithContent,

@@ -172,8 +172,8 @@ export class BootTracker {
     for (const { name, damage, unreachable, clientUrls } of status.nodes) {
       if (!this.includes(name)) continue;
       if (damage !== undefined && hasBooted) this.#excludedNodes.add(name);
-      // Skip an unreachable node. At the first boot, do so only if the node requires a client certificate,
-      // because any other cause is a mistake in the cloud-config.
+      // Do not wait for a node that Corral cannot reach. At the first boot, an unreachable node indicates a
+      // mistake in the cloud-config, so it is skipped only if it demands a client certificate.
       else if (
         unreachable !== undefined &&
         (hasBooted || (await requiresClientCertificate(this.#context, clientUrls[0])))

@@ -32,7 +32,7 @@ export type NamespaceOptions = {
    */
   readonly script: string;
   readonly args: readonly string[];
-  /** The environment of the process that keeps the namespaces alive. Programs that enter them do not inherit it. */
+  /** The environment of the process that keeps the namespaces alive. Other programs do not inherit it. */
   readonly environment: Readonly<Record<string, string>>;
 };
 
@@ -194,8 +194,8 @@ function trySignal(pid: number, name: NodeJS.Signals): void {
 }
 
 /**
- * The command that tests each kind of namespaces. It is the first mount of that kind's real setup script,
- * which is where a restricted kernel fails.
+ * The commands that test whether the host allows namespaces for a unit and for a session. Each repeats the
+ * first mount of the real setup script, because a restricted kernel rejects that mount.
  */
 const probeMounts = { unit: 'mount -t proc proc /proc', session: 'mount --make-rprivate /' };
 

@@ -45,8 +45,8 @@ export function toProxyAddresses(urls: string): readonly ListenAddress[] {
       throw new Error(`${text} is not an http URL with an IP address and a fixed port`);
     }
     if (host === 'localhost') return localhostAddresses(port);
-    // For 0.0.0.0, also listen on the IPv6 loopback address. etcd would accept IPv6 connections too, as any Go
-    // listener on 0.0.0.0 does.
+    // For 0.0.0.0, also listen on the IPv6 loopback address. etcd would accept IPv6 connections too, like
+    // every Go listener on 0.0.0.0.
     return host === '0.0.0.0'
       ? [{ host, port }, ...localhostAddresses(port).slice(1)]
       : [{ host, port }];
