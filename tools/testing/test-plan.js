@@ -237,7 +237,13 @@ export const gateTests = [
   'packages/cli/test/logs/export',
   'packages/cloudinit/',
   'packages/discovery-service/',
-  'packages/kv-raft/',
+  // The failover suite tests whole clusters of the store, so its longest tests run only in `.ci/run all`.
+  ...['api/', 'bootstrap/', 'config/', 'disk-errors', 'member/', 'metrics', 'start', 'tls/'].map(
+    (path) => `packages/kv-raft/test/${path}`,
+  ),
+  ...['backup', 'exits', 'restore', 'security'].map(
+    (name) => `packages/kv-raft/test/process/${name}`,
+  ),
   'packages/proxy/',
   'e2e/tests/install/images',
   // The whole stack and the harness, on both runtimes.
