@@ -36,7 +36,7 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
     return undecided('no write was acknowledged, so the history proves nothing');
   if (set?.finalRead === undefined)
     return undecided(
-      'the history has no final read, which it gets only when stop() of its workload succeeds',
+      'the history has no final read, because that read failed or the workload was not stopped',
     );
   const readIds = new Set<string>();
   const repeatedIds = new Set<string>();

@@ -25,7 +25,7 @@ export function chooseAgentTtl(spec: ClusterSpec): {
   if (workers <= presetTtlWorkersMax || !hasPresetTtl || hasTtlOption) return { warnings: [] };
   const fileWithTtl = Object.values(cloudConfigs).find((file) => setsAgentTtl(file?.text ?? ''));
   if (fileWithTtl !== undefined) return { warnings: [{ text: describePartialTtl(fileWithTtl) }] };
-  const text = `using an agent_ttl of ${workers}s, because ${workers} workers share this host: the units of a lost machine move after ${workers} s. To choose another TTL, use --set ${agentTtlOption}=DURATION`;
+  const text = `using an agent_ttl of ${workers}s, because the heartbeats of ${workers} workers could overload this host with the preset's TTL: the units of a lost machine move after ${workers} s. To choose another TTL, use --set ${agentTtlOption}=DURATION`;
   return { automaticAgentTtl: `${workers}s`, warnings: [{ text }] };
 }
 
