@@ -81,7 +81,7 @@ const unlessReplayed = (_: unknown, { schedule }: RunFaultsOptions) =>
   schedule === undefined || '"schedule" determines the faults';
 const scheduledFaults: OptionKeys<RunFaultsOptions> = {
   unit: true,
-  seed: unlessReplayed,
+  seed: true,
   forMs: unlessReplayed,
   faults: unlessReplayed,
   corrupt: unlessReplayed,

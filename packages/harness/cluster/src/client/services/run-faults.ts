@@ -50,7 +50,7 @@ export async function runFaults(
     ...report
   } = await runner.run(runningWorkloads);
   if (runError === undefined) return report;
-  const notes = [...(schedule === undefined ? [`seed ${seed}`] : []), ...report.damage];
+  const notes = [`seed ${seed}`, ...report.damage];
   throw new ClusterError(runError.code, [runError.message, ...notes].join('; '), {
     cause: runError,
     details: { ...runError.details, ...report },
