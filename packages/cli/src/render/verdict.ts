@@ -1,6 +1,7 @@
 // Renders the verdict of `corral check`: PASS, FAIL or UNDECIDED with a reason, followed by the
 // statistics.
 import { dirname, join } from 'node:path';
+import { tooShortReason } from '@corral/check/internal/service';
 import { exitCodes } from '@corral/kit';
 import { explainFailure } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
@@ -172,9 +173,7 @@ function describePass(
   return [
     set === undefined ? registerClaim : 'the final read returned every acknowledged write',
     ...(String(faults).startsWith('none') ? ['no fault was injected'] : []),
-    ...(String(notCovered).includes('(the run was too short)')
-      ? ['some faults need a longer --time']
-      : []),
+    ...(String(notCovered).includes(tooShortReason) ? ['some faults need a longer --time'] : []),
     ...(watches?.kind === 'skipped' ? ['watches were not checked'] : []),
     ...(locks?.kind === 'skipped' ? ['locks were not checked'] : []),
     ...(silentNodes === undefined

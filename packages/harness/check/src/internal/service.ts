@@ -4,7 +4,7 @@ export { requireStartableClient } from '../service/client-pool.js';
 export type { ClientCommand } from '../service/client-process.js';
 export { serviceWorkloadNames } from '../service/client-workload.js';
 export { readSchedule } from '../service/parse-schedule.js';
-export { FaultRunner } from '../service/run-faults.js';
+export { FaultRunner, tooShortReason } from '../service/run-faults.js';
 export type { FaultReport, FaultRunOptions } from '../service/run-faults.js';
 export { describeRounds, serviceFaultKinds } from '../service/schedule.js';
 export type { Round, Schedule, ServiceLayout } from '../service/schedule.js';

@@ -80,6 +80,8 @@ export type FaultRun = FaultReport & {
   readonly runError: ClusterError | undefined;
 };
 
+/** The reason in `notCovered` for the faults that a longer run would have injected. */
+export const tooShortReason = 'the run was too short';
 /** Faults heal by themselves this long after their planned end, in case this process dies first. */
 const autoHealMarginMs = 120_000;
 /** A single acknowledgment may be the late response to a write from before the fault. */
@@ -132,7 +134,7 @@ export class FaultRunner {
     } catch (error) {
       runError = asClusterError(error);
     }
-    const endReason = runError === undefined ? 'the run was too short' : 'the run ended early';
+    const endReason = runError === undefined ? tooShortReason : 'the run ended early';
     const gaps =
       schedule === undefined
         ? listCoverageGaps(this.#rounds, layout, this.#kinds, endReason)
@@ -150,7 +152,7 @@ export class FaultRunner {
 
   #requireInjection(): void {
     if (this.#rounds.some(({ faults }) => faults.length > 0)) return;
-    const [reason = 'the run was too short'] = this.#misses;
+    const [reason = tooShortReason] = this.#misses;
     throw new ClusterError('E_FAILED', `no fault was injected: ${reason}`);
   }
 
