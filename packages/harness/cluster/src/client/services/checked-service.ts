@@ -8,6 +8,7 @@ import { selectRules } from '../../model/plan/node-rules.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import { isCentral } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';
+import type { CommandResult } from './exec.js';
 import type { ServiceCluster } from './service-cluster.js';
 import type { ServiceWaiter } from './service-waiter.js';
 import { requirePublishedAddress } from './published-address.js';
@@ -16,10 +17,7 @@ export type HostCluster = ServiceCluster &
   Pick<CheckedService, 'inject' | 'heal' | 'workload'> & {
     readonly timeline: Timeline;
     readonly waitFor: Pick<ServiceWaiter, 'unit'>;
-    exec(
-      node: string,
-      command: readonly string[],
-    ): Promise<{ readonly code: number; readonly stderr: string }>;
+    exec(node: string, command: readonly string[]): Promise<CommandResult>;
   };
 
 export type ServiceSelection = {
