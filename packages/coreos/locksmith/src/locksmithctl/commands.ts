@@ -98,8 +98,8 @@ export async function reboot(context: CommandContext): Promise<number> {
       );
   if (problem === undefined) return 0;
   stderr(`Error rebooting: ${problem}\n`);
-  // Keep the lock if this machine held it before this command, because whoever acquired it may still need
-  // it.
+  // Keep the lock if this machine held it before this command, because the program that acquired it may
+  // still need it.
   if (outcome === 'held') return 1;
   // Wait briefly for a signal before releasing the lock. systemctl may have failed only because the
   // shutdown killed it before signaling this process.

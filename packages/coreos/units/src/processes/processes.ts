@@ -98,7 +98,7 @@ export interface ProcessManager {
   /** Lists the running processes of one invocation of a unit, regardless of their group. Throws if no file descriptor is free. */
   processesOf?(invocationId: string): readonly ProcessInfo[];
   /**
-   * Finds a process by its ID in the units' PID namespace. Not implemented if units run in the
+   * Finds a process by its ID in the units' PID namespace. This method is absent if units run in the
    * host's namespace.
    */
   find?(namespacePid: number): ProcessInfo | undefined;

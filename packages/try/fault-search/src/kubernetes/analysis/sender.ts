@@ -52,8 +52,8 @@ export function identifySender(
   if (request.sender !== undefined) {
     return { sender: findErrorRecipient(run) === 'test' ? 'test' : 'operator' };
   }
-  // Choose the operator if the sender is not in doubt. Also do so for a `stale-cache` fault, whoever sent the
-  // write, because its delayed watch events only affect the operator.
+  // Choose the operator if the sender is unambiguous. Also do so for a `stale-cache` fault, regardless of the
+  // sender, because its delayed watch events only affect the operator.
   if (request.failure === 'stale-cache' || !isSenderAmbiguous(request, getRequests(run), roles)) {
     return { sender: 'operator' };
   }
