@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { poll, systemClock } from '@corral/kit';
+import { formatSeconds } from '@corral/kit/internal';
 import { bootTestCluster } from '../test-cluster.js';
 import type { ClusterOptions } from '../test-cluster.js';
 import type { KubernetesApi, KubernetesObject } from '@corral/kubernetes';
@@ -231,7 +232,3 @@ function formatOutageResult(result: OutageResult): string {
 }
 
 const outageVerbs = { kill: 'killed', pause: 'paused', cut: 'isolated' } as const;
-
-function formatSeconds(ms: number): string {
-  return `${(ms / 1000).toFixed(1)} s`;
-}

@@ -4,6 +4,7 @@ import { nameFlag } from '@corral/cluster';
 import type { Cluster, PlannedNode, UpgradePlan, UpgradeReport } from '@corral/cluster';
 import { shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
+import { formatSeconds } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { printObject } from '../render/objects.js';
@@ -123,5 +124,5 @@ function formatSummary({ nodes, version, ms }: UpgradeReport): string {
   if (nodes.length === 0) return 'no node was changed\n';
   if (changed.length === 0) return `no change: all nodes already run ${system}\n`;
   const names = changed.map(({ node }) => node).join(' ');
-  return `${system} runs on ${names} · ${(ms / 1000).toFixed(1)} s\n`;
+  return `${system} runs on ${names} · ${formatSeconds(ms)}\n`;
 }

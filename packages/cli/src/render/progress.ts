@@ -4,6 +4,7 @@
 // hung.
 import type { Progress } from '@corral/cluster';
 import type { Clock, Timer } from '@corral/kit';
+import { formatSeconds } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';
 import { createColors, controlCode, printErr } from '../context/context.js';
 import { truncate } from './table.js';
@@ -182,8 +183,4 @@ export class ProgressReporter {
   #timestamp(): string {
     return new Date(this.#options.clock.wallTime()).toISOString();
   }
-}
-
-function formatSeconds(ms: number): string {
-  return `${(ms / 1000).toFixed(1)} s`;
 }

@@ -3,6 +3,7 @@
 import { dirname, join } from 'node:path';
 import { tooShortReason } from '@corral/check/internal/service';
 import { exitCodes } from '@corral/kit';
+import { formatSeconds } from '@corral/kit/internal';
 import { explainFailure } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
 import { getCheckStatuses } from '@corral/cluster/internal/check';
@@ -127,7 +128,7 @@ export function renderVerdict(
   const headline = verdictReason(result, metadata) ?? describePass(result, metadata);
   const faultNote = gap?.fault === undefined ? '' : `, during ${gap.fault.text}`;
   const { tested, notTested, faults, tookMs } = metadata;
-  const durationNote = tookMs === undefined ? '' : `, in ${(tookMs / 1_000).toFixed(1)} s`;
+  const durationNote = tookMs === undefined ? '' : `, in ${formatSeconds(tookMs)}`;
   const isService = metadata.recovered !== undefined;
   const rows: readonly Row[] = [
     ['smallest schedule', metadata.smallest],

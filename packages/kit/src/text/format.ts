@@ -29,6 +29,11 @@ export function quoteUnitFileWord(text: string): string {
   return `"${escaped}"`;
 }
 
+/** Formats a duration that is given in milliseconds: "1.5 s". */
+export function formatSeconds(ms: number): string {
+  return `${(ms / 1_000).toFixed(1)} s`;
+}
+
 /** Formats a count with its noun: "1 node", "2 nodes". */
 export function pluralize(count: number, noun: string, plural = `${noun}s`): string {
   return `${count} ${count === 1 ? noun : plural}`;

@@ -14,7 +14,7 @@ import {
   escapeControls,
 } from '@corral/kit';
 import type { ProcessEntry } from '@corral/kit';
-import { withUserPath } from '@corral/kit/internal';
+import { formatSeconds, withUserPath } from '@corral/kit/internal';
 import {
   ForeignServerGuard,
   loadProtocol,
@@ -422,8 +422,4 @@ function formatRunCommand(
   command: readonly string[],
 ): `corral run ${string}` {
   return `corral run ${[...options, '--', ...command.map(shellQuote)].join(' ')}`;
-}
-
-function formatSeconds(ms: number): string {
-  return `${(ms / 1000).toFixed(1)} s`;
 }

@@ -1,6 +1,7 @@
 // The nemesis (Jepsen's term for the fault injector) alternately injects a fault and heals the cluster until
 // the check's time is up.
 import { seededPrng, systemClock } from '@corral/kit';
+import { formatSeconds } from '@corral/kit/internal';
 import { withoutWarnings } from '../inject-options.js';
 import type { BreakableCluster } from './checked-cluster.js';
 import type { CheckOptions } from './options.js';
@@ -150,5 +151,5 @@ export function createNemesisPlan(
 }
 
 export function formatRecovery(afterMs: number): string {
-  return `healthy ${(afterMs / 1_000).toFixed(1)} s after healing`;
+  return `healthy ${formatSeconds(afterMs)} after healing`;
 }

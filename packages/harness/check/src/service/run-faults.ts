@@ -3,6 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
+import { formatSeconds } from '@corral/kit/internal';
 import { recoveryTimeoutMs } from '../check/fault-cycle.js';
 import { Nemesis } from '../check/nemesis.js';
 import { asClusterError } from '../check/run.js';
@@ -190,8 +191,7 @@ export class FaultRunner {
     const healedAt = systemClock.now();
     await this.#waitForRecovery(round);
     period.to = systemClock.now();
-    const toSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
-    return `${describeRounds([round])} · healed in ${toSeconds(healedAt - heldUntil)} · recovered ${toSeconds(period.to - healedAt)} later`;
+    return `${describeRounds([round])} · healed in ${formatSeconds(healedAt - heldUntil)} · recovered ${formatSeconds(period.to - healedAt)} later`;
   }
 
   /** Returns the records to heal, or undefined if the fault found nothing to hit. */

@@ -1,6 +1,7 @@
 // Describes what an application did before etcd had started. The trace does not record rejected connections, so the
 // description is inferred from the time of the first request and from how the run ended.
 import { outageMs } from '@corral/fault-proxy';
+import { formatSeconds } from '@corral/kit/internal';
 import type { TraceEvent } from '../runs/protocol-wording.js';
 import type { TestRun } from '../runs/test-run.js';
 
@@ -30,8 +31,4 @@ export function explainLateStart({ lengthMs, outage, seen: [first] }: TestRun): 
       : `etcd was available after ${formatSeconds(outageMs)}, but the application never sent a request.`,
     'Some clients back off for a long time after a failed connection attempt. A new client connects immediately.',
   ];
-}
-
-function formatSeconds(ms: number): string {
-  return `${(ms / 1000).toFixed(1)} s`;
 }
