@@ -10,6 +10,7 @@ import { findInstallation } from '../../src/model/installation/installation.js';
 import { NamespaceSupport } from '../../src/nodes/process/sandbox/node-sandbox.js';
 import { caCertPath } from '../../src/nodes/process/environment/node-environment.js';
 import { ProcessNode } from '../../src/nodes/process/node.js';
+import type { ProcessNodeOptions } from '../../src/nodes/process/node-options.js';
 import type { NodeHandle, NodeUnitInfo } from '../../src/model/runtime/runtime.js';
 import { ClusterState } from '../../src/model/state/cluster-state.js';
 import { testPlan } from './plan.js';
@@ -30,6 +31,7 @@ export type TestNodeOptions = {
   readonly prepareFiles?: (root: string) => void;
   /** Set to false to simulate a kernel that does not allow overlay file systems. */
   readonly overlays?: boolean;
+  readonly onServing?: ProcessNodeOptions['onServing'];
 };
 export type StartNode = typeof startNode;
 
@@ -82,7 +84,7 @@ export async function startNode(
     clock: systemClock,
     logger: new RecordingLog(),
     onStoreChange: () => Promise.resolve(),
-    onServing: () => Promise.resolve(),
+    onServing: options.onServing ?? (() => Promise.resolve()),
   });
   onTestFinished(async () => {
     await node.kill();

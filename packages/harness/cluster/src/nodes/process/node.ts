@@ -90,8 +90,8 @@ export class ProcessNode implements NodeHandle {
   /** The boot ID, in the format of systemd's %b specifier. */
   #bootId = '';
   readonly #starts = new StartCoordinator(this);
-  /** Resolves once the relays to this node have been opened or closed to match the latest state of its services. */
-  #linkUpdate: Promise<void> = Promise.resolve();
+  /** Each promise resolves once the relays to a service have been opened or closed to match its latest state. */
+  readonly #linkUpdates = { store: Promise.resolve(), fleet: Promise.resolve() };
   /** Resolves once the runtime has applied the latest change of `plan`. */
   #planUpdate: Promise<void> = Promise.resolve();
   #pendingShutdown: Promise<NodeStopResult> | undefined;
@@ -166,7 +166,7 @@ export class ProcessNode implements NodeHandle {
     this.#configFailures = failures;
     throwIfCanceled();
     await this.#supervisor.boot(commands, { urgent: storeUnit });
-    await this.#linkUpdate;
+    await Promise.all(Object.values(this.#linkUpdates));
     throwIfCanceled();
     // Fail the boot if the store unit did not start. Otherwise Restart=always would retry it forever.
     const store = this.#findUnit(storeUnit);
@@ -351,10 +351,10 @@ export class ProcessNode implements NodeHandle {
         if (unit === storeUnit) {
           observer.update(state);
           const updates = [this.#planUpdate, reachability.update(state)];
-          this.#linkUpdate = Promise.all(updates).then(() => undefined);
+          this.#linkUpdates.store = Promise.all(updates).then(() => undefined);
         }
         if (unit === 'fleet.service') {
-          this.#linkUpdate = this.#options.onServing('fleet', state === 'active');
+          this.#linkUpdates.fleet = this.#options.onServing('fleet', state === 'active');
         }
       },
     });
