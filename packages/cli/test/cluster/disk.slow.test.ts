@@ -81,6 +81,14 @@ describe.runIf(canMount)('a cluster whose disk', () => {
       // Take away the space that the member has set aside.
       const exhaust = async () => {
         await shell('find clusters -name reserve -delete -o -name "*.tmp" -delete');
+        // At startup, a real etcd frees the unused part of its log and allocates it again. If that
+        // allocation failed, the disk would no longer be full.
+        if (store === 'etcd') {
+          const log = 'clusters/*/nodes/n1/root/var/lib/etcd2/member/wal/*.wal';
+          expect(await shell(`fallocate --punch-hole -o 256K -l 64M ${log}`)).toMatchObject({
+            code: 0,
+          });
+        }
         await fill();
       };
 
