@@ -15,10 +15,11 @@ const skipPrefix = 'the archive for machines without Node is not tested';
 let tempDir: Awaited<ReturnType<typeof createTempDir>>;
 let build: { readonly archive: string; readonly output: string } | undefined;
 
+// Compressing the archive takes minutes while other tests share the cores.
 beforeAll(async () => {
   tempDir = await createTempDir();
   build = await buildArchive(tempDir.path);
-}, 300_000);
+}, 900_000);
 afterAll(() => tempDir[Symbol.asyncDispose]());
 
 it('the release script prints each build step and produces an archive smaller than 45 MB', async ({
