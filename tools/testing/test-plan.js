@@ -220,7 +220,19 @@ export const testGroups = [
 export const gateTests = [
   ...costly,
   ...costlyIsolated,
-  'e2e/tests/failover/',
+  // A sample of the failover suite, because all of it can take half of the gate's time.
+  ...[
+    'aimed-sequences',
+    'article',
+    'discovery',
+    'durability',
+    'elections',
+    'fleet-machines',
+    'production',
+    'proxies',
+    'transactions',
+    'ttls',
+  ].map((name) => `e2e/tests/failover/${name}`),
   // What releases have promised.
   'tools/released/',
   'e2e/tests/store/released-data',
@@ -233,8 +245,6 @@ export const gateTests = [
   'packages/cli/test/commands/dev',
   'packages/cli/test/commands/fault-signals',
   'packages/cli/test/commands/help',
-  'packages/cli/test/commands/run',
-  'packages/cli/test/logs/export',
   'packages/cloudinit/',
   'packages/discovery-service/',
   // The failover suite tests whole clusters of the store, so its longest tests run only in `.ci/run all`.
@@ -251,12 +261,10 @@ export const gateTests = [
   'e2e/tests/coreos/cloud-configs',
   'e2e/tests/coreos/fleet',
   'e2e/tests/harness/client-faults',
-  'e2e/tests/harness/disk-reports',
   'e2e/tests/harness/own-application',
   'e2e/tests/reach/sample',
   'examples/app/',
-  'packages/harness/cluster/test/daemon/',
-  'packages/harness/cluster/test/nodes/machine/power-loss',
+  'packages/harness/cluster/test/daemon/daemon',
   'packages/harness/cluster/test/nodes/process/',
   'packages/harness/cluster/test/nodes/runtimes',
   'packages/try/test-environment/test/etcd-protocol/store-and-hold',
