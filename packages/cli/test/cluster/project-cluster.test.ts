@@ -29,6 +29,9 @@ type Layout = {
 const [shop, blog] = ['shop/corral.yaml', 'blog/corral.yaml'] as const;
 const foreignText = 'deps: []\nbuild: x';
 const afterEnv = (name: string) => ({ CORRAL_NAME: name, CORRAL_ENV_NAME: name });
+/** `--recreate` checks whether the host can run the cluster, and these clusters have process nodes. */
+const recreatesOffLinux = (line: string) =>
+  line.includes('--recreate') && process.platform !== 'linux';
 
 function createProjects({
   files,
@@ -286,13 +289,14 @@ describe('after corral env in another project', () => {
     expect(stderr.match(/corral down \w+/g)).toEqual(commands);
   });
 
-  it.each([
+  it.for<[string, boolean]>([
     ['stop', true],
     ['up --dry-run', true],
     ['up --recreate --dry-run', true],
     ['stop blog', false],
     ['up blog --dry-run', false],
-  ])('%s succeeds, and warns: %s', async (line, warns) => {
+  ])('%s succeeds, and warns: %s', async ([line, warns], { skip }) => {
+    skip(recreatesOffLinux(line), 'process nodes need Linux');
     const { code, stderr } = await createProjects({ environment }).corral(...line.split(' '));
 
     expect(code, stderr).toBe(0);
@@ -348,14 +352,15 @@ describe('after corral env in another project', () => {
     },
   );
 
-  it.each([
+  it.for<[string, string, boolean]>([
     ['up', 'blog', true],
     ['up --config corral.yaml --recreate', 'blog', true],
     ['up --config corral.yaml --recreate', 'shop', false],
     ['up --config corral.yaml', 'blog', false],
   ])(
     '%s with a nameless file, for a cluster that was booted in %s, refuses: %s',
-    async (line, bootDir, refuses) => {
+    async ([line, bootDir, refuses], { skip }) => {
+      skip(!refuses && recreatesOffLinux(line), 'process nodes need Linux');
       const { corral } = createProjects({
         environment,
         clusters: { blog },
