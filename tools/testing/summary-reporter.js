@@ -1,13 +1,13 @@
-// A vitest reporter that collects the test counts, the reasons for skipped tests and the durations
-// of the files. At exit it prints a summary, or writes the data to the file named by CORRAL_TEST_RESULTS
-// if that is set. A test file that fails to load counts as one failed test.
+// A vitest reporter that collects the test counts, the failures, the reasons for skipped tests and the
+// durations of the files. At exit it prints a summary, or writes the data to the file named by
+// CORRAL_TEST_RESULTS if that is set. A test file that fails to load counts as one failed test.
 import { chmodSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { exclusionNotes } from './linux-only-tests.js';
 import { formatSuiteSummary, writeResult } from './test-results.js';
 
-/** @import { TestModule } from 'vitest/node' */
+/** @import { SerializedError, TestModule } from 'vitest/node' */
 
 export default class SummaryReporter {
   // The directory in which tests leave notes about what they could not test. Worker processes find
@@ -23,6 +23,7 @@ export default class SummaryReporter {
     passed: 0,
     failed: 0,
     skipped: 0,
+    failures: /** @type {string[]} */ ([]),
     proven: /** @type {string[]} */ ([]),
     durations: /** @type {Record<string, number>} */ ({}),
   };
@@ -43,24 +44,35 @@ export default class SummaryReporter {
     });
   }
 
-  /** @param {readonly TestModule[]} testModules @param {readonly unknown[]} unhandledErrors */
+  /** @param {readonly TestModule[]} testModules @param {readonly SerializedError[]} unhandledErrors */
   onTestRunEnd(testModules, unhandledErrors) {
     const result = this.#result;
-    result.failed += unhandledErrors.length;
+    for (const error of unhandledErrors) this.#addFailure('unhandled error', error);
     for (const testModule of testModules) {
+      const file = testModule.relativeModuleId;
       const { collectDuration, duration } = testModule.diagnostic();
-      result.durations[testModule.relativeModuleId] = (collectDuration + duration) / 1_000;
-      result.failed += testModule.errors().length;
-      for (const suite of testModule.children.allSuites()) result.failed += suite.errors().length;
+      result.durations[file] = (collectDuration + duration) / 1_000;
+      for (const error of testModule.errors()) this.#addFailure(file, error);
+      for (const suite of testModule.children.allSuites())
+        for (const error of suite.errors()) this.#addFailure(`${file} > ${suite.fullName}`, error);
       for (const test of testModule.children.allTests()) {
         const outcome = test.result();
         const { state } = outcome;
         if (state === 'skipped' && outcome.note !== undefined) this.#skipReasons.add(outcome.note);
-        result[state === 'passed' || state === 'failed' ? state : 'skipped'] += 1;
+        if (state === 'failed') this.#addFailure(`${file} > ${test.fullName}`, outcome.errors[0]);
+        else result[state === 'passed' ? state : 'skipped'] += 1;
         if (state === 'passed' && testModule.project.name === 'smoke')
           result.proven.push(test.fullName.replace(' > ', ' '));
       }
     }
+    result.failures.sort();
+  }
+
+  /** @param {string} location @param {SerializedError | undefined} error */
+  #addFailure(location, error) {
+    const [firstLine = ''] = String(error?.message ?? 'no message').split('\n');
+    this.#result.failed += 1;
+    this.#result.failures.push(`${location}: ${firstLine.slice(0, 300)}`);
   }
 }
 

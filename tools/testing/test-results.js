@@ -7,6 +7,7 @@ import { dirname } from 'node:path';
  *   readonly passed: number,
  *   readonly failed: number,
  *   readonly skipped: number,
+ *   readonly failures: readonly string[],
  *   readonly proven: readonly string[],
  *   readonly notTested: readonly string[],
  *   readonly durations: import('./durations.js').Durations,
@@ -23,6 +24,7 @@ const missingResult = {
   passed: 0,
   failed: 1,
   skipped: 0,
+  failures: ['a test run ended without a result'],
   proven: [],
   notTested: [],
   durations: {},
@@ -47,27 +49,35 @@ export function mergeResults(results) {
     passed: sum('passed'),
     failed: sum('failed'),
     skipped: sum('skipped'),
+    failures: results.flatMap(({ failures }) => failures),
     proven: results.flatMap(({ proven }) => proven),
     notTested: results.flatMap(({ notTested }) => notTested),
     durations: Object.fromEntries(results.flatMap(({ durations }) => Object.entries(durations))),
   };
 }
 
+const maxListedFailures = 20;
+
 /**
  * Formats the summary of a test run. It lists each distinct skip reason and the passed smoke tests,
- * and ends with "N passed, N failed[, N skipped]". With `isPartialRun`, it also says how to run the
+ * and ends with "N passed, N failed[, N skipped]". It also repeats the failures, because their
+ * details can be thousands of lines earlier in a CI log. With `isPartialRun`, it says how to run the
  * remaining tests.
  *
  * @param {Result} result
  * @param {boolean} isPartialRun
  */
-export function formatSummary({ passed, failed, skipped, proven, notTested }, isPartialRun) {
+export function formatSummary(result, isPartialRun) {
+  const { passed, failed, skipped, failures, proven, notTested } = result;
+  const unlistedCount = failures.length - maxListedFailures;
   const runAllHint =
     '`npm run test:all` also runs the slow tests, including those that start processes.';
   return [
     ...[...new Set(notTested)].sort(),
     ...proven.map((name) => `verified: ${name}`),
     ...(isPartialRun ? [runAllHint] : []),
+    ...failures.slice(0, maxListedFailures).map((failure) => `failed: ${failure}`),
+    ...(unlistedCount > 0 ? [`failed: ${unlistedCount} more`] : []),
     `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`,
   ]
     .map((line) => `${line}\n`)

@@ -10,6 +10,7 @@ const passingRun = {
   passed: 2,
   failed: 0,
   skipped: 1,
+  failures: [],
   proven: ['it boots'],
   notTested: [noEngineReason],
   durations: {},
@@ -18,16 +19,25 @@ const failingRun = {
   passed: 3,
   failed: 1,
   skipped: 0,
+  failures: ['a.test.ts > it ends: timed out'],
   proven: [],
   notTested: ['keys are not read back', noEngineReason],
   durations: {},
 };
 
-it('sums the counts of two runs and prints each skip reason once', () => {
+it('sums the counts of two runs and prints each skip reason and failure once', () => {
   expect(formatSummary(mergeResults([passingRun, failingRun]), false)).toBe(
-    `${noEngineReason}\nkeys are not read back\nverified: it boots\n5 passed, 1 failed, 1 skipped\n`,
+    `${noEngineReason}\nkeys are not read back\nverified: it boots\nfailed: a.test.ts > it ends: timed out\n5 passed, 1 failed, 1 skipped\n`,
   );
   expect(formatSummary(mergeResults([]), false)).toBe('0 passed, 0 failed\n');
+});
+
+it('lists at most 20 failures', () => {
+  const failures = Array.from({ length: 23 }, (_, index) => `test ${index + 1}`);
+
+  expect(formatSummary({ ...failingRun, failed: 23, failures }, false)).toMatch(
+    /\nfailed: test 20\nfailed: 3 more\n3 passed, 23 failed\n$/,
+  );
 });
 
 it('prints how to run the remaining tests after a partial run', () => {
@@ -40,12 +50,12 @@ it('names the components that a suite did not cover in its last line', () => {
   const notTested = ['not covered: fleet', noEngineReason, 'not covered: flannel'];
 
   expect(formatSuiteSummary({ ...failingRun, notTested })).toBe(
-    `${noEngineReason}\n3 passed, 1 failed\nnot covered: flannel, fleet\n`,
+    `${noEngineReason}\nfailed: a.test.ts > it ends: timed out\n3 passed, 1 failed\nnot covered: flannel, fleet\n`,
   );
   expect(formatSuiteSummary(failingRun)).toMatch(/\n3 passed, 1 failed\n$/);
 });
 
-it('writes the counts, skip reasons, durations and passed smoke tests to the result file', () => {
+it('writes the counts, failures, skip reasons, durations and passed smoke tests to the result file', () => {
   const root = mkdtempSync(join(tmpdir(), 'corral-results-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const test = {
@@ -58,12 +68,14 @@ it('writes the counts, skip reasons, durations and passed smoke tests to the res
   };
   writeFileSync(join(root, 'vitest.config.js'), `export default ${JSON.stringify({ test })};\n`);
   const files = {
-    'quick/one.js': "test('one', () => {});",
+    'quick/one.js':
+      "test('one', () => { Promise.reject(Error('lost')); return new Promise(setImmediate); });",
     'quick/two.js': `test('two', ({ skip }) => skip('${noEngineReason}'));`,
     'quick/three.js':
-      "describe('a', () => { beforeAll(() => { throw 1; }); test('b', () => {}); });",
+      "describe('a', () => { beforeAll(() => { throw Error('no setup'); }); test('b', () => {}); });",
     'smoke/boot.js':
-      "describe('it', () => { test('boots', () => {}); test('ends', () => { throw 1; }); });",
+      "describe('it', () => { test('boots', () => {}); test('ends', () => { throw Error('too late\\ndetails'); }); });",
+    'quick/four.js': "throw Error('cannot load');",
   };
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(join(root, name, '..'), { recursive: true });
@@ -79,7 +91,13 @@ it('writes the counts, skip reasons, durations and passed smoke tests to the res
 
   expect(readResult(join(root, 'result.json')), stderr).toEqual({
     passed: 2,
-    failed: 2,
+    failed: 4,
+    failures: [
+      'quick/four.js: cannot load',
+      'quick/three.js > a: no setup',
+      'smoke/boot.js > it > ends: too late',
+      'unhandled error: lost',
+    ],
     skipped: 2,
     proven: ['it boots'],
     notTested: [noEngineReason],
