@@ -9,23 +9,28 @@ import { findWildcardConflict } from './wildcard-conflict.js';
 const [blockCount, portsPerBlock] = [100, 100] as const;
 /** The number of usable ports in a block. */
 export const blockPortsMax = portsPerBlock - 1;
+/** `fetch` and browsers refuse to connect to this port. All other ports that they refuse are below 7000. */
+const refusedPort = 10_080;
 
 /**
  * Reserves a block at or above `firstPort` and returns its first port. If no block is free, shares
  * another process's block.
  */
 export async function reservePortBlock(firstPort: number, seed: number): Promise<number> {
-  const blockStart = (i: number): number => firstPort + ((seed + i) % blockCount) * portsPerBlock;
-  for (let i = 0; i < blockCount; i += 1) {
-    const port = blockStart(i) + blockPortsMax;
+  const starts = Array.from(
+    { length: blockCount },
+    (_, i) => firstPort + ((seed + i) % blockCount) * portsPerBlock,
+  ).filter((start) => refusedPort < start || refusedPort >= start + blockPortsMax);
+  for (const start of starts) {
+    const port = start + blockPortsMax;
     if ((await findWildcardConflict(port)) !== undefined) continue;
     const server = createServer().unref();
     try {
       await once(server.listen({ host: '127.0.0.1', port }), 'listening');
-      return blockStart(i);
+      return start;
     } catch (error) {
       if (systemErrorCode(error) !== 'EADDRINUSE') throw error;
     }
   }
-  return blockStart(0);
+  return starts[0] ?? firstPort;
 }
