@@ -1,6 +1,7 @@
 // Decides whether the clients of two stores observed the same behavior during an outage. Results
 // vary between runs even for one store, so the comparison is loose. The fraction of clients with
 // each outcome may differ widely, and times may differ by a factor of two.
+import { formatSeconds } from '@corral/kit/internal';
 import type { Outcome, Observations } from './outage.js';
 
 /** `share` is the fraction of clients that observed `result`, and `ms` is their median time. */
@@ -97,7 +98,7 @@ function formatShares(shares: readonly OutcomeShare[]): string {
     .map(({ result, share, ms }) => {
       const percentage = share > 0.99 ? '' : `${Math.round(share * 100)} % `;
       const message = result.replace(/^\d+ (etcdserver: )?/, '');
-      return `${percentage}${message}${ms < 1 ? '' : ` after ${(ms / 1000).toFixed(1)} s`}`;
+      return `${percentage}${message}${ms < 1 ? '' : ` after ${formatSeconds(ms)}`}`;
     })
     .join('; ');
 }

@@ -1,14 +1,8 @@
 // Runs the repro.sh of a service's check, with a `corral` that only prints how it was called.
 import { execFileSync } from 'node:child_process';
-import {
-  existsSync,
-  mkdirSync,
-  realpathSync,
-  renameSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, realpathSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { findTool } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { writeReproScript } from '../../src/commands/check/service-results.js';
 import { createTempHome } from '../run-cli.js';
@@ -21,8 +15,7 @@ it.each([
   for (const dir of ['bin', binDir, 'project/out']) mkdirSync(join(home, dir), { recursive: true });
   // The script gets its own PATH, because npm adds the real `corral` to that of the tests.
   for (const name of ['node', 'npx', 'sh', 'dirname']) {
-    const paths = process.env['PATH']!.split(':').map((dir) => join(dir, name));
-    symlinkSync(paths.find(existsSync)!, join(home, 'bin', name));
+    symlinkSync(findTool(name, process.env)!, join(home, 'bin', name));
   }
   writeFileSync(join(home, binDir, 'corral'), '#!/bin/sh\nprintf "%s\\n" "$PWD" "$@"', {
     mode: 0o755,

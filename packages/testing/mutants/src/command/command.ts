@@ -1,6 +1,7 @@
 // Runs the selected planted bugs, and prints one line for each and a summary.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { formatSeconds } from '@corral/kit/internal';
 import { mutants } from '../catalog/index.js';
 import type { Bug } from '../catalog/mutant.js';
 import { PlantError, assertPlantable, repoRoot } from '../trial/plant.js';
@@ -114,7 +115,7 @@ function formatVerdict({
   cpuMs,
 }: Verdict): string {
   const { rule, name, does: description } = mutant;
-  const duration = `${(cpuMs / 1_000).toFixed(1)} s`.padStart(7);
+  const duration = formatSeconds(cpuMs).padStart(7);
   const seedText = seed === undefined ? '' : `, seed ${seed}`;
   const prefix = `${outcome.padEnd(9)} ${rule.padEnd(3)} ${name.padEnd(27)} ${duration}`;
   if (outcome === 'caught') return `${prefix}  ${failureName}${seedText}`;

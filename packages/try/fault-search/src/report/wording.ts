@@ -1,5 +1,6 @@
 // The phrases that the reports and the progress lines share.
 import { pluralize } from '@corral/kit';
+import { formatSeconds } from '@corral/kit/internal';
 import type {
   ProtocolName,
   RecordedRequest,
@@ -110,7 +111,7 @@ export function describeRunResult(outcome: Outcome): string {
     return 'passed, but the objects ended up in a different state';
   if (code === 0) return 'passed, but does not check for this';
   if (!isHung) return `exited with ${code}`;
-  return `hung and was killed after ${(lengthMs / 1000).toFixed(1)} s (--run-timeout allows more time)`;
+  return `hung and was killed after ${formatSeconds(lengthMs)} (--run-timeout allows more time)`;
 }
 
 /** Says in one line what went wrong. */
