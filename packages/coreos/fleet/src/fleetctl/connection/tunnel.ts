@@ -22,6 +22,7 @@ export async function openTunnel(flags: Flags, io: Io, target: string): Promise<
   const sshExited = program.exitCode.then((code) => {
     throw new Error(`ssh could not open a tunnel to ${flags.text('tunnel')} (exit code ${code})`);
   });
+  const waitEnded = new AbortController();
   try {
     const socketExists = (): true | undefined => existsSync(socketPath) || undefined;
     const description = `a tunnel to ${flags.text('tunnel')}`;
@@ -31,10 +32,12 @@ export async function openTunnel(flags: Flags, io: Io, target: string): Promise<
       clock: io.clock,
       what: description,
       timeoutMs: 600_000,
-      signal: io.signal,
+      signal: AbortSignal.any([io.signal, waitEnded.signal]),
     };
     await Promise.race([poll(socketExists, pollOptions), sshExited]);
   } catch (error) {
+    // Stop polling, because its timers would keep fleetctl running until the timeout.
+    waitEnded.abort();
     close();
     throw error;
   }

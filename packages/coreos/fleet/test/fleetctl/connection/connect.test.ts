@@ -8,7 +8,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { ClientError } from '@corral/etcd-client';
-import { createTestAuthority, connectionRefusedUrl } from '@corral/kit/testing';
+import { ManualClock, createTestAuthority, connectionRefusedUrl } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { readCommandLine } from '../../../src/fleetctl/cli/command-line.js';
 import { tunnelCommand } from '../../../src/fleetctl/connection/ssh-program.js';
@@ -160,6 +160,15 @@ describe('--tunnel', () => {
     const result = await fixture.run('--tunnel bastion list-machines');
 
     expect(result.stderr).toContain('ssh could not open a tunnel to bastion (exit code 1)');
+  });
+
+  it('leaves no timer that keeps the process alive after ssh exits', async () => {
+    const clock = new ManualClock();
+
+    await fixture.run('--tunnel bastion list-machines', { clock });
+    await clock.advance(0);
+
+    expect(clock.pendingTimers).toBe(0);
   });
 });
 
