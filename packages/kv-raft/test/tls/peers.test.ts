@@ -1,6 +1,6 @@
 // TLS between members. The transport passes the usual contract tests over TLS, and an invalid
 // certificate is rejected whichever side presents it.
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { TlsFiles, poll, systemClock } from '@corral/kit';
 import { RecordingLog, createTestAuthority } from '@corral/kit/testing';
 import type { TestAuthority, CertFiles } from '@corral/kit/testing';
@@ -40,12 +40,20 @@ function createTlsFiles(pair: CertFiles | undefined, options: Options = {}): Tls
 
 /** Waits for a log line, and returns its `reason` or `error` field. */
 function waitForLogReason(log: RecordingLog, message: string): Promise<string> {
+  // A wait that loses a race must not outlive its test.
+  const testEnded = new AbortController();
+  onTestFinished(() => testEnded.abort());
   return poll(
     () => {
       const line = log.lines.find((candidate) => candidate.message === message);
       return line === undefined ? undefined : String(line.fields['reason'] ?? line.fields['error']);
     },
-    { what: `the line "${message}"`, timeoutMs: 20_000, clock: systemClock },
+    {
+      what: `the line "${message}"`,
+      timeoutMs: 20_000,
+      clock: systemClock,
+      signal: testEnded.signal,
+    },
   );
 }
 
