@@ -98,11 +98,20 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
         ).not.toBe(lostSubnet),
       pollOptions,
     );
-    await waitForTraffic(cluster, 'after w1 lost its subnet');
+    const [newSubnet] = await readSubnets();
+    await vi.waitFor(
+      async () =>
+        expect(
+          await listRoutedSubnets(cluster, 'w2'),
+          'w2 has no route to w1 after w1 lost its subnet',
+        ).toContain(newSubnet),
+      pollOptions,
+    );
+    // The route had to appear within the usual timeout. Docker's restart can take longer on a busy machine.
+    await waitForTraffic(cluster, 'after w1 lost its subnet', 120_000);
 
     // The other machine leaves for good.
     await shortenLease(etcd, lostSubnet, 1);
-    const [newSubnet] = await readSubnets();
     await vi.waitFor(
       async () =>
         expect(
@@ -118,7 +127,11 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
     [Service] TimeoutStartSec=1 RestartSec=1 >${timeoutDropIn}`;
 
   /** Waits until each container is in its node's subnet and reaches the other. Returns their addresses. */
-  function waitForTraffic(cluster: Cluster, when: string): Promise<readonly [string, string]> {
+  function waitForTraffic(
+    cluster: Cluster,
+    when: string,
+    timeout = pollOptions.timeout,
+  ): Promise<readonly [string, string]> {
     const locate = async (node: string): Promise<string> => {
       const address = await readContainerAddress(cluster, node);
       const subnet = address.replace(/\d+$/, '0/24');
@@ -129,14 +142,17 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
     };
     const request = (from: string, address: string): Promise<string> =>
       runScript(cluster, from, `docker exec web ${curl} ${address} 2>&1 || true`);
-    return vi.waitFor(async () => {
-      const [first, second] = await Promise.all([locate('w1'), locate('w2')]);
-      const responses = await Promise.all([request('w2', first), request('w1', second)]);
-      expect(responses, `the containers on w1 and w2 do not reach each other ${when}`).toEqual(
-        workers,
-      );
-      return [first, second] as const;
-    }, pollOptions);
+    return vi.waitFor(
+      async () => {
+        const [first, second] = await Promise.all([locate('w1'), locate('w2')]);
+        const responses = await Promise.all([request('w2', first), request('w1', second)]);
+        expect(responses, `the containers on w1 and w2 do not reach each other ${when}`).toEqual(
+          workers,
+        );
+        return [first, second] as const;
+      },
+      { ...pollOptions, timeout },
+    );
   }
 
   function readContainerAddress(cluster: Cluster, node: string): Promise<string> {
