@@ -1,6 +1,6 @@
-// The vitest configuration for the whole repository. tools/testing/test-plan.js says which tests run
-// when. Packages resolve to their sources through the "@corral/source" export condition, so unit tests
-// need no build. `npm test` builds first, and then uses the compiled modules, which is faster.
+// The vitest configuration for the whole repository. In tools/testing, test-tiers.js says which tests run,
+// and test-plan.js says how. Packages resolve to their sources through the "@corral/source" export condition,
+// so unit tests need no build. `npm test` builds first, and then uses the compiled modules, which is faster.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -12,9 +12,10 @@ import { findPackages } from './packages/kit/src/programs/workspace-packages.js'
 import { builtModulePattern, builtModulesPlugin } from './tools/testing/built-modules.js';
 import { excludedTestGlobs } from './tools/testing/linux-only-tests.js';
 import { DurationSequencer } from './tools/testing/sequencer.js';
-import { selectGroups } from './tools/testing/test-plan.js';
+import { testGroups } from './tools/testing/test-plan.js';
 import type { TestGroup } from './tools/testing/test-plan.js';
 import './tools/testing/test-temp-dir.js';
+import { listUnselectedGlobs } from './tools/testing/test-tiers.js';
 
 const root = import.meta.dirname;
 
@@ -24,7 +25,14 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 // nx sets this variable, which would make the programs under test color the output that tests compare.
 delete process.env['FORCE_COLOR'];
 
-const selection = process.env['CORRAL_TESTS'];
+// A failed test prints a plain vitest command with its path, which must find the test.
+const namesMatrixFile = process.argv.some((arg) => /e2e\/tests\/faults\b/.test(arg));
+const selection = process.env['CORRAL_TESTS'] ?? (namesMatrixFile ? 'matrix' : 'all');
+const excludedGlobs = [
+  '**/{node_modules,dist,dist-test}/**',
+  ...excludedTestGlobs,
+  ...listUnselectedGlobs(selection),
+];
 /** tools/testing/test.js sets this variable if the compiled modules match the sources. */
 const hasCurrentBuild = process.env['CORRAL_TEST_MODULES'] === 'built';
 // A vitest run that a test starts may have changed the sources.
@@ -37,8 +45,8 @@ for (const dir of findPackages(root).values())
 const moduleCache = `.cache/modules/${manifestsHash.digest('hex').slice(0, 16)}`;
 
 /** Projects do not extend the root config, because vitest would then load this file again for each. */
-function toProject(group: TestGroup): TestProjectInlineConfiguration {
-  const { name, files, except = [], phase = 0, workers, options } = group;
+function toProject(group: TestGroup, index: number): TestProjectInlineConfiguration {
+  const { name, files, phase = 0, workers, options } = group;
   const usesBuild = hasCurrentBuild && group.canUseBuild === true;
   // The harness imports the bundles of `corral dev`, which would take seconds to transform.
   const external = [/\/(dev|programs|corral-dev-\w+)\/[\w-]+\.mjs/];
@@ -52,7 +60,10 @@ function toProject(group: TestGroup): TestProjectInlineConfiguration {
     test: {
       name,
       include: [...files],
-      exclude: ['**/{node_modules,dist,dist-test}/**', ...excludedTestGlobs, ...except],
+      exclude: [
+        ...excludedGlobs,
+        ...testGroups.slice(0, index).flatMap((earlier) => earlier.files),
+      ],
       sequence: { groupOrder: phase },
       ...(workers !== undefined && { maxWorkers: workers }),
       // Reuse each worker process and its loaded modules for many test files. Loading the modules
@@ -85,6 +96,6 @@ export default defineConfig({
     // Use more workers than cores, because most tests wait for other processes or for timers.
     maxWorkers: availableParallelism() + 2,
     sequence: { sequencer: DurationSequencer },
-    projects: selectGroups(selection, process.argv).map(toProject),
+    projects: testGroups.map(toProject),
   },
 });

@@ -23,9 +23,6 @@ jobs:
       - name: Quick tests
         if: ${{ !cancelled() }}
         run: npm run test -- --project quick --project quick-isolated
-      - name: Costly quick tests
-        if: ${{ !cancelled() }}
-        run: node tools/testing/test.js slow --project costly --project costly-isolated
       - name: Contract tests with Apple's ps, lsof and netstat
         if: ${{ !cancelled() }}
         run: node tools/testing/test.js slow packages/kit/test/system packages/kit/test/processes

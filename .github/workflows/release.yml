@@ -12,8 +12,10 @@ jobs:
       - run: tools/release/publish.sh name
   test:
     uses: ./.github/workflows/test.yml
+  nightly:
+    uses: ./.github/workflows/nightly.yml
   archives:
-    needs: [name, test]
+    needs: [name, test, nightly]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
@@ -27,7 +29,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
   image:
-    needs: [name, test]
+    needs: [name, test, nightly]
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]

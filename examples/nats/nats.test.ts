@@ -5,7 +5,10 @@ import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+
+// The check and its reduction take several minutes.
+vi.setConfig({ testTimeout: 600_000 });
 
 const cwd = import.meta.dirname;
 const image = 'corral-example/nats:2';

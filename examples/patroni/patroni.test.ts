@@ -3,8 +3,11 @@
 //     npx vitest run examples/patroni
 import { execFileSync, spawnSync } from 'node:child_process';
 import { expect, sharedTest } from 'corral/vitest';
-import { beforeEach, describe } from 'vitest';
+import { beforeEach, describe, vi } from 'vitest';
 import { configure, orders, query, waitForRole, workers } from './postgres.js';
+
+// The first test also builds the image and boots the cluster.
+vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 });
 
 const image = 'corral-example/patroni:17';
 const hasImage = (name: string) => spawnSync('docker', ['image', 'inspect', name]).status === 0;

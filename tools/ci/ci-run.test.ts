@@ -47,15 +47,19 @@ describe('.ci/run', () => {
     },
   );
 
-  it.each(['everything', '--shard 1/2', 'all --shard', 'all --shard 0/4', 'all --shard 5/4'])(
-    'rejects the arguments "%s"',
-    (line) => {
-      const { status, stderr } = runAsRoot(line);
+  it.each([
+    'everything',
+    '--shard 1/2',
+    'all --shard',
+    'all --shard 0/4',
+    'all --shard 5/4',
+    'nightly --shard 5/4',
+  ])('rejects the arguments "%s"', (line) => {
+    const { status, stderr } = runAsRoot(line);
 
-      expect(status).toBe(1);
-      expect(stderr).toContain(`invalid arguments: ${line}\nusage: `);
-    },
-  );
+    expect(status).toBe(1);
+    expect(stderr).toContain(`invalid arguments: ${line}\nusage: `);
+  });
 
   it.each([
     ['a user other than root', { uid: 1000, osRelease: debian }, 'you are not root'],

@@ -5,7 +5,7 @@
 #   in-debian.sh COMMAND...
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-# `.ci/run all` uses micromamba to install Kubernetes and actionlint.
+# `.ci/run all` and `.ci/run nightly` use micromamba to install Kubernetes and actionlint.
 micromamba=$(command -v micromamba || true)
 # Set safe.directory, because git rejects a clone that belongs to another user, here the host's.
 exec docker run --rm --init --privileged --cgroupns=host --volume /var/lib/docker \

@@ -1,10 +1,11 @@
 // Orders test files and divides them into shards, by the durations in durations.json.
-// `node tools/testing/test.js durations` generates that table from the last run of all tests.
-import { readFileSync, writeFileSync } from 'node:fs';
+// `node tools/testing/test.js durations` updates that table from earlier runs.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** @typedef {Readonly<Record<string, number>>} Durations seconds, by path in the repository */
 
+const root = join(import.meta.dirname, '../..');
 const tablePath = join(import.meta.dirname, 'durations.json');
 /** The table omits faster files, because their order does not matter. */
 const listedSecondsMin = 3;
@@ -15,13 +16,24 @@ export function readDurations() {
   return JSON.parse(readFileSync(tablePath, 'utf8'));
 }
 
-/** @param {Durations} durations */
-export function writeDurations(durations) {
-  const rows = Object.entries(durations)
-    .filter(([, seconds]) => seconds >= listedSecondsMin)
+/** @param {Durations} measured */
+export function updateDurations(measured) {
+  const table = mergeDurations(readDurations(), measured);
+  writeFileSync(tablePath, `${JSON.stringify(table, null, 2)}\n`);
+}
+
+/**
+ * A run covers only some tiers, so the rows of other files stay, unless those files are gone.
+ *
+ * @param {Durations} table
+ * @param {Durations} measured
+ */
+export function mergeDurations(table, measured) {
+  const rows = Object.entries({ ...table, ...measured })
+    .filter(([path, seconds]) => seconds >= listedSecondsMin && existsSync(join(root, path)))
     .map(([path, seconds]) => /** @type {const} */ ([path, Math.round(seconds)]))
     .sort(([a], [b]) => (a < b ? -1 : 1));
-  writeFileSync(tablePath, `${JSON.stringify(Object.fromEntries(rows), null, 2)}\n`);
+  return Object.fromEntries(rows);
 }
 
 /**

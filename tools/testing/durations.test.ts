@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { divideIntoShards, sortLongestFirst } from './durations.js';
+import { divideIntoShards, mergeDurations, sortLongestFirst } from './durations.js';
 
 const durations = { a: 90, b: 50, c: 40, x: 300, y: 200 };
 const files = [
@@ -7,6 +7,15 @@ const files = [
   ...['y', 'x'].map((path) => ({ path, phase: 1 })),
 ];
 const toPaths = (list: typeof files): string => list.map(({ path }) => path).join(' ');
+
+it('updates measured files, keeps the others, and drops fast and deleted files', () => {
+  const table = { 'nx.json': 9, 'package.json': 9, LICENSE: 9, deleted: 9 };
+
+  expect(mergeDurations(table, { 'nx.json': 20.4, LICENSE: 2 })).toEqual({
+    'nx.json': 20,
+    'package.json': 9,
+  });
+});
 
 it('starts the longest files first, and unlisted ones last', () => {
   expect(toPaths(sortLongestFirst(files, durations))).toBe('x y a b c new');

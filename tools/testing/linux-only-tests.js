@@ -11,24 +11,24 @@ const linuxOnlyTests = [
       'packages/harness/cluster/test/nodes/process/**',
       'packages/harness/cluster/test/client/preflight.test.ts',
       'e2e/tests/faults/**',
-      'e2e/tests/harness/dev.test.ts',
-      'e2e/tests/store/!(imported-data|runbooks).test.ts',
+      'e2e/tests/harness/dev.gate.test.ts',
+      'e2e/tests/store/!(imported-data|runbooks|runbooks.nightly).test.ts',
     ],
   },
   {
     reason: 'only Linux builds archives, and images without a base image',
     globs: [
       'packages/harness/images/test/{needs-registry,node-download}.test.ts',
-      'e2e/tests/install/{archive,corral,dev-container,etcd2,npm-package,old-node,single-container}.test.ts',
+      'e2e/tests/install/{archive,corral,dev-container,etcd2,npm-package,old-node,single-container}.*.test.ts',
     ],
   },
   {
-    reason: "most slow tests use process nodes or Linux's tools",
+    reason: "most tests beyond the quick tier use process nodes or Linux's tools",
     globs: [
-      '{packages/!(kit),bench,tools}/**/*.slow.test.ts',
+      '{packages/!(kit),bench,tools}/**/*.{gate,slow,nightly}.test.ts',
       'examples/!(app)/**',
       'e2e/tests/try/kubernetes/**',
-      'e2e/tests/{install/newcomer,harness/docker-restart}.test.ts',
+      'e2e/tests/{install/newcomer.nightly,harness/docker-restart}.test.ts',
     ],
   },
 ];

@@ -1,6 +1,6 @@
 // Setup file for the quick tests, which must work without a build. It throws if a test starts Node
 // or a program in this repository, because that program could come from an outdated build. Such a
-// test belongs in a .slow.test.ts file.
+// test belongs in a later tier, such as a .slow.test.ts file.
 import { ChildProcess } from 'node:child_process';
 import { createRequire, syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';

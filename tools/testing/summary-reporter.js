@@ -21,7 +21,6 @@ export default class SummaryReporter {
   #skipReasons = new Set();
   #result = {
     passed: 0,
-    failed: 0,
     skipped: 0,
     failures: /** @type {string[]} */ ([]),
     proven: /** @type {string[]} */ ([]),
@@ -39,7 +38,7 @@ export default class SummaryReporter {
       rmSync(this.#notesDir, { recursive: true });
       const result = { ...this.#result, notTested };
       if (file !== undefined) writeResult(file, result);
-      else if (result.passed + result.failed + result.skipped > 0)
+      else if (result.passed + result.failures.length + result.skipped > 0)
         process.stdout.write(formatSuiteSummary(result));
     });
   }
@@ -71,7 +70,6 @@ export default class SummaryReporter {
   /** @param {string} location @param {SerializedError | undefined} error */
   #addFailure(location, error) {
     const [firstLine = ''] = String(error?.message ?? 'no message').split('\n');
-    this.#result.failed += 1;
     this.#result.failures.push(`${location}: ${firstLine.slice(0, 300)}`);
   }
 }

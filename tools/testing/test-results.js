@@ -5,7 +5,6 @@ import { dirname } from 'node:path';
 /**
  * @typedef {{
  *   readonly passed: number,
- *   readonly failed: number,
  *   readonly skipped: number,
  *   readonly failures: readonly string[],
  *   readonly proven: readonly string[],
@@ -15,20 +14,14 @@ import { dirname } from 'node:path';
  */
 
 /**
- * The result to assume if a run left no result file. The run was killed or never started, which
- * counts as one failure.
+ * Returns the result of a run that failed before any test could report.
  *
- * @type {Result}
+ * @param {string} failure
+ * @returns {Result}
  */
-const missingResult = {
-  passed: 0,
-  failed: 1,
-  skipped: 0,
-  failures: ['a test run ended without a result'],
-  proven: [],
-  notTested: [],
-  durations: {},
-};
+export function createFailedResult(failure) {
+  return { ...mergeResults([]), failures: [failure] };
+}
 
 /** @param {string} file @param {Result} result */
 export function writeResult(file, result) {
@@ -38,16 +31,17 @@ export function writeResult(file, result) {
 
 /** @param {string} file @returns {Result} */
 export function readResult(file) {
-  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : missingResult;
+  return existsSync(file)
+    ? JSON.parse(readFileSync(file, 'utf8'))
+    : createFailedResult('a test run ended without a result');
 }
 
 /** @param {readonly Result[]} results @returns {Result} */
 export function mergeResults(results) {
-  /** @param {'passed' | 'failed' | 'skipped'} key */
+  /** @param {'passed' | 'skipped'} key */
   const sum = (key) => results.reduce((total, result) => total + result[key], 0);
   return {
     passed: sum('passed'),
-    failed: sum('failed'),
     skipped: sum('skipped'),
     failures: results.flatMap(({ failures }) => failures),
     proven: results.flatMap(({ proven }) => proven),
@@ -68,7 +62,7 @@ const maxListedFailures = 20;
  * @param {boolean} isPartialRun
  */
 export function formatSummary(result, isPartialRun) {
-  const { passed, failed, skipped, failures, proven, notTested } = result;
+  const { passed, skipped, failures, proven, notTested } = result;
   const unlistedCount = failures.length - maxListedFailures;
   const runAllHint =
     '`npm run test:all` also runs the slow tests, including those that start processes.';
@@ -78,7 +72,7 @@ export function formatSummary(result, isPartialRun) {
     ...(isPartialRun ? [runAllHint] : []),
     ...failures.slice(0, maxListedFailures).map((failure) => `failed: ${failure}`),
     ...(unlistedCount > 0 ? [`failed: ${unlistedCount} more`] : []),
-    `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`,
+    `${passed} passed, ${failures.length} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`,
   ]
     .map((line) => `${line}\n`)
     .join('');

@@ -8,7 +8,6 @@ import { formatSuiteSummary, formatSummary, readResult, mergeResults } from './t
 const noEngineReason = 'containers are not tested here: no engine';
 const passingRun = {
   passed: 2,
-  failed: 0,
   skipped: 1,
   failures: [],
   proven: ['it boots'],
@@ -17,7 +16,6 @@ const passingRun = {
 };
 const failingRun = {
   passed: 3,
-  failed: 1,
   skipped: 0,
   failures: ['a.test.ts > it ends: timed out'],
   proven: [],
@@ -35,7 +33,7 @@ it('sums the counts of two runs and prints each skip reason and failure once', (
 it('lists at most 20 failures', () => {
   const failures = Array.from({ length: 23 }, (_, index) => `test ${index + 1}`);
 
-  expect(formatSummary({ ...failingRun, failed: 23, failures }, false)).toMatch(
+  expect(formatSummary({ ...failingRun, failures }, false)).toMatch(
     /\nfailed: test 20\nfailed: 3 more\n3 passed, 23 failed\n$/,
   );
 });
@@ -91,7 +89,6 @@ it('writes the counts, failures, skip reasons, durations and passed smoke tests 
 
   expect(readResult(join(root, 'result.json')), stderr).toEqual({
     passed: 2,
-    failed: 4,
     failures: [
       'quick/four.js: cannot load',
       'quick/three.js > a: no setup',
@@ -108,5 +105,24 @@ it('writes the counts, failures, skip reasons, durations and passed smoke tests 
 });
 
 it('counts a run without a result file as a failure', () => {
-  expect(readResult('/none')).toMatchObject({ passed: 0, failed: 1 });
+  expect(formatSummary(readResult('/none'), false)).toBe(
+    'failed: a test run ended without a result\n0 passed, 1 failed\n',
+  );
+});
+
+it.each([
+  ['a failed build', 2, [], 'the build (tools/build/build.sh package) exited with 2'],
+  ['a filter that matches no file', 0, ['no-such-file'], 'vitest exited with 1'],
+  ['a filter that matches no title', 0, ['test-plan', '-t', 'no such title'], 'no test ran'],
+])('names %s as the failure of a run', (_, buildExitCode, filters, failure) => {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-results-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  writeFileSync(join(dir, 'sh'), `#!/bin/sh\nexit ${buildExitCode}\n`, { mode: 0o755 });
+  const env = { PATH: dir, CORRAL_TEST_RESULTS: join(dir, 'result.json') };
+
+  const args = [join(import.meta.dirname, 'test.js'), 'all', ...filters];
+  const { status, stdout } = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
+
+  expect(stdout).toContain(`failed: ${failure}\n0 passed, 1 failed`);
+  expect(status).toBe(1);
 });

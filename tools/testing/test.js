@@ -1,13 +1,12 @@
 // Runs the tests, and prints a summary at the end.
 //
-//   npm test                     the quick tests except the costly ones, and the smoke tests
-//   npm run test:all             all tests, but only a sample of the fault matrix
-//   npm run matrix               the fault matrix, which also accepts the flags of tools/testing/matrix-flags.js
-//   node tools/testing/test.js slow       the tests of `npm run test:all` that `npm test` leaves out
-//   node tools/testing/test.js gate       the part of these that .ci/run runs
-//   node tools/testing/test.js total      prints the combined summary of the last quick and slow or gate runs
-//   node tools/testing/test.js durations  writes their durations to durations.json; run it after `.ci/run all`
-//   npm test -- packages/etcd/raft    passes further arguments to vitest
+//   npm test                                   the quick tier
+//   npm test -- packages/etcd/raft             passes further arguments to vitest
+//   npm run test:all                           every tier, which includes only a sample of the fault matrix
+//   npm run matrix                             the fault matrix, which also accepts the flags of matrix-flags.js
+//   node tools/testing/test.js gate,slow       these tiers of test-tiers.js
+//   node tools/testing/test.js total RUN...    prints one summary for earlier runs, such as `quick gate,slow`
+//   node tools/testing/test.js durations RUN...  updates durations.json from earlier runs
 //
 // It builds first, and most quick tests import the compiled modules. CORRAL_IS_BUILT=yes skips the build.
 // If a source has changed since the last one, tests then import the sources, but programs stay outdated.
@@ -19,10 +18,15 @@ import { join } from 'node:path';
 import { listPackageDirs } from '../build/package-dirs.js';
 import { hasCurrentOutput } from '../build/stale-output.js';
 import { isPackageCurrent } from './current-package.js';
-import { writeDurations } from './durations.js';
+import { updateDurations } from './durations.js';
 import { parseMatrixFlags } from './matrix-flags.js';
-import { gateTests } from './test-plan.js';
-import { formatSummary, readResult, mergeResults, writeResult } from './test-results.js';
+import {
+  createFailedResult,
+  formatSummary,
+  readResult,
+  mergeResults,
+  writeResult,
+} from './test-results.js';
 
 const root = join(import.meta.dirname, '../..');
 // Run vitest's script directly, because a signal sent to npx would not reach vitest.
@@ -30,9 +34,9 @@ const vitest = join(root, 'node_modules/vitest/vitest.mjs');
 const [mode = 'quick', ...modeArgs] = process.argv.slice(2);
 const { variables, vitestArgs } =
   mode === 'matrix' ? parseMatrixFlags(modeArgs) : { variables: {}, vitestArgs: modeArgs };
-const testGroup = mode === 'gate' ? 'slow' : mode;
 /** @param {string} name */
 const resultPath = (name) => join(root, `.cache/tests/${name}.json`);
+const resultFile = process.env['CORRAL_TEST_RESULTS'] ?? resultPath(mode);
 const skipsBuild = process.env['CORRAL_IS_BUILT'] === 'yes';
 const canUseBuild =
   !skipsBuild || listPackageDirs().every((dir) => hasCurrentOutput(join(root, dir)));
@@ -47,7 +51,7 @@ for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM'])) {
 }
 
 /**
- * Runs a program and returns its exit code. Forwards SIGTERM to the program.
+ * Runs a program and returns its exit code, or the signal that ended it. Forwards SIGTERM to the program.
  *
  * @param {string} program
  * @param {readonly string[]} args
@@ -56,17 +60,17 @@ async function run(program, args) {
   const env = {
     ...process.env,
     ...variables,
-    CORRAL_TESTS: testGroup,
+    CORRAL_TESTS: mode,
     CORRAL_TEST_MODULES: canUseBuild ? 'built' : 'source',
-    CORRAL_TEST_RESULTS: resultPath(testGroup),
+    CORRAL_TEST_RESULTS: resultFile,
   };
   const child = spawn(program, args, { cwd: root, env, stdio: 'inherit' });
   const stop = () => child.kill();
   process.once('SIGTERM', stop);
-  const [code] = await once(child, 'exit');
+  const [code, signal] = await once(child, 'exit');
   process.off('SIGTERM', stop);
   if (receivedSignal !== undefined) cleanUpAndExit();
-  return code;
+  return code ?? signal;
 }
 
 /**
@@ -85,33 +89,39 @@ function cleanUpAndExit() {
   process.exit(receivedSignal === 'SIGINT' ? 130 : 143);
 }
 
-const readBothTiers = () => mergeResults(['quick', 'slow'].map(resultPath).map(readResult));
+const readEarlierRuns = () => mergeResults(modeArgs.map(resultPath).map(readResult));
 
-if (mode === 'total') printSummary(readBothTiers(), false);
-else if (mode === 'durations') writeDurations(readBothTiers().durations);
+if (['total', 'durations'].includes(mode) && modeArgs.length === 0) {
+  process.stderr.write(`name the runs to read, as in: test.js ${mode} quick gate,slow\n`);
+  process.exitCode = 2;
+} else if (mode === 'total') printSummary(readEarlierRuns(), false);
+else if (mode === 'durations') updateDurations(readEarlierRuns().durations);
 else {
-  rmSync(resultPath(testGroup), { force: true });
+  rmSync(resultFile, { force: true });
+  const result = await buildAndTest();
+  writeResult(resultFile, result);
+  printSummary(result, mode === 'quick');
+}
+
+async function buildAndTest() {
   // Build first, because some tests run the built programs, which must match the current sources.
-  const buildStep = mode === 'quick' && isPackageCurrent(root) ? 'bundle' : 'package';
-  const isBuilt = skipsBuild || (await run('sh', ['tools/build/build.sh', buildStep])) === 0;
-  const filters = mode === 'gate' ? gateTests : [];
-  const skipNotes =
-    mode === 'gate' ? ['the gate omits most slow tests: `.ci/run all` runs them'] : [];
-  const hasPassed =
-    isBuilt && (await run(process.execPath, [vitest, 'run', ...filters, ...vitestArgs])) === 0;
-  const result = readResult(resultPath(testGroup));
-  // Count one failure if the run failed without a failing test, or if no test passed.
-  const failed = result.failed === 0 && (!hasPassed || result.passed === 0) ? 1 : result.failed;
-  writeResult(resultPath(testGroup), {
-    ...result,
-    failed,
-    notTested: [...result.notTested, ...skipNotes],
-  });
-  printSummary(readResult(resultPath(testGroup)), testGroup === 'quick');
+  const build = [
+    'tools/build/build.sh',
+    mode === 'quick' && isPackageCurrent(root) ? 'bundle' : 'package',
+  ];
+  const buildStatus = skipsBuild ? 0 : await run('sh', build);
+  if (buildStatus !== 0)
+    return createFailedResult(`the build (${build.join(' ')}) exited with ${buildStatus}`);
+
+  const status = await run(process.execPath, [vitest, 'run', ...vitestArgs]);
+  const result = readResult(resultFile);
+  if (result.failures.length > 0) return result;
+  if (status !== 0) return { ...result, failures: [`vitest exited with ${status}`] };
+  return result.passed === 0 ? { ...result, failures: ['no test ran'] } : result;
 }
 
 /** @param {import('./test-results.js').Result} result @param {boolean} isPartialRun */
 function printSummary(result, isPartialRun) {
   process.stdout.write(formatSummary(result, isPartialRun));
-  process.exitCode = result.failed === 0 ? 0 : 1;
+  process.exitCode = result.failures.length === 0 ? 0 : 1;
 }

@@ -178,7 +178,7 @@ describeEachRuntime('a cluster on the %s runtime', (runtime) => {
     expect((await cluster.exec('w1', ['grep', '-cw', name, path])).stdout).toBe('0\n');
   });
 
-  // containers.test.ts stops and starts a cluster of containers.
+  // containers.gate.test.ts stops and starts a cluster of containers.
   it.runIf(runtime === 'process')(
     'keeps members and data when the cluster is stopped and started',
     async ({ cluster }) => {
@@ -199,7 +199,7 @@ describeEachRuntime('a cluster on the %s runtime', (runtime) => {
     },
   );
 
-  // This test is Docker-only because packages/harness/cluster/test/nodes/process/dev-code.slow.test.ts
+  // This test is Docker-only because packages/harness/cluster/test/nodes/process/dev-code.gate.test.ts
   // covers the process runtime.
   it.runIf(runtime === 'docker')(
     'deploys a modified discovery service and reverts it',

@@ -179,7 +179,7 @@ async function runTests(
       root: repoRoot,
       watch: false,
       include: tests.map((path) => (path.endsWith('.ts') ? path : `${path}/**/*.test.ts`)),
-      exclude: ['**/*.isolated.test.ts', '**/node_modules/**'],
+      exclude: ['**/*.isolated?(.*).test.ts', '**/node_modules/**'],
       runner: join(import.meta.dirname, 'runner-main.js'),
       reporters: [{}],
       silent: true,

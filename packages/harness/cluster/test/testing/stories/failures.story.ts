@@ -1,4 +1,4 @@
-// The input of ../failover-test.slow.test.ts. Most of these tests fail on purpose.
+// The input of ../failover-test.gate.test.ts. Most of these tests fail on purpose.
 import type { Cluster } from '@corral/cluster';
 import { expect, failoverTest } from '@corral/cluster/vitest';
 import { ClusterError } from '@corral/kit';

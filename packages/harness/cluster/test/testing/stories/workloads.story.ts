@@ -1,4 +1,4 @@
-// The input of ../failed-workloads.slow.test.ts. Most of these tests fail on purpose.
+// The input of ../failed-workloads.gate.test.ts. Most of these tests fail on purpose.
 import { setTimeout } from 'node:timers/promises';
 import type { Cluster } from '@corral/cluster';
 import { expect, failoverTest, sharedTest, test } from '@corral/cluster/vitest';

@@ -1,4 +1,4 @@
-// Tests which client URLs a member advertises. e2e/tests/install/macos/containers.test.ts tests the routes
+// Tests which client URLs a member advertises. e2e/tests/install/macos/containers.nightly.test.ts tests the routes
 // on a real kernel.
 import { expect, it } from 'vitest';
 import type { NodePlan } from '../../../../src/model/plan/cluster-plan.js';

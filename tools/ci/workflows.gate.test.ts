@@ -92,14 +92,17 @@ describe('the workflows that run .ci/run', () => {
   };
   const listCommands = ({ steps }: Job): readonly string[] => steps.flatMap(({ run }) => run ?? []);
 
-  it('run every shard of all tests, with user namespaces', () => {
-    const job = readJob('test');
+  it.each([
+    ['all', 'test'],
+    ['nightly', 'nightly'],
+  ])('run every shard of `.ci/run %s`, with user namespaces', (tier, workflow) => {
+    const job = readJob(workflow);
     const { shard: shards = [] } = job.strategy.matrix;
 
     expect(shards).toEqual(shards.map((_, i) => `${i + 1}/${shards.length}`));
     expect(listCommands(job)).toEqual([
       allowUserNamespaces,
-      'tools/ci/in-debian.sh .ci/run all --shard ${{ matrix.shard }}',
+      `tools/ci/in-debian.sh .ci/run ${tier} --shard \${{ matrix.shard }}`,
     ]);
   });
 
@@ -167,13 +170,29 @@ function listReleaseJobsIndependentOf(prerequisite: string): readonly string[] {
 
 it('the release workflow checks the npm package name before it publishes anything', () => {
   expect(getReleaseJob('name')).toContain('run: tools/release/publish.sh name\n');
-  expect(listReleaseJobsIndependentOf('name')).toEqual(['name', 'test']);
+  expect(listReleaseJobsIndependentOf('name')).toEqual(['name', 'test', 'nightly']);
 });
 
-it('the release workflow runs the test workflow before it publishes anything', () => {
-  expect(getReleaseJob('test')).toContain('uses: ./.github/workflows/test.yml\n');
-  expect(readFileSync(join(workflowsDir, 'test.yml'), 'utf8')).toContain('\n  workflow_call:\n');
-  expect(listReleaseJobsIndependentOf('test')).toEqual(['name', 'test']);
+it.each(['test', 'nightly'])(
+  'the release workflow runs the %s workflow before it publishes anything',
+  (name) => {
+    expect(getReleaseJob(name)).toContain(`uses: ./.github/workflows/${name}.yml\n`);
+    expect(readFileSync(join(workflowsDir, `${name}.yml`), 'utf8')).toContain(
+      '\n  workflow_call:\n',
+    );
+    expect(listReleaseJobsIndependentOf(name)).toEqual(['name', 'test', 'nightly']);
+  },
+);
+
+it.each([
+  ['test', 'pull_request'],
+  ['nightly', 'schedule'],
+  ['matrix', 'schedule'],
+])('the %s workflow has the trigger %s', (name, trigger) => {
+  expect(parse(readFileSync(join(workflowsDir, `${name}.yml`), 'utf8'))).toHaveProperty([
+    'on',
+    trigger,
+  ]);
 });
 
 it('the release workflow does not wait for the macOS job', () => {

@@ -14,7 +14,7 @@ if (!runsAllE2e)
 
 const costlyCommand = 'node tools/testing/test.js slow --project=costly --project=costly-isolated';
 // The tests that depend on the operating system. The macOS workflow runs all quick tests. The
-// README's own commands and run-and-try.test.ts cover what depends on it in the smoke tests.
+// README's own commands and run-and-try.nightly.test.ts cover what depends on it in the smoke tests.
 const systemTests =
   'tools/ kv-raft/test/{disk,etcd-data,process}/' +
   ' packages/{cli,cloudinit,etcd/etcd-client,harness/{check,cluster,fault-proxy,images},kit,try}/';

@@ -1,4 +1,4 @@
-// Simulates a lost quorum with each size of cluster. The gate runs only the sample in ../runs/seeds.slow.test.ts.
+// Simulates a lost quorum with each size of cluster. The gate runs only the sample in ../runs/seeds.gate.test.ts.
 import { describe, it } from 'vitest';
 import { expectUnitsToSurvive } from './outage-run.js';
 

@@ -1,6 +1,6 @@
 // Smoke tests for Corral's two main use cases, using the commands that `npm ci` installed. A
 // cluster must survive the loss of its leader, and `corral try` must show that a fault breaks an
-// application. try/jobs-example.test.ts runs the whole search for that fault.
+// application. try/jobs-example.nightly.test.ts runs the whole search for that fault.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { defaultRuntime } from '@corral/cluster';
 import { describe, expect, it } from 'vitest';

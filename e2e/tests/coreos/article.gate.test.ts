@@ -10,7 +10,7 @@ import { canBoot } from '../../support/each-runtime.js';
 const cloudConfigs = { central: readArticleConfig('core-01.yaml') };
 const it = test.extend('spec', { runtime: 'process', central: 1, failover: 'quick', cloudConfigs });
 
-// ../harness/containers.test.ts covers the same config on the Docker runtime.
+// ../harness/containers.gate.test.ts covers the same config on the Docker runtime.
 describe.runIf(canBoot('process'))("the article's core-01.yaml on the process runtime", () => {
   it('boots a node named core-01 and skips only the Docker units', async ({ cluster }) => {
     const [node] = (await cluster.status()).nodes;

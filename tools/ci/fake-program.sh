@@ -1,0 +1,6 @@
+#!/bin/sh
+# Replaces a program in the tests of .ci/run. It appends its command line to the file COMMAND_LOG, and
+# fails if that line starts with FAILING_COMMAND.
+line="${0##*/} $*"
+echo "$line" >>"$COMMAND_LOG"
+case $line in "$FAILING_COMMAND"*) exit 1 ;; esac

@@ -1,0 +1,73 @@
+// Checks that no test file drops out of CI, by comparing the repository with what vitest would run.
+import { execFileSync } from 'node:child_process';
+import { join, relative } from 'node:path';
+import { expect, it } from 'vitest';
+import { testGroups } from './test-plan.js';
+import { listUnselectedGlobs } from './test-tiers.js';
+
+const root = join(import.meta.dirname, '../..');
+
+function listTestFiles(): string[] {
+  const args = ['ls-files', '--cached', '--others', '--exclude-standard', '*.test.ts'];
+  return execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim().split('\n').sort();
+}
+
+/** Returns the path and the project of each file that vitest would run. */
+function listPlannedFiles(
+  selection: string | undefined,
+  ...filters: string[]
+): (readonly [string, string])[] {
+  const args = ['node_modules/vitest/vitest.mjs', 'list', ...filters, '--filesOnly', '--json'];
+  const env = { ...process.env, CORRAL_TESTS: selection };
+  const output = execFileSync(process.execPath, args, { cwd: root, env, encoding: 'utf8' });
+  const files = JSON.parse(output) as { file: string; projectName: string }[];
+  return files.map(({ file, projectName }) => [relative(root, file), projectName]);
+}
+
+/** The rule of docs/development/build-test-release.md. */
+function findTier(path: string): string {
+  const [, suffix] = /\.(quick|gate|slow|nightly)\.test\.ts$/.exec(path) ?? [];
+  if (suffix !== undefined) return suffix;
+  if (/^(e2e\/tests\/failover|examples\/app)\//.test(path)) return 'gate';
+  if (/^examples\/(nats|patroni)\//.test(path)) return 'nightly';
+  if (path.startsWith('e2e/tests/faults/')) return 'matrix';
+  return /^(e2e|examples)\//.test(path) ? 'slow' : 'quick';
+}
+
+it.each<[string, (path: string) => boolean]>([
+  ['quick', (path) => findTier(path) === 'quick'],
+  // A suffix must not take a failover file out of the gate.
+  ['gate', (path) => findTier(path) === 'gate' || path.startsWith('e2e/tests/failover/')],
+  ['gate,slow', (path) => ['gate', 'slow'].includes(findTier(path))],
+  ['nightly', (path) => findTier(path) === 'nightly'],
+  ['all', (path) => findTier(path) !== 'matrix'],
+  ['e2e', (path) => findTier(path) !== 'matrix' && path.startsWith('e2e/')],
+  ['matrix', (path) => path.startsWith('e2e/tests/faults/')],
+])('runs each file of the selection %s once, and no other file', (selection, isSelected) => {
+  const planned = listPlannedFiles(selection).map(([path]) => path);
+
+  expect(planned.sort()).toEqual(listTestFiles().filter(isSelected));
+});
+
+it('finds a file of the fault matrix by its path alone', () => {
+  const path = 'e2e/tests/faults/soak.test.ts';
+
+  expect(listPlannedFiles(undefined, path)).toEqual([[path, 'long']]);
+});
+
+it('gives each isolated file and each example its own process', () => {
+  const isolating = testGroups.filter(({ options }) => options?.isolate).map(({ name }) => name);
+  const planned = listPlannedFiles(undefined, '.isolated.', 'examples/');
+
+  expect(new Set(planned.map(([, project]) => project))).toEqual(new Set(isolating));
+});
+
+it('rejects an unknown tier', () => {
+  expect(() => listUnselectedGlobs('gate,slwo')).toThrow('unknown selection of tests "gate,slwo"');
+});
+
+it('gives each phase one number of workers, as vitest requires', () => {
+  expect(new Set(testGroups.map(({ phase, workers }) => `${phase} ${workers}`)).size).toBe(
+    new Set(testGroups.map(({ phase }) => phase)).size,
+  );
+});

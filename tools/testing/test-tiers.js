@@ -1,0 +1,39 @@
+// Says which tier each test file belongs to. The suffix of a file names its tier, as in `dev.gate.test.ts`.
+// A file without such a suffix gets the tier of its directory.
+
+export const unitTestDirs = '{packages/*/test,packages/*/*/test,bench/test,tools}';
+const withoutSuffix = '**/!(*.quick|*.gate|*.slow|*.nightly).test.ts';
+
+/** No file matches two tiers, so excluding one tier leaves the others whole. */
+export const tierGlobs = {
+  quick: ['e2e/tests/**/*.quick.test.ts', `${unitTestDirs}/${withoutSuffix}`],
+  gate: ['**/*.gate.test.ts', `{e2e/tests/failover,examples/app}/${withoutSuffix}`],
+  slow: [
+    '**/*.slow.test.ts',
+    `e2e/tests/!(failover|faults)/${withoutSuffix}`,
+    `examples/!(app|nats|patroni)/${withoutSuffix}`,
+  ],
+  nightly: ['**/*.nightly.test.ts', `examples/{nats,patroni}/${withoutSuffix}`],
+};
+const onlyInMatrix = `e2e/tests/faults/${withoutSuffix}`;
+const outsideE2e = '{packages,bench,tools,examples}/**';
+
+/**
+ * Returns the globs of the test files that `selection` leaves out.
+ *
+ * @param {string} selection tiers separated by commas, `all` for every tier, `e2e` for the end-to-end
+ * tests of every tier, or `matrix` for the fault matrix
+ */
+export function listUnselectedGlobs(selection) {
+  if (selection === 'all') return [onlyInMatrix];
+  if (selection === 'e2e') return [onlyInMatrix, outsideE2e];
+  if (selection === 'matrix') return [outsideE2e, 'e2e/tests/!(faults)/**'];
+  const tiers = selection.split(',');
+  if (!tiers.every((tier) => Object.hasOwn(tierGlobs, tier))) {
+    throw new Error(
+      `unknown selection of tests "${selection}": use all, e2e, matrix, or some of ${Object.keys(tierGlobs).join(',')}`,
+    );
+  }
+  const unselected = Object.entries(tierGlobs).filter(([tier]) => !tiers.includes(tier));
+  return [onlyInMatrix, ...unselected.flatMap(([, globs]) => globs)];
+}
