@@ -75,6 +75,13 @@ it.each([
 });
 
 it.each([
+  ['all', 'gate,slow'],
+  ['nightly', 'nightly'],
+])('tells the tests of %s where the downloaded programs are', (tier, selection) => {
+  expect(runCi([tier]).stdout).toContain(`${runner} ${selection} has CORRAL_TEST_GO=/`);
+});
+
+it.each([
   ['apt-get install', 'the installation of Debian packages'],
   ['npm ci', 'the installation and build (npm ci)'],
   ['npm run --silent typecheck', 'the type check (npm run typecheck)'],

@@ -49,11 +49,15 @@ it.each<[string, (path: string) => boolean]>([
   expect(planned.sort()).toEqual(listTestFiles().filter(isSelected));
 });
 
-it('finds a file of the fault matrix by its path alone', () => {
-  const path = 'e2e/tests/faults/soak.test.ts';
-
-  expect(listPlannedFiles(undefined, path)).toEqual([[path, 'long']]);
-});
+it.each(['e2e/tests/faults/soak.test.ts', 'e2e/tests/faults'])(
+  'selects the fault matrix for the path %s',
+  (path) => {
+    expect(listPlannedFiles(undefined, path)).toContainEqual([
+      'e2e/tests/faults/soak.test.ts',
+      'long',
+    ]);
+  },
+);
 
 it('gives each isolated file and each example its own process', () => {
   const isolating = testGroups.filter(({ options }) => options?.isolate).map(({ name }) => name);

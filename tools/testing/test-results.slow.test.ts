@@ -111,13 +111,24 @@ it('counts a run without a result file as a failure', () => {
 });
 
 it.each([
-  ['a failed build', 2, [], 'the build (tools/build/build.sh package) exited with 2'],
-  ['a filter that matches no file', 0, ['no-such-file'], 'vitest exited with 1'],
-  ['a filter that matches no title', 0, ['test-plan', '-t', 'no such title'], 'no test ran'],
-])('names %s as the failure of a run', (_, buildExitCode, filters, failure) => {
+  [
+    'a failed build',
+    'exit 2',
+    ['no-such-file'],
+    'the build (tools/build/build.sh package) exited with 2',
+  ],
+  [
+    'a killed build',
+    'kill -9 $$',
+    ['no-such-file'],
+    'the build (tools/build/build.sh package) exited with SIGKILL',
+  ],
+  ['a filter that matches no file', 'exit 0', ['no-such-file'], 'vitest exited with 1'],
+  ['a filter that matches no title', 'exit 0', ['test-plan', '-t', 'no such title'], 'no test ran'],
+])('names %s as the failure of a run', (_, buildScript, filters, failure) => {
   const dir = mkdtempSync(join(tmpdir(), 'corral-results-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  writeFileSync(join(dir, 'sh'), `#!/bin/sh\nexit ${buildExitCode}\n`, { mode: 0o755 });
+  writeFileSync(join(dir, 'sh'), `#!/bin/sh\n${buildScript}\n`, { mode: 0o755 });
   const env = { PATH: dir, CORRAL_TEST_RESULTS: join(dir, 'result.json') };
 
   const args = [join(import.meta.dirname, 'test.js'), 'all', ...filters];
