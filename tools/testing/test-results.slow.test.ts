@@ -110,30 +110,30 @@ it('counts a run without a result file as a failure', () => {
   );
 });
 
+const killVitestAtExit = `if (process.argv[1].endsWith('vitest.mjs')) process.on('exit', () => process.kill(process.pid, 9));`;
+
 it.each([
-  [
-    'a failed build',
-    'exit 2',
-    ['no-such-file'],
-    'the build (tools/build/build.sh package) exited with 2',
-  ],
-  [
-    'a killed build',
-    'kill -9 $$',
-    ['no-such-file'],
-    'the build (tools/build/build.sh package) exited with SIGKILL',
-  ],
-  ['a filter that matches no file', 'exit 0', ['no-such-file'], 'vitest exited with 1'],
-  ['a filter that matches no title', 'exit 0', ['test-plan', '-t', 'no such title'], 'no test ran'],
-])('names %s as the failure of a run', (_, buildScript, filters, failure) => {
-  const dir = mkdtempSync(join(tmpdir(), 'corral-results-'));
-  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  writeFileSync(join(dir, 'sh'), `#!/bin/sh\n${buildScript}\n`, { mode: 0o755 });
-  const env = { PATH: dir, CORRAL_TEST_RESULTS: join(dir, 'result.json') };
+  { build: 'exit 2', failure: 'the build (tools/build/build.sh package) exited with 2' },
+  { build: 'kill -9 $$', failure: 'the build (tools/build/build.sh package) exited with SIGKILL' },
+  { failure: 'vitest exited with 1' },
+  { preload: killVitestAtExit, failure: 'vitest exited with SIGKILL' },
+  { filters: ['test-plan', '-t', 'no such title'], failure: 'no test ran' },
+])(
+  'lists $failure as the failure of a run',
+  ({ build = '', preload = '', filters = ['no-such-file'], failure }) => {
+    const dir = mkdtempSync(join(tmpdir(), 'corral-results-'));
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+    writeFileSync(join(dir, 'sh'), `#!/bin/sh\n${build}\n`, { mode: 0o755 });
+    const env = {
+      PATH: dir,
+      NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(preload)}`,
+      CORRAL_TEST_RESULTS: join(dir, 'result.json'),
+    };
 
-  const args = [join(import.meta.dirname, 'test.js'), 'all', ...filters];
-  const { status, stdout } = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
+    const args = [join(import.meta.dirname, 'test.js'), 'all', ...filters];
+    const { status, stdout } = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
 
-  expect(stdout).toContain(`failed: ${failure}\n0 passed, 1 failed`);
-  expect(status).toBe(1);
-});
+    expect(stdout).toContain(`failed: ${failure}\n0 passed, 1 failed`);
+    expect(status).toBe(1);
+  },
+);
