@@ -2,14 +2,4 @@
 // A name that only Corral's own packages need belongs in `@corral/NAME/internal` instead.
 
 /** By entry point, under the package's current name. Empty it after recording a release. */
-export const intendedNewExports: Readonly<Record<string, readonly string[]>> = {
-  '@corral/cluster': [
-    'FaultReport',
-    'HealSelector',
-    'RegisterWorkload',
-    'RegisterWorkloadOptions',
-    'RunFaultsOptions',
-    'Schedule',
-  ],
-  '@corral/history-checker': ['NodeCopy'],
-};
+export const intendedNewExports: Readonly<Record<string, readonly string[]>> = {};
