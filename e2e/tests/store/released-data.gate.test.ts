@@ -1,0 +1,251 @@
+// Tests that the current version reads each released format, with the data of the release that introduced it.
+// A new release needs a case here only for a new format. released-data.nightly.test.ts has all other data.
+import { execFile } from 'node:child_process';
+import {
+  cpSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { poll, systemClock } from '@corral/kit';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { docker } from '../../support/docker.js';
+import { canBoot } from '../../support/each-runtime.js';
+import { testV2Data, testV2OnlyCluster, testV3Data } from './support/released-cases.js';
+import {
+  extractService,
+  readFaults,
+  readJson,
+  readRecordedVerdict,
+  replayCheck,
+  runInService,
+} from './support/released-checks.js';
+import {
+  bootClusterFile,
+  corpusDir,
+  createCorralRunner,
+  etcdctl,
+  extractReleasedData,
+  repoRoot,
+} from './support/released-data.js';
+
+testV2Data('697853d');
+testV2OnlyCluster('697853d');
+testV3Data('1d3751a6', '4a356d7ea8aeb856');
+
+describe('a cluster with fleet stored by release 1d3751a6', () => {
+  const release = '1d3751a6';
+
+  it('starts with its keys and runs its fleet units', async () => {
+    const corral = await createCorralRunner(extractReleasedData(release, 'home3'), 'kept3');
+
+    await corral('start', 'kept3');
+
+    const [url = ''] =
+      (await corral('env', '-n', 'kept3', '--api', 'v3')).match(/http:[^,'"\s]+/) ?? [];
+    expect(await etcdctl(url, 'get', 'kept', '--print-value-only')).not.toBe('');
+    expect(await corral('etcdctl', '-n', 'kept3', 'get', '/kept')).not.toBe('');
+    const isUnitRunning = async (): Promise<true | undefined> =>
+      /kept\.service.*running/.test(await corral('fleetctl', '-n', 'kept3', 'list-units')) ||
+      undefined;
+    await poll(isUnitRunning, {
+      clock: systemClock,
+      what: 'the fleet unit to run',
+      timeoutMs: 60_000,
+    });
+  });
+});
+
+describe.each([
+  ['745b3ee7', []],
+  // This release wrote version 2 of the file format, in which a fault is accepted for one specific
+  // test.
+  ['f94488f1', ['--test', 'jobs.test.js > each letter is sent']],
+] as const)('corral-try.json written by release %s', (release, testFlags) => {
+  it('still marks its finding as accepted', async () => {
+    const project = mkdtempSync(join(tmpdir(), 'corral-stored-'));
+    onTestFinished(() => rmSync(project, { recursive: true, force: true }));
+    cpSync(join(repoRoot, 'examples/jobs/node'), project, { recursive: true });
+    cpSync(join(corpusDir, `${release}-corral-try.json`), join(project, 'corral-try.json'));
+    writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
+    symlinkSync(join(repoRoot, 'node_modules'), join(project, 'node_modules'));
+    const id = 'Txn: if jobs/0 exists: delete jobs/0#1=answer-lost';
+
+    const { stdout } = await promisify(execFile)(
+      join(repoRoot, 'dist/bin/corral'),
+      ['try', ...testFlags, '--only', id, '-o', 'json', '--', 'node', '--test', 'jobs.test.js'],
+      { cwd: project, env: { ...process.env, CORRAL_HOME: project, CORRAL_RUNTIME: 'process' } },
+    );
+
+    expect(JSON.parse(stdout)).toMatchObject({ findings: [{ id, isAccepted: true }] });
+  });
+});
+
+describe('a project stored by release 24f4c606', () => {
+  it('`corral up` starts its cluster with its keys and its mount', async () => {
+    const dir = realpathSync(extractReleasedData('24f4c606', 'project'));
+    // The plan has absolute paths. Without this change, the project would count as moved.
+    const planFile = join(dir, 'home/clusters/myapp/plan.json');
+    const plan = readFileSync(planFile, 'utf8');
+    writeFileSync(planFile, plan.replaceAll('/tmp/corral-24f4c606/project', dir));
+    const corral = await createCorralRunner(join(dir, 'home'), 'myapp', join(dir, 'myapp'));
+
+    const status: unknown = JSON.parse(await corral('up', '-o', 'json'));
+
+    expect(status).toMatchObject({ name: 'myapp', state: 'healthy' });
+    expect(await corral('etcdctl', 'get', 'kept', '--print-value-only')).toBe('v1\n');
+    expect(await corral('exec', 'w1', '--', 'cat', '/opt/app/greeting')).toBe('hello\n');
+  });
+});
+
+describe.runIf(canBoot('docker'))('disks stored by release 02bd135a', { timeout: 300_000 }, () => {
+  const readPlannedDisks = (home: string): unknown =>
+    (JSON.parse(readFileSync(join(home, 'clusters/db/plan.json'), 'utf8')) as { disk: unknown })
+      .disk;
+
+  it('a node mounts them with their files, owners and modes', async () => {
+    const dir = extractReleasedData('02bd135a', 'disks');
+    const home = join(dir, 'new-home');
+    const options = { cwd: join(dir, 'db'), env: { ...process.env, CORRAL_HOME: home } };
+    const corral = async (...args: string[]): Promise<string> =>
+      (await promisify(execFile)(join(repoRoot, 'dist/bin/corral'), args, options)).stdout;
+    onTestFinished(async () => {
+      await corral('down', 'db', '--if-exists');
+    });
+    // A container is too large for the corpus, so a new one gets the files behind the stored disks.
+    await corral('up', '--no-pull');
+    await corral('stop');
+    const filters = [`label=io.corral.home=${home}`, 'label=io.corral.node=n1'];
+    const container = docker('ps', '-aq', ...filters.flatMap((filter) => ['--filter', filter]));
+    docker('cp', `${dir}/n1/.`, `${container.trim()}:/usr/lib/corral/disk-files`);
+
+    await corral('start');
+
+    const run = (script: string) => corral('exec', 'n1', '--', 'sh', '-ec', script);
+    expect(readPlannedDisks(home)).toEqual(readPlannedDisks(join(dir, 'home')));
+    expect(await run('cd /srv/data; cat link; stat -c "%U %a" private')).toBe('hello\ncore 700\n');
+    expect(await run('seq 10000 | cmp - /srv/log/numbers && echo same')).toBe('same\n');
+    // The disks were recorded during a `disk --full` fault, which this cluster does not have.
+    expect(await run('dd if=/dev/zero of=/srv/data/new bs=1M count=1 conv=fsync; echo $?')).toBe(
+      '0\n',
+    );
+  });
+});
+
+describe('cluster files accepted by release 24f4c606', () => {
+  it('every key and spelling has the same effect', async () => {
+    const { plan, dir, ports } = await bootClusterFile('corral.yaml');
+
+    const workerFile = join(dir, 'worker.yaml');
+    expect(plan).toMatchObject({
+      name: 'every_key-1',
+      runtime: 'process',
+      nodes: [
+        {
+          cloudConfig: { file: 'built-in easy central.yaml' },
+          environment: {
+            ETCD_FAILOVER: 'quick',
+            ETCD_MAX_TXN_OPS: '64',
+            ETCD_SNAPSHOT_COUNT: '5000',
+            ETCD_QUOTA_BACKEND_BYTES: '16777216',
+            ETCD_MAX_WALS: '7',
+            ETCD_MAX_SNAPSHOTS: '6',
+            ETCD_STRICT_RECONFIG_CHECK: 'false',
+          },
+        },
+        {
+          cloudConfig: { path: workerFile },
+          options: {
+            'proxy-failure-wait': '4000',
+            'proxy-dial-timeout': '900',
+            'fleet.agent-ttl': '10s',
+            'fleet.engine-reconcile-interval': '1.50',
+          },
+        },
+      ],
+      roleCloudConfigs: { worker: { path: workerFile } },
+      ports: ports.slice(0, 2),
+      mount: [
+        { source: dir, path: '/opt/all', isWritable: false },
+        { target: 'central', source: dir, path: '/opt/central', isWritable: false },
+        { target: 'worker', source: dir, path: '/opt/worker', isWritable: true },
+        { target: 'n1', source: workerFile, path: '/opt/file', isWritable: false },
+      ],
+      publishedPorts: [
+        { node: 'n1', port: 8000 },
+        { node: 'w1', port: 8000 },
+        { node: 'w1', port: 8001 },
+        { node: 'w1', port: 8002, hostPort: ports[2] },
+      ],
+    });
+  });
+});
+
+describe('service checks stored by release 3ea2a4fa', () => {
+  it.each([
+    ['every-fault', 9],
+    ['register', 0],
+    ['shrunk', 9],
+  ])('`corral check report` gives the same verdict for %s', async (name, code) => {
+    const output = await runInService(extractService(), 'corral', 'check', 'report', name);
+
+    expect(output, output.stderr).toMatchObject({ code, verdict: readRecordedVerdict(name) });
+  });
+
+  it.runIf(canBoot('docker'))(
+    'repro.sh injects the same faults of every kind, and finds the same anomaly',
+    async () => {
+      const dir = extractService();
+
+      const output = await replayCheck(dir, 'every-fault');
+
+      const { anomalies, faults, damage, copies, recovered } = readRecordedVerdict('every-fault');
+      expect(output, output.stderr).toMatchObject({
+        code: 9,
+        verdict: { anomalies, faults, damage, copies, recovered },
+      });
+      expect(output.verdict).not.toHaveProperty('clientCrashes');
+      expect(readFaults(join(dir, 'replay'))).toEqual(readFaults(join(dir, 'every-fault')));
+      expect(readJson(dir, 'replay/schedule.json')).toMatchObject(
+        readJson(dir, 'every-fault/schedule.json') as object,
+      );
+    },
+  );
+
+  it('the client runs the register workload, with every type of response', async () => {
+    const dir = extractService();
+    const flags =
+      '--config process.yaml --workload register --faults none --time 1s --seed 1 --clients 1 --out new';
+
+    const output = await runInService(
+      dir,
+      'corral',
+      'check',
+      'run',
+      '--client',
+      'node client.mjs setup',
+      ...flags.split(' '),
+    );
+
+    expect(output, output.stderr).toMatchObject({ code: 0, verdict: { linearizable: true } });
+    expect(output.verdict).not.toHaveProperty('clientCrashes');
+    const { notTaken, unknown } = output.verdict as Record<string, number>;
+    expect(notTaken).toBeGreaterThan(0);
+    expect(unknown).toBeGreaterThan(0);
+    const log = readFileSync(join(dir, 'new/client.log'), 'utf8');
+    for (const text of [
+      'setup: unsupported',
+      'read: ok',
+      'write: ok',
+      'cas: ok',
+      'the client dropped the request',
+    ])
+      expect(log).toContain(text);
+  });
+});
