@@ -24,6 +24,17 @@ const omittedCommands: ReadonlySet<string> = new Set([
   'docker build --tag corral-example/nats:2 examples/nats',
   '(cd examples/nats && npx corral check run --client ./client.py)',
 ]);
+/** Matches the source of a test that skips itself somewhere, or that names something that differs between hosts. */
+const hostDependencePattern = new RegExp(
+  [
+    /\b(skipIf|runIf|skip|reportNotTested)\(/,
+    /gete?[ug]id|umask|chown|chmod|unshare|\b0o[0-7]{3}|EACCES|EPERM/,
+    /process\.(platform|version)|darwin|\/(proc|sys)\/|node:child_process/,
+    /\.sock(et)?['`]|\b127\.(?!0\.0\.1\b)\d+\./,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+);
 
 /**
  * Adds the tests that hold on every machine to the current suite. Returns a function that gives
@@ -57,13 +68,18 @@ export function testReadmeCommands(machine: ReadmeMachine): (text: string) => st
   }, 0);
   afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-  it.for(commands.map((command, index) => [adapt(command), index] as const))(
+  it.for(commands.map((command, index) => [command, index] as const))(
     'runs `%s`',
     ([command, index]) => {
       const [output, code] = results.slice(2 * index);
       expect(code, output?.slice(-10_000)).toBe(findExpectedExitCode(command));
     },
   );
+
+  it('has every command that this machine replaces', () => {
+    for (const text of Object.keys(machine.replacements))
+      expect(commands.join('\n')).toContain(text);
+  });
 
   it('has no comments, which an interactive zsh would treat as arguments', () => {
     expect(commands.filter((command) => /(^|\s)#/.test(command))).toEqual([]);
@@ -89,6 +105,14 @@ export function testReadmeCommands(machine: ReadmeMachine): (text: string) => st
   return outputOf;
 }
 
+/** Lists the files of `npm test` whose result may depend on the user's privileges or the operating system. */
+export function listHostDependentTests(): readonly string[] {
+  return listFiles()
+    .filter((file) => /^(packages|tools|bench)\/.*\.test\.ts$/.test(file))
+    .filter((file) => !/\.(slow|gate|nightly)\./.test(file))
+    .filter((file) => hostDependencePattern.test(readFileSync(join(repoRoot, file), 'utf8')));
+}
+
 /** Lists the README's commands in order, with a command for each edit that it describes in words. */
 function readCommands(): readonly string[] {
   const steps = readFileSync(join(repoRoot, 'README.md'), 'utf8').matchAll(stepPattern);
@@ -106,13 +130,16 @@ function findExpectedExitCode(command: string): string {
 
 /** Includes uncommitted changes. The index lets `git restore` work. */
 function copyRepository(target: string): void {
-  const listArgs = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  for (const file of git(repoRoot, ...listArgs).split('\0')) {
-    if (file !== '' && existsSync(join(repoRoot, file)))
-      cpSync(join(repoRoot, file), join(target, file), { verbatimSymlinks: true });
-  }
+  for (const file of listFiles())
+    cpSync(join(repoRoot, file), join(target, file), { verbatimSymlinks: true });
   git(target, 'init', '--quiet');
   git(target, 'add', '--all');
+}
+
+function listFiles(): readonly string[] {
+  return git(repoRoot, 'ls-files', '-z', '--cached', '--others', '--exclude-standard')
+    .split('\0')
+    .filter((file) => file !== '' && existsSync(join(repoRoot, file)));
 }
 
 function git(cwd: string, ...args: readonly string[]): string {

@@ -1,6 +1,6 @@
 // Runs the README's commands as a newcomer: an unprivileged user with umask 002, without user namespaces
 // or Docker, and with a distribution's Node or else the newest one. It omits what needs Docker, and most
-// of the failover suite. The other tests usually run as root, with a standard Node.
+// of `npm test` and the failover suite. The other tests usually run as root, with a standard Node.
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';
 import { findEngineOrReport } from '../../support/images.js';
 import { listConfiguredNodeBinaries } from '../../support/node-binaries.js';
-import { testReadmeCommands } from '../../support/readme.js';
+import { listHostDependentTests, testReadmeCommands } from '../../support/readme.js';
 
 const newcomerScript = join(import.meta.dirname, '../../support/newcomer.sh');
 const corral = join(import.meta.dirname, '../../../node_modules/.bin/corral');
@@ -44,8 +44,13 @@ if (!canImitate) {
 
 describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`, () => {
   const outputOf = testReadmeCommands({
-    // The README says that `--runtime docker` needs Docker.
-    replacements: { '--runtime docker': '--runtime process', '-- failover': '-- failover/article' },
+    replacements: {
+      // The README's first command has already run `npm ci`.
+      'npm ci && npm test': `npm test -- e2e/tests/harness/smoke ${listHostDependentTests().join(' ')}`,
+      // The README says that `--runtime docker` needs Docker.
+      '--runtime docker': '--runtime process',
+      '-- failover': '-- failover/article',
+    },
     runScript,
   });
 
@@ -55,6 +60,10 @@ describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`,
 
   it('runs the smoke tests', () => {
     expect(outputOf('npm test')?.match(/^verified: /gm)).toHaveLength(3);
+  });
+
+  it('explains why it skips the tests that need root', () => {
+    expect(outputOf('npm test')).toContain('chown needs root');
   });
 
   it('tests the failover of process nodes, and explains why it skips containers', () => {

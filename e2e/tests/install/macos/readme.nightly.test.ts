@@ -5,25 +5,22 @@ import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { baseImageSkipReason, useBaseImage } from '../../../support/base-image.js';
 import { imitationSkipReason, runOnMacOs } from '../../../support/macos/index.js';
-import { testReadmeCommands } from '../../../support/readme.js';
+import { listHostDependentTests, testReadmeCommands } from '../../../support/readme.js';
 
 const allE2eCommand = 'npx nx e2e';
 const runsAllE2e = process.env['CORRAL_TEST_MACOS'] === 'all';
 if (!runsAllE2e)
   reportNotTested(`\`${allE2eCommand}\` runs on the imitated Mac only with CORRAL_TEST_MACOS=all`);
 
-const costlyCommand = 'node tools/testing/test.js slow --project=costly --project=costly-isolated';
-// The tests that depend on the operating system. The macOS workflow runs all quick tests. The
-// README's own commands and run-and-try.nightly.test.ts cover what depends on it in the smoke tests.
-const systemTests =
-  'tools/ kv-raft/test/{disk,etcd-data,process}/' +
-  ' packages/{cli,cloudinit,etcd/etcd-client,harness/{check,cluster,fault-proxy,images},kit,try}/';
+// Both selections leave out the second `npm ci`, because the README's first command has already run it.
 const allTests = {
-  'npm test': `npm test && ${costlyCommand}`,
+  'npm ci && npm test': 'npm test',
   'npx nx e2e -- failover': allE2eCommand,
 };
+// The macOS workflow runs all quick tests. The README's own commands and run-and-try.nightly.test.ts cover
+// the parts of the smoke tests that depend on the operating system.
 const fewerTests = {
-  'npm test': `npm test -- ${systemTests} && ${costlyCommand} ${systemTests}`,
+  'npm ci && npm test': `npm test -- ${listHostDependentTests().join(' ')}`,
   '-- failover': '-- failover/article',
 };
 
