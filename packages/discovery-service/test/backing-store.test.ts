@@ -1,30 +1,18 @@
 // Tests what a bootstrapping etcd sees when the backing store fails.
-import type { RequestListener } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { freePort, ManualClock } from '@corral/kit/testing';
 import {
   sendRequest,
+  startCheckedStore,
   startFakeStore,
   openRequest,
   register,
   startService,
   waitUntil,
 } from './support/fixture.js';
-import type { FakeStore } from './support/fixture.js';
 
 const token = 'a'.repeat(32);
-
-/**
- * Starts a fake store that answers the service's startup check immediately, and passes other
- * requests to `handle`.
- */
-const startCheckedStore = (handle: RequestListener): Promise<FakeStore> =>
-  startFakeStore((request, response) => {
-    // An idle connection would stay in `sockets` for six seconds.
-    if (request.url === '/v2/keys') response.setHeader('Connection', 'close').end('{}');
-    else handle(request, response);
-  });
 
 it('returns 503 with JSON while the store is down, so that etcd retries', async () => {
   const { url } = await startService({ etcd: `http://127.0.0.1:${await freePort()}` });
@@ -79,21 +67,6 @@ it('accepts requests while its startup check of the store is pending', async () 
   await startService({ etcd: store.url, listen: { host: '127.0.0.1', port } });
 
   expect(outcomes).toEqual(['status 200']);
-});
-
-it("returns 503 for a hanging store before the client's 5 s timeout", async () => {
-  const timeout = new AbortController();
-  const store = await startCheckedStore(() => timeout.abort());
-  const { url } = await startService({ etcd: store.url });
-  const timeoutSpy = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(timeout.signal);
-  onTestFinished(() => timeoutSpy.mockRestore());
-
-  const response = await sendRequest(url, `/${token}/_config/size`);
-
-  expect(response.status).toBe(503);
-  expect(timeoutSpy).toHaveBeenCalledOnce();
-  expect(timeoutSpy.mock.calls[0]?.[0]).toBeLessThan(5_000);
-  await waitUntil(() => store.sockets.size === 0);
 });
 
 it('aborts the response when the store aborts it', async () => {

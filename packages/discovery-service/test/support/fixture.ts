@@ -101,3 +101,15 @@ export async function createToken(url: string, size = 3): Promise<string> {
 export async function waitUntil(condition: () => boolean): Promise<void> {
   while (!condition()) await systemClock.sleep(2);
 }
+
+/**
+ * Starts a fake store that answers the service's startup check immediately, and passes other
+ * requests to `handle`.
+ */
+export function startCheckedStore(handle: RequestListener): Promise<FakeStore> {
+  return startFakeStore((request, response) => {
+    // An idle connection would stay in `sockets` for six seconds.
+    if (request.url === '/v2/keys') response.setHeader('Connection', 'close').end('{}');
+    else handle(request, response);
+  });
+}

@@ -1,5 +1,4 @@
 // Replaces the system clock during one test, so that waits take no real time and timestamps are exact.
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { onTestFinished, vi } from 'vitest';
@@ -13,30 +12,18 @@ export type FakeClock = {
   readonly settle: <T>(promise: Promise<T>) => Promise<T>;
 };
 
-/**
- * The clock starts at 0. It applies only to the caller and to the work that the caller starts afterward,
- * because test files share a process, in which the work of an earlier test may still be running.
- */
+/** The clock starts at 0. It applies to the whole process, so only *.isolated test files may install it. */
 export function installFakeClock(): FakeClock {
   const clock = new ManualClock();
   let dueTimes: number[] = [];
-  const realClock = { ...systemClock };
-  const scope = new AsyncLocalStorage<true>();
-  scope.enterWith(true);
   const spies = [
-    vi
-      .spyOn(systemClock, 'now')
-      .mockImplementation(() => (scope.getStore() ? clock : realClock).now()),
-    vi.spyOn(systemClock, 'setTimer').mockImplementation((delayMs, callback, options) => {
-      if (!scope.getStore()) return realClock.setTimer(delayMs, callback, options);
+    vi.spyOn(systemClock, 'now').mockImplementation(() => clock.now()),
+    vi.spyOn(systemClock, 'setTimer').mockImplementation((delayMs, callback) => {
       dueTimes.push(clock.now() + delayMs);
       return clock.setTimer(delayMs, callback);
     }),
   ];
-  onTestFinished(() => {
-    spies.forEach((spy) => spy.mockRestore());
-    scope.disable();
-  });
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
   return {
     now: () => clock.now(),
     advance: (deltaMs) => clock.advance(deltaMs),

@@ -178,8 +178,11 @@ async function runTests(
       config: false,
       root: repoRoot,
       watch: false,
-      include: tests.map((path) => (path.endsWith('.ts') ? path : `${path}/**/*.test.ts`)),
-      exclude: ['**/*.isolated?(.*).test.ts', '**/node_modules/**'],
+      // All files share one process, so an isolated file runs only if `tests` names it.
+      include: tests.map((path) =>
+        path.endsWith('.ts') ? path : `${path}/**/!(*.isolated*).test.ts`,
+      ),
+      exclude: ['**/node_modules/**'],
       runner: join(import.meta.dirname, 'runner-main.js'),
       reporters: [{}],
       silent: true,

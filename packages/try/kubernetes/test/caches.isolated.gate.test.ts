@@ -1,6 +1,6 @@
 // Tests whether a pooled server can be reused, given what its admission controllers may have cached.
 import { systemClock } from '@corral/kit';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { waitForAdmission } from '../src/pool/caches.js';
 
 it.each([
@@ -14,14 +14,13 @@ it.each([
   ['create', 'pods', 'reused'],
 ])('after a `%s` request for `%s`, the pooled server is %s', async (verb, resource, expected) => {
   const sleep = vi.spyOn(systemClock, 'sleep').mockResolvedValue();
+  onTestFinished(() => sleep.mockRestore());
 
   const requests = [{ verb: 'get' }, { verb, resource }];
   const outcome = await waitForAdmission(requests, new AbortController().signal).then(
     () => (sleep.mock.calls.some(([ms]) => ms > 1_000) ? 'reused later' : 'reused'),
     () => 'replaced',
   );
-  // Restore the clock before the event loop turns, so that no other work in this process sees the mock.
-  sleep.mockRestore();
 
   expect(outcome).toBe(expected);
 });
