@@ -4,13 +4,13 @@ import { evaluateHistory, explainFailure } from '@corral/check/check';
 import { beforeAll, describe } from 'vitest';
 import { Cluster } from '../src/client/cluster.js';
 import { ClusterState } from '../src/model/state/cluster-state.js';
-import { expect, sharedTest, test, testHome } from '../src/vitest.js';
+import { expect, sharedTest as baseSharedTest, test as baseTest, testHome } from '../src/vitest.js';
 import { testPlan } from './support/plan.js';
 
-sharedTest.override('spec', { central: 1 });
+const sharedTest = baseSharedTest.extend('spec', { scope: 'file' }, { central: 1 });
 
 describe('the per-test cluster fixture', () => {
-  test.override('spec', { central: 1 });
+  const test = baseTest.extend('spec', { central: 1 });
   beforeAll(() => {
     const { pid } = spawnSync('true');
     new ClusterState(testHome, 'left').createPlan(testPlan({ name: 'left' }), pid);

@@ -1,7 +1,7 @@
 // Tests that etcd settings reach the members from each configuration source, and survive a restart.
 import { describe } from 'vitest';
 import type { Cluster } from '../../src/client/cluster.js';
-import { expect, test } from '../../src/vitest.js';
+import { expect, test as baseTest } from '../../src/vitest.js';
 
 /** Measures each member's `max-txn-ops` by sending ever larger transactions until one is rejected. */
 async function measureTxnLimits(cluster: Cluster): Promise<readonly number[]> {
@@ -41,7 +41,7 @@ coreos:
 `;
 
 describe('the `set` option of a spec', () => {
-  test.override('spec', { central: 1, set: { 'max-txn-ops': 3 } });
+  const test = baseTest.extend('spec', { central: 1, set: { 'max-txn-ops': 3 } });
 
   test('applies the setting to initial and added members, and keeps it after a restart', async ({
     cluster,
@@ -59,7 +59,7 @@ describe.each(['Environment=ETCD_MAX_TXN_OPS=4', 'EnvironmentFile=/etc/etcd.env'
   'a systemd drop-in with %s',
   (line) => {
     const central = { file: 'central.yaml', text: cloudConfig(line) };
-    test.override('spec', { central: 1, cloudConfigs: { central } });
+    const test = baseTest.extend('spec', { central: 1, cloudConfigs: { central } });
 
     test('applies the setting to the members', async ({ cluster }) => {
       expect(await measureTxnLimits(cluster)).toEqual([4]);

@@ -9,7 +9,7 @@ import { connectV3 } from '../../../src/client/store-clients.js';
 import { requireApi } from '../../../src/model/store-adapters/require-api.js';
 import { storeDropIn } from '../../../src/model/store-settings/store-unit.js';
 import { servesV3 } from '../../../src/model/store-settings/v3-setting.js';
-import { expect, test } from '../../../src/vitest.js';
+import { expect, test as baseTest } from '../../../src/vitest.js';
 import { captureStdio } from '../../support/stdio.js';
 
 const planInputs = { number: 7, discoveryPort: 4000, token: 'tok', createdAt: '2026-01-01' };
@@ -93,7 +93,7 @@ describe('a cluster that was booted without the v3 API', () => {
 });
 
 describe('a running cluster', () => {
-  test.override('spec', { central: 1 });
+  const test = baseTest.extend('spec', { central: 1 });
 
   test('serves v3 clients after adding a member and restarting', async ({ cluster }) => {
     const { clientUrls } = await cluster.resolve('n1');

@@ -5,7 +5,7 @@ import { reportNotTested } from '@corral/kit/testing';
 import { describe } from 'vitest';
 import type { Cluster } from '../../../src/client/cluster.js';
 import { findEtcd } from '../../../src/nodes/host/real-etcd.js';
-import { expect, test } from '../../../src/vitest.js';
+import { expect, test as baseTest } from '../../../src/vitest.js';
 
 const store = 'etcd';
 const spec = { name: 'e', central: 3, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
@@ -36,7 +36,7 @@ describe.skipIf(skipReason !== undefined)(
   'a cluster of real etcd members',
   { timeout: 120_000 },
   () => {
-    test.override('spec', { store, workers: 1 });
+    const test = baseTest.extend('spec', { store, workers: 1 });
 
     test('stays linearizable when members are isolated, killed and paused', async ({ cluster }) => {
       const workload = cluster.workload();
