@@ -24,6 +24,10 @@ const packages = findPackages(root);
 const sourceFiles = trackedFiles.filter((path) => /\.tsx?$/.test(path));
 const productionFiles = sourceFiles.filter((path) => /^packages\/([^/]+\/){1,2}src\//.test(path));
 const testFiles = sourceFiles.filter((path) => /\/test\/|^e2e\/|^tools\//.test(path));
+/** Tests and helpers that share a process with other test files. Stories and the corpus have their own runs. */
+const sharedWorkerFiles = testFiles.filter(
+  (path) => !/\.isolated\.|\.story\.ts$|^examples\/|^e2e\/corpus\//.test(path),
+);
 
 function read(path: string): string {
   return readFileSync(join(root, path), 'utf8');
@@ -43,6 +47,20 @@ function grep(paths: readonly string[], pattern: RegExp): string[] {
       .map((text, index) => `${path}:${index + 1}: ${text.trim()}`)
       .filter((line) => pattern.test(line.slice(line.indexOf(': ') + 2))),
   );
+}
+
+/** Unlike `grep`, matches across lines, and skips comments and the programs that tests keep in strings. */
+function grepCode(paths: readonly string[], pattern: RegExp): string[] {
+  const textPattern =
+    /\\.|\/\/.*|\/\*\*[^]*?\*\/|(['"])(?:\\.|(?!\1)[^\\\n])*\1|`(?:\\[^]|[^\\`])*`/g;
+  return paths.flatMap((path) => {
+    const source = read(path);
+    if (!pattern.test(source)) return [];
+    // Keep one-word strings, such as the method name in a call of `vi.spyOn`.
+    const code = source.replace(textPattern, (text) => (/^'\w+'$/.test(text) ? text : ''));
+    const match = pattern.exec(code);
+    return match === null ? [] : [`${path}: ${match[0]}`];
+  });
 }
 
 describe('repository files', () => {
@@ -205,11 +223,29 @@ describe('the source code', () => {
   });
 
   it('keeps module mocks and process-wide changes in *.isolated test files', () => {
-    const nonIsolatedTests = sourceFiles.filter((path) =>
-      /^packages\/.*(?<!\.isolated|\.isolated\.slow)\.test\.ts$/.test(path),
+    const nonIsolatedTests = sharedWorkerFiles.filter((path) =>
+      /^packages\/.*\.test\.ts$/.test(path),
     );
     const globalChangePattern = /\bvi\.(do)?mock\(|\bprocess\.(set\w*id|setgroups|chdir)\b/;
     expect(grep(nonIsolatedTests, globalChangePattern)).toEqual([]);
+  });
+
+  it('fakes global clocks and timers only in *.isolated test files', () => {
+    const clock = '(systemClock|browserClock|realTimers|Date|performance|AbortSignal)';
+    const globalName = '(set(Timeout|Interval|Immediate)|Date|performance|hrtime)';
+    const fakes = [
+      String.raw`\b(installFakeClock|useFakeTimers|setSystemTime|timers\.enable|[tT]imers\.install)\(`,
+      String.raw`\b(spyOn|assign|defineProperty)\(\s*${clock},`,
+      String.raw`\b(spyOn\(\s*\w+,|stubGlobal\()\s*'${globalName}'`,
+      String.raw`\b(${clock}\.\w+|globalThis\.${globalName}) = `,
+    ];
+    const files = sharedWorkerFiles.filter((path) => !path.endsWith('/support/fake-clock.ts'));
+    expect(grepCode(files, new RegExp(fakes.join('|')))).toEqual([]);
+  });
+
+  it('overrides fixtures only in *.isolated test files', () => {
+    // An override changes the imported `test` for the worker's later files too. `extend` returns a copy.
+    expect(grepCode(sharedWorkerFiles, /(?<!\.)\.(override|scoped)\(/)).toEqual([]);
   });
 
   it('has no suppressed checks or `any` types', () => {
