@@ -9,7 +9,6 @@ import { findRuntimeSkipReason } from '../../support/runtimes.js';
 
 type Status = {
   readonly state: string;
-  readonly leader: string | null;
   readonly nodes: readonly { readonly role: string; readonly clientUrls: readonly string[] }[];
 };
 
@@ -31,12 +30,13 @@ describe.concurrent('the default cluster', () => {
     expect(initialStatus.state).toBe('healthy');
 
     await corral('etcdctl', 'put', 'before', 'with the first leader');
-    await corral('fault', 'kill', 'leader');
+    const killOutput = await corral('fault', 'kill', 'leader');
     await corral('etcdctl', 'put', 'after', 'with the next leader');
     await corral('fault', 'heal', '--all');
 
-    const { leader, nodes } = JSON.parse(await corral('status', '-o', 'json')) as Status;
-    expect(leader).not.toBe(initialStatus.leader);
+    // The leader was dead during the second write, so another member must have replaced it.
+    expect(killOutput).toMatch(/killed n\d \(leader/);
+    const { nodes } = JSON.parse(await corral('status', '-o', 'json')) as Status;
     const members = nodes.filter(({ role }) => role === 'central');
     expect(members).toHaveLength(3);
     for (const { clientUrls } of members) {

@@ -2,12 +2,7 @@
 import { findWriteGaps } from '@corral/history-checker';
 import { sharedTest } from 'corral/vitest';
 import { describe, expect } from 'vitest';
-import {
-  centralNodeNames,
-  createClient,
-  expectNoDataLoss,
-  startWorkload,
-} from '../../support/helpers.js';
+import { createClient, expectNoDataLoss, startWorkload } from '../../support/helpers.js';
 
 const it = sharedTest.extend('spec', { scope: 'file' }, { runtime: 'process', failover: 'quick' });
 
@@ -41,11 +36,13 @@ describe('quorum', () => {
   });
 
   it('keeps serving clients of the followers while the leader is paused', async ({ cluster }) => {
-    const [leader = '', ...followers] = centralNodeNames(await cluster.status());
+    const { leader, followers } = await cluster.waitFor.roles();
     const workload = await startWorkload(cluster, followers);
     await workload.progress(30, 10_000);
 
-    await cluster.pause('leader');
+    // Undo any unplanned election, because the clients are pinned to the other members.
+    await cluster.moveLeader(leader);
+    await cluster.pause(leader);
     await workload.progress(30, 8_000);
     await cluster.heal({ node: leader });
     await cluster.waitFor.healthy({ within: '20s' });

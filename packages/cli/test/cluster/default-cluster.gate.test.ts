@@ -1,6 +1,7 @@
 // Tests the safety checks of the cluster that `corral up` boots by default. It reports itself as
 // etcd 3.6, so it must be as safe as that version. The tests share one cluster, and each leaves it
 // healthy.
+import { Cluster } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
@@ -33,10 +34,14 @@ async function status(): Promise<ClusterStatus> {
 }
 
 async function findFollowersAndLeaderUrl() {
+  const { leader, followers } = await Cluster.attach(home, name).waitFor.roles();
   const { nodes } = await status();
-  const [first, second] = nodes.filter(({ raft }) => raft?.role === 'follower');
-  const leader = nodes.find(({ raft }) => raft?.role === 'leader');
-  return { first: first!, second: second!, url: leader!.doorUrls![0]! };
+  const findNode = (nodeName: string) => nodes.find((node) => node.name === nodeName)!;
+  return {
+    first: findNode(followers[0]),
+    second: findNode(followers[1]),
+    url: findNode(leader).doorUrls![0]!,
+  };
 }
 
 async function send(url: string, method: string, body?: object, user?: string): Promise<string> {
@@ -116,6 +121,7 @@ describe('the default cluster', () => {
     const { first, second, url } = await findFollowersAndLeaderUrl();
     const id = second.memberId!;
     await corralOk(`node kill ${first.name}`);
+    await corralOk('wait leader');
 
     const rejections = [
       await send(`${url}/v2/members/${id}`, 'DELETE'),
@@ -181,6 +187,7 @@ describe('the default cluster', () => {
     const otherNodes = ['n1', 'n2', 'n3'].filter((node) => node !== first.name);
     await corralOk(`fault partition ${first.name} / ${otherNodes.join()}`);
     await corralOk(`node restart ${first.name}`);
+    await corralOk('wait leader');
 
     for (let i = 0; i < 3; i += 1) {
       for (const response of await write()) expect(response).toMatch(/^20[01] /);

@@ -250,34 +250,33 @@ describe('commands on a running cluster', () => {
 
 describe('injecting and healing faults', () => {
   it('kills the leader by role and names the new leader', async () => {
-    const before = await corralJson('status');
     const killed = await corral('fault', 'kill', 'leader');
     const during = await corralJson('status');
+    const oldLeader = during.nodes.find(({ state }) => state === 'killed')?.name;
     const faultList = await corral('fault', 'ls');
 
     expect(killed.stdout).toMatch(
-      new RegExp(
-        `^ killed ${before.leader} \\(leader, term \\d+\\) · n\\d is the leader, term \\d+`,
-      ),
+      new RegExp(`^ killed ${oldLeader} \\(leader, term \\d+\\) · n\\d is the leader, term \\d+`),
     );
     expect(killed.stdout).toContain(
       'DEGRADED  2 of 3 central nodes · one more failure loses quorum',
     );
     expect(killed.stdout).toContain('next: corral fault heal --all');
     expect(during.state).toBe('degraded');
-    expect(during.leader).not.toBe(before.leader);
+    expect(during.leader).not.toBe(oldLeader);
     expect(faultList.stdout).toMatch(
       new RegExp(
-        `^ID +FAULT +WHERE +AGE +ENDS +REACHED\\n\\d+ +kill +${before.leader} +\\d+ s +when healed +all processes of ${before.leader}\\n$`,
+        `^ID +FAULT +WHERE +AGE +ENDS +REACHED\\n\\d+ +kill +${oldLeader} +\\d+ s +when healed +all processes of ${oldLeader}\\n$`,
       ),
     );
   });
 
   it('rejects membership changes without a quorum, and names the killed nodes', async () => {
     // The previous test may already have killed a node.
-    const { leader, nodes } = await corralJson('status');
-    const followers = nodes.filter((node) => node.role === 'central' && node.name !== leader);
-    for (const { name, state } of followers) {
+    const members = (await corralJson('status')).nodes.filter(({ role }) => role === 'central');
+    const survivor = members.find(({ state }) => state === 'running')?.name;
+    const others = members.filter(({ name }) => name !== survivor);
+    for (const { name, state } of others) {
       if (state === 'running') await corral('fault', 'kill', name);
     }
 
@@ -287,14 +286,14 @@ describe('injecting and healing faults', () => {
     const healed = await corral('fault', 'heal', '--all');
 
     expect(rejected.code).toBe(7);
-    const reasons = followers.map(({ name }) => `${name} killed \\d+ s ago by fault #\\d+`);
+    const reasons = others.map(({ name }) => `${name} killed \\d+ s ago by fault #\\d+`);
     expect(rejected.stderr).toMatch(
       new RegExp(
-        `cannot change the membership: 1 of 3 central nodes reachable \\(${leader}\\), ${reasons.join(', ')}`,
+        `cannot change the membership: 1 of 3 central nodes reachable \\(${survivor}\\), ${reasons.join(', ')}`,
       ),
     );
     expect(rejected.stderr).toMatch(/fix +corral fault heal \d+ && corral fault heal \d+\n/);
-    const [first, second] = followers.map(
+    const [first, second] = others.map(
       ({ name }) => `${name} killed \\d+ s ago by fault #\\d+ \\(fix: corral fault heal \\d+\\)`,
     );
     expect([written.code, written.stdout]).not.toEqual([0, '']);
@@ -304,12 +303,12 @@ describe('injecting and healing faults', () => {
     );
     expect(status.stdout).toMatch(
       new RegExp(
-        `^NO QUORUM {2}1 of 3 central nodes reachable \\(${leader}\\) · writes are impossible`,
+        `^NO QUORUM {2}1 of 3 central nodes reachable \\(${survivor}\\) · writes are impossible`,
       ),
     );
     expect(status.stdout).toMatch(
       new RegExp(
-        `\n {2}${followers[0]?.name} {2}killed \\d+ s ago by fault #(\\d+) +fix: corral fault heal \\1\n`,
+        `\n {2}${others[0]?.name} {2}killed \\d+ s ago by fault #(\\d+) +fix: corral fault heal \\1\n`,
       ),
     );
     expect(status.stdout).toMatch(/active faults\n {2}#\d+ +kill {2}n\d {2}\d+ s ago\n/);

@@ -38,7 +38,7 @@ async function boot(changes: Partial<ClusterSpec> = {}): Promise<Cluster> {
 
 it('elects another leader when the links of the leader are cut', async () => {
   await using cluster = await boot();
-  const { name } = await cluster.resolve('leader');
+  const { name } = await cluster.waitFor.leader();
 
   await cluster.isolate(name);
 
