@@ -4,7 +4,8 @@
 //     npx vitest run examples/limits
 import { expect, test } from 'corral/vitest';
 
-test.override('spec', { set: { 'quota-backend-bytes': 2_000_000 } });
+// The long election timeout keeps a busy machine from causing an election, which could fail a write.
+test.override('spec', { set: { 'quota-backend-bytes': 2_000_000, 'election-timeout': 5_000 } });
 
 test(
   'accepts writes again after a full database is compacted and defragmented',

@@ -1,11 +1,13 @@
 // A compaction removes the same history on every member, and nothing else. A client that needs the
 // removed history gets an error instead of a gap.
 import { RecordedWatch, expect, failoverTest, healBySnapshot, saveSnapshots } from 'corral/vitest';
+import { stableLeader } from '../../support/stable-leader.js';
 import { expectRejection } from './support/assertions.js';
 
-const test = failoverTest
-  .extend('spec', { set: { 'snapshot-count': 100 } })
-  .extend('apis', ['v3']).concurrent;
+const set = { 'snapshot-count': 100 };
+const v3Test = failoverTest.extend('apis', ['v3']);
+const test = v3Test.extend('spec', { set }).concurrent;
+const stableLeaderTest = v3Test.extend('spec', { set: { ...set, ...stableLeader } }).concurrent;
 const watched = { api: 'v3', directory: '/watched' } as const;
 
 test('a compaction survives a restart of all members', async ({ cluster, client }) => {
@@ -85,23 +87,24 @@ test('a watch from the compacted revision gets the deletion at that revision', a
   }
 });
 
-test('a watch is canceled if its member receives a snapshot without the missed events', async ({
-  cluster,
-}) => {
-  const { leader, followers } = await cluster.waitFor.roles();
-  const [lagging] = followers;
-  await using v3 = await cluster.etcd3({ node: leader });
-  using watch = await RecordedWatch.open(cluster, lagging, watched);
+stableLeaderTest(
+  'a watch is canceled if its member receives a snapshot without the missed events',
+  async ({ cluster }) => {
+    const { leader, followers } = await cluster.waitFor.roles();
+    const [lagging] = followers;
+    await using v3 = await cluster.etcd3({ node: leader });
+    using watch = await RecordedWatch.open(cluster, lagging, watched);
 
-  await cluster.isolate(lagging);
-  await v3.put('/watched/color', 'red');
-  const { revision } = await v3.put('/watched/color', 'green');
-  await v3.call('compact', { revision, physical: true });
-  await healBySnapshot(cluster, lagging);
+    await cluster.isolate(lagging);
+    await v3.put('/watched/color', 'red');
+    const { revision } = await v3.put('/watched/color', 'green');
+    await v3.call('compact', { revision, physical: true });
+    await healBySnapshot(cluster, lagging);
 
-  expect(
-    await watch.waitForEnd(),
-    `${lagging} did not cancel a watch whose events were compacted`,
-  ).toBe(`compacted at ${revision}`);
-  expect(watch.events, `the watch at ${lagging} continued after a gap`).toEqual([]);
-});
+    expect(
+      await watch.waitForEnd(),
+      `${lagging} did not cancel a watch whose events were compacted`,
+    ).toBe(`compacted at ${revision}`);
+    expect(watch.events, `the watch at ${lagging} continued after a gap`).toEqual([]);
+  },
+);

@@ -9,10 +9,12 @@ import {
   saveSnapshots,
 } from 'corral/vitest';
 import { describe } from 'vitest';
+import { stableLeader } from '../../support/stable-leader.js';
 import { expectRejection } from './support/assertions.js';
 
 const set = { 'snapshot-count': 100 };
 const test = failoverTest.extend('spec', { set }).extend('apis', ['v3']);
+const stableLeaderTest = test.extend('spec', { set: { ...set, ...stableLeader } });
 const corralTest = test.extend('spec', { set, store: 'corral' });
 const quickTest = test.extend('spec', { set, store: 'corral', failover: 'quick' });
 
@@ -80,37 +82,39 @@ describe.concurrent('a lease', () => {
     ).toBeGreaterThanOrEqual(lease.ttlMs);
   });
 
-  test('reaches a member by snapshot, with its TTL and its keys', async ({
-    cluster,
-    client,
-    expect,
-  }) => {
-    const { leader, followers } = await cluster.waitFor.roles();
-    const [lagging] = followers;
-    await using v3 = await cluster.etcd3({ node: leader });
-    await using member = await cluster.etcd3({ node: lagging });
-    const revoked = await TrackedLease.grant(v3, 'revoked', 600);
-    expect(await member.get('revoked'), `${lagging} lacks a leased key`).toBeDefined();
+  stableLeaderTest(
+    'reaches a member by snapshot, with its TTL and its keys',
+    async ({ cluster, client, expect }) => {
+      const { leader, followers } = await cluster.waitFor.roles();
+      const [lagging] = followers;
+      await using v3 = await cluster.etcd3({ node: leader });
+      await using member = await cluster.etcd3({ node: lagging });
+      const revoked = await TrackedLease.grant(v3, 'revoked', 600);
+      expect(await member.get('revoked'), `${lagging} lacks a leased key`).toBeDefined();
 
-    await cluster.isolate(lagging);
-    await v3.call('leaseRevoke', { id: revoked.id });
-    const { id } = await TrackedLease.grant(v3, 'held', 600);
-    await healBySnapshot(cluster, lagging);
-    await client.via(lagging).get('ready');
+      await cluster.isolate(lagging);
+      await v3.call('leaseRevoke', { id: revoked.id });
+      const { id } = await TrackedLease.grant(v3, 'held', 600);
+      await healBySnapshot(cluster, lagging);
+      await client.via(lagging).get('ready');
 
-    const status = await member.call('leaseTimeToLive', { id, keys: true });
-    expect(
-      status,
-      `${lagging} did not restore a lease's TTL and keys from the snapshot`,
-    ).toMatchObject({ grantedTtl: 600, keys: ['held'] });
-    expect(status.ttl, `${lagging} shortened a lease from the snapshot`).toBeGreaterThan(400);
-    expect(
-      (await member.call('leaseLeases', {})).leases,
-      `${lagging} has other leases than the snapshot`,
-    ).toEqual([{ id }]);
-    await v3.call('leaseRevoke', { id });
-    expect(await member.get('held'), `${lagging} keeps the key of a revoked lease`).toBeUndefined();
-  });
+      const status = await member.call('leaseTimeToLive', { id, keys: true });
+      expect(
+        status,
+        `${lagging} did not restore a lease's TTL and keys from the snapshot`,
+      ).toMatchObject({ grantedTtl: 600, keys: ['held'] });
+      expect(status.ttl, `${lagging} shortened a lease from the snapshot`).toBeGreaterThan(400);
+      expect(
+        (await member.call('leaseLeases', {})).leases,
+        `${lagging} has other leases than the snapshot`,
+      ).toEqual([{ id }]);
+      await v3.call('leaseRevoke', { id });
+      expect(
+        await member.get('held'),
+        `${lagging} keeps the key of a revoked lease`,
+      ).toBeUndefined();
+    },
+  );
 });
 
 describe.concurrent("a lease in Corral's etcd", () => {

@@ -8,7 +8,10 @@ import {
   waitUntilLeaderless,
 } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
+import { stableLeader } from '../../support/stable-leader.js';
 import { expectRejection, expectValue } from './support/assertions.js';
+
+const stableLeaderTest = test.extend('spec', { set: stableLeader });
 
 test.concurrent('an added member has all data and raises the majority, also after a restart', async ({
   cluster,
@@ -95,52 +98,52 @@ test.concurrent('a member that was removed during a partition stops when it retu
   ).toHaveLength(2);
 });
 
-test.concurrent('a change that would endanger the majority is rejected', async ({
-  cluster,
-  client,
-}) => {
-  const peerUrl = await findUnusedPeerUrl(cluster);
-  const learnerId = await addLearner(cluster, peerUrl);
-  const { leader, followers } = await cluster.waitFor.roles();
-  const [down, healthy] = followers;
-  await using etcd = await cluster.etcd3({ node: leader });
-  const membersBefore = await listMemberIds(cluster, leader);
+stableLeaderTest.concurrent(
+  'a change that would endanger the majority is rejected',
+  async ({ cluster, client }) => {
+    const peerUrl = await findUnusedPeerUrl(cluster);
+    const learnerId = await addLearner(cluster, peerUrl);
+    const { leader, followers } = await cluster.waitFor.roles();
+    const [down, healthy] = followers;
+    await using etcd = await cluster.etcd3({ node: leader });
+    const membersBefore = await listMemberIds(cluster, leader);
 
-  await expectRejection(
-    etcd.call('memberPromote', { id: learnerId }),
-    'in sync',
-    `${leader} did not refuse to promote a learner that never started`,
-  );
-  const { members } = await etcd.call('memberList', {});
-  const takenUrls = members.find(({ isLearner }) => !isLearner)?.peerUrls;
-  await expectRejection(
-    etcd.call('memberUpdate', { id: learnerId, peerUrls: takenUrls }),
-    'already exists',
-    `${leader} did not refuse a peer URL that is taken`,
-  );
+    await expectRejection(
+      etcd.call('memberPromote', { id: learnerId }),
+      'in sync',
+      `${leader} did not refuse to promote a learner that never started`,
+    );
+    const { members } = await etcd.call('memberList', {});
+    const takenUrls = members.find(({ isLearner }) => !isLearner)?.peerUrls;
+    await expectRejection(
+      etcd.call('memberUpdate', { id: learnerId, peerUrls: takenUrls }),
+      'already exists',
+      `${leader} did not refuse a peer URL that is taken`,
+    );
 
-  await cluster.kill(down);
-  await cluster.waitFor.until(`${leader} to notice that ${down} is down`, async () =>
-    (await cluster.metric(leader, 'etcd_network_active_peers')) === 1 ? true : undefined,
-  );
-  const id = await findMemberId(cluster, healthy);
-  await expectRejection(
-    etcd.call('memberRemove', { id }),
-    'unhealthy cluster',
-    `${leader} did not refuse to remove ${healthy} while ${down} was down`,
-  );
-  await expectRejection(
-    etcd.call('memberAdd', { peerUrls: [`${peerUrl}1`] }),
-    'unhealthy cluster',
-    `${leader} did not refuse a new member while ${down} was down`,
-  );
-  expect(
-    await listMemberIds(cluster, leader),
-    `a rejected change altered the members on ${leader}`,
-  ).toEqual(membersBefore);
-  await client.via(healthy).put('color', 'red');
-  await etcd.call('memberRemove', { id: learnerId });
-});
+    await cluster.kill(down);
+    await cluster.waitFor.until(`${leader} to notice that ${down} is down`, async () =>
+      (await cluster.metric(leader, 'etcd_network_active_peers')) === 1 ? true : undefined,
+    );
+    const id = await findMemberId(cluster, healthy);
+    await expectRejection(
+      etcd.call('memberRemove', { id }),
+      'unhealthy cluster',
+      `${leader} did not refuse to remove ${healthy} while ${down} was down`,
+    );
+    await expectRejection(
+      etcd.call('memberAdd', { peerUrls: [`${peerUrl}1`] }),
+      'unhealthy cluster',
+      `${leader} did not refuse a new member while ${down} was down`,
+    );
+    expect(
+      await listMemberIds(cluster, leader),
+      `a rejected change altered the members on ${leader}`,
+    ).toEqual(membersBefore);
+    await client.via(healthy).put('color', 'red');
+    await etcd.call('memberRemove', { id: learnerId });
+  },
+);
 
 test.concurrent('a learner receives all writes, but counts toward the majority only after its promotion', async ({
   cluster,

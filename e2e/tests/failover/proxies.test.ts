@@ -1,7 +1,9 @@
 // A worker's proxy looks like a member to its clients. It hides the loss of a member wherever that is
 // safe, and follows the membership of the cluster.
 import { RecordedWatch, connectGrpc, failoverTest, getClientUrl, repeatSetUp } from 'corral/vitest';
+import type { TestSpec } from 'corral/vitest';
 import { describe, vi } from 'vitest';
+import { stableLeader } from '../../support/stable-leader.js';
 import { expectValue } from './support/assertions.js';
 
 // The default intervals are 5 s and 30 s.
@@ -14,13 +16,15 @@ coreos:
     proxy-failure-wait: 1000
     proxy-refresh-interval: 1000
 `;
+// With a real etcd, workers run etcd's TCP gateway instead of this proxy.
+const spec: TestSpec = {
+  store: 'corral',
+  workers: 1,
+  cloudConfigs: { worker: { file: 'worker.yaml', text } },
+};
+const stableSpec: TestSpec = { ...spec, set: stableLeader };
 const test = failoverTest
-  // With a real etcd, workers run etcd's TCP gateway instead of this proxy.
-  .extend('spec', {
-    store: 'corral',
-    workers: 1,
-    cloudConfigs: { worker: { file: 'worker.yaml', text } },
-  })
+  .extend('spec', stableSpec)
   /** The URL of the worker w1, once its proxy uses all three members. */
   .extend('proxy', async ({ cluster }) => {
     const url = await getClientUrl(cluster, 'w1');
@@ -29,6 +33,8 @@ const test = failoverTest
   });
 const v2Test = test.extend('apis', ['v2']);
 const v3Test = test.extend('apis', ['v3']);
+/** Has the default election timeout, for tests in which the leader fails. */
+const electionTest = test.extend('spec', spec);
 
 /** The proxy rotates through the members, so this many requests reach each of them twice. */
 const requestCount = 6;
@@ -53,7 +59,7 @@ describe.concurrent('a proxy', () => {
     test.extend('apis', [api])(
       `does not repeat a ${name} whose response is lost`,
       async ({ cluster, proxy, expect }) => {
-        // On a slow host, the proxy may notice the cut and avoid the follower, or an election may drop a write.
+        // On a slow host, the proxy may notice the cut and avoid the follower.
         await repeatSetUp('three writes to be applied, and one to get a 502', async (attempt) => {
           await cluster.heal();
           await waitForEndpoints(proxy, 3);
@@ -249,7 +255,7 @@ describe.concurrent('a proxy', () => {
   });
 
   for (const api of ['v2', 'v3'] as const) {
-    test.extend('apis', [api])(
+    electionTest.extend('apis', [api])(
       `ends the ${api} watches of a dead leader, and serves the others`,
       async ({ cluster, client, startWorkload, proxy, expect }) => {
         // The proxy rotates, so each member gets one of three watches, unless a slow one is skipped.
@@ -288,7 +294,7 @@ describe.concurrent('a proxy', () => {
     ['v2', 'leader'],
     ['v3', 'follower'],
   ] as const) {
-    test.extend('apis', [api])(
+    electionTest.extend('apis', [api])(
       `keeps ${api} clients away from a ${role} with a full disk, until it has space`,
       async ({ cluster, client, proxy, expect }) => {
         await expect
@@ -338,7 +344,7 @@ describe.concurrent('a proxy', () => {
     );
   }
 
-  v3Test(
+  electionTest.extend('apis', ['v3'])(
     "passes on the members' error when every disk is full",
     async ({ cluster, proxy, expect }) => {
       const { leader, followers } = await cluster.waitFor.roles();
@@ -370,35 +376,33 @@ describe.concurrent('a proxy', () => {
     },
   );
 
-  test('follows membership changes, and remembers them across its restart', async ({
-    cluster,
-    client,
-    startWorkload,
-    proxy,
-  }) => {
-    const { leader, followers } = await cluster.waitFor.roles();
-    const added = await cluster.addNode('central');
-    await waitForEndpoints(proxy, 4);
+  electionTest(
+    'follows membership changes, and remembers them across its restart',
+    async ({ cluster, client, startWorkload, proxy }) => {
+      const { leader, followers } = await cluster.waitFor.roles();
+      const added = await cluster.addNode('central');
+      await waitForEndpoints(proxy, 4);
 
-    // The worker was configured with the original members, which are now out of its reach.
-    await cluster.kill('w1');
-    await cluster.refuse('w1', [leader, ...followers]);
-    await cluster.act('w1', 'start');
-    await client.via('w1').put('color', 'green');
-    await expectValue(client, added, 'color', 'green');
+      // The worker was configured with the original members, which are now out of its reach.
+      await cluster.kill('w1');
+      await cluster.refuse('w1', [leader, ...followers]);
+      await cluster.act('w1', 'start');
+      await client.via('w1').put('color', 'green');
+      await expectValue(client, added, 'color', 'green');
 
-    await cluster.heal();
-    await waitForEndpoints(proxy, 4);
-    await cluster.removeNode(followers[0]);
-    // No request has failed at the removed member, so only a new member list can shorten the list.
-    await waitForEndpoints(proxy, 3);
-    await expectValue(client, 'w1', 'color', 'green');
+      await cluster.heal();
+      await waitForEndpoints(proxy, 4);
+      await cluster.removeNode(followers[0]);
+      // No request has failed at the removed member, so only a new member list can shorten the list.
+      await waitForEndpoints(proxy, 3);
+      await expectValue(client, 'w1', 'color', 'green');
 
-    const workload = await startWorkload({ through: ['w1'], rate: 30 });
-    await workload.progress(10, 30_000);
-    await cluster.removeNode(leader);
-    await workload.progress(20, 30_000);
-  });
+      const workload = await startWorkload({ through: ['w1'], rate: 30 });
+      await workload.progress(10, 30_000);
+      await cluster.removeNode(leader);
+      await workload.progress(20, 30_000);
+    },
+  );
 });
 
 /** Waits until the proxy sends requests to `count` members. */

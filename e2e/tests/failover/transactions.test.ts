@@ -1,11 +1,13 @@
 // Transactions and conditional writes are atomic, see the latest data, and are applied at most once.
 import { RecordedWatch, TrackedLease, connectGrpc, failoverTest, repeatSetUp } from 'corral/vitest';
 import { describe } from 'vitest';
-
-const v2Test = failoverTest.extend('apis', ['v2']);
-const v3Test = failoverTest.extend('apis', ['v3']);
+import { stableLeader } from '../../support/stable-leader.js';
 
 describe.concurrent('at a lagging follower', () => {
+  const test = failoverTest.extend('spec', { set: stableLeader });
+  const v2Test = test.extend('apis', ['v2']);
+  const v3Test = test.extend('apis', ['v3']);
+
   v2Test('a compare-and-swap sees the latest value', async ({ cluster, expect }) => {
     const { leader, followers } = await cluster.waitFor.roles();
     await using v2 = await cluster.client({ node: leader });
@@ -120,6 +122,8 @@ describe.concurrent.for([
 });
 
 describe.concurrent('across a failover', () => {
+  const v3Test = failoverTest.extend('apis', ['v3']);
+
   v3Test(
     'a lock keeps its holder, and then goes to the next in line',
     async ({ cluster, client, expect }) => {

@@ -1,9 +1,11 @@
 // A v2 key with a TTL expires once, at the same index on every member, and not before its time.
-import { RecordedWatch, expect, failoverTest, repeatSetUp, saveSnapshots } from 'corral/vitest';
+import { RecordedWatch, expect, failoverTest, saveSnapshots } from 'corral/vitest';
+import { stableLeader } from '../../support/stable-leader.js';
 
-const test = failoverTest
-  .extend('spec', { set: { 'snapshot-count': 100 } })
-  .extend('apis', ['v2']).concurrent;
+const set = { 'snapshot-count': 100 };
+const v2Test = failoverTest.extend('apis', ['v2']);
+const test = v2Test.extend('spec', { set }).concurrent;
+const stableLeaderTest = v2Test.extend('spec', { set: { ...set, ...stableLeader } }).concurrent;
 const watched = { api: 'v2', directory: '/ttl' } as const;
 
 test('a new leader expires the keys that are due, and no others', async ({ cluster }) => {
@@ -72,26 +74,20 @@ test('a key keeps its expiration time across a restart of all members', async ({
   }
 });
 
-test('a follower whose clock is ahead does not expire keys', async ({ cluster }) => {
-  // An unplanned election may make the follower the leader, whose clock counts.
-  const follower = await repeatSetUp('the member to remain a follower', async () => {
-    await cluster.heal();
-    const { leader, followers } = await cluster.waitFor.roles();
-    const [ahead] = followers;
-    await using v2 = await cluster.client({ node: leader });
-    using watch = await RecordedWatch.open(cluster, ahead, watched);
-    await v2.keys.set('/ttl/long', '', { ttl: 600 });
+stableLeaderTest('a follower whose clock is ahead does not expire keys', async ({ cluster }) => {
+  const { leader, followers } = await cluster.waitFor.roles();
+  const [ahead] = followers;
+  await using v2 = await cluster.client({ node: leader });
+  using watch = await RecordedWatch.open(cluster, ahead, watched);
+  await v2.keys.set('/ttl/long', '', { ttl: 600 });
 
-    await cluster.shiftClock(ahead, { offsetMs: 3_600_000 });
-    await v2.keys.set('/ttl/short', '', { ttl: 2 });
+  await cluster.shiftClock(ahead, { offsetMs: 3_600_000 });
+  await v2.keys.set('/ttl/short', '', { ttl: 2 });
 
-    await watch.waitForEvent({ type: 'expire', key: 'short' });
-    const { name } = await cluster.waitFor.leader();
-    return name !== ahead && ahead;
-  });
-  await using member = await cluster.client({ node: follower });
+  await watch.waitForEvent({ type: 'expire', key: 'short' });
+  await using member = await cluster.client({ node: ahead });
   expect(
     (await member.keys.get('/ttl')).node.nodes,
-    `the follower ${follower} expired a key by its own clock`,
+    `the follower ${ahead} expired a key by its own clock`,
   ).toMatchObject([{ key: '/ttl/long' }]);
 });

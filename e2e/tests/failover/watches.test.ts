@@ -2,8 +2,11 @@
 // happens to the member that serves it.
 import { RecordedWatch, failoverTest, healBySnapshot } from 'corral/vitest';
 import { describe } from 'vitest';
+import { stableLeader } from '../../support/stable-leader.js';
 
-const baseTest = failoverTest.extend('spec', { set: { 'snapshot-count': 100 } });
+const set = { 'snapshot-count': 100 };
+const baseTest = failoverTest.extend('spec', { set });
+const stableLeaderTest = failoverTest.extend('spec', { set: { ...set, ...stableLeader } });
 
 describe.concurrent.for(['v2', 'v3'] as const)('a %s watch', (api) => {
   const test = baseTest.extend('apis', [api]);
@@ -177,36 +180,6 @@ describe.concurrent.for(['v2', 'v3'] as const)('a %s watch', (api) => {
   });
 });
 
-describe.concurrent('a v2 watch', () => {
-  const test = baseTest.extend('apis', ['v2']);
-
-  test('ends if a snapshot skips more events than the history holds', async ({
-    cluster,
-    expect,
-  }) => {
-    const { leader, followers } = await cluster.waitFor.roles();
-    const [lagging] = followers;
-    await using v2 = await cluster.client({ node: leader });
-    const options = { api: 'v2', directory: '/watched' } as const;
-    using watch = await RecordedWatch.open(cluster, lagging, options);
-
-    await cluster.isolate(lagging);
-    const missed = await v2.keys.set('/watched/color', 'red');
-    // The history holds 1,000 events.
-    for (let batch = 0; batch < 21; batch++)
-      await Promise.all(Array.from({ length: 50 }, () => v2.keys.set('/other', '')));
-    await healBySnapshot(cluster, lagging);
-
-    await watch.waitForEnd();
-    const from = missed.node.modifiedIndex;
-    using resumed = await RecordedWatch.open(cluster, lagging, { ...options, from });
-    expect(
-      resumed.endReason,
-      `${lagging} did not reject a watch whose events it no longer has`,
-    ).toContain('"errorCode":401');
-  });
-});
-
 describe.concurrent('a v3 watch', () => {
   const test = baseTest.extend('apis', ['v3']);
   const options = { api: 'v3', directory: '/watched' } as const;
@@ -233,37 +206,67 @@ describe.concurrent('a v3 watch', () => {
 
   // etcd issue 15220: a requested notification overtook the events, so a client that resumed from its
   // revision lost them.
-  test('reports progress only after the events up to that revision', async ({
+  stableLeaderTest.extend('apis', ['v3'])(
+    'reports progress only after the events up to that revision',
+    async ({ cluster, expect }) => {
+      const { leader, followers } = await cluster.waitFor.roles();
+      await using v3 = await cluster.etcd3({ node: leader });
+      // The backlog exceeds what a member sends in one response.
+      const value = 'x'.repeat(100_000);
+      const { revision: from } = await v3.put('/watched/0', value);
+      for (let i = 1; i < 20; i++) await v3.put(`/watched/${i}`, value);
+      await cluster.waitFor.converged({ api: 'v3' });
+
+      for (const member of [leader, ...followers]) {
+        using watch = await RecordedWatch.open(cluster, member, { ...options, from });
+        await expect
+          .poll(
+            () => {
+              watch.requestProgress();
+              return watch.progress.length;
+            },
+            { message: `${member} does not answer a progress request` },
+          )
+          .toBeGreaterThan(0);
+        expect(watch.progress[0], `${member} reported progress ahead of its events`).toEqual({
+          revision: from + 19,
+          eventCount: 20,
+        });
+        expect(
+          watch.events.map(({ key }) => Number(key)),
+          `the watch at ${member} lost, repeated or reordered events`,
+        ).toEqual([...Array(20).keys()]);
+      }
+    },
+  );
+});
+
+describe.concurrent('a v2 watch', () => {
+  const test = stableLeaderTest.extend('apis', ['v2']);
+
+  test('ends if a snapshot skips more events than the history holds', async ({
     cluster,
     expect,
   }) => {
     const { leader, followers } = await cluster.waitFor.roles();
-    await using v3 = await cluster.etcd3({ node: leader });
-    // The backlog exceeds what a member sends in one response.
-    const value = 'x'.repeat(100_000);
-    const { revision: from } = await v3.put('/watched/0', value);
-    for (let i = 1; i < 20; i++) await v3.put(`/watched/${i}`, value);
-    await cluster.waitFor.converged({ api: 'v3' });
+    const [lagging] = followers;
+    await using v2 = await cluster.client({ node: leader });
+    const options = { api: 'v2', directory: '/watched' } as const;
+    using watch = await RecordedWatch.open(cluster, lagging, options);
 
-    for (const member of [leader, ...followers]) {
-      using watch = await RecordedWatch.open(cluster, member, { ...options, from });
-      await expect
-        .poll(
-          () => {
-            watch.requestProgress();
-            return watch.progress.length;
-          },
-          { message: `${member} does not answer a progress request` },
-        )
-        .toBeGreaterThan(0);
-      expect(watch.progress[0], `${member} reported progress ahead of its events`).toEqual({
-        revision: from + 19,
-        eventCount: 20,
-      });
-      expect(
-        watch.events.map(({ key }) => Number(key)),
-        `the watch at ${member} lost, repeated or reordered events`,
-      ).toEqual([...Array(20).keys()]);
-    }
+    await cluster.isolate(lagging);
+    const missed = await v2.keys.set('/watched/color', 'red');
+    // The history holds 1,000 events.
+    for (let batch = 0; batch < 21; batch++)
+      await Promise.all(Array.from({ length: 50 }, () => v2.keys.set('/other', '')));
+    await healBySnapshot(cluster, lagging);
+
+    await watch.waitForEnd();
+    const from = missed.node.modifiedIndex;
+    using resumed = await RecordedWatch.open(cluster, lagging, { ...options, from });
+    expect(
+      resumed.endReason,
+      `${lagging} did not reject a watch whose events it no longer has`,
+    ).toContain('"errorCode":401');
   });
 });

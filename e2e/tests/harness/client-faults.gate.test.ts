@@ -5,12 +5,14 @@ import { Agent, request } from 'node:http';
 import { connect } from 'node:net';
 import { Client, credentials, status } from '@grpc/grpc-js';
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
-import type { Cluster } from '@corral/cluster';
+import type { Cluster, RuntimeKind } from '@corral/cluster';
 import { rpcs } from '@corral/v3-protocol';
 import { systemClock } from '@corral/kit';
 import { sharedTest } from 'corral/vitest';
+import type { TestSpec } from 'corral/vitest';
 import { expect, onTestFinished } from 'vitest';
 import { describeEachRuntime } from '../../support/each-runtime.js';
+import { stableLeader } from '../../support/stable-leader.js';
 import { fastRestartSpec } from './fast-restart.js';
 
 type ConnectedClients = {
@@ -65,18 +67,15 @@ async function connectClients(cluster: Cluster): Promise<ConnectedClients> {
 
 const passThrough = (bytes: Buffer): Buffer => bytes;
 
+function createSpec(runtime: RuntimeKind): TestSpec {
+  const spec = fastRestartSpec(runtime);
+  return { ...spec, enableV3: true, set: { ...spec.set, ...stableLeader } };
+}
+
 // vitest accepts a file's fixtures only outside `describe`.
 const sharedTests = {
-  process: sharedTest.extend(
-    'spec',
-    { scope: 'file' },
-    { ...fastRestartSpec('process'), enableV3: true },
-  ),
-  docker: sharedTest.extend(
-    'spec',
-    { scope: 'file' },
-    { ...fastRestartSpec('docker'), enableV3: true },
-  ),
+  process: sharedTest.extend('spec', { scope: 'file' }, createSpec('process')),
+  docker: sharedTest.extend('spec', { scope: 'file' }, createSpec('docker')),
 };
 
 describeEachRuntime('faults between clients and a cluster on the %s runtime', (runtime) => {

@@ -7,6 +7,7 @@ import { test } from 'corral/vitest';
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest';
 import { canBoot, describeEachRuntime } from '../../support/each-runtime.js';
 import { createClient, expectNoDataLoss, startWorkload } from '../../support/helpers.js';
+import { stableLeader } from '../../support/stable-leader.js';
 
 describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboard', () => {
   let browser: Browser;
@@ -26,7 +27,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
   const eventLogEntry = (page: Page, text: string) => page.locator('.events').getByText(text);
 
   describeEachRuntime('on %s nodes', (runtime) => {
-    test.extend('spec', { runtime, workers: 2, failover: 'quick' })(
+    test.extend('spec', { runtime, workers: 2, failover: 'quick', set: stableLeader })(
       'kills the leader from a button and shows the failover after a page reload',
       async ({ cluster }) => {
         const page = await browser.newPage();
@@ -60,7 +61,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
       },
     );
 
-    test.extend('spec', { runtime, failover: 'quick' })(
+    test.extend('spec', { runtime, failover: 'quick', set: stableLeader })(
       'follows membership changes made with etcdctl',
       async ({ cluster }) => {
         const page = await openPage(cluster.pageUrl!);

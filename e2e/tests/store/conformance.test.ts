@@ -6,6 +6,7 @@ import { findRealEtcds, reportNotTested } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { findProblems, isComparable, compareResponses } from '../../tools/conformance/compare.js';
 import { corralCluster, corralServers, realEtcd } from '../../tools/conformance/servers.js';
+import { stableLeaderFlag } from '../../support/stable-leader.js';
 
 /**
  * The etcd version that the responses were recorded from. To record them again, download it with
@@ -42,7 +43,7 @@ it.for(readdirSync(join(toolDir, 'requests')))(
   `a cluster of \`corral up\` responds to %s like etcd ${recordedVersion}, except for known differences`,
   async (requestFile) => {
     const options = {
-      corral: requestFile === 'members.txt' ? corralServers.cluster : singleNode,
+      corral: requestFile === 'members.txt' ? corralCluster(stableLeaderFlag) : singleNode,
       referenceVersion: recordedVersion,
       requestFile,
     };

@@ -4,6 +4,7 @@ import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
 import type { RunResult, RunOptions } from '../../support/default-cluster.js';
+import { stableLeaderFlag } from '../../support/stable-leader.js';
 
 const realEtcdctl = '/usr/bin/etcdctl';
 if (!existsSync(realEtcdctl))
@@ -11,7 +12,7 @@ if (!existsSync(realEtcdctl))
 
 let cluster: DefaultCluster;
 beforeAll(async () => {
-  cluster = await DefaultCluster.up();
+  cluster = await DefaultCluster.up('process', stableLeaderFlag);
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
@@ -113,6 +114,9 @@ describe('corral etcdctl with the first member down', () => {
   };
   beforeAll(async () => {
     await etcdctl('put only-in-v3 here');
+    // Move the leadership away from n1, so that its death needs no election.
+    const { memberId } = (await cluster.status()).nodes[1]!;
+    await cluster.corral('etcdctl', 'move-leader', memberId!);
     await cluster.corral('fault', 'kill', 'n1');
     await cluster.corral('wait', 'leader');
   });

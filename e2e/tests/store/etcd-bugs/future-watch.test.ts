@@ -1,8 +1,11 @@
 // etcd issue 20221: a snapshot moved the start of a watch back to the snapshot's revision. The failover
 // tests cover the other half of that issue, which concerns progress notifications.
 import { RecordedWatch, expect, failoverTest, healBySnapshot } from 'corral/vitest';
+import { stableLeader } from '../../../support/stable-leader.js';
 
-const test = failoverTest.extend('spec', { set: { 'snapshot-count': 100 } }).extend('apis', ['v3']);
+const test = failoverTest
+  .extend('spec', { set: { 'snapshot-count': 100, ...stableLeader } })
+  .extend('apis', ['v3']);
 
 test('a watch from a future revision gets no older events after a snapshot', async ({
   cluster,

@@ -11,7 +11,9 @@ const listFaults = async (): Promise<readonly string[]> =>
   (await cluster.faults()).map(({ spec }) => spec.kind);
 
 beforeAll(async () => {
-  const { code, stderr } = await runInProcess(['up', '--workers', '0'], { home });
+  // The long timeout keeps a busy host from replacing the leader before a test pauses it.
+  const args = ['up', '--workers', '0', '--set', 'election-timeout=5000'];
+  const { code, stderr } = await runInProcess(args, { home });
   expect(code, stderr).toBe(0);
 });
 afterAll(() => runInProcess(['down', '--all'], { home }));
@@ -43,6 +45,16 @@ it.for([
   expect(await listFaults()).toEqual(['cut']);
 });
 
+it('leaves the fault active if nobody reads the output', async () => {
+  const { child, exit } = startFault('pause', 'follower');
+
+  child.stdout.destroy();
+  child.stderr.destroy();
+
+  expect(await exit).toEqual([0, null]);
+  expect(await listFaults()).toEqual(['pause']);
+});
+
 it('leaves a node down that an earlier fault had killed', async () => {
   await cluster.kill('n1,n2');
   const interruption = new AbortController();
@@ -56,14 +68,4 @@ it('leaves a node down that an earlier fault had killed', async () => {
 
   const { nodes } = await cluster.status({ units: false });
   expect([code, ...nodes.map(({ state }) => state)]).toEqual([130, 'killed', 'killed', 'running']);
-});
-
-it('leaves the fault active if nobody reads the output', async () => {
-  const { child, exit } = startFault('pause', 'follower');
-
-  child.stdout.destroy();
-  child.stderr.destroy();
-
-  expect(await exit).toEqual([0, null]);
-  expect(await listFaults()).toEqual(['pause']);
 });

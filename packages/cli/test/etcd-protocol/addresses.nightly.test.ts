@@ -148,7 +148,9 @@ it('forwards the port of `corral up --port` to a live member after a pause or a 
   onTestFinished(async () => {
     await corral('down', 'fixed', '--yes');
   });
-  const up = await corral('up', 'fixed', '--workers', '0', '--port', String(port));
+  // The long timeout keeps a busy host from replacing the leader before the test pauses it.
+  const flags = ['--workers', '0', '--set', 'election-timeout=5000'];
+  const up = await corral('up', 'fixed', ...flags, '--port', String(port));
   expect(up.stdout).toContain(`localhost:${port}`);
 
   const firstMember = await memberName();

@@ -23,6 +23,8 @@ beforeAll(async () => {
     cloudConfigs: {},
     ignoreUnknown: false,
     failover: 'quick' as const,
+    // Only the kill may cause an election. Quick failover notices a kill without this timeout.
+    set: { 'election-timeout': 5_000 },
   };
   cluster = await Cluster.up({ home, spec, environment: process.env });
   url = cluster.pageUrl!;
