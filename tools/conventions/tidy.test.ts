@@ -470,6 +470,8 @@ describe('the source code', () => {
   });
 });
 
+const testSource = testFiles.map(read).join('\n');
+
 describe.each([...packages])('package %s', (name, packageDir) => {
   it('has the standard files and directories', () => {
     for (const entry of ['package.json', 'README.md', 'tsconfig.json', 'src/index.ts', 'test']) {
@@ -503,7 +505,6 @@ describe.each([...packages])('package %s', (name, packageDir) => {
   it('has a test for each of its error codes', () => {
     const files = productionFiles.filter((path) => path.startsWith(`${packageDir}/src/`));
     const codes = new Set(files.flatMap((path) => read(path).match(/'E_[A-Z0-9_]+'/g) ?? []));
-    const testSource = testFiles.map(read).join('\n');
     const missing = [...codes].filter((code) => !testSource.includes(code.slice(1, -1)));
     expect(missing).toEqual([]);
   });
