@@ -5,7 +5,7 @@ import { request as httpsRequest } from 'node:https';
 import { json } from 'node:stream/consumers';
 import type { ClusterStatus } from '@corral/cluster';
 import { expect } from 'vitest';
-import type { DefaultCluster } from '../../support/default-cluster.js';
+import type { DefaultCluster } from '../../../support/default-cluster.js';
 
 type Member = { readonly id: string; readonly peerURLs: readonly string[] };
 type SelfStats = { readonly id: string; readonly state: string };
