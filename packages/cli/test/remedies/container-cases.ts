@@ -87,12 +87,14 @@ export function containerCases() {
     },
     {
       remedy: 'corral node add*',
+      isNightly: true,
       setup: [removeContainer('w1')],
       trigger: 'corral node start w1 -n box',
       verify: waitReady,
     },
     {
       remedy: 'corral up *',
+      isNightly: true,
       printedAs: 'corral up * --recreate',
       setup: [removeContainer('n1')],
       trigger: 'corral node start n1 -n box',
@@ -117,6 +119,7 @@ export function containerCases() {
     },
     {
       remedy: 'docker logs *',
+      isNightly: true,
       setup: [`printf '${poweroffConfig}' > $CORRAL_HOME/off.yaml`],
       trigger:
         'corral up off --runtime docker --central 1 --workers 0 --cloud-config central=$CORRAL_HOME/off.yaml',
@@ -125,6 +128,7 @@ export function containerCases() {
     },
     {
       remedy: 'corral shell *',
+      isNightly: true,
       setup: [writeWorkerConfig(workerConfig + movedSshUnit), 'corral node restart w1 -n box'],
       trigger: 'corral ssh w1 -n box true',
       expectedOutput: /^$/,
@@ -133,6 +137,7 @@ export function containerCases() {
     // This case needs no cleanup, because the next one replaces the cluster and its cloud-config.
     {
       remedy: 'corral up *',
+      isNightly: true,
       printedAs: 'corral up * --recreate',
       setup: [writeWorkerConfig(workerConfig.replace('2379', '4001'))],
       trigger: 'corral up box --runtime docker',
@@ -140,6 +145,7 @@ export function containerCases() {
     },
     {
       remedy: 'corral gc',
+      isNightly: true,
       setup: [
         'corral stop box',
         'docker rm -fv $(docker ps -aq --filter label=io.corral.home=$CORRAL_HOME)',

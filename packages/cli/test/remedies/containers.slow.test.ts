@@ -1,9 +1,9 @@
 // Runs the commands that errors suggest for container nodes, and checks that each one fixes its
 // error or prints the expected output.
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import { hasDocker, createTempHome } from '../run-cli.js';
-import { bootCommand, containerCases } from './container-cases.js';
-import { runCommandLine, runRemedyCase } from './run-remedy.js';
+import { defineContainerTests } from './remedy-tests.js';
+import { runCommandLine } from './run-remedy.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
@@ -11,20 +11,8 @@ const hasContainers = await hasDocker();
 
 const testEnv = { home: createTempHome(afterAll) };
 
-beforeAll(async () => {
-  if (!hasContainers) return;
-  const { code, stderr } = await runCommandLine(bootCommand, testEnv);
-  expect(code, stderr).toBe(0);
-});
-
-afterAll(async () => {
-  if (hasContainers) await runCommandLine('corral down --all', testEnv);
-});
-
 describe.runIf(hasContainers)('remedies for container nodes', () => {
-  it.each(containerCases())('the remedy "$remedy" works after "$trigger"', (testCase) =>
-    runRemedyCase(testCase, testEnv),
-  );
+  defineContainerTests(testEnv, ({ isNightly }) => isNightly !== true);
 
   it("does not touch an unrelated container that has a node's name", async () => {
     const listNames = 'docker ps --format {{.Names}} --filter label=io.corral.home=$CORRAL_HOME';

@@ -44,6 +44,7 @@ export function processCases(dir: string, repository: string) {
   const configFlag = `--cloud-config central=${file}`;
   const legacyConfig = `${dir}/old.yaml`;
   const heal = 'corral fault heal --all -n one';
+  const waitReady = 'corral wait --for ready -n one';
   const killTwoMembers = ['corral fault kill n1 -n one', 'corral fault kill n2 -n one'];
   const check = 'corral check run --time 1s --rate 20 --faults none';
   return defineCases([
@@ -208,15 +209,18 @@ export function processCases(dir: string, repository: string) {
     },
     {
       remedy: 'corral node start *',
+      isNightly: true,
       setup: ['corral node stop n1 -n one', 'corral node stop n2 -n one'],
       trigger: 'corral node add --role central -n one',
       verify: 'corral etcdctl -n one set /a b',
     },
     {
       remedy: 'corral fault heal *',
+      isNightly: true,
       setup: [...killTwoMembers, 'corral fault kill n3 -n one'],
       trigger: 'corral node add --role central -n one',
       verify: 'corral etcdctl -n one set /a b',
+      cleanup: [heal, waitReady],
     },
     {
       remedy: 'corral fault heal --all%',
@@ -233,16 +237,19 @@ export function processCases(dir: string, repository: string) {
     },
     {
       remedy: 'corral fault heal --all%',
+      isNightly: true,
       setup: ['corral fault slow n1:n2 --delay 1ms -n one'],
       trigger: `${check} -n one`,
     },
     {
       remedy: 'corral fault heal *',
+      isNightly: true,
       setup: ['corral fault kill n1 -n one', 'corral node stop w1 -n one'],
       trigger: `${check} -n one`,
     },
     {
       remedy: 'corral node start *',
+      isNightly: true,
       setup: ['corral node stop w1 -n one'],
       trigger: 'corral dev etcdctl w1 -n one',
       cleanup: ['corral dev --reset -n one'],
@@ -256,10 +263,12 @@ export function processCases(dir: string, repository: string) {
     },
     {
       remedy: 'corral wait --for ready%',
+      isNightly: true,
       setup: ['corral fault kill n2 -n one', 'corral fault kill n3 -n one', signalStore('STOP')],
       trigger: 'corral node add --role central -n one',
       concurrentCommand: `${signalStore('CONT')} && corral fault heal --all -n one`,
       verify: 'corral etcdctl -n one set /a b',
+      cleanup: [waitReady],
     },
     // Cases in which the cluster `two` is stopped.
     {
@@ -396,6 +405,7 @@ export function processCases(dir: string, repository: string) {
     },
     {
       remedy: 'corral up *',
+      isNightly: true,
       trigger: 'corral up three --central 1 --workers 0',
       cancelWith: /discovery/,
       otherRemedies: [{ remedy: 'corral ls', expectedOutput: /^one /m }],
@@ -403,6 +413,7 @@ export function processCases(dir: string, repository: string) {
     },
     {
       remedy: 'corral stop && corral up --enable-v3',
+      isNightly: true,
       setup: [
         'corral down three',
         writeConfig(legacyConfig, withoutV3),
@@ -414,6 +425,7 @@ export function processCases(dir: string, repository: string) {
     },
     {
       remedy: 'corral ls',
+      isNightly: true,
       trigger: `${check} --fresh -n three --central 1`,
       cancelWith: /running the workload/,
       isSubprocess: true,
@@ -422,9 +434,10 @@ export function processCases(dir: string, repository: string) {
     },
     {
       remedy: 'corral fault heal --all%',
+      isNightly: true,
       trigger: 'corral check run --faults partition -n one',
       cancelWith: /faults on the leader/,
-      verify: 'corral wait --for ready -n one',
+      verify: waitReady,
     },
     {
       remedy: 'corral node ls%',

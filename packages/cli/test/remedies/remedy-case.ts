@@ -9,6 +9,8 @@ import type { CommandTemplate } from '@corral/kit';
 export type RemedyCase<Tested extends CommandTemplate = CommandTemplate> = {
   /** The suggested command as a `CommandTemplate`, such as `corral node start *`. */
   readonly remedy: Tested;
+  /** Moves a slow case to the nightly tests. Set it only if another case runs the same kind of remedy. */
+  readonly isNightly?: boolean;
   /** A more specific template for the printed command, if `remedy` also matches another line. */
   readonly printedAs?: string;
   /** Command lines that prepare the error. */

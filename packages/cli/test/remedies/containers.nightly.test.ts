@@ -1,0 +1,14 @@
+// The remedy cases that containers.slow.test.ts leaves out.
+import { afterAll, describe, vi } from 'vitest';
+import { hasDocker, createTempHome } from '../run-cli.js';
+import { defineContainerTests } from './remedy-tests.js';
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
+
+const hasContainers = await hasDocker();
+
+const testEnv = { home: createTempHome(afterAll) };
+
+describe.runIf(hasContainers)('remedies for container nodes', () => {
+  defineContainerTests(testEnv, ({ isNightly }) => isNightly === true);
+});
