@@ -234,6 +234,33 @@ describe('a stale member list', () => {
     expect(readFileSync(file, 'utf8')).toBe('{"PeerURLs":["http://127.0.0.1:1"]}');
   });
 
+  it('is replaced after a failed lookup, which is repeated after the refresh interval', async () => {
+    const { dataDir, savedPeer } = await createUsedDataDir();
+    const newPeer = await startPeerOf('aa');
+    await savedPeer.stop();
+    const lookupTimes: number[] = [];
+    const { directory, endpoints, clock, log } = createFixture({
+      dataDir,
+      findConfiguredPeers() {
+        lookupTimes.push(clock.now());
+        return lookupTimes.length === 1
+          ? Promise.reject(new Error('SERVFAIL'))
+          : Promise.resolve([newPeer.url]);
+      },
+    });
+
+    for (const delayMs of [0, 29_999, 1, 0]) {
+      await clock.advance(delayMs);
+      await directory.refresh();
+    }
+
+    expect(lookupTimes).toEqual([0, 30_000]);
+    expect(endpoints.list(0)).toEqual(['http://new-aa']);
+    expect(log.lines.map(({ message }) => message)).toContain(
+      'proxy: cannot look up the configured peers',
+    );
+  });
+
   it.each(['another', 'unknown'])('is kept if the saved cluster ID is %s', async (savedId) => {
     const { dataDir, savedPeer } = await createUsedDataDir();
     await savedPeer.stop();

@@ -53,6 +53,19 @@ describe('creating a user', () => {
   });
 
   it.each([
+    ['', 'deploy'],
+    ['deployer', 'deployer,deploy'],
+    ['core,deploy', 'core,deploy'],
+  ])('adds deploy to a group with the members %j, which gives %j', async (before, after) => {
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'etc/group', `docker:x:233:${before}\n`);
+
+    await apply(dir.path, 'users: [{name: deploy, groups: [docker]}]\n');
+
+    expect(findEntry(dir.path, 'etc/group', 'docker')).toBe(`docker:x:233:${after}`);
+  });
+
+  it.each([
     ['{name: b, groups: [nope]}', "line 2: Failed creating user 'b': group 'nope' does not exist"],
     ['{name: "a:0"}', "line 2: Failed creating user 'a:0': invalid user name 'a:0'"],
     ['{name: ../b}', "line 2: Failed creating user '../b': invalid user name '../b'"],

@@ -420,6 +420,16 @@ describe('a corrupt fault', () => {
     expect([states(), events]).toEqual(['running running running', []]);
   });
 
+  it('touches no node if one has files, but none that matches the glob', async () => {
+    const { inject, events } = await createDiskFixture({
+      findCorruptionObstacle: (files) =>
+        Promise.resolve(files === spec.files ? 'no-match' : undefined),
+    });
+
+    await expect(inject(spec)).rejects.toMatchObject({ code: 'E_FAULT_UNAVAILABLE' });
+    expect(events).toEqual([]);
+  });
+
   it('starts all nodes again if it fails on one, and names the damage that remains', async () => {
     const { controller, inject, states } = await createDiskFixture({
       corrupt: () => Promise.reject(new Error('cannot open')),
