@@ -199,7 +199,7 @@ export class MemberDirectory {
 
   #isUsable(url: string): boolean {
     const { isSelf, logger } = this.#options;
-    if (!/^https?:\/\/[^/]/.test(url)) {
+    if (!/^https?:\/\/[^/]/.test(url) || !URL.canParse(url)) {
       logger.warn('proxy: a member advertises a URL that this proxy cannot dial', { url });
       return false;
     }

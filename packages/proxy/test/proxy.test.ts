@@ -271,6 +271,17 @@ describe('member selection', () => {
     expect(proxy.endpoints()).toEqual([healthy.url]);
   });
 
+  it.each(['http://:2379', 'http://127.0.0.1:99999'])(
+    'skips a member that advertises the invalid URL %s',
+    async (invalidUrl) => {
+      const healthy = await startNamedMember('good');
+
+      const { proxy } = await startProxyFor([invalidUrl, healthy.url]);
+
+      expect(proxy.endpoints()).toEqual([healthy.url]);
+    },
+  );
+
   it("skips all local addresses with the proxy's port when it listens on 0.0.0.0", async () => {
     const { port } = new URL(await connectionRefusedUrl());
     const healthy = await startNamedMember('good');
