@@ -1,5 +1,4 @@
 // Starts a proxy from its configuration.
-import { existsSync } from 'node:fs';
 import { fileDescriptorsMax, reservedDescriptors } from '@corral/kit';
 import {
   discoveryOptions,
@@ -8,7 +7,7 @@ import {
   openPeerTls,
 } from '@corral/server-kit';
 import type { BootstrapConfig, ListenConfig, ServerContext } from '@corral/server-kit';
-import { peersFile } from './saved-cluster.js';
+import { loadPeerUrls } from './saved-cluster.js';
 import type { ProxySettings } from './flags.js';
 import { startProxy } from './proxy.js';
 import type { RunningProxy } from './proxy.js';
@@ -22,10 +21,10 @@ const clientsMin = 16;
 /**
  * Returns the peer URLs from the flags, DNS or the discovery service. With discovery, waits until
  * the cluster is complete. Returns an empty list if the data directory has saved peers, which take
- * precedence. Throws `BootstrapError`.
+ * precedence. Throws `BootstrapError`, or `ProxyError` if the saved peers cannot be read.
  */
 export async function findPeers(options: RunProxyOptions): Promise<readonly string[]> {
-  return existsSync(peersFile(options.config.dataDir)) ? [] : findConfiguredPeers(options);
+  return loadPeerUrls(options.config.dataDir) === undefined ? findConfiguredPeers(options) : [];
 }
 
 async function findConfiguredPeers(options: RunProxyOptions): Promise<readonly string[]> {
