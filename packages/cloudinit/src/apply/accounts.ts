@@ -57,8 +57,8 @@ export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exi
   while (usedIds.has(String(id))) id += 1;
   let gid = groups.get(user.primaryGroup)?.split(':')[2];
   if (gid === undefined && !user.noUserGroup) {
-    gid = String(id);
-    groups.set(user.name, `${user.name}:x:${gid}:`);
+    gid = groups.get(user.name)?.split(':')[2] ?? String(id);
+    if (!groups.has(user.name)) groups.set(user.name, `${user.name}:x:${gid}:`);
   }
   for (const name of user.groups) {
     const line = groups.get(name) ?? '';

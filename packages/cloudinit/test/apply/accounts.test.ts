@@ -65,6 +65,44 @@ describe('creating a user', () => {
     expect(findEntry(dir.path, 'etc/group', 'docker')).toBe(`docker:x:233:${after}`);
   });
 
+  it("keeps the ID and members of an existing group that has the user's name", async () => {
+    using dir = temporaryDir();
+
+    await apply(dir.path, 'users: [{name: docker}]\n');
+
+    expect(findEntry(dir.path, 'etc/group', 'docker')).toBe('docker:x:233:core');
+    expect(findEntry(dir.path, 'etc/passwd', 'docker')).toMatch(/^docker:x:1000:233:/);
+  });
+
+  it('uses the lowest ID that no user or group has', async () => {
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'etc/passwd', 'ann:x:1000:100::/home/ann:/bin/sh\n');
+    writeFileIn(dir.path, 'etc/group', 'a:x:1001:\nb:x:1002:\n');
+
+    await apply(dir.path, 'users: [{name: bob}]\n');
+
+    expect(findEntry(dir.path, 'etc/passwd', 'bob')).toMatch(/^bob:x:1003:1003:/);
+  });
+
+  it('puts a user with no-user-group into group 100', async () => {
+    using dir = temporaryDir();
+
+    await apply(dir.path, 'users: [{name: bob, no-user-group: true}]\n');
+
+    expect(findEntry(dir.path, 'etc/passwd', 'bob')).toMatch(/^bob:x:1000:100:/);
+    expect(findEntry(dir.path, 'etc/group', 'bob')).toBeUndefined();
+  });
+
+  it('sets the modes that login and sshd need', async () => {
+    using dir = temporaryDir();
+
+    await apply(dir.path, 'users: [{name: bob, homedir: /b, ssh-authorized-keys: [k]}]\n');
+
+    const paths = ['etc/passwd', 'etc/group', 'b', 'b/.ssh', 'b/.ssh/authorized_keys.d'];
+    const modes = paths.map((path) => lstatSync(join(dir.path, path)).mode & 0o777);
+    expect(modes).toEqual([0o644, 0o644, 0o755, 0o700, 0o700]);
+  });
+
   it.each([
     ['{name: b, groups: [nope]}', "line 2: Failed creating user 'b': group 'nope' does not exist"],
     ['{name: "a:0"}', "line 2: Failed creating user 'a:0': invalid user name 'a:0'"],
@@ -154,5 +192,25 @@ describe('SSH keys', () => {
     ['ssh-rsa AAAAC3NzaC1lZDI1NTE5AAAAIDx0', 'the key data does not match the key type'],
   ])('validates the key %s (problem: %s)', (key, reason) => {
     expect(findSshKeyProblem(key)).toBe(reason);
+  });
+});
+
+describe.runIf(process.getuid?.() === 0)('owners', () => {
+  it.each([
+    ['users: [{name: a, homedir: /a}]', 1000, 1000],
+    ['users: [{name: a, homedir: /a, no-user-group: true}]', 1000, 100],
+    ['write_files: [{path: /a, owner: "core:docker"}]', 500, 233],
+    ['write_files: [{path: /a, owner: core}]', 500, 0],
+    ['write_files: [{path: /a, owner: ":docker"}]', 0, 233],
+    ['write_files: [{path: /a, owner: "core:nope"}]', 0, 0],
+    ['write_files: [{path: /a}, {path: /a, owner: "7:8"}]', 7, 8],
+    ['write_files: [{path: /a, owner: "7:0"}, {path: /a}]', 0, 0],
+    ['write_files: [{path: /a, owner: "0:8"}, {path: /a}]', 0, 0],
+  ])('%s gives /a to %i:%i', async (body, uid, gid) => {
+    using dir = temporaryDir();
+
+    await apply(dir.path, `${body}\n`);
+
+    expect(lstatSync(join(dir.path, 'a'))).toMatchObject({ uid, gid });
   });
 });
