@@ -259,16 +259,15 @@ async function sendTokenPage(
   token: string,
   reply: FastifyReply,
 ): Promise<void> {
-  const size = await store.request('GET', `${registryPath}/${token}/_config/size`);
-  if (size.status !== 200) {
+  const size = await readNode(store, `${registryPath}/${token}/_config/size`);
+  if (size === undefined) {
     const text =
       '<!doctype html><title>Unknown token</title><p>This token does not exist or has ' +
       'expired. Create a new one: <a href="/new?size=3">/new?size=3</a></p>';
     await reply.code(404).type('text/html; charset=utf-8').send(text);
     return;
   }
-  const listing = await store.request('GET', `${registryPath}/${token}`);
-  const nodes = parseNode(listing.body)?.nodes ?? [];
+  const nodes = (await readNode(store, `${registryPath}/${token}`))?.nodes ?? [];
   const registrations: Registration[] = nodes.map(({ key, value, createdIndex }) => ({
     id: key.slice(key.lastIndexOf('/') + 1),
     value: value ?? '',
@@ -276,10 +275,20 @@ async function sendTokenPage(
   }));
   const html = renderTokenPage({
     token,
-    size: Number(parseNode(size.body)?.value ?? 0),
+    size: Number(size.value ?? 0),
     registrations,
   });
   await reply.code(200).type('text/html; charset=utf-8').send(html);
+}
+
+/** Returns undefined if the key does not exist. Rejects with `DiscoveryServiceError` if the store fails. */
+async function readNode(store: BackingStore, path: string): Promise<EtcdNode | undefined> {
+  const { status, body } = await store.request('GET', path);
+  if (status === 200 || status === 404) return parseNode(body);
+  throw new DiscoveryServiceError(
+    'E_DISCOVERY_STORE',
+    `the store at ${store.url} cannot read the token: ${status} ${body.trim()}`,
+  );
 }
 
 async function checkHealth(store: BackingStore): Promise<boolean> {

@@ -31,6 +31,23 @@ it('returns 503 with JSON while the store is down, so that etcd retries', async 
   expect((await sendRequest(url, '/health')).status).toBe(503);
 });
 
+it.each(['/_config/size', token])(
+  'returns 503 instead of a status page if the store fails to read %s',
+  async (suffix) => {
+    const store = await startCheckedStore(({ url = '' }, response) => {
+      if (url.endsWith(suffix)) response.writeHead(500).end('no leader\n');
+      else response.end('{"node":{"value":"3"}}');
+    });
+    const { url } = await startService({ etcd: store.url });
+
+    const { status, body } = await sendRequest(url, `/${token}`, {
+      headers: { Accept: 'text/html' },
+    });
+
+    expect([status, body]).toEqual([503, expect.stringContaining('500 no leader')]);
+  },
+);
+
 it('creates the named tokens before it starts listening', async () => {
   const port = await freePort();
   const outcomes: string[] = [];
@@ -136,4 +153,40 @@ it('fails to start if its port is in use', async () => {
   const secondService = startService({ listen: { host: '127.0.0.1', port: Number(port) } });
 
   await expect(secondService).rejects.toMatchObject({ code: 'E_DISCOVERY_LISTEN' });
+});
+
+it.each([
+  ['PUT', '/new', false, 503],
+  ['PUT', '/new', true, 400],
+  ['PUT', '/health', true, 400],
+  ['DELETE', '/health', false, 503],
+  ['GET', `/${token}/a1`, false, 503],
+])(
+  'if the store fails a %s, responds to %s (strict: %s) with %i',
+  async (failingMethod, path, strict, status) => {
+    const store = await startCheckedStore(({ method }, response) => {
+      const successStatus = method === 'PUT' ? 201 : 200;
+      response.writeHead(method === failingMethod ? 500 : successStatus).end();
+    });
+    const { url } = await startService({ etcd: store.url, strict });
+
+    const response = await sendRequest(url, path, { method: 'PUT' });
+
+    expect(response.status).toBe(status);
+    expect(response.body).not.toBe('OK');
+  },
+);
+
+it("relays a response that exceeds the write buffer, without the store's connection headers", async () => {
+  const body = 'x'.repeat(2 ** 20);
+  const store = await startCheckedStore((_request, response) => response.end(body));
+  const { url } = await startService({ etcd: store.url });
+
+  const response = await openRequest(url, `/${token}`);
+
+  expect([response.headers.connection, response.headers['keep-alive']]).toEqual([
+    'close',
+    undefined,
+  ]);
+  expect(await text(response)).toHaveLength(body.length);
 });
