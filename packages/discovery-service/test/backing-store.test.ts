@@ -1,7 +1,8 @@
 // Tests what a bootstrapping etcd sees when the backing store fails.
+import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { expect, it } from 'vitest';
-import { freePort, ManualClock } from '@corral/kit/testing';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { freePort, ManualClock, RecordingLog } from '@corral/kit/testing';
 import {
   sendRequest,
   startCheckedStore,
@@ -189,4 +190,95 @@ it("relays a response that exceeds the write buffer, without the store's connect
     undefined,
   ]);
   expect(await text(response)).toHaveLength(body.length);
+});
+
+it('sets no response timeout on a long poll, and leaves no timer when its client disconnects', async () => {
+  const clock = new ManualClock();
+  const store = await startCheckedStore((_request, response) => response.flushHeaders());
+  const { url } = await startService({ etcd: store.url, clock });
+  const timeoutSpy = vi.spyOn(AbortSignal, 'timeout');
+  onTestFinished(() => timeoutSpy.mockRestore());
+
+  (await openRequest(url, `/${token}?wait=true`)).destroy();
+
+  expect(timeoutSpy).not.toHaveBeenCalled();
+  await waitUntil(() => clock.pendingTimers === 0);
+});
+
+it('returns and counts a 503 if the store sends an invalid status', async () => {
+  const store = await startCheckedStore(({ socket }) => socket.write('HTTP/1.1 099 Odd\r\n\r\n'));
+  const { url } = await startService({ etcd: store.url });
+
+  expect((await sendRequest(url, `/${token}`)).status).toBe(503);
+  expect((await sendRequest(url, '/metrics')).body).toContain('{code="503",method="get"} 1\n');
+});
+
+it('does not send chunks to an HTTP/1.0 client', async () => {
+  const store = await startCheckedStore((_request, response) => response.writeHead(200).end('{}'));
+  const { url } = await startService({ etcd: store.url });
+  const socket = connect(Number(new URL(url).port), '127.0.0.1');
+
+  socket.write(`GET /${token} HTTP/1.0\r\n\r\n`);
+
+  expect(await text(socket)).toMatch(/\r\n\r\n\{\}$/);
+});
+
+it('forwards only valid requests, on one connection', async () => {
+  const paths: string[] = [];
+  const sockets = new Set<unknown>();
+  const store = await startCheckedStore(({ url = '', socket }, response) => {
+    paths.push(url);
+    sockets.add(socket);
+    response.end('{}');
+  });
+  const { url } = await startService({ etcd: store.url });
+
+  await sendRequest(url, '/mine/_config', { method: 'DELETE' });
+  for (const path of ['/a.b', '/mine/a%2fb', '/mine', '/mine/a1?quorum=true'])
+    await sendRequest(url, path);
+
+  expect(paths).toEqual([
+    '/v2/keys/_etcd/registry/mine',
+    '/v2/keys/_etcd/registry/mine/a1?quorum=true',
+  ]);
+  expect(sockets.size).toBe(1);
+});
+
+it('fails to start if the store is not an etcd', async () => {
+  const store = await startFakeStore((_request, response) =>
+    response.writeHead(404).end('404 page not found\n'),
+  );
+
+  await expect(startService({ etcd: store.url })).rejects.toThrow('does not serve the etcd v2 API');
+});
+
+it('logs only unexpected errors, without the token', async () => {
+  const store = await startCheckedStore((_request, response) =>
+    response.end('{"node":{"nodes":7}}'),
+  );
+  const logger = new RecordingLog();
+  const { url } = await startService({ etcd: store.url, logger });
+  await sendRequest(url, '/new', { method: 'PUT', headers: { 'Content-Length': String(2 ** 21) } });
+
+  const { status } = await sendRequest(url, `/${token}`, { headers: { Accept: 'text/html' } });
+
+  expect(status).toBe(500);
+  expect(logger.lines.filter(({ level }) => level === 'error')).toMatchObject([
+    { fields: { route: '/:token' } },
+  ]);
+});
+
+it('orders the status page by creation, whatever the order of the listing', async () => {
+  const nodes = [
+    { key: '/a1', createdIndex: 9, dir: true },
+    { key: '/b2', createdIndex: 8, value: 'x' },
+  ];
+  const store = await startCheckedStore((_request, response) =>
+    response.end(JSON.stringify({ node: { value: '1', nodes } })),
+  );
+  const { url } = await startService({ etcd: store.url });
+
+  const { body } = await sendRequest(url, `/${token}`, { headers: { Accept: 'text/html' } });
+
+  expect(body).toContain('<td>late</td><td>a1</td><td></td>');
 });

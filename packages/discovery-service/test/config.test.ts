@@ -1,6 +1,9 @@
 // Tests of the command line.
+import { readFileSync } from 'node:fs';
+import { createTestAuthority } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
-import { readServiceConfig } from '../src/config.js';
+import { helpText, readServiceConfig } from '../src/config.js';
+import { makeTestDir } from './support/fixture.js';
 
 const parseOrError = (line: string, environment: Record<string, string> = {}): unknown => {
   try {
@@ -47,7 +50,7 @@ it('accepts several named tokens', () => {
 
 it.each([
   ['--addr 8087', 'is not HOST:PORT'],
-  ['--addr :70000', 'is not HOST:PORT'],
+  ['--addr :65536', 'is not HOST:PORT'],
   ['--etcd nonsense', 'Invalid url given'],
   ['--etcd ftp://x', 'neither http nor https'],
   ['--etcd http://x/y', 'Expected url without path (/y)'],
@@ -68,4 +71,33 @@ it.each([
 
 it('returns no configuration for --help', () => {
   expect(parseOrError('--help')).toBeUndefined();
+});
+
+it('lists each flag in the help, with its short form and placeholder', () => {
+  expect(helpText).toContain('\n  --addr, -a HOST:PORT    address to listen on');
+  expect(helpText).toContain('\n  --strict-compat         behave like');
+});
+
+it.each([
+  ['--addr :1 --addr :2 --addr :65535', { listen: { port: 65_535 } }],
+  ['--data-dir d', { dataDir: 'd' }],
+  ['--token a=1', { tokens: [{ name: 'a', size: 1 }] }],
+  ['--etcd= --host=', { etcd: undefined, host: undefined }],
+])('accepts %s', (line, config) => {
+  expect(parseOrError(line)).toMatchObject(config);
+});
+
+it('reads the certificate, and only accepts the matching key', () => {
+  const authority = createTestAuthority(makeTestDir());
+  const { cert, key } = authority.issue('discovery');
+
+  expect(
+    parseOrError('--plain-addr :80', { DISC_CERT_FILE: cert, DISC_KEY_FILE: key }),
+  ).toMatchObject({
+    plain: { port: 80 },
+    tls: { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') },
+  });
+  expect(parseOrError('', { DISC_CERT_FILE: cert, DISC_KEY_FILE: authority.key })).toContain(
+    `cannot serve TLS with ${cert} and ${authority.key}`,
+  );
 });

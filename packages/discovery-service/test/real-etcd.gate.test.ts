@@ -1,5 +1,5 @@
 // Tests the service with Debian's etcd, both as the members that bootstrap through it and as its
-// backing store.
+// backing store. Also tests TLS, and the program's output and exit codes.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
@@ -16,6 +16,7 @@ import {
   register,
   startService,
   makeTestDir,
+  waitUntil,
 } from './support/fixture.js';
 
 const etcd = '/usr/bin/etcd';
@@ -111,5 +112,47 @@ describe('over TLS', () => {
     expect(plainUrl).toMatch(/^http:/);
     expect((await sendRequest(plainUrl ?? '', new URL(token).pathname)).status).toBe(200);
     await expect(mismatched).rejects.toMatchObject({ code: 'E_DISCOVERY_FLAGS' });
+  });
+});
+
+describe('the program', () => {
+  function startProgram(...args: readonly string[]) {
+    const bin = join(import.meta.dirname, '../bin/discovery-service.js');
+    const child = spawn(process.execPath, [bin, '--addr=127.0.0.1:0', ...args], {
+      cwd: makeTestDir(),
+      env: {},
+    });
+    const output = { stdout: '', stderr: '' };
+    for (const stream of ['stdout', 'stderr'] as const)
+      child[stream].on('data', (chunk: Buffer) => (output[stream] += chunk.toString()));
+    const exitCode = once(child, 'close').then(() => child.exitCode);
+    onTestFinished(async () => {
+      child.kill('SIGKILL');
+      await exitCode;
+    });
+    return { child, output, exitCode };
+  }
+
+  it.each([
+    [['--help'], 0, 'stdout', 'usage: discovery-service'],
+    [['--addr=x'], 2, 'stderr', 'discovery-service: --addr x is not'],
+    [['--token=a=1', '--token=a=3'], 1, 'stderr', 'discovery-service: token a exists'],
+  ] as const)('with %j, exits with %i', async (args, code, stream, message) => {
+    const { output, exitCode } = startProgram(...args);
+
+    expect(await exitCode).toBe(code);
+    expect(output[stream]).toContain(message);
+  });
+
+  it.each(['SIGTERM', 'SIGINT'] as const)('serves until %s, and exits with 0', async (signal) => {
+    const { child, output, exitCode } = startProgram('--token=a=1');
+    const readyPattern = /service is ready.*"url":"([^"]+)"/;
+    await waitUntil(() => readyPattern.test(output.stderr));
+    const [, url = ''] = readyPattern.exec(output.stderr) ?? [];
+    expect((await sendRequest(url, '/a')).status).toBe(200);
+
+    child.kill(signal);
+
+    expect(await exitCode).toBe(0);
   });
 });

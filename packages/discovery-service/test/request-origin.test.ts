@@ -58,6 +58,8 @@ it('returns the address of the connection for HTTP/1.0 without Host', async () =
 it.each([
   [{}, 'http://inner:81'],
   [{ Host: 'outer', 'X-Forwarded-Proto': 'https', 'X-Forwarded-Port': '443' }, 'https://outer'],
+  [{ Forwarded: 'proto=http', 'X-Forwarded-Proto': 'https' }, 'http://inner:81'],
+  [{ Host: 'outer', 'X-Forwarded-Port': '80' }, 'http://outer'],
   [{ Host: 'outer', 'X-Forwarded-Port': '8080' }, 'http://outer:8080'],
   [{ 'X-Forwarded-Host': 'outer:82, middle', 'X-Forwarded-Port': '82' }, 'http://outer:82'],
   [{ Forwarded: 'for=a;Proto=HTTPS;host="[::1]:8443", host=middle' }, 'https://[::1]:8443'],

@@ -53,6 +53,7 @@ describe('/new', () => {
   it.each([
     ['/new', '', '3'],
     ['/new?size=', '', '3'],
+    ['/new?size=100', '', '100'],
     ['/new?size=03', '', '3'],
     ['/new?size=%2B5', '', '5'],
     ['/new?size=3', 'size=7', '7'],
@@ -132,6 +133,45 @@ describe('token routes', () => {
     },
   );
 
+  it('keeps the TTL of a registration', async () => {
+    const token = await createToken(url);
+    const body = `value=${encodeURIComponent(registrationValue(1))}&ttl=600`;
+
+    const response = await sendRequest(url, `/${token}/a1`, { method: 'PUT', body });
+
+    expect(JSON.parse(response.body)).toHaveProperty('node.expiration');
+  });
+
+  it('rejects a registration without a value', async () => {
+    const response = await sendRequest(url, `/${await createToken(url)}/a1`, { method: 'PUT' });
+
+    expect(response.status).toBe(400);
+  });
+
+  it('rejects a body over 1 MiB', async () => {
+    const headers = { 'Content-Length': String(2 ** 20 + 1) };
+
+    const response = await sendRequest(url, '/mine/a1', { method: 'PUT', headers });
+
+    expect(response.status).toBe(413);
+  });
+
+  it.each([
+    ['GET', '', 200, 'text/html'],
+    ['GET', '/_config/size', 200, 'application/json'],
+    ['GET', '/a1', 404, 'application/json'],
+    ['PUT', '', 400, 'application/json'],
+  ])("responds to a browser's %s /TOKEN%s with %i and %s", async (method, suffix, status, type) => {
+    const path = `/${await createToken(url)}${suffix}`;
+
+    const response = await sendRequest(url, path, { method, headers: { Accept: 'text/html' } });
+
+    expect([response.status, response.headers['content-type']]).toEqual([
+      status,
+      expect.stringContaining(type),
+    ]);
+  });
+
   it('lets a member delete its registration', async () => {
     const token = await createToken(url);
     await register(url, token, 'a1', registrationValue(1));
@@ -163,6 +203,7 @@ describe('token routes', () => {
     ['_state', 'started'],
     ['xyz', registrationValue(1)],
     ['a1', 'no pair'],
+    ['a1', `${registrationValue(1)},no pair`],
     ['a1', 'n1=http://10.0.0.1'],
   ])('rejects PUT %s with the value %j', async (id, value) => {
     const token = await createToken(url);
@@ -228,6 +269,9 @@ describe('token routes', () => {
 
     expect(JSON.parse(size.body)).toMatchObject({ node: { value: '3' } });
     await expect(conflicting).rejects.toMatchObject({ code: 'E_DISCOVERY_FLAGS' });
+    await expect(conflicting).rejects.toThrow(
+      'exists with size 3; it cannot be issued again with size 5.',
+    );
   });
 
   it('renders an HTML status page that shows missing and late members', async () => {
@@ -263,6 +307,7 @@ describe('token routes', () => {
 
 describe('other paths', () => {
   it.each([
+    ['GET', '/', 301, ''],
     ['GET', '/new/', 404, '404 page not found\n'],
     ['GET', '/health/', 404, '404 page not found\n'],
     ['GET', `/${'a'.repeat(65)}`, 404, '404 page not found\n'],
@@ -283,10 +328,13 @@ describe('other paths', () => {
   it('counts requests in /metrics', async () => {
     const { url } = await startService();
     await createToken(url);
+    for (const path of ['/health', '/unknown', '/unknown']) await sendRequest(url, path);
 
     const { body: text } = await sendRequest(url, '/metrics');
 
     expect(text).toContain('endpoint_new_requests_total{code="200",method="get"} 1\n');
+    expect(text).toContain('endpoint_health_requests_total{code="200",method="get"} 1\n');
+    expect(text).toContain('endpoint_token_requests_total{code="404",method="get"} 2\n');
   });
 });
 

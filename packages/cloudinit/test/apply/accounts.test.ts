@@ -1,9 +1,10 @@
-import { lstatSync } from 'node:fs';
+import { lstatSync, mkdirSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { applyPlan } from '../../src/apply/apply.js';
 import { findSshKeyProblem } from '../../src/check/advice/ssh-key.js';
 import { rootTarget } from '../../src/apply/root-target.js';
+import { limits } from '../../src/read/limits.js';
 import { planBody } from '../support/cloud-config.js';
 import { writeFileIn, temporaryDir, readFileIn } from '../support/temporary-dir.js';
 
@@ -84,6 +85,45 @@ describe('creating a user', () => {
     expect(findEntry(dir.path, 'etc/passwd', 'bob')).toMatch(/^bob:x:1003:1003:/);
   });
 
+  it.each([
+    ['etc/passwd', 'ann:x:7:7::/:/bin/sh\n', 'bob:x:1000:1000::/home/bob:/bin/bash\n'],
+    ['etc/shadow', 'ann:$6$x:1:0:::::\n', 'bob:*:15887:0:99999:7:::\n'],
+  ])('only appends one line to %s', async (path, oldText, addedLine) => {
+    using dir = temporaryDir();
+    writeFileIn(dir.path, path, oldText);
+
+    await apply(dir.path, 'users: [{name: bob}]\n');
+
+    expect(readFileIn(dir.path, path)).toBe(oldText + addedLine);
+  });
+
+  it.each([
+    ['a directory', (path: string) => mkdirSync(path), 'EISDIR'],
+    [
+      'too large',
+      (path: string) => {
+        writeFileSync(path, '');
+        truncateSync(path, limits.unpackedBytes + 1);
+      },
+      '/etc/passwd: larger than',
+    ],
+  ])('changes nothing if passwd is %s', async (_label, create, message) => {
+    using dir = temporaryDir();
+    mkdirSync(join(dir.path, 'etc'));
+    create(join(dir.path, 'etc/passwd'));
+
+    await expect(apply(dir.path, 'users: [{name: bob}]\n')).rejects.toThrow(message);
+    expect(readdirSync(join(dir.path, 'etc'))).toEqual(['passwd']);
+  });
+
+  it('rejects / as a home directory to create', async () => {
+    using dir = temporaryDir();
+
+    await expect(apply(dir.path, 'users: [{name: bob, homedir: /}]\n')).rejects.toThrow(
+      '/ is not a file path',
+    );
+  });
+
   it('puts a user with no-user-group into group 100', async () => {
     using dir = temporaryDir();
 
@@ -93,7 +133,9 @@ describe('creating a user', () => {
     expect(findEntry(dir.path, 'etc/group', 'bob')).toBeUndefined();
   });
 
-  it('sets the modes that login and sshd need', async () => {
+  it('sets the modes that login and sshd need, regardless of the umask', async () => {
+    const previousUmask = process.umask(0o077);
+    onTestFinished(() => void process.umask(previousUmask));
     using dir = temporaryDir();
 
     await apply(dir.path, 'users: [{name: bob, homedir: /b, ssh-authorized-keys: [k]}]\n');
@@ -173,6 +215,15 @@ describe('SSH keys', () => {
     expect(lstatSync(join(dir.path, keysPath)).mode & 0o777).toBe(0o600);
   });
 
+  it('uses /home/core if passwd does not list core', async () => {
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'etc/passwd', '');
+
+    await apply(dir.path, 'ssh_authorized_keys: [k]\n');
+
+    expect(readFileIn(dir.path, 'home/core/.ssh/authorized_keys')).toBe('k\n');
+  });
+
   it('rejects a key set name that is not a file name', () => {
     using dir = temporaryDir();
 
@@ -200,6 +251,7 @@ describe.runIf(process.getuid?.() === 0)('owners', () => {
     ['users: [{name: a, homedir: /a}]', 1000, 1000],
     ['users: [{name: a, homedir: /a, no-user-group: true}]', 1000, 100],
     ['write_files: [{path: /a, owner: "core:docker"}]', 500, 233],
+    ['{users: [{name: b}], write_files: [{path: /a, owner: "b:b"}]}', 1000, 1000],
     ['write_files: [{path: /a, owner: core}]', 500, 0],
     ['write_files: [{path: /a, owner: ":docker"}]', 0, 233],
     ['write_files: [{path: /a, owner: "core:nope"}]', 0, 0],

@@ -67,6 +67,14 @@ describe('hostname', () => {
     expect(report?.lines).toEqual(['Set hostname to now']);
   });
 
+  it("writes the kernel's hostname to /etc/hosts", async () => {
+    using dir = temporaryDir();
+
+    await apply('manage_etc_hosts: localhost\n', {}, dir.path);
+
+    expect(readFileIn(dir.path, 'etc/hosts')).toBe('127.0.0.1 now\n');
+  });
+
   it('aborts if the hostname cannot be set', async () => {
     const permissionDenied = { code: 1, output: 'hostname: you must be root\n' };
 
@@ -120,6 +128,18 @@ describe('units', () => {
     expect(second.commands).toEqual(['systemctl start -- a.service']);
     expect(second.report?.lines).toEqual(first.report?.lines);
     expect(changed.commands).toEqual(first.commands);
+  });
+
+  it('reloads systemd if a drop-in was edited in place since systemd started', async () => {
+    using dir = temporaryDir();
+    const body = 'coreos: {units: [{name: b.service, content: "[Service]"}]}\n';
+    await apply(body, {}, dir.path);
+    const dropIn = writeFileIn(dir.path, 'etc/systemd/system/a.service.d/1.conf', '');
+    const socket = writeFileIn(dir.path, 'run/systemd/private', '');
+    while (lstatSync(socket).ctimeMs <= lstatSync(dropIn).ctimeMs) writeFileSync(socket, '');
+    writeFileSync(dropIn, '[Unit]');
+
+    expect((await apply(body, {}, dir.path)).commands).toEqual(['systemctl daemon-reload']);
   });
 
   it.each([
@@ -186,6 +206,43 @@ describe('users', () => {
         '--gid users --groups sudo,docker --no-user-group --system --no-log-init ' +
         '--shell /bin/sh -- elroy',
     ]);
+  });
+
+  it('creates a user that has only a name with a locked password, a home and bash', async () => {
+    const { commands, logLines } = await apply('users: [{name: e}]\n', {
+      'id -u': { code: 1, output: '' },
+    });
+
+    expect(commands[1]).toBe('/usr/sbin/useradd --password * --create-home --shell /bin/bash -- e');
+    expect(logLines).toEqual(["Creating user 'e'"]);
+  });
+
+  it('passes a single group to useradd', async () => {
+    const { commands } = await apply('users: [{name: e, groups: [sudo]}]\n', {
+      'id -u': { code: 1, output: '' },
+    });
+
+    expect(commands[1]).toContain(' --groups sudo ');
+  });
+
+  it('keeps the password of an existing user if the config has none', async () => {
+    expect((await apply('users: [{name: e}]\n')).commands).toEqual(['id -u -- e']);
+  });
+
+  it('aborts if chpasswd fails', async () => {
+    const { error } = await apply(userWithAllFields, {
+      '/usr/sbin/chpasswd': { code: 1, output: 'locked\n' },
+    });
+
+    expect(error).toBe("setting the password of user 'elroy' failed: locked");
+  });
+
+  it('stores SSH keys under sshKeyName', async () => {
+    using dir = temporaryDir();
+
+    await createMachineTarget({ root: dir.path, sshKeyName: 'mine' }).authorizeKeys('core', ['k']);
+
+    expect(readFileIn(dir.path, 'home/core/.ssh/authorized_keys.d/mine')).toBe('k\n');
   });
 
   it('only sets the password of an existing user, and passes it on stdin', async () => {

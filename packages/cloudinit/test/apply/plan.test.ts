@@ -112,6 +112,48 @@ describe('planCloudConfig', () => {
     ]);
   });
 
+  it.each([
+    ['reboot-strategy: etcd-lock', 'locksmithd'],
+    ['server: http://s/', 'update-engine'],
+  ])('for the update setting %s, restarts %s', (setting, unit) => {
+    const steps = planBody(`coreos: {update: {${setting}}}\n`);
+
+    expect(summarize(steps)).toEqual(['update-conf', `restart ${unit}.service`]);
+  });
+
+  it.each([
+    ['name: a.service, command: start', 'start a.service'],
+    ['name: etcd.service, command: stop', 'stop etcd.service'],
+    ['name: etcd.service, mask: true', 'mask /etc/systemd/system/etcd.service'],
+    ['name: etcd.service, content: x', 'file /etc/systemd/system/etcd.service 644'],
+  ])('does not redirect the unit {%s} of an etcd 0.4 config to etcd2', (unit, step) => {
+    const { config } = parseBody(`coreos: {units: [{${unit}}]}\n`);
+
+    expect(summarize(planCloudConfig({ ...config, isForOldEtcd: true }, {}))).toContain(step);
+  });
+
+  it('attributes the translated etcd 0.4 settings to the line of their section', () => {
+    const steps = planBody(
+      'coreos:\n  etcd: {name: a}\n  units: [{name: etcd.service, command: start}]\n',
+    );
+
+    const path = '/run/systemd/system/etcd2.service.d/20-cloudinit.conf';
+    expect(steps).toContainEqual(expect.objectContaining({ path, line: 3 }));
+  });
+
+  it("neither enables nor masks a provider's network units", () => {
+    const files = [{ name: 'a.network', content: 'x' }];
+    const network = { files, interfaces: [], modules: [], problems: [] };
+
+    expect(summarize(planCloudConfig(parseBody('').config, {}, { network }))).toEqual([
+      'restart systemd-networkd.service',
+      'file /run/systemd/network/a.network 644',
+      'unmask /run/systemd/network/a.network',
+      'daemon-reload',
+      'restart systemd-networkd.service',
+    ]);
+  });
+
   it('parses permissions as octal, and drops special bits such as setuid', () => {
     const steps = planBody(
       'write_files:\n  - {path: /a, permissions: 744}\n  - {path: b/../c, permissions: "04755"}\n  - {path: /d}\n',

@@ -138,6 +138,15 @@ describe('write_files', () => {
     expect(lstatSync(join(dir.path, 'd')).mode & 0o7777).toBe(0o755);
   });
 
+  it('corrects the mode of a file whose content is up to date', async () => {
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'a', 'x');
+
+    await apply(dir.path, 'write_files: [{path: /a, content: x, permissions: "0600"}]\n');
+
+    expect(dumpTree(dir.path)).toBe('== /a 600\nx');
+  });
+
   it('reports an owner that does not exist under the root', async () => {
     using dir = temporaryDir();
 
@@ -223,6 +232,16 @@ describe('generated files', () => {
     expect(readFileIn(dir.path, 'etc/coreos/update.conf')).toBe(
       '# c\nSERVER=http://s/\nGROUP=beta\nGROUP=two\nREBOOT_STRATEGY=reboot\n',
     );
+  });
+
+  it('keeps the blank lines of an existing update.conf, and reports no problem', async () => {
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'etc/coreos/update.conf', '\nGROUP=stable\n\n');
+
+    const { problems } = await apply(dir.path, 'coreos: {update: {group: beta}}\n');
+
+    expect(readFileIn(dir.path, 'etc/coreos/update.conf')).toBe('\nGROUP=beta\n\n');
+    expect(problems).toEqual([]);
   });
 
   it('creates update.conf and reports a problem if none exists', async () => {

@@ -1,0 +1,34 @@
+// Tests writing a file that cannot be replaced or given away, as in an unprivileged container.
+import { expect, it, vi } from 'vitest';
+import { rootTarget } from '../../src/apply/root-target.js';
+import { dumpTree, temporaryDir, writeFileIn } from '../support/temporary-dir.js';
+
+vi.mock('node:fs', async (importOriginal) => {
+  const failWith = (code: string) => (): never => {
+    throw Object.assign(new Error(code), { code });
+  };
+  return {
+    ...(await importOriginal<object>()),
+    renameSync: failWith('EBUSY'),
+    chownSync: failWith('EPERM'),
+  };
+});
+
+const file = { path: '/hosts', bytes: Buffer.from('new'), mode: 0o640, owner: '' };
+
+it('overwrites a bind-mounted file in place', async () => {
+  using dir = temporaryDir();
+  writeFileIn(dir.path, 'hosts', 'old and longer');
+
+  await rootTarget({ root: dir.path }).writeFile(file);
+
+  expect(dumpTree(dir.path)).toBe('== /hosts 640\nnew');
+});
+
+it('reports an owner that it may not set', async () => {
+  using dir = temporaryDir();
+
+  const { problem } = await rootTarget({ root: dir.path }).writeFile({ ...file, owner: 'core' });
+
+  expect(problem).toBe('owner core cannot be set: EPERM');
+});
