@@ -5,9 +5,12 @@ import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { TlsFiles, seededPrng, silentLogger, systemClock } from '@corral/kit';
+import { Duplex } from 'node:stream';
+import { setImmediate as nextIteration } from 'node:timers/promises';
+import { ConnectionTracker, TlsFiles, seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { createTestAuthority } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { FastPathClient } from '../src/client.js';
 import { RawClient } from './support/raw-client.js';
 import {
   sendRequest,
@@ -272,3 +275,137 @@ it('finishes the current response and then closes the connection on shutdown', a
 
   expect(client.text).toMatch(/\r\nConnection: close\r\n\r\nlate$/);
 });
+
+describe('FastPathClient', () => {
+  const toRequest = (key: string): Buffer =>
+    Buffer.from(`GET /v2/keys/${key} HTTP/1.1\r\nHost: x\r\n\r\n`);
+
+  /** Returns a client that has requested /v2/keys/a through an in-memory socket. */
+  function createClient() {
+    const output: string[] = [];
+    const paths: string[] = [];
+    const socket = new Duplex({
+      highWaterMark: 1_000,
+      read: () => undefined,
+      write(bytes: Buffer, _encoding, done) {
+        output.push(bytes.toString());
+        done();
+      },
+    }) as Socket;
+    socket.destroySoon = () => void socket.end();
+    const context = {
+      clients: new ConnectionTracker({ most: 1, mostPerAddress: 0 }),
+      isReadonly: false,
+      isClosing: false,
+      handleRequest: ({ url }: { readonly url: string }) => void paths.push(url),
+    };
+    const client = new FastPathClient(context, socket, () => undefined, toRequest('a'));
+    const write = (status: number | undefined, body: string, isLast: boolean): boolean => {
+      const head = status === undefined ? undefined : { status, lines: '', length: undefined };
+      return client.write({ head, body: Buffer.from(body), isLast }, () => undefined);
+    };
+    return { client, socket, context, output, paths, write };
+  }
+
+  it('frames each chunk of a streamed response, and ends it only once', () => {
+    const { write, output, socket } = createClient();
+
+    const results = [
+      write(200, '', false),
+      write(undefined, 'a', false),
+      write(undefined, '', true),
+    ];
+
+    expect(output).toEqual([
+      expect.stringMatching(/keep-alive\r\n\r\n$/),
+      '1\r\na\r\n',
+      '0\r\n\r\n',
+    ]);
+    expect([...results, socket.listenerCount('drain')]).toEqual([true, true, true, 0]);
+  });
+
+  it.each([204, 304])('sends no chunks for status %i', (status) => {
+    const { write, output } = createClient();
+
+    write(status, '', true);
+
+    expect(output.join('')).not.toContain('chunked');
+  });
+
+  it('holds the next request until the response is complete', async () => {
+    const { write, socket, paths } = createClient();
+    socket.push(toRequest('b'));
+    write(200, 'x', false);
+    await nextIteration();
+    expect(paths).toEqual(['/v2/keys/a']);
+
+    write(undefined, '', true);
+    await nextIteration();
+
+    expect(paths).toEqual(['/v2/keys/a', '/v2/keys/b']);
+  });
+
+  it('holds the next request until the client has read the response', async () => {
+    const { write, socket, paths } = createClient();
+    socket.cork();
+    write(200, 'x'.repeat(2_000), true);
+    socket.push(toRequest('b'));
+    await nextIteration();
+    expect(paths).toEqual(['/v2/keys/a']);
+
+    socket.uncork();
+    await nextIteration();
+
+    expect(paths).toEqual(['/v2/keys/a', '/v2/keys/b']);
+  });
+
+  it('ignores a request that follows the last response before shutdown', async () => {
+    const { write, socket, paths, context } = createClient();
+    context.isClosing = true;
+
+    write(200, '', true);
+    socket.push(toRequest('b'));
+    await nextIteration();
+
+    expect([paths, socket.writableEnded]).toEqual([['/v2/keys/a'], true]);
+  });
+
+  it.each([
+    ['half-closes', (socket: Socket) => socket.push(null)],
+    ['resets', (socket: Socket) => socket.destroy(new Error('ECONNRESET'))],
+  ])('disconnects a client that %s its connection', async (_label, close) => {
+    const { client, socket } = createClient();
+
+    close(socket);
+    await nextIteration();
+
+    expect([client.isDisconnected, socket.destroyed]).toEqual([true, true]);
+  });
+});
+
+it.each([
+  ['the fast path', ''],
+  ["Node's server", 'X: y\r\n'],
+])(
+  'at the client limit on %s, evicts a served client instead of a waiting one',
+  async (_label, headers) => {
+    let respond = (): void => undefined;
+    const member = await startMember((response, { method }) => {
+      if (method === 'PUT') respond = () => void response.end('written');
+      else response.end('served');
+    });
+    const { url } = await startProxyFor([member.url], { clientsMax: 2 });
+    const waiting = new RawClient(url);
+    waiting.send('PUT', '/v2/keys/a', '', headers);
+    await waitUntil(() => member.requests.length === 1);
+    const served = new RawClient(url);
+    served.send('GET', '/v2/keys/a', '', headers);
+    await served.readUntil('served');
+
+    await sendRequest(url, '/a');
+    respond();
+
+    await waiting.readUntil('written');
+    await waitUntil(() => served.isClosed);
+  },
+);

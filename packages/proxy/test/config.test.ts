@@ -75,3 +75,14 @@ it('rejects a data directory that belongs to a member', () => {
     stderr: `${dataDir} is the data directory of a member. Use a different -data-dir for the proxy\n`,
   });
 });
+
+it("accepts -discovery-srv alone, and defaults to etcd's intervals and timeouts", () => {
+  expect(readProxyConfig(['-discovery-srv', 'a.test'], {})).toMatchObject({
+    config: {
+      discoverySrv: 'a.test',
+      proxyRefreshIntervalMs: 30_000,
+      proxyWriteTimeoutMs: 5_000,
+      proxyReadTimeoutMs: 0,
+    },
+  });
+});

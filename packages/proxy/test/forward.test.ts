@@ -1,7 +1,8 @@
 // Tests of forwarding: what the member receives, what the client gets back, and what happens when
 // either fails midway.
+import type { ServerResponse } from 'node:http';
 import { connect } from 'node:net';
-import { connectionRefusedUrl } from '@corral/kit/testing';
+import { ManualClock, connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { RawClient } from './support/raw-client.js';
 import {
@@ -408,4 +409,114 @@ describe('member connections', () => {
       expect(proxy.endpoints()).toEqual([upstream.url]);
     },
   );
+});
+
+it.each([
+  ['GET /a HTTP/1.1', undefined],
+  ['PUT /a HTTP/1.1\r\nContent-Length: 0', '0'],
+])('forwards %j with the Content-Length %s', async (head, length) => {
+  const member = await startNamedMember('served');
+  const client = new RawClient((await startProxyFor([member.url])).url);
+
+  client.socket.write(`${head}\r\nHost: x\r\n\r\n`);
+  await client.readUntil('served');
+
+  expect(member.requests[0]?.headers['content-length']).toBe(length);
+});
+
+it('does not forward a write whose client has left while it waited for a probe', async () => {
+  const clock = new ManualClock();
+  const member = await startRawMember((socket) => socket.end('HTTP/1.0 200 OK\r\n\r\n'), {
+    respondToProbe: () => undefined,
+  });
+  const { url } = await startProxyFor([member.url], { clock });
+  const client = new RawClient(url);
+  client.send('PUT');
+  client.socket.end();
+  await waitUntil(() => client.isClosed);
+
+  await clock.advance(1_000);
+  await sendRequest(url, '/a');
+
+  expect(member.acceptedCount()).toBe(1);
+});
+
+it.each(['GET', 'PUT'])(
+  'sends a %s only once to a member that closes a new connection, and counts the drop',
+  async (method) => {
+    const member = await startRawMember((socket) => socket.destroy());
+    const { url } = await startProxyFor([member.url]);
+
+    await sendRequest(url, '/a', { method });
+
+    expect(member.acceptedCount()).toBe(1);
+    expect((await sendRequest(url, '/metrics')).text).toContain('"failed_getting_response"} 1\n');
+  },
+);
+
+describe('a slow member', () => {
+  /** Sends a request at 100 ms, and returns the member's unfinished response. */
+  async function startExchange(path: string, method = 'GET') {
+    const clock = new ManualClock();
+    const responses: ServerResponse[] = [];
+    const member = await startMember((response) => responses.push(response));
+    const { url, proxy } = await startProxyFor([member.url], { clock });
+    await clock.advance(100);
+    const client = new RawClient(url);
+    client.send(method, path);
+    await waitUntil(() => responses.length === 1);
+    return { url, proxy, clock, client, response: responses[0]! };
+  }
+
+  it.each([
+    ['HEAD', '/v2/keys/a'],
+    ['GET', '/v2/keys/a?wait=false'],
+    ['GET', '/v2/keys/a&wait=true'],
+  ])('has 5 s to respond to %s %s', async (method, path) => {
+    const { clock, client, proxy } = await startExchange(path, method);
+
+    await clock.advance(4_999);
+    expect(proxy.endpoints()).toHaveLength(1);
+    await clock.advance(1);
+
+    expect(await client.readUntil('\r\n')).toContain(' 502 ');
+  });
+
+  it('may take any time for the body, and only the time to the headers is measured', async () => {
+    const { url, clock, client, response } = await startExchange('/v2/keys/a');
+    await clock.advance(250);
+    response.write('first');
+    await client.readUntil('first');
+
+    await clock.advance(10_000);
+    response.end('last');
+
+    await client.readUntil('last');
+    expect((await sendRequest(url, '/metrics')).text).toContain('seconds_sum{method="GET"} 0.25\n');
+  });
+
+  it('delays the shutdown by 2 s while it is sending a body', async () => {
+    const { proxy, clock, client, response } = await startExchange('/v2/keys/a');
+    response.write('first');
+    await client.readUntil('first');
+
+    const closed = proxy.close();
+    await clock.advance(1_990);
+    response.write('second');
+    await client.readUntil('second');
+    await clock.advance(10);
+
+    await closed;
+    await waitUntil(() => client.isClosed && clock.pendingTimers === 0);
+  });
+
+  it('does not delay the shutdown with a watch', async () => {
+    const { proxy, client, response } = await startExchange('/v2/keys/a?wait=true');
+    response.flushHeaders();
+    await client.readUntil('\r\n\r\n');
+
+    await proxy.close();
+
+    await waitUntil(() => client.isClosed);
+  });
 });

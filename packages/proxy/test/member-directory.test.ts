@@ -118,6 +118,32 @@ describe('the proxy/cluster file', () => {
     },
   );
 
+  it('is not saved or logged again while the members stay the same', async () => {
+    const peerServer = await startPeer(() => [toMemberInfo('http://c', peerServer.url)]);
+    const { directory, log, file } = createFixture({ peerUrls: [peerServer.url] });
+    await directory.refresh();
+    rmSync(join(file, '..'), { recursive: true });
+
+    await directory.refresh();
+
+    expect(existsSync(join(file, '..'))).toBe(false);
+    expect(log.lines.map(({ message }) => message)).toEqual(['proxy: endpoints found']);
+  });
+
+  it('is kept if the members have no URLs', async () => {
+    const peerServer = await startPeer(() => [{ id: 7 }]);
+    const { directory, log, file } = createFixture({ peerUrls: [peerServer.url] });
+
+    await directory.refresh();
+
+    expect(readFileSync(file, 'utf8')).toContain(peerServer.url);
+    expect(log.lines).toEqual([]);
+  });
+
+  it.each(['null', '{"PeerURLs":"a"}'])('is said to lack PeerURLs when it contains %s', (text) => {
+    expect(() => createFixture({ dataDir: createDataDirWith(text) })).toThrow('it has no PeerURLs');
+  });
+
   it('is rejected when it is too large', () => {
     const dataDir = createDataDirWith('{"PeerURLs":["http://a:1"]}'.padEnd(2 ** 20 + 1));
 
@@ -185,6 +211,8 @@ describe('refreshing the member list', () => {
       toMemberInfo('http://self'),
       toMemberInfo('https://secure'),
       toMemberInfo('nonsense'),
+      toMemberInfo('unix://socket:1'),
+      toMemberInfo('http://:1'),
       toMemberInfo('http://c'),
     ]);
     const { directory, endpoints, log } = createFixture({
@@ -197,7 +225,7 @@ describe('refreshing the member list', () => {
     expect([...endpoints.list(0)].sort()).toEqual(['http://c', 'https://secure']);
     expect(
       log.lines.filter((line) => line.level === 'warn').map((line) => line.fields['url']),
-    ).toEqual(['http://self', 'nonsense']);
+    ).toEqual(['http://self', 'nonsense', 'unix://socket:1', 'http://:1']);
   });
 });
 
@@ -259,6 +287,72 @@ describe('a stale member list', () => {
     expect(log.lines.map(({ message }) => message)).toContain(
       'proxy: cannot look up the configured peers',
     );
+  });
+
+  it.each([
+    ['known', 1],
+    ['unknown', 0],
+  ])(
+    'with the cluster ID %s, causes %i lookup(s) at a time, which close() cancels silently',
+    async (savedId, count) => {
+      const { dataDir, savedPeer } = await createUsedDataDir();
+      await savedPeer.stop();
+      if (savedId === 'unknown') rmSync(join(dataDir, 'proxy', 'cluster-id'));
+      const { directory, clock, log } = createFixture({
+        dataDir,
+        findConfiguredPeers: (signal): Promise<string[]> =>
+          clock.sleep(60_000, { signal }).then(() => []),
+      });
+      await directory.refresh();
+      await directory.refresh();
+      expect(clock.pendingTimers).toBe(count);
+
+      directory.close();
+      await directory.refresh();
+      await clock.advance(0);
+
+      const warning = 'proxy: could not fetch the member list from any member';
+      expect(log.lines.map(({ message }) => message)).toEqual([warning, warning]);
+      expect(clock.pendingTimers).toBe(0);
+    },
+  );
+
+  it('leaves no trace of its cluster ID once proxy/cluster is deleted', async () => {
+    const { dataDir, savedPeer } = await createUsedDataDir();
+    rmSync(join(dataDir, 'proxy', 'cluster'));
+    const peerUrls = [(await startPeerOf('bb')).url, savedPeer.url];
+    const { directory, endpoints, log } = createFixture({ dataDir, peerUrls });
+
+    await directory.refresh();
+
+    expect(endpoints.list(0)).toEqual(['http://new-bb']);
+    expect(log.lines.filter(({ level }) => level === 'error')).toEqual([]);
+  });
+
+  it('logs another cluster only once', async () => {
+    const { dataDir, cluster } = await createUsedDataDir();
+    const { directory, log } = createFixture({ dataDir });
+    await directory.refresh();
+
+    cluster.id = 'bb';
+    await directory.refresh();
+    await directory.refresh();
+
+    expect(log.lines.filter(({ level }) => level === 'error')).toHaveLength(1);
+  });
+
+  it('leads to configured http peers if only some saved peers use https', async () => {
+    const peerUrls = [(await startPeerOf('aa')).url];
+    const deadUrl = await connectionRefusedUrl();
+    const dataDir = createDataDirWith(
+      JSON.stringify({ PeerURLs: [deadUrl, deadUrl.replace('http:', 'https:')] }),
+    );
+    writeFileSync(join(dataDir, 'proxy', 'cluster-id'), 'aa');
+    const { directory, endpoints } = createFixture({ dataDir, peerUrls });
+
+    await directory.refresh();
+
+    expect(endpoints.list(0)).toEqual(['http://new-aa']);
   });
 
   it.each(['another', 'unknown'])('is kept if the saved cluster ID is %s', async (savedId) => {
@@ -352,6 +446,62 @@ describe('refresh scheduling', () => {
 
     expect(endpoints.list(0)).toEqual(['http://c']);
     await waitUntil(() => frozen.sockets.size === 0);
+  });
+
+  /** Starts a directory of two members. `refreshTimes` records when each refresh dials its peer. */
+  async function startScheduled(secondMember: object) {
+    const peerServer = await startPeer(() => [
+      toMemberInfo('http://c', peerServer.url),
+      { id: 8, ...secondMember },
+    ]);
+    const refreshTimes: number[] = [];
+    const dialMap = (host: string): string => {
+      refreshTimes.push(clock.now());
+      return host;
+    };
+    const { directory, clock } = createFixture({
+      peerUrls: [peerServer.url],
+      dialling: { dialMap },
+    });
+    await directory.start();
+    const advance = async (durationMs: number): Promise<void> => {
+      await clock.advance(durationMs);
+      await waitUntil(
+        () => refreshTimes.length === peerServer.requests.length && peerServer.sockets.size === 0,
+      );
+    };
+    return { directory, advance, refreshTimes };
+  }
+
+  it('refreshes quickly while a member has not published its client URLs', async () => {
+    const { advance, refreshTimes } = await startScheduled({});
+
+    await advance(20);
+
+    expect(refreshTimes).toEqual([0, 20]);
+  });
+
+  it('refreshes 500 ms after the first of several failures, and then at the usual interval', async () => {
+    const { directory, advance, refreshTimes } = await startScheduled({ clientURLs: ['http://d'] });
+
+    for (const delayMs of [400, 100]) {
+      directory.refreshSoon();
+      await advance(delayMs);
+    }
+    await advance(30_000);
+
+    expect(refreshTimes).toEqual([0, 500, 30_500]);
+  });
+
+  it('leaves no timer after close()', async () => {
+    const peerServer = await startPeer(() => [toMemberInfo('http://c')]);
+    const peerUrls = [await connectionRefusedUrl(), peerServer.url, 'http://127.0.0.1:1'];
+    const { directory, clock } = createFixture({ peerUrls });
+    await directory.start();
+
+    directory.close();
+
+    expect(clock.pendingTimers).toBe(0);
   });
 
   it('refreshes every second while only one member is known', async () => {
@@ -460,4 +610,21 @@ describe('refresh scheduling', () => {
 
     expect(endpoints.list(0)).toEqual(['http://c']);
   });
+});
+
+it.each([
+  ['logs one error for a member without the v2 API', 404, 1],
+  ['logs nothing if only another path is unknown', 200, 0],
+])('diagnoseMissingV2 %s', async (_label, status, count) => {
+  const member = await startMember((response, { url }) => {
+    if (url === '/version') response.end('{"etcdserver":"3.4.23"}');
+    else response.writeHead(status).end(status === 404 ? '404 page not found\n' : '{}');
+  });
+  const { directory, log } = createFixture({});
+
+  await directory.diagnoseMissingV2(member.url);
+  await directory.diagnoseMissingV2(member.url);
+
+  expect(log.lines).toHaveLength(count);
+  await waitUntil(() => member.sockets.size === 0);
 });

@@ -2,8 +2,9 @@
 // has a bad disk, as long as another member is serving.
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { ManualClock } from '@corral/kit/testing';
-import { describe, expect, it } from 'vitest';
+import { ManualClock, connectionRefusedUrl } from '@corral/kit/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { MemberProber } from '../src/member-prober.js';
 import { RawClient } from './support/raw-client.js';
 import { sendRequest, startProxyFor, startRawMember, waitUntil } from './support/fixture.js';
 
@@ -300,4 +301,101 @@ describe('a member that asks to be avoided', () => {
       expect(atB!.isClosed).toBe(false);
     });
   });
+});
+
+describe('MemberProber', () => {
+  /** Each probe in flight has one timer, so `clock.pendingTimers` counts them. */
+  function createProber() {
+    const clock = new ManualClock();
+    const events: string[] = [];
+    const prober = new MemberProber({
+      clock,
+      dialling: { dialMap: (host) => host },
+      onUnresponsive: (url) => events.push(`unresponsive ${url}`),
+      onAvoided: (url) => events.push(`avoided ${url}`),
+    });
+    onTestFinished(() => prober.close());
+    return { prober, clock, events };
+  }
+
+  it('probes unknown members before it sorts them', async () => {
+    const [holding, serving] = [
+      await startProbedMember('a', false),
+      await startProbedMember('b', true),
+    ];
+    const deadUrl = await connectionRefusedUrl();
+    const { prober } = createProber();
+
+    const urls = await prober.sortServingFirst([holding.url, deadUrl, serving.url]);
+
+    expect(urls).toEqual([deadUrl, serving.url, holding.url]);
+  });
+
+  it('trusts a result only while its connection is open', async () => {
+    const member = await startProbedMember('a', true);
+    const { prober, clock } = createProber();
+    await prober.sortServingFirst([member.url]);
+    prober.connect([member.url]);
+    expect([prober.areAllServing([member.url]), clock.pendingTimers]).toEqual([true, 0]);
+
+    await member.stop();
+
+    await waitUntil(() => !prober.areAllServing([member.url]));
+  });
+
+  it('probes a member that is not serving at most every 500 ms', async () => {
+    const { url } = await startProbedMember('a', false);
+    const { prober, clock } = createProber();
+    const probeCounts = [];
+
+    for (const delayMs of [1_000, 499, 1]) {
+      await clock.advance(delayMs);
+      await prober.sortServingFirst([url]);
+      prober.recheck(url);
+      probeCounts.push(clock.pendingTimers);
+    }
+
+    expect(probeCounts).toEqual([0, 0, 1]);
+  });
+
+  it('reports a silent member only if it was serving', async () => {
+    const [frozen, booting] = [
+      await startProbedMember('a', true),
+      await startProbedMember('b', 'silent'),
+    ];
+    const { prober, clock, events } = createProber();
+    await prober.sortServingFirst([frozen.url]);
+    frozen.state.serves = 'silent';
+
+    prober.recheck(frozen.url);
+    prober.connect([booting.url]);
+    await clock.advance(1_000);
+
+    expect(events).toEqual([`unresponsive ${frozen.url}`]);
+  });
+
+  it('reports a bad disk once, even if the response arrives in several chunks', async () => {
+    const response = okResponse('{"serves":true,"shouldAvoid":true}'.padStart(100_000));
+    const { url } = await startRawMember(() => undefined, { respondToProbe: () => response });
+    const { prober, clock, events } = createProber();
+
+    await prober.sortServingFirst([url]);
+    prober.recheck(url);
+    await waitUntil(() => clock.pendingTimers === 0);
+
+    expect(events).toEqual([`avoided ${url}`]);
+  });
+
+  it.each([true, 'silent'] as const)(
+    "closes the probe's connection with the proxy (serves: %s)",
+    async (serves) => {
+      const member = await startProbedMember('a', serves);
+      const { proxy } = await startProxyFor([member.url], { clock: new ManualClock() });
+      await waitUntil(() => member.state.probes === 1);
+
+      await proxy.close();
+
+      await waitUntil(() => [...member.probeSockets].every((socket) => socket.destroyed));
+    },
+  );
 });

@@ -1,6 +1,7 @@
 // Tests of the proxy server: local paths, readonly mode, and members that fail and recover.
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { ManualClock, RecordingLog, connectionRefusedUrl } from '@corral/kit/testing';
 import { systemClock } from '@corral/kit';
@@ -18,6 +19,11 @@ import {
   startRawMember,
   waitUntil,
 } from './support/fixture.js';
+
+const localIpv4Addresses = Object.values(networkInterfaces())
+  .flatMap((list) => list ?? [])
+  .filter(({ family }) => family === 'IPv4')
+  .map(({ address }) => address);
 
 describe('client limit', () => {
   it('evicts the oldest idle connections to admit new clients, but not a watch', async () => {
@@ -73,6 +79,14 @@ describe('local paths', () => {
     ]);
   });
 
+  it.each(['GET', 'PUT'])('does not also forward a %s of the endpoint list', async (method) => {
+    const { url } = await startProxyFor([]);
+
+    await sendRequest(url, '/v2/config/local/proxy', { method });
+
+    expect((await sendRequest(url, '/metrics')).text).not.toContain('zero_endpoints');
+  });
+
   it('counts requests by method in /metrics', async () => {
     const upstream = await startNamedMember('a');
     const { url } = await startProxyFor([upstream.url]);
@@ -85,6 +99,8 @@ describe('local paths', () => {
     expect(text).toContain('etcd_proxy_requests_total{method="GET"} 2\n');
     expect(text).toContain('etcd_proxy_handled_total{method="PUT",code="200"} 1\n');
     expect(text).toContain('etcd_proxy_handling_duration_seconds_count{method="GET"} 1\n');
+    expect(text).toContain('# TYPE process_cpu_seconds_total counter\n');
+    expect(text).toContain('# TYPE process_resident_memory_bytes gauge\n');
     expect(/^process_open_fds \d+$/m.test(text)).toBe(process.platform === 'linux');
   });
 
@@ -282,6 +298,25 @@ describe('member selection', () => {
     },
   );
 
+  it.each([
+    ['127.0.0.1', ['127.0.0.1'], ['127.9.0.1', 'member.test']],
+    ['0.0.0.0', ['0.0.0.0', '[::]', ...localIpv4Addresses], ['member.test']],
+  ])(
+    "with a second listener on %s, keeps other hosts that use the listener's port",
+    async (address, ownHosts, otherHosts) => {
+      const { port } = new URL(await connectionRefusedUrl());
+      // The probes are dialed to the proxy itself. With https, they fail there at once.
+      const toUrl = (host: string): string => `https://${host}:${port}`;
+
+      const { proxy } = await startProxyFor([...ownHosts, ...otherHosts].map(toUrl), {
+        listenClientUrls: ['http://127.0.0.1:0', `http://${address}:${port}`],
+        dialling: { dialMap: () => '127.0.0.1' },
+      });
+
+      expect(proxy.endpoints()).toEqual(otherHosts.map(toUrl));
+    },
+  );
+
   it("skips all local addresses with the proxy's port when it listens on 0.0.0.0", async () => {
     const { port } = new URL(await connectionRefusedUrl());
     const healthy = await startNamedMember('good');
@@ -385,6 +420,12 @@ describe('lifecycle', () => {
     expect(failure).toMatchObject({ code: 'E_PROXY_LISTEN' });
     expect(String(failure)).toContain('address already in use');
     await expect(sendRequest(unusedUrl, '/')).rejects.toThrow('ECONNREFUSED');
+  });
+
+  it('fails to start on https without certificates', async () => {
+    await expect(startTestProxy({ listenClientUrls: ['https://127.0.0.1:0'] })).rejects.toThrow(
+      'needs certificates',
+    );
   });
 
   it('binds port 80 instead of an ephemeral port when the listen URL names it', async () => {

@@ -1,7 +1,7 @@
 // Tests that the parser finds the end of a response, however its bytes are split.
 import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { ResponseParser } from '../src/response-parser.js';
+import { ResponseParser, mayBeUnknownPath } from '../src/response-parser.js';
 
 const responses = {
   'with Content-Length': ['HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello', 'hello'],
@@ -11,6 +11,7 @@ const responses = {
   ],
   empty: ['HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n', ''],
   '204 No Content': ['HTTP/1.1 204 No Content\r\n\r\n', ''],
+  '304 Not Modified': ['HTTP/1.1 304 Not Modified\r\n\r\n', ''],
   chunked: [
     'HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n' +
       '5\r\nhello\r\n0c;x=y\r\n, \r\n0\r\n\r\nyou\r\n0\r\nX-Trailer: 1\r\n\r\n',
@@ -47,9 +48,9 @@ describe('ResponseParser', () => {
   it.each(Object.values(responses))('returns the bytes after the response %j in `rest`', (text) => {
     const parser = new ResponseParser('GET');
 
-    const chunk = parser.read(Buffer.from(`${text}HTTP/1.1`));
+    const chunk = parser.read(Buffer.from(`${text}HTTP/1.1\r\n\r\n`));
 
-    expect([chunk.isLast, parser.rest.toString()]).toEqual([true, 'HTTP/1.1']);
+    expect([chunk.isLast, parser.rest.toString()]).toEqual([true, 'HTTP/1.1\r\n\r\n']);
   });
 
   it('expects no body for HEAD, whatever the Content-Length', () => {
@@ -65,6 +66,27 @@ describe('ResponseParser', () => {
 
     expect(parser.read(Buffer.from('HTTP/1.0 200 OK\r\n\r\nsome')).isLast).toBe(false);
     expect([parser.endsAtClose, parser.isKeepAlive]).toEqual([true, false]);
+  });
+
+  it.each(['HTTP/1.0 200 OK\r\nContent-Length: 0', 'HTTP/1.1 200 OK'])(
+    'does not keep the connection after %j',
+    (head) => {
+      const parser = new ResponseParser('GET');
+
+      parser.read(Buffer.from(`${head}\r\n\r\n`));
+
+      expect(parser.isKeepAlive).toBe(false);
+    },
+  );
+
+  it.each([
+    ['a head', ''],
+    ['a chunk size', 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n'],
+  ])('buffers at most 1 MiB of %s', (_label, prefix) => {
+    const parser = new ResponseParser('GET');
+    parser.read(Buffer.from(prefix + '0'.repeat(2 ** 20)));
+
+    expect(() => parser.read(Buffer.from('0'))).toThrow('too long');
   });
 
   it('removes hop-by-hop headers', () => {
@@ -84,6 +106,8 @@ describe('ResponseParser', () => {
     ['HTTP/1.1 101 Switching Protocols\r\n\r\n', 'status line is invalid'],
     ['HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\n', 'not a number'],
     ['HTTP/1.1 200 OK\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n', 'coding'],
+    ['\r\n\r\n', 'status line is invalid'],
+    ['HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip\r\n\r\n', 'coding'],
     ['HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n', 'not a number'],
     ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nz\r\n', 'no size'],
     [
@@ -105,4 +129,12 @@ describe('ResponseParser', () => {
       }) as Error,
     );
   });
+});
+
+it.each([
+  [404, '19', true],
+  [404, '70', false],
+  [200, '19', false],
+])('mayBeUnknownPath for status %i and length %s is %s', (status, length, expected) => {
+  expect(mayBeUnknownPath({ status, length, lines: '' })).toBe(expected);
 });

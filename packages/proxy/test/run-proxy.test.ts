@@ -26,6 +26,7 @@ import {
   toMemberInfo,
   waitUntil,
 } from './support/fixture.js';
+import { RawClient } from './support/raw-client.js';
 
 function createOptions(...flags: readonly string[]) {
   const args = [`-data-dir=${makeTestDir()}`, '-listen-client-urls=http://127.0.0.1:0', ...flags];
@@ -209,3 +210,61 @@ it.each([
     expect(await text(client)).toContain(`HTTP/1.1 ${status}\r\n`);
   },
 );
+
+describe('with a certificate', () => {
+  async function createTlsOptions(...flags: readonly string[]) {
+    const authority = createTestAuthority(makeTestDir());
+    const { cert, key } = authority.issue('node');
+    const options = createOptions(
+      `-initial-cluster=n=${await connectionRefusedUrl()}`,
+      '-listen-client-urls=https://127.0.0.1:0',
+      ...['', 'peer-'].flatMap((side) => [`-${side}cert-file=${cert}`, `-${side}key-file=${key}`]),
+      ...flags,
+    );
+    return { authority, options };
+  }
+
+  it('serves a renewed certificate without a restart', async () => {
+    const { authority, options } = await createTlsOptions();
+    const { url, clock } = await start(options);
+    authority.issue('node', { san: 'IP:127.0.0.1,DNS:renewed.test' });
+    await clock.advance(10_000);
+
+    const client = connect({
+      host: '127.0.0.1',
+      port: Number(new URL(url).port),
+      ca: readFileSync(authority.cert),
+    });
+    onTestFinished(() => void client.destroy());
+    await once(client, 'secureConnect');
+
+    expect(client.getPeerCertificate().subjectaltname).toContain('renewed.test');
+  });
+
+  it('leaves no client and no timer after close()', async () => {
+    const { authority, options } = await createTlsOptions();
+    const { url, proxy, clock } = await start(options);
+    const silentClient = new RawClient(url);
+    const client = connect({
+      host: '127.0.0.1',
+      port: Number(new URL(url).port),
+      ca: readFileSync(authority.cert),
+    });
+    client.on('error', () => undefined).write('GET /a HTTP/1.1\r\nHost: x\r\n\r\n');
+    await once(client, 'data');
+
+    await proxy.close();
+
+    expect(clock.pendingTimers).toBe(0);
+    await waitUntil(() => silentClient.isClosed && client.destroyed);
+  });
+
+  it('leaves no timer after a failed start', async () => {
+    const { options } = await createTlsOptions(
+      `-listen-client-urls=${(await startNamedMember('a')).url}`,
+    );
+
+    await expect(start(options)).rejects.toThrow('address already in use');
+    expect(options.clock.pendingTimers).toBe(0);
+  });
+});

@@ -1,11 +1,13 @@
 // Tests tunneling of HTTP/2 and WebSocket connections: the bytes that pass, and how connections end.
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { connect as connectHttp2, createServer as createHttp2 } from 'node:http2';
 import type { ClientHttp2Session } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
+import { createSecureContext, createServer as createTlsServer } from 'node:tls';
 import { TlsFiles, silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { createTestAuthority, connectionRefusedUrl } from '@corral/kit/testing';
+import { ManualClock, createTestAuthority, connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RawClient } from './support/raw-client.js';
 import {
@@ -144,6 +146,54 @@ describe('HTTP/2 tunnel', () => {
     expect([bytes > mebibytes * 2 ** 20, tail]).toEqual([true, 'the end']);
   });
 
+  it('stays open beyond the dial and first-byte timeouts', async () => {
+    const clock = new ManualClock();
+    const { url } = await startProxyFor([(await startEchoMember('member')).url], { clock });
+    const client = connectHttp2Client(url);
+    await client.readUntil(preface);
+
+    await clock.advance(5_000);
+    client.socket.write('more');
+
+    expect(await client.readUntil('more')).toBe('more');
+  });
+
+  it('gives up on a TLS handshake after the dial timeout, and counts the dropped client', async () => {
+    const clock = new ManualClock();
+    const frozen = await startRawMember((socket) => void socket.resume());
+    const { url } = await startProxyFor([frozen.url.replace('http:', 'https:')], {
+      clock,
+      dialTimeoutMs: 70,
+    });
+    // The first connection is the probe's, which times out after 1 s.
+    await clock.advance(1_000);
+    const client = connectHttp2Client(url);
+    await waitUntil(() => frozen.acceptedCount() === 2);
+
+    await clock.advance(70);
+
+    await waitUntil(() => client.isClosed);
+    const { text } = await sendRequest(url, '/metrics');
+    expect(text).toContain('requests_total{method="PRI"} 1\n');
+    expect(text).toContain('dropped_total{method="PRI",proxying_error="zero_endpoints"} 1\n');
+  });
+
+  it('drops the member connection of a client that was reset while it waited for a probe', async () => {
+    const clock = new ManualClock();
+    const member = await startRawMember((socket) => void socket.resume(), {
+      respondToProbe: () => undefined,
+    });
+    const { url } = await startProxyFor([member.url], { clock });
+    const client = connectHttp2Client(url);
+    await expect.poll(async () => (await sendRequest(url, '/metrics')).text).toContain('"PRI"');
+
+    client.socket.resetAndDestroy();
+    await sendRequest(url, '/metrics');
+    await clock.advance(1_000);
+
+    await waitUntil(() => member.acceptedCount() === 1 && member.sockets.size === 0);
+  });
+
   it('rejects HTTP/2 in readonly mode, where writes cannot be detected', async () => {
     const member = await startEchoMember('member');
     const { url } = await startProxyFor([member.url], { mode: 'readonly' });
@@ -224,6 +274,33 @@ describe('WebSocket tunnel', () => {
     await waitUntil(() => member.sockets.size === 0);
   });
 
+  it('negotiates HTTP/1.1 with a TLS member, whereas a gRPC tunnel negotiates h2', async () => {
+    const authority = createTestAuthority(makeTestDir());
+    const { cert, key } = authority.issue('member');
+    const tls = {
+      cert: readFileSync(cert),
+      key: readFileSync(key),
+      ALPNProtocols: ['h2', 'http/1.1'],
+    };
+    const member = createTlsServer(tls, (socket) => {
+      socket.on('error', () => undefined);
+      socket.once('data', () => socket.write(`HTTP/1.1 204 <${socket.alpnProtocol}>\r\n\r\n`));
+    });
+    await once(member.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void member.close());
+    const context = createSecureContext({ ca: readFileSync(authority.cert) });
+    const { url } = await startProxyFor(
+      [`https://127.0.0.1:${(member.address() as AddressInfo).port}`],
+      {
+        clock: new ManualClock(),
+        dialling: { dialMap: (host) => host, secureContext: () => context },
+      },
+    );
+
+    expect(await requestWebSocket(url, '/v3/watch').readUntil('>')).toContain('<http/1.1>');
+    expect(await connectHttp2Client(url).readUntil('>')).toContain('<h2>');
+  });
+
   it('does not tunnel a WebSocket request outside the v3 API, or in readonly mode', async () => {
     const member = await startNamedMember('plain');
     const { url } = await startProxyFor([member.url]);
@@ -234,5 +311,6 @@ describe('WebSocket tunnel', () => {
       /^HTTP\/1\.1 501 /,
     );
     expect(member.requests.map((recorded) => recorded.url)).toEqual(['/v2/keys']);
+    expect(member.requests[0]?.headers.upgrade).toBeUndefined();
   });
 });
