@@ -61,7 +61,8 @@ export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exi
     if (!groups.has(user.name)) groups.set(user.name, `${user.name}:x:${gid}:`);
   }
   for (const name of user.groups) {
-    const line = groups.get(name) ?? '';
+    const line = groups.get(name);
+    if (line === undefined) continue;
     if (line.split(':')[3]?.split(',').includes(user.name) === true) continue;
     groups.set(name, `${line}${line.endsWith(':') ? '' : ','}${user.name}`);
   }

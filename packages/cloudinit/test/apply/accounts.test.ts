@@ -124,6 +124,15 @@ describe('creating a user', () => {
     );
   });
 
+  it('ignores an empty group name', async () => {
+    using dir = temporaryDir();
+    writeFileIn(dir.path, 'etc/group', '');
+
+    await apply(dir.path, 'users: [{name: bob, groups: [""]}]\n');
+
+    expect(readFileIn(dir.path, 'etc/group')).toBe('bob:x:1000:\n');
+  });
+
   it('puts a user with no-user-group into group 100', async () => {
     using dir = temporaryDir();
 
