@@ -282,3 +282,36 @@ it('orders the status page by creation, whatever the order of the listing', asyn
 
   expect(body).toContain('<td>late</td><td>a1</td><td></td>');
 });
+
+it('aborts a long poll when the store resets its connection', async () => {
+  const store = await startCheckedStore((_request, response) => response.flushHeaders());
+  const { url } = await startService({ etcd: store.url });
+  const response = await openRequest(url, `/${token}?wait=true`);
+
+  [...store.sockets].at(-1)?.resetAndDestroy();
+
+  await expect(text(response)).rejects.toThrow('aborted');
+});
+
+it.each([
+  ['DELETE', '/mine/_config', 0],
+  ['GET', '/mine', 2],
+  ['GET', '/unknown', 1],
+])(
+  "stops after responding to a browser's %s %s, which takes %i store request(s)",
+  async (method, path, count) => {
+    const paths: string[] = [];
+    const store = await startCheckedStore(({ url = '' }, response) => {
+      if (!url.endsWith('/other')) paths.push(url);
+      response.end(url.includes('unknown') ? '{}' : '{"node":{}}');
+    });
+    const { url } = await startService({ etcd: store.url });
+    // Open a connection, on which a stray request would reach the store at once.
+    await sendRequest(url, '/other');
+
+    await sendRequest(url, path, { method, headers: { Accept: 'text/html' } });
+    await sendRequest(url, '/other');
+
+    expect(paths).toHaveLength(count);
+  },
+);

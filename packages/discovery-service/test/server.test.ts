@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
+import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { RecordingLog, createTestAuthority, freePort } from '@corral/kit/testing';
@@ -110,3 +111,19 @@ it.each(['url', 'plainUrl'] as const)(
     await waitUntil(() => store.sockets.size === 0);
   },
 );
+
+it('disconnects a client of the plain address in the middle of its request on close()', async () => {
+  const service = await startService({
+    etcd: (await startEmptyStore()).url,
+    plain: { host, port: 0 },
+  });
+  const socket = connect(Number(new URL(service.plainUrl ?? '').port), host);
+  socket.write(
+    'PUT /new HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Type: text/plain\r\nContent-Length: 1\r\n\r\n',
+  );
+  await once(socket, 'data');
+
+  await service.close();
+
+  await waitUntil(() => socket.destroyed);
+});

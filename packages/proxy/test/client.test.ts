@@ -10,7 +10,7 @@ import { setImmediate as nextIteration } from 'node:timers/promises';
 import { ConnectionTracker, TlsFiles, seededPrng, silentLogger, systemClock } from '@corral/kit';
 import { createTestAuthority } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { FastPathClient } from '../src/client.js';
+import { FastPathClient, NodeClient } from '../src/client.js';
 import { RawClient } from './support/raw-client.js';
 import {
   sendRequest,
@@ -291,7 +291,7 @@ describe('FastPathClient', () => {
         output.push(bytes.toString());
         done();
       },
-    }) as Socket;
+    }) as unknown as Socket;
     socket.destroySoon = () => void socket.end();
     const context = {
       clients: new ConnectionTracker({ most: 1, mostPerAddress: 0 }),
@@ -331,6 +331,24 @@ describe('FastPathClient', () => {
 
     expect(output.join('')).not.toContain('chunked');
   });
+
+  it.each([
+    ['GET', true, true],
+    ['DELETE', true, false],
+    ['DELETE', false, true],
+  ])(
+    'for a %s with isReadonly %s, forwards it itself: %s',
+    async (method, isReadonly, isForwarded) => {
+      const { write, socket, paths, context } = createClient();
+      write(200, '', true);
+      context.isReadonly = isReadonly;
+
+      socket.push(`${method} /v2/keys/b HTTP/1.1\r\nHost: x\r\n\r\n`);
+      await nextIteration();
+
+      expect(paths.includes('/v2/keys/b')).toBe(isForwarded);
+    },
+  );
 
   it('holds the next request until the response is complete', async () => {
     const { write, socket, paths } = createClient();
@@ -409,3 +427,43 @@ it.each([
     await waitUntil(() => served.isClosed);
   },
 );
+
+it('counts a TLS client once, and does not evict its watch at the client limit', async () => {
+  const { cert, key } = createTestAuthority(makeTestDir()).issue('proxy');
+  const names = { certFile: cert, keyFile: key, caFiles: [], clientCertAuth: false };
+  const tls = new TlsFiles({ names, roots: () => [], clock: systemClock, logger: silentLogger });
+  onTestFinished(() => tls.close());
+  let respond = (): void => undefined;
+  const member = await startMember((response) => {
+    response.flushHeaders();
+    respond = () => void response.end('event');
+  });
+  const { url } = await startProxyFor([member.url], {
+    listenClientUrls: ['https://127.0.0.1:0'],
+    tls,
+    clientsMax: 2,
+  });
+  const watch = request(`${url}/v2/keys/a?wait=true`, {
+    rejectUnauthorized: false,
+    agent: false,
+  }).end();
+  const [response] = (await once(watch, 'response')) as [IncomingMessage];
+
+  const silentClients = [new RawClient(url), new RawClient(url)];
+  await waitUntil(() => silentClients.some(({ isClosed }) => isClosed));
+  respond();
+
+  expect((await readAll(response)).toString()).toBe('event');
+});
+
+it('NodeClient adds no drain listener for an event that fits into the buffer', async () => {
+  const server = await startMember((response) => {
+    new NodeClient(response).write(
+      { head: undefined, body: Buffer.from('listeners: '), isLast: false },
+      () => undefined,
+    );
+    response.end(String(response.listenerCount('drain')));
+  });
+
+  expect((await sendRequest(server.url, '/')).text).toBe('listeners: 0');
+});

@@ -1,8 +1,8 @@
 // Tests when the pool reuses and closes connections, and what it tells the listener of a request.
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import { ManualClock, connectionRefusedUrl } from '@corral/kit/testing';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { ConnectionPool } from '../src/connection-pool.js';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ConnectionPool, dial } from '../src/connection-pool.js';
 import type { MemberConnection, ResponseListener } from '../src/connection-pool.js';
 import { startRawMember, waitUntil } from './support/fixture.js';
 
@@ -277,6 +277,18 @@ describe('pipelining', () => {
     expect(pool.acquire(url, true)).not.toBe(connection);
   });
 
+  it('skips a canceled read behind a stalled response', async () => {
+    const { socket, connection, first, clock } = await createFixture();
+    connection.cancel(new RecordedExchange(connection), 'the client has left');
+    socket.write(`${head}o`);
+    await waitUntil(() => first.body === 'o');
+
+    await clock.advance(100);
+    socket.write('k');
+
+    expect(await first.outcome()).toBe('ok');
+  });
+
   it('aborts only the reads behind a response that has stalled for 100 ms', async () => {
     const { socket, connection, first, clock } = await createFixture();
     const [second, third] = [new RecordedExchange(connection), new RecordedExchange(connection)];
@@ -293,4 +305,18 @@ describe('pipelining', () => {
     expect(await second.outcome()).toBe('ok');
     expect(await third.outcome()).toBe('stale: an earlier response on the connection is slow');
   });
+});
+
+it.each([
+  ['http://127.0.0.1:80', 80],
+  ['https://127.0.0.1:443', 443],
+])('dials the default port of %s, which the URL parser omits', (url, port) => {
+  const connect = vi.spyOn(Socket.prototype, 'connect').mockReturnThis();
+  try {
+    dial(url, { dialMap: (host) => host }).destroy();
+
+    expect(connect.mock.calls.flat(2)[0]).toMatchObject({ port });
+  } finally {
+    connect.mockRestore();
+  }
 });

@@ -71,3 +71,18 @@ it('spreads requests evenly while all endpoints are healthy', () => {
     }),
   );
 });
+
+it('still rotates after all endpoints were unavailable', () => {
+  const balancer = new EndpointBalancer(5);
+  balancer.available(0);
+  balancer.refresh(['a', 'b', 'c']);
+
+  expect([0, 0, 0].map((now) => balancer.available(now)[0])).toEqual(['b', 'c', 'a']);
+});
+
+it('counts the endpoints that it keeps if the new list is empty', () => {
+  const balancer = new EndpointBalancer(5);
+  balancer.refresh(['a', 'b']);
+
+  expect(balancer.refresh([])).toBe(2);
+});

@@ -520,3 +520,17 @@ describe('a slow member', () => {
     await waitUntil(() => client.isClosed);
   });
 });
+
+it.each([
+  ['incomplete', 10, 1],
+  ['too large', 11 * 2 ** 20 + 1, 11 * 2 ** 20 + 1],
+])('selects no member for a request whose body is %s', async (_label, declaredBytes, sentBytes) => {
+  const { url } = await startProxyFor([]);
+  const client = new RawClient(url);
+
+  client.socket.write(`PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: ${declaredBytes}\r\n\r\n`);
+  client.socket.end(Buffer.alloc(sentBytes));
+  await waitUntil(() => client.isClosed);
+
+  expect((await sendRequest(url, '/metrics')).text).not.toContain('zero_endpoints');
+});

@@ -1,5 +1,5 @@
 // Tests how the proxy fetches the member list from peer ports, and saves it in etcd's file format.
-import { once } from 'node:events';
+import { getEventListeners, once } from 'node:events';
 import {
   chmodSync,
   existsSync,
@@ -22,6 +22,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { MemberDirectory } from '../src/member-directory.js';
 import type { MemberDirectoryOptions } from '../src/member-directory.js';
 import { EndpointBalancer } from '../src/endpoints.js';
+import { fetchMembers } from '../src/fetch-members.js';
 import { ProxyError } from '../src/saved-cluster.js';
 import {
   toMemberInfo,
@@ -493,6 +494,17 @@ describe('refresh scheduling', () => {
     expect(refreshTimes).toEqual([0, 500, 30_500]);
   });
 
+  it('queries no further peer after close()', async () => {
+    const frozen = await startRawMember((socket) => void socket.resume());
+    const peerServer = await startPeer(() => []);
+    const { directory } = createFixture({ peerUrls: [frozen.url, peerServer.url] });
+
+    directory.close();
+    await directory.refresh();
+
+    expect([frozen.acceptedCount(), peerServer.acceptedCount()]).toEqual([0, 0]);
+  });
+
   it('leaves no timer after close()', async () => {
     const peerServer = await startPeer(() => [toMemberInfo('http://c')]);
     const peerUrls = [await connectionRefusedUrl(), peerServer.url, 'http://127.0.0.1:1'];
@@ -627,4 +639,25 @@ it.each([
 
   expect(log.lines).toHaveLength(count);
   await waitUntil(() => member.sockets.size === 0);
+});
+
+it('diagnoseMissingV2 logs nothing for a member that has gone down', async () => {
+  const { directory, log } = createFixture({});
+
+  await directory.diagnoseMissingV2(await connectionRefusedUrl());
+
+  expect(log.lines).toEqual([]);
+});
+
+it('fetchMembers leaves no listener on its signal, which lasts as long as the proxy', async () => {
+  const { signal } = new AbortController();
+
+  await fetchMembers([], {
+    clock: new ManualClock(),
+    dialling: { dialMap: (host) => host },
+    signal,
+    accept: () => true,
+  });
+
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
 });

@@ -343,6 +343,31 @@ describe('MemberProber', () => {
     await waitUntil(() => !prober.areAllServing([member.url]));
   });
 
+  it('closes its idle connections on close()', async () => {
+    const { url } = await startProbedMember('a', true);
+    const { prober } = createProber();
+    await prober.sortServingFirst([url]);
+
+    prober.close();
+
+    expect(prober.areAllServing([url])).toBe(false);
+  });
+
+  it('closes a stream that was opened on an avoided member at the next refresh, once', async () => {
+    const respondToProbe = (): string => okResponse('{"serves":true,"shouldAvoid":true}');
+    const avoided = await startRawMember(() => undefined, { respondToProbe });
+    const urls = [avoided.url, (await startProbedMember('b', true)).url];
+    const { prober } = createProber();
+    await prober.sortServingFirst(urls);
+    let closeCount = 0;
+    prober.registerStream(avoided.url, () => (closeCount += 1));
+
+    prober.connect(urls);
+    prober.connect(urls);
+
+    expect(closeCount).toBe(1);
+  });
+
   it('probes a member that is not serving at most every 500 ms', async () => {
     const { url } = await startProbedMember('a', false);
     const { prober, clock } = createProber();

@@ -378,13 +378,11 @@ describe('read and write timeouts', () => {
 
     // Use a second proxy with a read timeout to let time pass. Once its later request has timed
     // out, the first request would have too.
-    const timeoutError = await sendRequest(timeoutProxy.url, '/v2/keys/a?wait=true').catch(
-      (error: unknown) => error,
-    );
+    // It ends with an abort, or with a 502 if the timeout comes before the headers.
+    await Promise.allSettled([sendRequest(timeoutProxy.url, '/v2/keys/a?wait=true')]);
     finishers[0]?.();
 
     expect((await pending).text).toBe('ab');
-    expect(timeoutError).toBeInstanceOf(Error);
   });
 });
 

@@ -164,7 +164,11 @@ describe('intervals and timeouts', () => {
 
   it('gives up on a silent member after -proxy-read-timeout', async () => {
     const silent = await startMember(() => undefined);
-    const { url, messages } = await startFor([silent.url], '-proxy-read-timeout=1');
+    const { url, messages } = await startFor(
+      [silent.url],
+      '-proxy-read-timeout=1',
+      '-proxy-dial-timeout=0',
+    );
 
     await sendRequest(url, '/v2/keys/a');
 

@@ -1,4 +1,5 @@
 // Tests writing a file that cannot be replaced or given away, as in an unprivileged container.
+import { writeFileSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { rootTarget } from '../../src/apply/root-target.js';
 import { dumpTree, temporaryDir, writeFileIn } from '../support/temporary-dir.js';
@@ -7,8 +8,10 @@ vi.mock('node:fs', async (importOriginal) => {
   const failWith = (code: string) => (): never => {
     throw Object.assign(new Error(code), { code });
   };
+  const fs = await importOriginal<{ writeFileSync: typeof writeFileSync }>();
   return {
-    ...(await importOriginal<object>()),
+    ...fs,
+    writeFileSync: vi.fn(fs.writeFileSync),
     renameSync: failWith('EBUSY'),
     chownSync: failWith('EPERM'),
   };
@@ -31,4 +34,15 @@ it('reports an owner that it may not set', async () => {
   const { problem } = await rootTarget({ root: dir.path }).writeFile({ ...file, owner: 'core' });
 
   expect(problem).toBe('owner core cannot be set: EPERM');
+});
+
+it('reports why it cannot create a file', () => {
+  using dir = temporaryDir();
+  vi.mocked(writeFileSync).mockImplementationOnce(() => {
+    throw new Error('EROFS');
+  });
+
+  expect(() => rootTarget({ root: dir.path }).writeFile(file)).toThrow(
+    'writing /hosts failed: EROFS',
+  );
 });
