@@ -16,7 +16,9 @@ import {
 let url: string;
 beforeAll(async () => {
   const cleanups: (() => void | Promise<void>)[] = [];
-  ({ url } = await startService({}, (cleanup) => cleanups.unshift(cleanup)));
+  ({ url } = await startService({ tokens: [{ name: 'secret', size: 3 }] }, (cleanup) =>
+    cleanups.unshift(cleanup),
+  ));
   return async () => {
     for (const cleanup of cleanups) await cleanup();
   };
@@ -231,7 +233,6 @@ describe('token routes', () => {
   it.each(['/..', '/.', '/..%2f..', '/%2e%2e', '/..%2fother', '/a%2fb', '/%2e%2e%2f%2e%2e%2f'])(
     'does not let the path %s escape the token',
     async (suffix) => {
-      const { url } = await startService({ tokens: [{ name: 'secret', size: 3 }] });
       const token = await createToken(url);
 
       const read = await sendRequest(url, `/${token}${suffix}?recursive=true`);

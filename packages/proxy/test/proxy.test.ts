@@ -351,7 +351,7 @@ describe('read and write timeouts', () => {
 
   it('reports an unknown outcome when a member stops reading the body of a write', async () => {
     const stuck = await startRawMember((socket) => void socket.pause());
-    const { url } = await startProxyFor([stuck.url], { writeTimeoutMs: 300 });
+    const { url } = await startProxyFor([stuck.url], { writeTimeoutMs: 10 });
 
     const result = await sendRequest(url, '/v2/keys/a', {
       method: 'PUT',

@@ -28,6 +28,7 @@ describe('ResponseParser', () => {
       for (let round = 0; round < 200; round += 1) {
         const parser = new ResponseParser('GET');
         const bodyChunks: Buffer[] = [];
+        const endOffsets: number[] = [];
         let headCount = 0;
         for (let offset = 0; offset < bytes.length;) {
           const end = Math.min(
@@ -37,10 +38,14 @@ describe('ResponseParser', () => {
           const chunk = parser.read(bytes.subarray(offset, end));
           if (chunk.head !== undefined) headCount += 1;
           bodyChunks.push(chunk.body);
-          expect(chunk.isLast).toBe(end === bytes.length);
+          if (chunk.isLast) endOffsets.push(end);
           offset = end;
         }
-        expect([headCount, Buffer.concat(bodyChunks).toString()]).toEqual([1, body]);
+        expect([headCount, endOffsets, Buffer.concat(bodyChunks).toString()]).toEqual([
+          1,
+          [bytes.length],
+          body,
+        ]);
       }
     },
   );
