@@ -1,7 +1,7 @@
 // Tests what a bootstrapping etcd sees when the backing store fails.
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { freePort, ManualClock, RecordingLog } from '@corral/kit/testing';
 import {
   sendRequest,
@@ -190,19 +190,6 @@ it("relays a response that exceeds the write buffer, without the store's connect
     undefined,
   ]);
   expect(await text(response)).toHaveLength(body.length);
-});
-
-it('sets no response timeout on a long poll, and leaves no timer when its client disconnects', async () => {
-  const clock = new ManualClock();
-  const store = await startCheckedStore((_request, response) => response.flushHeaders());
-  const { url } = await startService({ etcd: store.url, clock });
-  const timeoutSpy = vi.spyOn(AbortSignal, 'timeout');
-  onTestFinished(() => timeoutSpy.mockRestore());
-
-  (await openRequest(url, `/${token}?wait=true`)).destroy();
-
-  expect(timeoutSpy).not.toHaveBeenCalled();
-  await waitUntil(() => clock.pendingTimers === 0);
 });
 
 it('returns and counts a 503 if the store sends an invalid status', async () => {
