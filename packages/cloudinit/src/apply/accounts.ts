@@ -57,12 +57,12 @@ export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exi
   while (usedIds.has(String(id))) id += 1;
   let gid = groups.get(user.primaryGroup)?.split(':')[2];
   if (gid === undefined && !user.noUserGroup) {
+    // Unlike useradd, reuse a group with the user's name, because an interrupted attempt may have added it.
     gid = groups.get(user.name)?.split(':')[2] ?? String(id);
     if (!groups.has(user.name)) groups.set(user.name, `${user.name}:x:${gid}:`);
   }
   for (const name of user.groups) {
-    const line = groups.get(name);
-    if (line === undefined) continue;
+    const line = groups.get(name) ?? '';
     if (line.split(':')[3]?.split(',').includes(user.name) === true) continue;
     groups.set(name, `${line}${line.endsWith(':') ? '' : ','}${user.name}`);
   }

@@ -77,7 +77,7 @@ function decodeUser(item: TreeNode): UserConfig {
     homedir: getString(item, 'homedir'),
     noCreateHome: getBool(item, 'no_create_home'),
     primaryGroup: getString(item, 'primary_group'),
-    groups: getStrings(item, 'groups'),
+    groups: getStrings(item, 'groups').filter((group) => group !== ''),
     noUserGroup: getBool(item, 'no_user_group'),
     system: getBool(item, 'system'),
     noLogInit: getBool(item, 'no_log_init'),

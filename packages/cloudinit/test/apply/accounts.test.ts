@@ -1,6 +1,6 @@
 import { lstatSync, mkdirSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { applyPlan } from '../../src/apply/apply.js';
 import { findSshKeyProblem } from '../../src/check/advice/ssh-key.js';
 import { rootTarget } from '../../src/apply/root-target.js';
@@ -255,7 +255,11 @@ describe('SSH keys', () => {
   });
 });
 
-describe.runIf(process.getuid?.() === 0)('owners', () => {
+describe('owners', () => {
+  beforeEach(({ skip }) => {
+    skip(process.getuid?.() !== 0, 'file owners are not tested here: chown needs root');
+  });
+
   it.each([
     ['users: [{name: a, homedir: /a}]', 1000, 1000],
     ['users: [{name: a, homedir: /a, no-user-group: true}]', 1000, 100],
