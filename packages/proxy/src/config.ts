@@ -19,7 +19,7 @@ import type {
   FlagsResult,
   ProgramSpec,
 } from '@corral/server-kit';
-import { peersFile } from './saved-cluster.js';
+import { loadPeerUrls } from './saved-cluster.js';
 import { proxyFlags, readProxySettings } from './flags.js';
 
 type FlagRow = readonly [name: string, kind: FlagKind, fallback: string, help: string];
@@ -166,10 +166,19 @@ function checkCanStart({ dataDir, initialCluster, discovery, discoverySrv }: Pro
     );
   }
   const hasCluster = initialCluster.size > 0 || (discovery ?? discoverySrv) !== undefined;
-  if (hasCluster || existsSync(peersFile(dataDir))) return;
+  if (hasCluster || mayHaveSavedPeers(dataDir)) return;
   throw new Refused(
     1,
     'no cluster to forward to. Set one of -initial-cluster NAME=http://HOST:2380, ' +
       '-discovery URL or -discovery-srv DOMAIN',
   );
+}
+
+function mayHaveSavedPeers(dataDir: string): boolean {
+  try {
+    return loadPeerUrls(dataDir) !== undefined;
+  } catch {
+    // `findPeers` reports the unreadable file, with its remedy.
+    return true;
+  }
 }

@@ -1,6 +1,6 @@
 // Tests that the command line reaches the running proxy: its peers, mode, timeouts and certificates.
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -15,7 +15,7 @@ import {
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { readProxyConfig } from '../src/config.js';
 import { findPeers, runProxy } from '../src/run-proxy.js';
-import { saveClusterId, savePeerUrls } from '../src/saved-cluster.js';
+import { peersFile, saveClusterId, savePeerUrls } from '../src/saved-cluster.js';
 import {
   makeTestDir,
   sendRequest,
@@ -78,6 +78,23 @@ describe('finding the peers', () => {
     savePeerUrls(options.config.dataDir, ['http://127.0.0.1:1']);
 
     expect(await findPeers(options)).toEqual([]);
+  });
+
+  it('refuses to start with an empty saved list and no flags', () => {
+    const dataDir = makeTestDir();
+    savePeerUrls(dataDir, []);
+
+    expect(() => createOptions(`-data-dir=${dataDir}`)).toThrow('no cluster to forward to');
+  });
+
+  it('names a damaged list of saved peers', async () => {
+    const dataDir = makeTestDir();
+    savePeerUrls(dataDir, []);
+    writeFileSync(peersFile(dataDir), '{');
+
+    await expect(findPeers(createOptions(`-data-dir=${dataDir}`))).rejects.toThrow(
+      `cannot read ${peersFile(dataDir)}`,
+    );
   });
 
   it('uses the flags if the saved list is empty', async () => {
