@@ -23,6 +23,9 @@ jobs:
       - name: Quick tests
         if: ${{ !cancelled() }}
         run: npm run test -- --project quick --project quick-isolated
+      - name: Unit tests of the gate
+        if: ${{ !cancelled() }}
+        run: node tools/testing/test.js gate .unit.
       - name: Contract tests with Apple's ps, lsof and netstat
         if: ${{ !cancelled() }}
         run: node tools/testing/test.js slow packages/kit/test/system packages/kit/test/processes

@@ -23,9 +23,10 @@ const linuxOnlyTests = [
     ],
   },
   {
-    reason: "most tests beyond the quick tier use process nodes or Linux's tools",
+    reason: "most tests that start programs use process nodes or Linux's tools",
     globs: [
-      '{packages/!(kit),bench,tools}/**/*.{gate,slow,nightly}.test.ts',
+      '{packages/!(kit),bench,tools}/**/*.{slow,nightly}.test.ts',
+      '{packages/!(kit),bench,tools}/**/!(*.unit).gate.test.ts',
       'examples/!(app)/**',
       'e2e/tests/try/kubernetes/**',
       'e2e/tests/{install/newcomer.nightly,harness/docker-restart}.test.ts',

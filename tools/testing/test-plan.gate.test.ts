@@ -40,6 +40,7 @@ it.each<[string, (path: string) => boolean]>([
   ['gate', (path) => findTier(path) === 'gate' || path.startsWith('e2e/tests/failover/')],
   ['gate,slow', (path) => ['gate', 'slow'].includes(findTier(path))],
   ['nightly', (path) => findTier(path) === 'nightly'],
+  ['unit', (path) => findTier(path) === 'quick' || path.endsWith('.unit.gate.test.ts')],
   ['all', (path) => findTier(path) !== 'matrix'],
   ['e2e', (path) => findTier(path) !== 'matrix' && path.startsWith('e2e/')],
   ['matrix', (path) => path.startsWith('e2e/tests/faults/')],

@@ -31,11 +31,16 @@ export const testGroups = [
   { name: 'smoke', files: e2e('harness/smoke'), canUseBuild: true },
   {
     name: 'quick-isolated',
-    files: [`${unitTestDirs}/**/*.isolated.test.ts`],
+    files: [`${unitTestDirs}/**/*.isolated{,.unit.gate}.test.ts`],
     options: { ...quickOptions, isolate: true },
   },
   // One group for all packages, so that each worker loads a shared module only once.
-  { name: 'quick', files: tierGlobs.quick, canUseBuild: true, options: quickOptions },
+  {
+    name: 'quick',
+    files: [...tierGlobs.quick, `${unitTestDirs}/**/*.unit.gate.test.ts`],
+    canUseBuild: true,
+    options: quickOptions,
+  },
   // An imitated Mac cannot see which ports other tests use on the host. The newcomer's build causes
   // elections in other clusters, and a starved database would replace its leader before a test's fault.
   {
@@ -53,7 +58,8 @@ export const testGroups = [
     files: [`${unitTestDirs}/**/*.isolated.*.test.ts`, 'examples/**/*.test.ts'],
     options: { isolate: true },
   },
-  // The end-to-end tests of images run later, because the tests of a package replace the same images.
+  // These tests start programs, but do not depend on timing. The two end-to-end tests of images are left
+  // to a later phase, because a test of the cluster package replaces the same images.
   {
     name: 'programs',
     files: [`${unitTestDirs}/**/*.test.ts`, ...e2e('try/**/', 'install/!(images|cli-image)')],

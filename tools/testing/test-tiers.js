@@ -3,11 +3,12 @@
 
 export const unitTestDirs = '{packages/*/test,packages/*/*/test,bench/test,tools}';
 const withoutSuffix = '**/!(*.quick|*.gate|*.slow|*.nightly).test.ts';
+const gateDirs = `{e2e/tests/failover,examples/app}/${withoutSuffix}`;
 
 /** No file matches two tiers, so excluding one tier leaves the others whole. */
 export const tierGlobs = {
   quick: ['e2e/tests/**/*.quick.test.ts', `${unitTestDirs}/${withoutSuffix}`],
-  gate: ['**/*.gate.test.ts', `{e2e/tests/failover,examples/app}/${withoutSuffix}`],
+  gate: ['**/*.gate.test.ts', gateDirs],
   slow: [
     '**/*.slow.test.ts',
     `e2e/tests/!(failover|faults)/${withoutSuffix}`,
@@ -22,16 +23,18 @@ const outsideE2e = '{packages,bench,tools,examples}/**';
  * Returns the globs of the test files that `selection` leaves out.
  *
  * @param {string} selection tiers separated by commas, `all` for every tier, `e2e` for the end-to-end
- * tests of every tier, or `matrix` for the fault matrix
+ * tests of every tier, `unit` for the quick tier and the unit tests of the gate, or `matrix` for the fault matrix
  */
 export function listUnselectedGlobs(selection) {
   if (selection === 'all') return [onlyInMatrix];
+  if (selection === 'unit')
+    return [...listUnselectedGlobs('quick,gate'), '**/!(*.unit).gate.test.ts', gateDirs];
   if (selection === 'e2e') return [onlyInMatrix, outsideE2e];
   if (selection === 'matrix') return [outsideE2e, 'e2e/tests/!(faults)/**'];
   const tiers = selection.split(',');
   if (!tiers.every((tier) => Object.hasOwn(tierGlobs, tier))) {
     throw new Error(
-      `unknown selection of tests "${selection}": use all, e2e, matrix, or some of ${Object.keys(tierGlobs).join(',')}`,
+      `unknown selection of tests "${selection}": use all, e2e, unit, matrix, or some of ${Object.keys(tierGlobs).join(',')}`,
     );
   }
   const unselected = Object.entries(tierGlobs).filter(([tier]) => !tiers.includes(tier));

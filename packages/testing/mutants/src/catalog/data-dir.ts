@@ -115,7 +115,7 @@ export const dataDirMutants: readonly Mutant[] = [
       },
     ],
     judge: 'tests',
-    tests: 'kv-raft/test/member/etcd-server.gate.test.ts',
+    tests: 'kv-raft/test/member/etcd-server.unit.gate.test.ts',
     violates: /contain the state at their index/,
   },
   {

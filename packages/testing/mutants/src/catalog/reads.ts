@@ -82,7 +82,7 @@ export const readMutants: readonly Mutant[] = [
     from: 'else reads.confirm(round, index);',
     to: 'else reads.confirm(round, this.#options.core.commit);',
     judge: 'tests',
-    tests: 'kv-raft/test/member/etcd-server.gate.test.ts',
+    tests: 'kv-raft/test/member/etcd-server.unit.gate.test.ts',
     violates: /on a follower sees every write that was acknowledged/,
   },
   {
@@ -94,7 +94,7 @@ export const readMutants: readonly Mutant[] = [
     from: 'let round = session;',
     to: 'let round = 0;',
     judge: 'tests',
-    tests: 'kv-raft/test/member/etcd-server.gate.test.ts',
+    tests: 'kv-raft/test/member/etcd-server.unit.gate.test.ts',
     violates: /meant for the member's previous process/,
   },
   {

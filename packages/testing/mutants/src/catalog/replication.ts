@@ -184,7 +184,7 @@ export const replicationMutants: readonly Mutant[] = [
     from: 'of committed.filter(({ index }) => index > appliedIndex)) {',
     to: 'of committed) {',
     judge: 'tests',
-    tests: 'kv-raft/test/member/etcd-server.gate.test.ts',
+    tests: 'kv-raft/test/member/etcd-server.unit.gate.test.ts',
     violates: /neither skip nor repeat entries/,
   },
   {

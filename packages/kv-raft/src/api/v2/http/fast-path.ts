@@ -1,6 +1,6 @@
 // A fast path that serves simple /v2/keys requests without Node's HTTP parser (see `FastPathParser`
 // in @corral/kit). On any other request, the connection is passed to Node's server. The responses
-// come from keys-routes.ts, and fast-path.gate.test.ts checks that their bytes match what Node would
+// come from keys-routes.ts, and fast-path.unit.gate.test.ts checks that their bytes match what Node would
 // send.
 //
 // Compared with Node's parser, a GET takes 60% of the CPU time and a quorum GET 50%
