@@ -1,4 +1,4 @@
-// Keeps the code in docs/guides/write-a-service-test.md equal to that of examples/patroni, which the slow tests run.
+// Keeps the code in docs/guides/write-a-service-test.md equal to that of examples/patroni, which the nightly tests run.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

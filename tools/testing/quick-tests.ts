@@ -22,7 +22,9 @@ const { spawn } = childProcessPrototype;
 
 function assertAllowed(file: string): void {
   if (file === process.execPath || file === 'node' || file.startsWith(root))
-    throw new Error(`quick tests must not start ${file}. Move this test to a *.slow.test.ts file`);
+    throw new Error(
+      `quick tests must not start ${file}. Move this test to a *.gate.test.ts or *.slow.test.ts file`,
+    );
 }
 
 childProcessPrototype.spawn = function (options) {

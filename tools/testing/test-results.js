@@ -65,7 +65,7 @@ export function formatSummary(result, isPartialRun) {
   const { passed, skipped, failures, proven, notTested } = result;
   const unlistedCount = failures.length - maxListedFailures;
   const runAllHint =
-    '`npm run test:all` also runs the slow tests, including those that start processes.';
+    '`npm run test:all` also runs the other tiers, including the tests that start processes.';
   return [
     ...[...new Set(notTested)].sort(),
     ...proven.map((name) => `verified: ${name}`),

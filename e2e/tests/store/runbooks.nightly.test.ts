@@ -1,4 +1,4 @@
-// Runs each test of runbooks.test.ts on the other runtime.
+// Runs each test of runbooks.test.ts in containers.
 import { describeRunbooks } from './support/runbooks.js';
 
 describeRunbooks('docker');
