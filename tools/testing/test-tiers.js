@@ -24,6 +24,7 @@ const outsideE2e = '{packages,bench,tools,examples}/**';
  *
  * @param {string} selection tiers separated by commas, `all` for every tier, `e2e` for the end-to-end
  * tests of every tier, `unit` for the quick tier and the unit tests of the gate, or `matrix` for the fault matrix
+ * @returns {string[]}
  */
 export function listUnselectedGlobs(selection) {
   if (selection === 'all') return [onlyInMatrix];
