@@ -118,6 +118,31 @@ describe('an idle connection', () => {
     expect(connection.isAlive).toBe(false);
   });
 
+  it('no longer counts toward the idle limit after the member has closed it', async () => {
+    const { pool, url, socket, connection, counts } = await createIdleFixture();
+    for (let count = 1; count < 128; count += 1) pool.release(connection);
+    socket.end();
+    await waitUntil(() => counts.disconnects === 1);
+    const other = pool.acquire(url, false);
+
+    pool.release(other);
+
+    expect(other.isAlive).toBe(true);
+  });
+
+  it('has no read timeout', async () => {
+    using connect = vi.spyOn(Socket.prototype, 'connect');
+    const { pool, url, socket } = await createIdleFixture();
+    const proxySocket = connect.mock.contexts[0] as Socket;
+    Object.assign(pool.options, { readTimeoutMs: 3_600_000 });
+    const second = new RecordedExchange(pool.acquire(url, true));
+    await waitUntil(() => proxySocket.timeout === 3_600_000);
+
+    socket.write(okResponse);
+
+    expect([await second.outcome(), proxySocket.timeout]).toEqual(['ok', 0]);
+  });
+
   it('applies the read timeout to its next request', async () => {
     const { pool, url } = await createIdleFixture();
     Object.assign(pool.options, { readTimeoutMs: 1 });
@@ -244,6 +269,21 @@ it('leaves no dial timer after a dial has succeeded or failed', async () => {
   expect(clock.pendingTimers).toBe(0);
 });
 
+it('applies neither the read nor the write timeout during a dial', async () => {
+  const { pool, url, clock } = await createFixture();
+  const frozen = await startRawMember((socket) => void socket.resume());
+  Object.assign(pool.options, { readTimeoutMs: 1, writeTimeoutMs: 1 });
+  const connection = pool.acquire(frozen.url.replace('http:', 'https:'), true);
+  const exchange = new RecordedExchange(connection);
+  await waitUntil(() => frozen.acceptedCount() === 1 || !connection.isAlive);
+  // Once a later request has timed out, the TLS handshake would have too.
+  expect(await new RecordedExchange(pool.acquire(url, false)).outcome()).toContain('timed out');
+
+  await clock.advance(1_000);
+
+  expect(await exchange.outcome()).toBe('failed: dial timed out');
+});
+
 describe('pipelining', () => {
   it('batches at most 16 reads on a connection', async () => {
     const { pool, url } = await createFixture();
@@ -275,6 +315,15 @@ describe('pipelining', () => {
 
     expect(clock.pendingTimers).toBe(0);
     expect(pool.acquire(url, true)).not.toBe(connection);
+  });
+
+  it('ignores the bytes that follow a response with Connection: close', async () => {
+    const { socket, connection } = await createFixture();
+    const second = new RecordedExchange(connection);
+
+    socket.write(okResponse.replace('\r\n', '\r\nConnection: close\r\n') + okResponse);
+
+    expect(await second.outcome()).toBe('stale: the connection was closed without a response');
   });
 
   it('skips a canceled read behind a stalled response', async () => {

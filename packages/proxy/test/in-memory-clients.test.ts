@@ -1,11 +1,12 @@
-// Tests forward() and tunnelToMember() with in-memory clients. Unlike a TCP connection, such a client
+// Tests forwarding and tunneling with in-memory clients. Unlike a TCP connection, such a client
 // lets a test decide when it is congested, and shows what remains registered after a request.
 import { once } from 'node:events';
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import { silentLogger } from '@corral/kit';
+import { ConnectionTracker, silentLogger } from '@corral/kit';
 import { ManualClock, connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { FastPathClient } from '../src/client.js';
 import type { Client } from '../src/client.js';
 import { ConnectionPool } from '../src/connection-pool.js';
 import { EndpointBalancer } from '../src/endpoints.js';
@@ -48,11 +49,18 @@ function createFixture(urls: readonly string[], dialTimeoutMs = 0) {
 
 describe('forward', () => {
   /** Forwards a request for a client that is always congested. */
-  async function send(options: ForwardOptions, url = '/a', method = 'GET') {
+  async function send(
+    options: ForwardOptions,
+    url = '/a',
+    method = 'GET',
+    isDisconnected = () => false,
+  ) {
     let status: number | undefined;
     const client: Client = {
       address: '127.0.0.9',
-      isDisconnected: false,
+      get isDisconnected() {
+        return isDisconnected();
+      },
       onDisconnect: undefined,
       write({ head }) {
         status ??= head?.status;
@@ -85,6 +93,35 @@ describe('forward', () => {
     await send(options);
 
     expect((await send(options)).status).toBe(200);
+  });
+
+  it('retries a watch on the next member if the first closes within its headers', async () => {
+    const dying = await startRawMember((socket) => socket.resume().end('HTTP/1.1 200 OK\r\n'));
+    const { options } = createFixture([dying.url, (await startNamedMember('b')).url]);
+
+    expect((await send(options, '/a?wait=true')).status).toBe(200);
+  });
+
+  it('does not retry after a stale connection if the client has disconnected', async () => {
+    const member = await startMember((response, { url }) =>
+      url === '/stale' ? response.destroy() : response.end(),
+    );
+    const { options } = createFixture([member.url]);
+    await send(options, '/a');
+
+    await send(options, '/stale', 'GET', () => member.requests.length > 1);
+
+    expect(member.requests.map(({ url }) => url)).toEqual(['/a', '/stale']);
+  });
+
+  it('sends a write to the next member while reads are being batched', async () => {
+    const members = [await startNamedMember('a'), await startNamedMember('b')];
+    const { options } = createFixture(members.map(({ url }) => url));
+    options.prober.areAllServing = () => true;
+
+    await Promise.all(['GET', 'PUT'].map((method) => send(options, '/v2/keys/a', method)));
+
+    expect(members.map(({ requests }) => requests.length)).toEqual([1, 1]);
   });
 
   it("starts X-Forwarded-For with the client's address", async () => {
@@ -123,6 +160,23 @@ describe('forward', () => {
 
     expect(member.acceptedCount()).toBe(count);
   });
+});
+
+it('treats a congested fast-path client that half-closes as disconnected', async () => {
+  const socket = Object.assign(new Socket(), { _read: () => undefined, _write: () => undefined });
+  const context = {
+    clients: new ConnectionTracker({ most: 1, mostPerAddress: 0 }),
+    isReadonly: false,
+    isClosing: false,
+    handleRequest: () => void socket.write('never flushed'),
+  };
+  const watch = Buffer.from('GET /v2/keys/a?wait=true HTTP/1.1\r\nHost: x\r\n\r\n');
+  const client = new FastPathClient(context, socket, () => undefined, watch);
+
+  socket.push(null);
+  await once(socket, 'end');
+
+  expect(client.isDisconnected).toBe(true);
 });
 
 describe('tunnelToMember', () => {

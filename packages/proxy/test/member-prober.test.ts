@@ -3,7 +3,8 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { ManualClock, connectionRefusedUrl } from '@corral/kit/testing';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { MemberConnection } from '../src/connection-pool.js';
 import { MemberProber } from '../src/member-prober.js';
 import { RawClient } from './support/raw-client.js';
 import { sendRequest, startProxyFor, startRawMember, waitUntil } from './support/fixture.js';
@@ -122,7 +123,8 @@ describe('a request that gets no response', () => {
   async function sendToSlowMember(request: string, serves: true | 'silent') {
     const clock = new ManualClock();
     const [a, b] = [await startProbedMember('a', true), await startProbedMember('b', true)];
-    const { url } = await startProxyFor([a.url, b.url], { clock });
+    const memberUrls = [a.url, b.url];
+    const { url, proxy } = await startProxyFor(memberUrls, { clock });
     // Members take turns, so the request after one to b goes to a.
     while ((await sendRequest(url, '/version')).text !== 'b');
     Object.assign(a.state, { serves, isSlow: true, requests: 0 });
@@ -131,7 +133,7 @@ describe('a request that gets no response', () => {
     client.socket.write(request);
     await waitUntil(() => a.state.requests === 1);
     a.state.isSlow = false;
-    return { a, b, url, clock, client };
+    return { a, b, url, clock, client, proxy, memberUrls };
   }
 
   it.each(requests)(
@@ -167,11 +169,12 @@ describe('a request that gets no response', () => {
   );
 
   async function timeOutProbe() {
-    const { a, url, clock, client } = await sendToSlowMember(head('PUT /v2/keys/a'), 'silent');
+    const fixture = await sendToSlowMember(head('PUT /v2/keys/a'), 'silent');
+    const { a, clock, client } = fixture;
     client.socket.destroy();
     await waitUntil(() => a.state.probes === 2);
     await clock.advance(1_000);
-    return { a, url, clock };
+    return fixture;
   }
 
   it('causes no further probes or connections while the member owes a response', async () => {
@@ -186,6 +189,17 @@ describe('a request that gets no response', () => {
 
     await expect.poll(() => respondingMembers(url)).toBe('a,b');
     expect(a.probeSockets.size).toBe(1);
+  });
+
+  it('causes an early refresh, which drops a frozen member that has been replaced', async () => {
+    const { b, clock, proxy, memberUrls } = await timeOutProbe();
+    const replacement = await startProbedMember('c', true);
+    memberUrls[0] = replacement.url;
+
+    await clock.advance(500);
+
+    await waitUntil(() => proxy.endpoints().includes(replacement.url));
+    expect(proxy.endpoints()).toEqual([replacement.url, b.url]);
   });
 
   it('causes a probe on a new connection if the first one was lost', async () => {
@@ -312,6 +326,7 @@ describe('MemberProber', () => {
       clock,
       dialling: { dialMap: (host) => host },
       onUnresponsive: (url) => events.push(`unresponsive ${url}`),
+      onMemberDisconnect: () => events.push('disconnect'),
       onAvoided: (url) => events.push(`avoided ${url}`),
     });
     onTestFinished(() => prober.close());
@@ -366,6 +381,32 @@ describe('MemberProber', () => {
     prober.connect(urls);
 
     expect(closeCount).toBe(1);
+  });
+
+  it("keeps the streams of an avoided member that has closed the probe's connection", async () => {
+    const respondToProbe = (): string => okResponse('{"serves":true,"shouldAvoid":true}');
+    const avoided = await startRawMember(() => undefined, { respondToProbe });
+    const serving = await startProbedMember('b', true);
+    const { prober, events } = createProber();
+    await prober.sortServingFirst([avoided.url, serving.url]);
+    prober.registerStream(avoided.url, () => events.push('stream closed'));
+    await avoided.stop();
+    await waitUntil(() => events.includes('disconnect'));
+
+    prober.connect([serving.url]);
+
+    expect(events).not.toContain('stream closed');
+  });
+
+  it('does not retain the connection of a failed probe', async () => {
+    const { prober } = createProber();
+    await prober.sortServingFirst([await connectionRefusedUrl()]);
+    using closeConnection = vi.spyOn(MemberConnection.prototype, 'close');
+
+    // The prober closes every connection that it still holds.
+    prober.close();
+
+    expect(closeConnection).not.toHaveBeenCalled();
   });
 
   it('probes a member that is not serving at most every 500 ms', async () => {

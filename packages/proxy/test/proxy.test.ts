@@ -1,11 +1,12 @@
 // Tests of the proxy server: local paths, readonly mode, and members that fail and recover.
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { Server, connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ManualClock, RecordingLog, connectionRefusedUrl } from '@corral/kit/testing';
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
+import { MemberProber } from '../src/member-prober.js';
 import { ProxyError } from '../src/saved-cluster.js';
 import {
   sendRequest,
@@ -317,6 +318,28 @@ describe('member selection', () => {
     },
   );
 
+  it.each([
+    ['127.0.0.1', 80, 'http://127.0.0.1:80', 'https://127.0.0.1:443'],
+    ['127.0.0.1', 443, 'https://127.0.0.1:443', 'http://127.0.0.1:80'],
+    ['::1', 2379, 'http://localhost:2379', 'http://127.0.0.1:2379'],
+    ['::', 2379, 'http://127.0.0.1:2379', 'http://member.test:2379'],
+    ['::', 2379, 'http://0.0.0.0:2379', 'http://member.test:2379'],
+  ])('when bound to %s port %i, skips %s and keeps %s', async (address, port, ownUrl, otherUrl) => {
+    const peer = await startPeer(() =>
+      [ownUrl, otherUrl].map((url) => toMemberInfo(url, peer.url)),
+    );
+    // Fake the listener's address, because binding it needs privileges or IPv6. Disable the probes,
+    // because other programs may use these ports.
+    using getAddress = vi.spyOn(Server.prototype, 'address');
+    using probe = vi.spyOn(MemberProber.prototype, 'connect');
+    getAddress.mockReturnValue({ address, port, family: '' });
+    probe.mockReturnValue();
+
+    const { proxy } = await startTestProxy({ peerUrls: [peer.url], clock: new ManualClock() });
+
+    expect(proxy.endpoints()).toEqual([otherUrl]);
+  });
+
   it("skips all local addresses with the proxy's port when it listens on 0.0.0.0", async () => {
     const { port } = new URL(await connectionRefusedUrl());
     const healthy = await startNamedMember('good');
@@ -372,16 +395,22 @@ describe('read and write timeouts', () => {
       finishers.push(() => void response.end('b'));
     });
     const defaultProxy = await startProxyFor([slow.url], { writeTimeoutMs: 100 });
-    const timeoutProxy = await startProxyFor([slow.url], { readTimeoutMs: 100 });
+    const silent = await startMember(() => undefined);
+    const timeoutProxy = await startProxyFor([silent.url], {
+      readTimeoutMs: 100,
+      dialTimeoutMs: 0,
+    });
     const pending = sendRequest(defaultProxy.url, '/v2/keys/a?wait=true');
     await waitUntil(() => finishers.length === 1);
 
     // Use a second proxy with a read timeout to let time pass. Once its later request has timed
     // out, the first request would have too.
-    // It ends with an abort, or with a 502 if the timeout comes before the headers.
-    await Promise.allSettled([sendRequest(timeoutProxy.url, '/v2/keys/a?wait=true')]);
+    await sendRequest(timeoutProxy.url, '/v2/keys/a?wait=true');
     finishers[0]?.();
 
+    expect(timeoutProxy.log.lines.map(({ message }) => message)).toContain(
+      `failed to direct request to ${silent.url}: read timed out`,
+    );
     expect((await pending).text).toBe('ab');
   });
 });
@@ -418,6 +447,28 @@ describe('lifecycle', () => {
     expect(failure).toMatchObject({ code: 'E_PROXY_LISTEN' });
     expect(String(failure)).toContain('address already in use');
     await expect(sendRequest(unusedUrl, '/')).rejects.toThrow('ECONNREFUSED');
+  });
+
+  it('reports any other reason why it cannot listen', async () => {
+    using listen = vi.spyOn(Server.prototype, 'listen');
+    listen.mockImplementation(function (this: Server) {
+      this.emit('error', Object.assign(new Error('permission denied'), { code: 'EACCES' }));
+      return this;
+    });
+
+    await expect(startTestProxy({})).rejects.toThrow('listen tcp 127.0.0.1:0: permission denied');
+  });
+
+  it('logs an unexpected error, and disconnects the client of that request', async () => {
+    const dialling = { dialMap: (host: string) => host };
+    const member = await startNamedMember('a');
+    const { url, log } = await startProxyFor([member.url], { dialling, clock: new ManualClock() });
+    dialling.dialMap = () => {
+      throw new Error('unexpected');
+    };
+
+    await expect(sendRequest(url, '/a')).rejects.toThrow('socket hang up');
+    expect(log.lines.map(({ message }) => message)).toContain('a request failed in the proxy');
   });
 
   it('fails to start on https without certificates', async () => {

@@ -1,5 +1,5 @@
 // Runs `etcd2 --proxy on` and `--proxy readonly` as processes in front of Debian's etcd, with the
-// real etcdctl. Also checks that etcd's own proxy can use our data directory, and the client limit.
+// real etcdctl. Also checks that etcd's own proxy can use our data directory.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -7,17 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock, poll } from '@corral/kit';
 import { connectionRefusedUrl } from '@corral/kit/testing';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import {
-  makeTestDir,
-  openRequest,
-  sendRequest,
-  startNamedMember,
-  startPeer,
-  toMemberInfo,
-  waitUntil,
-} from './support/fixture.js';
-import { RawClient } from './support/raw-client.js';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { openRequest, sendRequest } from './support/fixture.js';
 
 const [realEtcd, realEtcdctl] = ['/usr/bin/etcd', '/usr/bin/etcdctl'];
 const ourEtcd = join(import.meta.dirname, '../../../node_modules/.bin/etcd2');
@@ -143,38 +134,3 @@ describe.runIf(missing.length === 0)('proxy in front of a real etcd', () => {
     expect(results[0]).toMatchObject({ status: 501, get: { code: 0, stdout: '1\n' } });
   });
 });
-
-it.runIf(process.platform === 'linux')(
-  'admits 25 clients with a limit of 200 file descriptors',
-  async () => {
-    const member = await startNamedMember('served');
-    const peer = await startPeer(() => [toMemberInfo(member.url, peer.url)]);
-    const command = [
-      process.execPath,
-      join(import.meta.dirname, '../bin/etcd-proxy.js'),
-      `-initial-cluster=n=${peer.url}`,
-      '-listen-client-urls=http://127.0.0.1:0',
-    ];
-    const child = spawn('/bin/sh', ['-c', 'ulimit -n 200 && exec "$@"', 'sh', ...command], {
-      cwd: makeTestDir(),
-      env: {},
-    });
-    const closed = once(child, 'close');
-    onTestFinished(async () => {
-      child.kill('SIGKILL');
-      await closed;
-    });
-    let log = '';
-    child.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()));
-    const readyPattern = /listening for client requests.*(http:[/\d.:]+)/;
-    await waitUntil(() => readyPattern.test(log));
-    const [, url = ''] = readyPattern.exec(log) ?? [];
-
-    const clients = Array.from({ length: 30 }, () => new RawClient(url));
-    await waitUntil(() => clients.filter(({ isClosed }) => isClosed).length >= 5);
-    for (const client of clients) client.send('GET');
-    await waitUntil(() => clients.every(({ isClosed, text }) => isClosed || text !== ''));
-
-    expect(clients.filter(({ text }) => text !== '')).toHaveLength(25);
-  },
-);

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
+import { Server } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';
@@ -12,7 +13,7 @@ import {
   connectionRefusedUrl,
   createTestAuthority,
 } from '@corral/kit/testing';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { readProxyConfig } from '../src/config.js';
 import { findPeers, runProxy } from '../src/run-proxy.js';
 import { peersFile, saveClusterId, savePeerUrls } from '../src/saved-cluster.js';
@@ -54,6 +55,13 @@ async function start(options: ReturnType<typeof createOptions>) {
 async function startFor(memberUrls: readonly string[], ...flags: readonly string[]) {
   const peer = await startPeer(() => memberUrls.map((url) => toMemberInfo(url, peer.url)));
   return start(createOptions(`-initial-cluster=n=${peer.url}`, ...flags));
+}
+
+function connectTlsClient(url: string, caFile: string) {
+  const port = Number(new URL(url).port);
+  const client = connect({ host: '127.0.0.1', port, ca: readFileSync(caFile) });
+  onTestFinished(() => void client.destroy());
+  return client;
 }
 
 describe('finding the peers', () => {
@@ -225,7 +233,7 @@ it.each([
       `-peer-trusted-ca-file=${authority.cert}`,
     );
 
-    const client = connect({ host: '127.0.0.1', port: Number(new URL(url).port), ca });
+    const client = connectTlsClient(url, authority.cert);
     client.write('GET /version HTTP/1.0\r\n\r\n');
 
     expect(await text(client)).toContain(`HTTP/1.1 ${status}\r\n`);
@@ -251,26 +259,27 @@ describe('with a certificate', () => {
     authority.issue('node', { san: 'IP:127.0.0.1,DNS:renewed.test' });
     await clock.advance(10_000);
 
-    const client = connect({
-      host: '127.0.0.1',
-      port: Number(new URL(url).port),
-      ca: readFileSync(authority.cert),
-    });
-    onTestFinished(() => void client.destroy());
+    const client = connectTlsClient(url, authority.cert);
     await once(client, 'secureConnect');
 
     expect(client.getPeerCertificate().subjectaltname).toContain('renewed.test');
+  });
+
+  it.each(['http', 'https'])('sets TCP_NODELAY for %s clients', async (scheme) => {
+    const { options } = await createTlsOptions(`-listen-client-urls=${scheme}://127.0.0.1:0`);
+    using listen = vi.spyOn(Server.prototype, 'listen');
+
+    await start(options);
+
+    // Node cannot read the option from a socket. A server applies this field to each connection.
+    expect(listen.mock.contexts[0]).toHaveProperty('noDelay', true);
   });
 
   it('leaves no client and no timer after close()', async () => {
     const { authority, options } = await createTlsOptions();
     const { url, proxy, clock } = await start(options);
     const silentClient = new RawClient(url);
-    const client = connect({
-      host: '127.0.0.1',
-      port: Number(new URL(url).port),
-      ca: readFileSync(authority.cert),
-    });
+    const client = connectTlsClient(url, authority.cert);
     client.on('error', () => undefined).write('GET /a HTTP/1.1\r\nHost: x\r\n\r\n');
     await once(client, 'data');
 
