@@ -192,6 +192,39 @@ it("relays a response that exceeds the write buffer, without the store's connect
   expect(await text(response)).toHaveLength(body.length);
 });
 
+it('stops relaying a stream until a congested client has drained', async () => {
+  const store = await startCheckedStore(({ socket }) =>
+    socket.write('HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n1\r\nb\r\n'),
+  );
+  const { handle } = await startService({ etcd: store.url });
+  const events: string[] = [];
+  const frontend = await startFakeStore((request, response) => {
+    response.write = (chunk: Buffer) => {
+      events.push(chunk.toString());
+      setImmediate(() => {
+        events.push('drain');
+        response.emit('drain');
+      });
+      return false;
+    };
+    handle(request, response);
+  });
+
+  await openRequest(frontend.url, `/${token}?wait=true&stream=true`);
+
+  await waitUntil(() => events.length === 4);
+  expect(events).toEqual(['a', 'drain', 'b', 'drain']);
+});
+
+it('treats /_config/size as the key "size" of the token "_config"', async () => {
+  const store = await startCheckedStore(({ url }, response) => response.end(url));
+  const { url } = await startService({ etcd: store.url });
+
+  const { body } = await sendRequest(url, '/_config/size');
+
+  expect(body).toBe('/v2/keys/_etcd/registry/_config/size');
+});
+
 it('returns and counts a 503 if the store sends an invalid status', async () => {
   const store = await startCheckedStore(({ socket }) => socket.write('HTTP/1.1 099 Odd\r\n\r\n'));
   const { url } = await startService({ etcd: store.url });

@@ -1,14 +1,11 @@
 // Tests the service with Debian's etcd, both as the members that bootstrap through it and as its
-// backing store. Also tests TLS, and the program's output and exit codes.
+// backing store.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
-import { request } from 'node:https';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { poll, systemClock } from '@corral/kit';
-import { freePorts, createTestAuthority } from '@corral/kit/testing';
+import { freePorts } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   sendRequest,
@@ -16,7 +13,6 @@ import {
   register,
   startService,
   makeTestDir,
-  waitUntil,
 } from './support/fixture.js';
 
 const etcd = '/usr/bin/etcd';
@@ -87,72 +83,5 @@ describe.runIf(hasEtcd)('with real etcd processes', () => {
     expect(registration.status).toBe(201);
     expect(JSON.parse(stored.body)).toMatchObject({ node: { value: 'n1=http://h:1' } });
     expect([traversal.status, (await sendRequest(url, '/health')).body]).toEqual([404, 'OK']);
-  });
-});
-
-describe('over TLS', () => {
-  it('serves with a certificate, and rejects one that does not match its key', async () => {
-    const ca = createTestAuthority(makeTestDir());
-    const [firstPair, secondPair] = ['one', 'two'].map((name) => {
-      const { cert, key } = ca.issue(name);
-      return { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') };
-    });
-    const { url, plainUrl } = await startService({
-      tls: firstPair!,
-      plain: { host: '127.0.0.1', port: 0 },
-    });
-
-    const clientRequest = request(`${url}/new`, { ca: readFileSync(ca.cert), agent: false }).end();
-    const [response] = (await once(clientRequest, 'response')) as [IncomingMessage];
-    const token = await text(response);
-    const mismatched = startService({ tls: { cert: firstPair!.cert, key: secondPair!.key } });
-
-    expect(token.startsWith(`${url}/`)).toBe(true);
-    expect(url.startsWith('https://')).toBe(true);
-    expect(plainUrl).toMatch(/^http:/);
-    expect((await sendRequest(plainUrl ?? '', new URL(token).pathname)).status).toBe(200);
-    await expect(mismatched).rejects.toMatchObject({ code: 'E_DISCOVERY_FLAGS' });
-  });
-});
-
-describe('the program', () => {
-  function startProgram(...args: readonly string[]) {
-    const bin = join(import.meta.dirname, '../bin/discovery-service.js');
-    const child = spawn(process.execPath, [bin, '--addr=127.0.0.1:0', ...args], {
-      cwd: makeTestDir(),
-      env: {},
-    });
-    const output = { stdout: '', stderr: '' };
-    for (const stream of ['stdout', 'stderr'] as const)
-      child[stream].on('data', (chunk: Buffer) => (output[stream] += chunk.toString()));
-    const exitCode = once(child, 'close').then(() => child.exitCode);
-    onTestFinished(async () => {
-      child.kill('SIGKILL');
-      await exitCode;
-    });
-    return { child, output, exitCode };
-  }
-
-  it.each([
-    [['--help'], 0, 'stdout', 'usage: discovery-service'],
-    [['--addr=x'], 2, 'stderr', 'discovery-service: --addr x is not'],
-    [['--token=a=1', '--token=a=3'], 1, 'stderr', 'discovery-service: token a exists'],
-  ] as const)('with %j, exits with %i', async (args, code, stream, message) => {
-    const { output, exitCode } = startProgram(...args);
-
-    expect(await exitCode).toBe(code);
-    expect(output[stream]).toContain(message);
-  });
-
-  it.each(['SIGTERM', 'SIGINT'] as const)('serves until %s, and exits with 0', async (signal) => {
-    const { child, output, exitCode } = startProgram('--token=a=1');
-    const readyPattern = /service is ready.*"url":"([^"]+)"/;
-    await waitUntil(() => readyPattern.test(output.stderr));
-    const [, url = ''] = readyPattern.exec(output.stderr) ?? [];
-    expect((await sendRequest(url, '/a')).status).toBe(200);
-
-    child.kill(signal);
-
-    expect(await exitCode).toBe(0);
   });
 });

@@ -1,17 +1,16 @@
 // Tests the service's listeners, its certificates and its shutdown.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:https';
 import { connect } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { RecordingLog, createTestAuthority, freePort } from '@corral/kit/testing';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import {
   makeTestDir,
   openRequest,
   sendRequest,
   startFakeStore,
+  startHttpsStore,
   startService,
   waitUntil,
 } from './support/fixture.js';
@@ -24,20 +23,27 @@ const startEmptyStore = () =>
   });
 
 it('trusts `ca` for its own and for forwarded requests to an https store', async () => {
-  const authority = createTestAuthority(makeTestDir());
-  const { cert, key } = authority.issue('store');
-  const tls = { cert: readFileSync(cert), key: readFileSync(key) };
-  const store = createServer(tls, (_request, response) => response.writeHead(201).end('stored'));
-  await once(store.listen(0, host), 'listening');
-  onTestFinished(() => void store.close());
-
+  const store = await startHttpsStore();
   const { url } = await startService({
-    etcd: `https://${host}:${(store.address() as AddressInfo).port}`,
-    ca: () => [readFileSync(authority.cert, 'utf8')],
+    etcd: store.url,
+    ca: () => [readFileSync(store.caFile, 'utf8')],
   });
 
   expect((await sendRequest(url, '/new')).status).toBe(200);
   expect((await sendRequest(url, '/mine')).body).toBe('stored');
+});
+
+it('reuses its connection to an https store', async () => {
+  const store = await startHttpsStore();
+  const { url } = await startService({
+    etcd: store.url,
+    ca: () => [readFileSync(store.caFile, 'utf8')],
+  });
+
+  await sendRequest(url, '/mine?wait=true');
+  await sendRequest(url, '/mine?wait=true');
+
+  expect(new Set(store.sockets.slice(-2)).size).toBe(1);
 });
 
 it('logs its URL and its store when it is ready', async () => {

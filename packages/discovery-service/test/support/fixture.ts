@@ -1,13 +1,14 @@
 // Test fixture: a discovery service on an embedded or fake store, and helpers that send requests to it.
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { IncomingMessage, RequestListener } from 'node:http';
+import { createServer as createHttpsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { randomPrng, silentLogger, systemClock } from '@corral/kit';
-import { rawFetch } from '@corral/kit/testing';
+import { createTestAuthority, rawFetch } from '@corral/kit/testing';
 import type { RawResponse } from '@corral/kit/testing';
 import { onTestFinished } from 'vitest';
 import { startDiscoveryService } from '../../src/server.js';
@@ -61,6 +62,26 @@ export async function startFakeStore(handle: RequestListener): Promise<FakeStore
     await closed;
   });
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, sockets };
+}
+
+/** Starts a fake store that responds to every request with "stored". `sockets` has each request's connection. */
+export async function startHttpsStore(): Promise<{
+  readonly url: string;
+  readonly caFile: string;
+  readonly sockets: readonly Socket[];
+}> {
+  const authority = createTestAuthority(makeTestDir());
+  const { cert, key } = authority.issue('store');
+  const tls = { cert: readFileSync(cert), key: readFileSync(key) };
+  const sockets: Socket[] = [];
+  const server = createHttpsServer({ ...tls, keepAliveTimeout: 0 }, ({ socket }, response) => {
+    sockets.push(socket);
+    response.writeHead(201).end('stored');
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const { port } = server.address() as AddressInfo;
+  return { url: `https://127.0.0.1:${port}`, caFile: authority.cert, sockets };
 }
 
 /** Sends a request with `path` verbatim, without normalizing dot segments. */
