@@ -1,4 +1,12 @@
-import { lstatSync, mkdirSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { applyPlan } from '../../src/apply/apply.js';
@@ -277,5 +285,15 @@ describe('owners', () => {
     await apply(dir.path, `${body}\n`);
 
     expect(lstatSync(join(dir.path, 'a'))).toMatchObject({ uid, gid });
+  });
+
+  it('keeps the group of a setgid directory if the owner names only a user', async () => {
+    using dir = temporaryDir();
+    chownSync(dir.path, 0, 8);
+    chmodSync(dir.path, 0o2755);
+
+    await apply(dir.path, 'write_files: [{path: /a, owner: core}]\n');
+
+    expect(lstatSync(join(dir.path, 'a'))).toMatchObject({ uid: 500, gid: 8 });
   });
 });

@@ -1,5 +1,5 @@
 // Tests writing a file that cannot be replaced or given away, as in an unprivileged container.
-import { writeFileSync } from 'node:fs';
+import { chownSync, renameSync, writeFileSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { rootTarget } from '../../src/apply/root-target.js';
 import { dumpTree, temporaryDir, writeFileIn } from '../support/temporary-dir.js';
@@ -12,8 +12,8 @@ vi.mock('node:fs', async (importOriginal) => {
   return {
     ...fs,
     writeFileSync: vi.fn(fs.writeFileSync),
-    renameSync: failWith('EBUSY'),
-    chownSync: failWith('EPERM'),
+    renameSync: vi.fn(failWith('EBUSY')),
+    chownSync: vi.fn(failWith('EPERM')),
   };
 });
 
@@ -26,6 +26,25 @@ it('overwrites a bind-mounted file in place', async () => {
   await rootTarget({ root: dir.path }).writeFile(file);
 
   expect(dumpTree(dir.path)).toBe('== /hosts 640\nnew');
+});
+
+it('keeps the old file if the rename fails for another reason', () => {
+  using dir = temporaryDir();
+  writeFileIn(dir.path, 'hosts', 'old');
+  vi.mocked(renameSync).mockImplementationOnce(() => {
+    throw new Error('EIO');
+  });
+
+  expect(() => rootTarget({ root: dir.path }).writeFile(file)).toThrow('EIO');
+  expect(dumpTree(dir.path)).toBe('== /hosts 644\nold');
+});
+
+it('does not try to give a file away if the owner names only a group', async () => {
+  using dir = temporaryDir();
+
+  await rootTarget({ root: dir.path }).writeFile({ ...file, owner: ':docker' });
+
+  expect(chownSync).toHaveBeenLastCalledWith(expect.any(String), process.getuid?.(), 233);
 });
 
 it('reports an owner that it may not set', async () => {

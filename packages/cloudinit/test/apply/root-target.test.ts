@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import fc from 'fast-check';
@@ -194,6 +195,17 @@ describe('masking units', () => {
     expect(dumpTree(dir.path)).toContain('a.service.d/mine.conf');
   });
 
+  it.for([
+    { kind: 'a null device', command: 'mknod a.service c 1 3', result: 'done' },
+    { kind: 'a FIFO', command: 'mkfifo a.service', result: 'refused' },
+  ])('returns $result for unmasking $kind', async ({ kind, command, result }, { skip }) => {
+    using dir = temporaryDir();
+    const { status } = spawnSync(command, { cwd: dir.path, shell: true });
+    skip(status !== 0, `unmasking ${kind} is not tested here: "${command}" failed`);
+
+    expect(await rootTarget({ root: dir.path }).unmask('/a.service')).toBe(result);
+  });
+
   it("replaces a masked unit's file with a link, and unmasks only runtime units", async () => {
     using dir = temporaryDir();
     writeFileIn(dir.path, 'etc/systemd/system/a.service', '[Unit]\n');
@@ -280,6 +292,15 @@ describe('generated files', () => {
     );
     expect(lstatSync(join(dir.path, 'etc/environment')).ino).toBe(ino);
     expect(lines).toEqual([]);
+  });
+
+  it('names the step that cannot read its file', async () => {
+    using dir = temporaryDir();
+    mkdirSync(join(dir.path, 'etc/environment'), { recursive: true });
+
+    await expect(apply(dir.path, '', { publicIpv4: '1.2.3.4' })).rejects.toThrow(
+      /environment.* failed: EISDIR/,
+    );
   });
 
   it('writes the new hostname to /etc/hosts', async () => {
