@@ -1,9 +1,8 @@
 // Checks that no test file drops out of CI, by comparing the repository with what vitest would run.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { testGroups } from './test-plan.js';
-import { listUnselectedGlobs } from './test-tiers.js';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -67,8 +66,21 @@ it('gives each isolated file and each example its own process', () => {
   expect(new Set(planned.map(([, project]) => project))).toEqual(new Set(isolating));
 });
 
-it('rejects an unknown tier', () => {
-  expect(() => listUnselectedGlobs('gate,slwo')).toThrow('unknown selection of tests "gate,slwo"');
+it('rejects an unknown tier before it builds', () => {
+  const args = ['tools/testing/test.js', 'gate,slwo'];
+  const options = { cwd: root, env: { PATH: '/nonexistent' }, encoding: 'utf8' } as const;
+
+  const { status, stderr } = spawnSync(process.execPath, args, options);
+
+  expect(stderr).toMatch(/^Error: unknown selection of tests "gate,slwo".*\n$/);
+  expect(status).toBe(2);
+});
+
+it("has no file with a mistyped suffix, which would get its directory's tier", () => {
+  const namePattern =
+    /\/[^./]+(\.model)?(\.property)?(\.isolated)?(\.(quick|unit\.gate|gate|slow|nightly))?\.test\.ts$/;
+
+  expect(listTestFiles().filter((path) => !namePattern.test(path))).toEqual([]);
 });
 
 it('gives each phase one number of workers, as vitest requires', () => {

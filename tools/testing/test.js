@@ -27,6 +27,7 @@ import {
   mergeResults,
   writeResult,
 } from './test-results.js';
+import { listUnselectedGlobs } from './test-tiers.js';
 
 const root = join(import.meta.dirname, '../..');
 // Run vitest's script directly, because a signal sent to npx would not reach vitest.
@@ -97,10 +98,21 @@ if (['total', 'durations'].includes(mode) && modeArgs.length === 0) {
 } else if (mode === 'total') printSummary(readEarlierRuns(), false);
 else if (mode === 'durations') updateDurations(readEarlierRuns().durations);
 else {
+  exitIfModeIsUnknown();
   rmSync(resultFile, { force: true });
   const result = await buildAndTest();
   writeResult(resultFile, result);
   printSummary(result, mode === 'quick');
+}
+
+/** vitest would reject the mode too, but only after the build. */
+function exitIfModeIsUnknown() {
+  try {
+    listUnselectedGlobs(mode);
+  } catch (error) {
+    process.stderr.write(`${String(error)}\n`);
+    process.exit(2);
+  }
 }
 
 async function buildAndTest() {
