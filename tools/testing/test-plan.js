@@ -43,10 +43,11 @@ export const testGroups = [
   },
   // An imitated Mac cannot see which ports other tests use on the host. The newcomer's build causes
   // elections in other clusters, and a starved database would replace its leader before a test's fault.
+  // The single container needs the host's port 2379, on which `corral try` listens whenever it is free.
   {
     name: 'exclusive',
     files: [
-      ...e2e('install/macos/', 'install/newcomer', 'harness/docker-restart'),
+      ...e2e('install/macos/', 'install/{newcomer,single-container}', 'harness/docker-restart'),
       'examples/{nats,patroni}/*.test.ts',
     ],
     ...alone,
