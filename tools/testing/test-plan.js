@@ -43,7 +43,7 @@ export const testGroups = [
   },
   // An imitated Mac cannot see which ports other tests use on the host. The newcomer's build causes
   // elections in other clusters, and a starved database would replace its leader before a test's fault.
-  // The single container needs the host's port 2379, on which `corral try` listens whenever it is free.
+  // The single container needs the host's port 2379, which tests of `corral try` may open.
   {
     name: 'exclusive',
     files: [
