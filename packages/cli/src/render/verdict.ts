@@ -42,7 +42,7 @@ export type CheckMetadata = {
   readonly notCovered?: string;
   /**
    * Whether the user's service recovered from every fault: "yes", "no" or "unknown". The fields from
-   * `recovered` to `smallest` are set only by a check with `--client`.
+   * `recovered` to `clientCrashes` are set only by a check with `--client`.
    */
   readonly recovered?: string;
   /** The nodes through which no request has succeeded since the last fault. */
@@ -121,6 +121,7 @@ export function renderVerdict(
   metadata: CheckMetadata,
   reportPath: string,
   context: Context,
+  resultsDir = dirname(reportPath),
 ): string {
   const { unknown, notTaken, gap } = result;
   const { green, red } = createColors(context, 'stdout');
@@ -145,7 +146,10 @@ export function renderVerdict(
     ['its test failed with', metadata.testFailure],
     ['tested code', metadata.code],
     ['report', reportPath],
-    ['reproduce', isService ? join(dirname(reportPath), 'repro.sh') : metadata.repeat],
+    [
+      'reproduce',
+      isService || metadata.smallest !== undefined ? join(resultsDir, 'repro.sh') : metadata.repeat,
+    ],
   ];
   const color = label === 'PASS' ? green : red;
   return [
@@ -261,7 +265,7 @@ function describeConvergence(
  * Returns the reason why a check did not pass. A violation is reported first. Otherwise a failed recovery
  * (`trouble`) takes precedence over the checker's reason, because it explains an inconclusive result.
  */
-function verdictReason(
+export function verdictReason(
   result: CheckResult,
   { trouble, violation }: CheckMetadata,
 ): string | undefined {

@@ -6,6 +6,6 @@ export type InjectOptions = { readonly forMs: number; readonly onReach?: () => v
  * Returns options that inject a fault for `forMs` without warnings about programs that the fault misses. A
  * check does not need these warnings, because it tests only the store.
  */
-export function withoutWarnings(forMs: number): InjectOptions {
+export function withoutWarnings(forMs: number): Required<InjectOptions> {
   return { forMs, onReach: () => undefined };
 }

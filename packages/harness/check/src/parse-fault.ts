@@ -62,7 +62,7 @@ function parsePublished(fields: Fields): boolean {
   );
 }
 
-function parseValues(kind: NodeFaultKind | LinkFaultKind, fields: Fields): ParameterValues {
+export function parseValues(kind: NodeFaultKind | LinkFaultKind, fields: Fields): ParameterValues {
   const values = Object.fromEntries(
     listParameters(kind)
       .filter(([name, { isOptional }]) => isOptional !== true || fields[name] !== undefined)

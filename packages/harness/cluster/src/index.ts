@@ -156,6 +156,7 @@ export type {
   SetWorkload,
   SetWorkloadOptions,
 } from '@corral/check/internal';
-export type { FaultReport, Schedule } from '@corral/check/internal/service';
+export type { Schedule } from '@corral/check/internal/check';
+export type { FaultReport } from '@corral/check/internal/service';
 export type { RunFaultsOptions } from './client/services/run-faults.js';
 export * from './deprecated.js';

@@ -28,13 +28,14 @@ import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
 import { readChoice } from '../../options/options.js';
 import { findCandidates, isClusterNamed, openCluster } from '../../options/select-cluster.js';
+import { evaluateEtcdOutcome } from './results.js';
 import {
   describeUncomparedMembers,
   externalOnlyOptions,
   joinWithAnd,
   formatSharedOptions,
 } from './target.js';
-import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';
+import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget, EtcdOutcome } from './target.js';
 
 type FaultCheckParams = CheckParams & {
   readonly faults: readonly CheckFaultKind[];
@@ -57,51 +58,77 @@ export async function createCorralTarget(
     );
   }
   const isDefault = [flags.workload, flags.api, flags.faults].every((flag) => flag === undefined);
-  const faults = readFaults(flags.faults ?? 'kill,partition,pause');
+  const faults = readFaults(
+    flags.faults ?? (flags.schedule === undefined ? 'kill,partition,pause' : 'none'),
+  );
   const params = { ...commonParams, faults, loseQuorum: flags.loseQuorum === true, isDefault };
-  const { cluster, isFresh } = await openOrBootCluster(params, flags, context, progress.on);
-  const options = { ...params, onProgress: progress.on, signal };
-  const announce = (text: string): void => {
-    if (flags.quiet !== true) printErr(context, `seed ${params.seed}\n${text}\n`);
+  const { boot, ...opened } = await openOrBootCluster(params, flags, context, progress.on);
+  const isFresh = boot !== undefined;
+  let { cluster } = opened;
+  const check = async (
+    options: FaultCheckParams & Pick<CheckOptions, 'onProgress' | 'signal'>,
+    announce: (text: string) => void,
+  ): Promise<CheckOutcome> => {
+    const status = await cluster.status();
+    const code = await identifyCodeUnderTest(status);
+    const startedAt = new Date(systemClock.wallTime()).toISOString();
+    const expectsExits =
+      options.schedule?.rounds.some((round) => round.faults.some(({ kind }) => kind === 'disk')) ??
+      faults.includes('disk');
+    const listCrashes = async (): Promise<readonly string[]> =>
+      expectsExits ? [] : describeCrashes(cluster, environment, startedAt);
+    const hasCrashed = async (): Promise<boolean> => (await listCrashes()).length > 0;
+    const { command, ...run } = isDefault
+      ? await runDefault(cluster, { ...options, hasCrashed, isDisposable: isFresh }, announce)
+      : await runCustomCheck(cluster, { ...options, hasCrashed }, announce);
+    let { trouble } = run;
+    const crashes = await listCrashes().catch((error: unknown) => {
+      // Record the error instead of throwing it, so that the history is still saved. The history may prove
+      // a violation.
+      const message = `cannot read the members' logs to look for crashes: ${errorMessage(error)}`;
+      trouble ??= new ClusterError('E_FAILED', message, { cause: error });
+      return [];
+    });
+    const commonOptions = [
+      ...formatSharedOptions(params, flags.time),
+      ...(params.loseQuorum ? ['--lose-quorum'] : []),
+      ...(params.api === undefined ? [] : [`--api ${params.api}`]),
+      isFresh ? `--fresh ${formatFreshOptions(flags, cluster)}` : `-n ${cluster.name}`,
+    ].join(' ');
+    const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
+    const violations = [...(run.violations ?? []), ...crashes];
+    const scope = describeScope(status, { expectsExits, notCovered: run.notCovered ?? [] });
+    const faultOption = isDefault ? '' : ` --faults ${faults.join(',') || 'none'}`;
+    const commands = {
+      replayCommand: `${command} ${commonOptions}`,
+      reproduceCommand:
+        options.schedule === undefined ? `${command}${faultOption} ${commonOptions}` : undefined,
+    };
+    return evaluateEtcdOutcome(
+      { ...run, ...scope, ...commands, trouble, violations, code: testedCode },
+      params.seed,
+    );
   };
   return {
-    async run() {
+    run() {
       context.onLeave({
         undoing: `Healing the faults and checking the history${isFresh ? `, then removing "${cluster.name}"` : ''}`,
         hint: isFresh
           ? 'the cluster removes itself; to check on it: corral ls'
           : `the faults heal automatically; to heal them now: corral fault heal --all -n ${cluster.name}`,
       });
-      const status = await cluster.status();
-      const code = await identifyCodeUnderTest(status);
-      const startedAt = new Date(systemClock.wallTime()).toISOString();
-      const expectsExits = faults.includes('disk');
-      const listCrashes = async (): Promise<readonly string[]> =>
-        expectsExits ? [] : describeCrashes(cluster, environment, startedAt);
-      const hasCrashed = async (): Promise<boolean> => (await listCrashes()).length > 0;
-      const { command, ...run } = isDefault
-        ? await runDefault(cluster, { ...options, hasCrashed, isDisposable: isFresh }, announce)
-        : await runCustomCheck(cluster, { ...options, hasCrashed }, announce);
-      let { trouble } = run;
-      const crashes = await listCrashes().catch((error: unknown) => {
-        // Record the error instead of throwing it, so that the history is still saved. The history may prove
-        // a violation.
-        const message = `cannot read the members' logs to look for crashes: ${errorMessage(error)}`;
-        trouble ??= new ClusterError('E_FAILED', message, { cause: error });
-        return [];
+      return check({ ...params, onProgress: progress.on, signal }, (text) => {
+        const plan = flags.schedule === undefined ? text : `replaying ${flags.schedule}`;
+        if (flags.quiet !== true) printErr(context, `seed ${params.seed}\n${plan}\n`);
       });
-      const reproduceCommand = [
-        command,
-        ...formatSharedOptions(params, flags.time),
-        ...(params.loseQuorum ? ['--lose-quorum'] : []),
-        ...(params.api === undefined ? [] : [`--api ${params.api}`]),
-        isFresh ? `--fresh ${formatFreshOptions(flags, cluster)}` : `-n ${cluster.name}`,
-      ].join(' ');
-      const testedCode = [`corral ${version()}`, ...(code === undefined ? [] : [code])].join(', ');
-      const violations = [...(run.violations ?? []), ...crashes];
-      const scope = describeScope(status, { expectsExits, notCovered: run.notCovered ?? [] });
-      return { ...run, ...scope, trouble, violations, reproduceCommand, code: testedCode };
     },
+    rerun:
+      boot &&
+      (async (schedule, _anomaly, rerunSignal) => {
+        await cluster.down();
+        cluster = await boot(rerunSignal);
+        return check({ ...params, schedule, signal: rerunSignal }, () => undefined);
+      }),
     writeLogs: (dir) => writeLogs(dir, cluster, environment),
     async close() {
       if (isFresh) await cluster.down();
@@ -122,7 +149,7 @@ export function describeScope(
     readonly otherMembers?: readonly { readonly id: string; readonly name: string }[];
   },
   run: { readonly expectsExits: boolean; readonly notCovered: readonly string[] },
-): Pick<CheckOutcome, 'notCovered' | 'userUnits'> {
+): Pick<EtcdOutcome, 'notCovered' | 'userUnits'> {
   const otherMemberNames = otherMembers.map(({ name, id }) => name || id);
   const unitNames = nodes.flatMap(({ userUnits = [] }) => userUnits.map(({ name }) => name));
   return {
@@ -139,7 +166,9 @@ export function describeScope(
  * The outcome of a check. `command` is the first part of the command line that reproduces the check, and the
  * caller appends the remaining options.
  */
-type PartialOutcome = Omit<CheckOutcome, 'reproduceCommand'> & { readonly command: string };
+type PartialOutcome = Omit<EtcdOutcome, 'reproduceCommand' | 'replayCommand'> & {
+  readonly command: string;
+};
 
 async function runDefault(
   cluster: Cluster,
@@ -177,9 +206,10 @@ async function runCustomCheck(
     ...run,
     histories: [run.history],
     workload,
-    skippedFaults: faults.filter((kind) => run.faults[kind] === undefined),
-    command:
-      `corral check run --workload ${workload.join(',')} --faults ${faults.join(',') || 'none'}` satisfies Remedy,
+    skippedFaults: faults.filter(
+      (kind) => options.schedule === undefined && run.faults[kind] === undefined,
+    ),
+    command: `corral check run --workload ${workload.join(',')}` satisfies Remedy,
   };
 }
 
@@ -194,14 +224,17 @@ function formatFreshOptions(flags: CheckFlags, { plan }: Cluster): string {
 
 /**
  * Opens the cluster to check. Boots a temporary cluster instead if `--fresh` is given, or if the user named
- * no cluster and there is no existing cluster to select.
+ * no cluster and there is no existing cluster to select. `boot` then boots an equal cluster.
  */
 async function openOrBootCluster(
   options: FaultCheckParams,
   flags: CheckFlags,
   context: Context,
   onProgress: ProgressReporter['on'],
-): Promise<{ readonly cluster: Cluster; readonly isFresh: boolean }> {
+): Promise<{
+  readonly cluster: Cluster;
+  readonly boot?: (signal: AbortSignal) => Promise<Cluster>;
+}> {
   const { home, environment, signal } = context;
   if (flags.fresh !== true) {
     const isNamed = isClusterNamed(undefined, flags, context);
@@ -211,7 +244,7 @@ async function openOrBootCluster(
         throw new UsageError(
           `--${bootOption} applies only to a cluster that the check boots: add --fresh`,
         );
-      return { cluster: await openCluster(undefined, flags, context), isFresh: false };
+      return { cluster: await openCluster(undefined, flags, context) };
     }
   }
   const request = {
@@ -236,9 +269,10 @@ async function openOrBootCluster(
       `booting a fresh cluster "${name}" with ${pluralize(central + workers, 'node')} · runtime: ${runtime}${reasonSuffix}\n`,
     );
   }
+  const bootOptions = { home, environment, spec, isTemporary: true };
   return {
-    cluster: await Cluster.up({ home, environment, signal, spec, onProgress, isTemporary: true }),
-    isFresh: true,
+    cluster: await Cluster.up({ ...bootOptions, signal, onProgress }),
+    boot: (rerunSignal) => Cluster.up({ ...bootOptions, signal: rerunSignal }),
   };
 }
 

@@ -11,6 +11,7 @@ import { UsageError } from '../../render/error.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
 import { readConnectionOptions } from './connection-options.js';
+import { evaluateEtcdOutcome } from './results.js';
 import { describeUncomparedMembers, joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
 
@@ -73,7 +74,10 @@ export async function createExternalTarget(
         printErr(context, `${run.left.message}\n    fix     ${cleanupCommand(clusterInfo)}\n`);
       }
       const workload = clusterInfo?.workload ?? [];
-      return {
+      const replayCommand = formatReproduceCommand(workload, params, flags);
+      const loginNote =
+        connectionOptions.username === undefined ? '' : ' # with ETCDCTL_USER and ETCDCTL_PASSWORD';
+      const outcome = {
         ...run,
         histories: [run.history],
         workload,
@@ -82,13 +86,10 @@ export async function createExternalTarget(
           'crashes (the logs of an external cluster are not read)',
           ...describeUncomparedMembers(clusterInfo?.unasked ?? [], 'not in --endpoints'),
         ],
-        reproduceCommand: formatReproduceCommand(
-          workload,
-          params,
-          flags,
-          connectionOptions.username,
-        ),
+        replayCommand,
+        reproduceCommand: params.schedule === undefined ? replayCommand + loginNote : undefined,
       };
+      return evaluateEtcdOutcome(outcome, params.seed);
     },
   };
 }
@@ -130,7 +131,6 @@ function formatReproduceCommand(
   workload: ExternalCheckInfo['workload'],
   params: CheckParams,
   flags: CheckFlags,
-  username: string | undefined,
 ): string {
   const option = (name: string, value: string | undefined): readonly string[] =>
     value === undefined ? [] : [`--${name} ${shellQuote(value)}`];
@@ -143,6 +143,5 @@ function formatReproduceCommand(
     ...option('cacert', flags.cacert ?? flags.caFile),
     ...option('cert', flags.cert ?? flags.certFile),
     ...option('key', flags.key ?? flags.keyFile),
-    ...(username === undefined ? [] : ['# with ETCDCTL_USER and ETCDCTL_PASSWORD']),
   ].join(' ');
 }

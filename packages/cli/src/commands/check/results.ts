@@ -1,13 +1,17 @@
 // Saves and evaluates the histories of a check. The first history is saved directly in the results directory.
 // If the check used a second API, its history is saved in a subdirectory that is named after the API.
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { apiNames } from '@corral/cluster';
 import { evaluateHistory, readResults, writeReport, writeResults } from '@corral/cluster/check';
 import { mergeResults } from '@corral/cluster/internal/check';
 import type { CheckResult } from '@corral/cluster/check';
+import { exitCodes, shellQuote } from '@corral/kit';
+import { verdictExitCode } from '../../render/verdict.js';
 import type { CheckMetadata } from '../../render/verdict.js';
+import { writeReproScript } from './replay.js';
 import { joinWithAnd } from './target.js';
-import type { CheckOutcome } from './target.js';
+import type { CheckOutcome, EtcdOutcome } from './target.js';
 
 export type Evaluation = {
   readonly result: CheckResult;
@@ -18,11 +22,40 @@ export type Evaluation = {
 const serviceTestAdvice =
   'to test your service, add --client COMMAND: see docs/guides/check-your-service.md';
 
-export function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetadata {
+export function evaluateEtcdOutcome(outcome: EtcdOutcome, seed: number): CheckOutcome {
+  const { rounds, histories, trouble: runError, replayCommand } = outcome;
+  const parts = histories.map((history) => ({ history, result: evaluateHistory(history) }));
+  const result = parts.map((part) => part.result).reduce(mergeResults);
+  const metadata = toCheckMetadata(outcome, seed);
+  const exitCode = verdictExitCode(result, metadata);
+  // All violations are of one kind, because one bug may show as a crash, a lost write or a stale read.
+  const anomalies =
+    exitCode === exitCodes.E_DIVERGED ? ['violation'] : exitCode > 1 ? ['not-recovered'] : [];
+  return {
+    ...rounds,
+    runError,
+    parts,
+    result,
+    metadata,
+    anomalies,
+    anomalyAt: undefined,
+    replayCommand,
+  };
+}
+
+/** Returns a text such as "kill 3, pause 2", or "none". */
+export function describeFaultCounts(faults: EtcdOutcome['faults']): string {
+  return (
+    Object.entries(faults)
+      .map(([kind, count]) => `${kind} ${count}`)
+      .join(', ') || 'none'
+  );
+}
+
+export function toCheckMetadata(outcome: EtcdOutcome, seed: number): CheckMetadata {
   const { workload, faults, skippedFaults, tookMs, equalAfterMs, trouble, reproduceCommand, code } =
     outcome;
   const { apis, notCovered = [], userUnits = [], violations = [] } = outcome;
-  const faultCounts = Object.entries(faults).map(([kind, count]) => `${kind} ${count}`);
   const skippedNote =
     skippedFaults.length === 0 ? '' : ` (no time left for ${joinWithAnd(skippedFaults)})`;
   return {
@@ -33,36 +66,38 @@ export function toCheckMetadata(outcome: CheckOutcome, seed: number): CheckMetad
     workload: workload.join(','),
     ...(apis === undefined ? {} : { apis: apis.join(',') }),
     seed,
-    faults: `${faultCounts.join(', ') || 'none'}${skippedNote}`,
+    faults: `${describeFaultCounts(faults)}${skippedNote}`,
     tookMs: Math.round(tookMs),
     ...(equalAfterMs === undefined ? {} : { equalAfterMs }),
     ...(trouble === undefined ? {} : { trouble: trouble.message, troubleId: trouble.code }),
     ...(violations.length === 0 ? {} : { violation: [...new Set(violations)].join('; ') }),
     ...(notCovered.length === 0 ? {} : { notCovered: notCovered.join(', ') }),
-    repeat: reproduceCommand,
+    ...(reproduceCommand === undefined ? {} : { repeat: reproduceCommand }),
     ...(code === undefined ? {} : { code }),
   };
 }
 
-/**
- * Evaluates each history, saves it under `dir`, and returns the combined result. `histories` must be in the
- * order of `metadata.apis`.
- */
-export function saveHistories(
+/** Writes a results directory, whose `repro.sh` replays the schedule in its subdirectory `replayedDir`. */
+export function saveOutcome(
   dir: string,
-  { histories, reproduceCommand: repeat }: CheckOutcome,
-  metadata: CheckMetadata,
-): Evaluation {
+  { parts, schedule, replayCommand, ...outcome }: CheckOutcome,
+  workingDir: string,
+  replayedDir = '',
+): Evaluation & { readonly metadata: CheckMetadata } {
+  const schedulePath = join(replayedDir, 'schedule.json');
+  const { repeat = `${replayCommand} --schedule ${shellQuote(join(dir, schedulePath))}` } =
+    outcome.metadata;
+  const metadata = { ...outcome.metadata, repeat };
   const subdirs = listSubdirs(metadata);
-  return mergeEvaluations(
-    histories.map((history, i) => {
-      const subdir = subdirs[i] ?? '';
-      const result = evaluateHistory(history);
-      const meta = subdir === '' ? metadata : { ...metadata, apis: subdir };
-      writeResults(join(dir, subdir), { history, judgement: result, meta, repeat });
-      return { result, subdir };
-    }),
-  );
+  const saved = parts.map(({ history, result }, i) => {
+    const subdir = subdirs[i] ?? '';
+    const meta = subdir === '' ? metadata : { ...metadata, apis: subdir };
+    writeResults(join(dir, subdir), { history, judgement: result, meta, repeat });
+    return { result, subdir };
+  });
+  writeFileSync(join(dir, 'schedule.json'), `${JSON.stringify(schedule, undefined, 2)}\n`);
+  writeReproScript(dir, workingDir, replayCommand, schedulePath);
+  return { ...mergeEvaluations(saved), metadata };
 }
 
 /** Evaluates the saved histories, and writes their reports again. */

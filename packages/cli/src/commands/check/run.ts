@@ -3,14 +3,20 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
+import { findSmallestSchedule, readSchedule } from '@corral/check/internal/check';
 import { apiNames } from '@corral/cluster';
 import { assertEmptyDir, v3Workloads, workloadNames } from '@corral/cluster/check';
-import type { CheckResult } from '@corral/cluster/check';
 import type { Context } from '../../context/context.js';
-import { printOut } from '../../context/context.js';
+import { printErr, printOut } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import { verdictExitCode, renderVerdict, toVerdictJson } from '../../render/verdict.js';
+import type { ProgressReporter } from '../../render/progress.js';
+import {
+  verdictExitCode,
+  verdictReason,
+  renderVerdict,
+  toVerdictJson,
+} from '../../render/verdict.js';
 import type { CheckMetadata } from '../../render/verdict.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
@@ -18,10 +24,12 @@ import { readDuration, readChoice, createProgress, readInteger } from '../../opt
 import { withClusterName } from '../../options/select-cluster.js';
 import { createExternalTarget } from './external-target.js';
 import { createCorralTarget } from './corral-target.js';
-import { reevaluateHistories, saveHistories, toCheckMetadata } from './results.js';
-import { checkService } from './service-check.js';
-import { readServiceParams, rejectServiceOptions } from './service-options.js';
-import type { CheckParams, CheckFlags } from './target.js';
+import { describeSearch } from './replay.js';
+import { reevaluateHistories, saveOutcome } from './results.js';
+import type { Evaluation } from './results.js';
+import { readServiceParams, rejectOptions, rejectServiceOptions } from './service-options.js';
+import { createServiceTarget } from './service-target.js';
+import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
 
 export async function runCheckRun(
   argument: string | undefined,
@@ -32,7 +40,23 @@ export async function runCheckRun(
   const flags = withClusterName(argument, rawFlags);
   const format = readOutputFormat(flags);
   const seed = flags.seed === undefined ? randomInt(1_000_000) : readInteger('--seed', flags.seed);
-  const commonParams = {
+  if (flags.schedule !== undefined)
+    rejectOptions(
+      flags,
+      ['faults', 'corrupt'],
+      'cannot be used with --schedule, whose file lists the faults',
+    );
+  // A check of etcd is part of a quick edit cycle, so it searches only on request.
+  const searchesByDefault = flags.client !== undefined && flags.schedule === undefined;
+  const budgetMs = readDuration(
+    '--shrink-time',
+    flags.shrinkTime ?? (searchesByDefault ? '5m' : '0s'),
+  );
+  const params = {
+    schedule:
+      flags.schedule === undefined
+        ? undefined
+        : readSchedule(resolve(context.folder, flags.schedule)),
     timeMs: readDuration('--time', flags.time),
     seed,
     clients: readInteger('--clients', flags.clients),
@@ -41,45 +65,77 @@ export async function runCheckRun(
   const dir = resolve(context.folder, flags.out ?? findUnusedName(`corral-check-${seed}`, context));
   assertEmptyDir(dir);
   const progress = createProgress(flags, context, 'corral check run');
-  const reportVerdict = async (
-    result: CheckResult,
-    metadata: CheckMetadata,
-    report = 'timeline.html',
-  ): Promise<void> => {
-    const reportPath = join(dir, report);
-    const relativePath = relative(context.folder, reportPath);
-    const shownPath = relativePath.startsWith('..') ? reportPath : relativePath;
-    await printVerdict(result, metadata, shownPath, format, context);
-    const exitCode = verdictExitCode(result, metadata);
-    exit(context.signal.aborted && exitCode !== 9 ? 130 : exitCode);
-  };
-  const { client } = flags;
-  if (client !== undefined) {
-    const serviceParams = readServiceParams(commonParams, flags, context.folder);
-    const output = { dir, progress, printVerdict: reportVerdict };
-    return checkService(serviceParams, { ...flags, client }, context, output).finally(() =>
-      progress.close(),
-    );
-  }
-  rejectServiceOptions(flags);
-  const params = { ...commonParams, ...readWorkloads(flags) };
-  const target =
-    flags.endpoints === undefined
-      ? await createCorralTarget(params, flags, context, progress)
-      : await createExternalTarget(params, flags, context, { progress, dir });
+  const { folder: cwd, signal } = context;
+  let target: CheckTarget | undefined;
   try {
+    target = await createTarget(params, flags, context, { progress, dir });
     const outcome = await target.run();
     // Close the progress display before printing the verdict, because closing it reports a recovery
     // that never finished.
     progress.close();
-    const metadata = toCheckMetadata(outcome, seed);
-    const { result, report } = saveHistories(dir, outcome, metadata);
-    if (verdictExitCode(result, metadata) !== 0) await target.writeLogs?.(dir);
-    await reportVerdict(result, metadata, report);
+    // Save the run and the logs now, because the search for the smallest schedule destroys the cluster's state.
+    let saved = saveOutcome(dir, outcome, cwd);
+    const { result, metadata, anomalies } = outcome;
+    const exitCode = verdictExitCode(result, metadata);
+    if (exitCode !== 0) await target.writeLogs?.(dir);
+    const saveSearch = (smallest: string, replayedDir?: string): void => {
+      saved = saveOutcome(
+        dir,
+        { ...outcome, metadata: { ...metadata, smallest } },
+        cwd,
+        replayedDir,
+      );
+    };
+    if (anomalies.length > 0 && metadata.faults !== 'none' && !signal.aborted) {
+      if (target.rerun === undefined) {
+        if (budgetMs > 0)
+          saveSearch('not searched: a check resets only a cluster that it has booted');
+      } else if (budgetMs > 0) {
+        if (flags.quiet !== true)
+          printErr(
+            context,
+            `found: ${verdictReason(result, metadata)}\nsearching for the smallest schedule for up to ${budgetMs / 1_000} s; Ctrl-C keeps the result so far\n`,
+          );
+        const search = await findSmallestSchedule(target.rerun, outcome, {
+          budgetMs,
+          signal,
+          onProgress: progress.on,
+        });
+        progress.close();
+        if (search.smallest !== undefined)
+          saveOutcome(join(dir, 'smallest'), search.smallest.evidence, cwd);
+        saveSearch(describeSearch(search), search.smallest && 'smallest');
+      } else if ((flags.shrinkTime ?? flags.schedule) === undefined)
+        saveSearch('not searched: to search, run repro.sh with --shrink-time 3m');
+    }
+    const shownDir = relative(cwd, dir).startsWith('..') ? dir : relative(cwd, dir) || '.';
+    await printVerdict(saved, shownDir, format, context);
+    exit(signal.aborted && exitCode !== 9 ? 130 : exitCode);
   } finally {
     progress.close();
-    await target.close?.();
+    await target?.close?.();
   }
+}
+
+function createTarget(
+  params: Omit<CheckParams, 'workload' | 'api'>,
+  flags: CheckFlags,
+  context: Context,
+  output: { readonly progress: ProgressReporter; readonly dir: string },
+): Promise<CheckTarget> {
+  const { client } = flags;
+  if (client !== undefined)
+    return createServiceTarget(
+      readServiceParams(params, flags),
+      { ...flags, client },
+      context,
+      output,
+    );
+  rejectServiceOptions(flags);
+  const etcdParams = { ...params, ...readWorkloads(flags) };
+  return flags.endpoints === undefined
+    ? createCorralTarget(etcdParams, flags, context, output.progress)
+    : createExternalTarget(etcdParams, flags, context, output);
 }
 
 export async function runCheckReport(
@@ -92,19 +148,20 @@ export async function runCheckReport(
   // Accept the path of the history file as well as its directory.
   const dirArg = path.replace(/\/?(history\.ndjson)?$/, '') || '.';
   const dir = resolve(context.folder, dirArg);
-  const { result, report, metadata } = await reevaluateHistories(dir);
-  await printVerdict(result, metadata, `${dirArg}/${report}`, format, context);
-  exit(verdictExitCode(result, metadata));
+  const saved = await reevaluateHistories(dir);
+  await printVerdict(saved, dirArg, format, context);
+  exit(verdictExitCode(saved.result, saved.metadata));
 }
 
 async function printVerdict(
-  result: CheckResult,
-  metadata: CheckMetadata,
-  reportPath: string,
+  { result, metadata, report }: Evaluation & { readonly metadata: CheckMetadata },
+  dir: string,
   format: ResultFormat,
   context: Context,
 ): Promise<void> {
-  if (format === 'table') printOut(context, renderVerdict(result, metadata, reportPath, context));
+  const reportPath = `${dir}/${report}`;
+  if (format === 'table')
+    printOut(context, renderVerdict(result, metadata, reportPath, context, dir));
   else await printObject(context, format, toVerdictJson(result, metadata, reportPath));
 }
 

@@ -1,11 +1,6 @@
 // Reads the options of `corral check run --client`, and formats them again for the command that replays it.
-import { resolve } from 'node:path';
 import { validateCheckOptions } from '@corral/check/check';
-import {
-  readSchedule,
-  serviceFaultKinds,
-  serviceWorkloadNames,
-} from '@corral/check/internal/service';
+import { serviceFaultKinds, serviceWorkloadNames } from '@corral/check/internal/service';
 import type { ServiceCheckOptions } from '@corral/check/internal/service';
 import { shellQuote } from '@corral/kit';
 import { readChoice, readDuration } from '../../options/options.js';
@@ -13,19 +8,9 @@ import { UsageError } from '../../render/error.js';
 import { externalOnlyOptions } from './target.js';
 import type { CheckFlags, CheckParams } from './target.js';
 
-export type ServiceParams = Omit<ServiceCheckOptions, 'client'> & {
-  /** The time for finding the smallest schedule. */
-  readonly budgetMs: number;
-};
+export type ServiceParams = Omit<ServiceCheckOptions, 'client'>;
 
-const serviceOnlyOptions = [
-  'unit',
-  'config',
-  'corrupt',
-  'schedule',
-  'recoveryTime',
-  'shrinkTime',
-] as const;
+const serviceOnlyOptions = ['unit', 'config', 'corrupt', 'recoveryTime'] as const;
 
 /** In requests per second. Without a limit, the clients would starve the service on a small machine. */
 const defaultRate = 200;
@@ -40,22 +25,15 @@ export function rejectServiceOptions(flags: CheckFlags): void {
 }
 
 export function readServiceParams(
-  { seed, timeMs, clients, rate = defaultRate }: Omit<CheckParams, 'workload' | 'api'>,
+  { seed, timeMs, clients, schedule, rate = defaultRate }: Omit<CheckParams, 'workload' | 'api'>,
   flags: CheckFlags,
-  workingDir: string,
 ): ServiceParams {
   rejectOptions(
     flags,
     ['endpoints', 'api', 'loseQuorum', ...externalOnlyOptions],
     'applies only to a check of etcd, and cannot be used with --client',
   );
-  const { workload = 'set', faults, corrupt, schedule, recoveryTime, shrinkTime } = flags;
-  if (schedule !== undefined)
-    rejectOptions(
-      flags,
-      ['faults', 'corrupt'],
-      'cannot be used with --schedule, whose file lists the faults',
-    );
+  const { workload = 'set', faults, corrupt, recoveryTime } = flags;
   validateCheckOptions({ timeMs, rate, clients });
   const recoveryMs =
     recoveryTime === undefined ? undefined : readDuration('--recovery-time', recoveryTime);
@@ -71,9 +49,8 @@ export function readServiceParams(
         ? []
         : faults?.split(',').map((name) => readChoice('--faults', name, serviceFaultKinds)),
     corrupt,
-    schedule: schedule === undefined ? undefined : readSchedule(resolve(workingDir, schedule)),
+    schedule,
     recoveryMs,
-    budgetMs: readDuration('--shrink-time', shrinkTime ?? (schedule === undefined ? '5m' : '0s')),
   };
 }
 
@@ -89,7 +66,7 @@ export function formatServiceOptions(
   ];
 }
 
-function rejectOptions(
+export function rejectOptions(
   flags: CheckFlags,
   names: readonly (keyof CheckFlags)[],
   reason: string,

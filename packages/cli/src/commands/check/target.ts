@@ -1,7 +1,9 @@
-// The interface between `corral check run` and the two kinds of cluster that it can check: Corral's
-// own and external ones.
+// The interface between `corral check run` and its targets: etcd on a Corral cluster, an external etcd, and the
+// user's service.
+import type { EtcdRun, EvaluatedRun, Rerun, Schedule } from '@corral/check/internal/check';
 import type { ApiName } from '@corral/cluster';
-import type { CheckRun, WorkloadName } from '@corral/cluster/check';
+import type { CheckResult, CheckRun, WorkloadName } from '@corral/cluster/check';
+import type { CheckMetadata } from '../../render/verdict.js';
 import type { CommonOptions } from '../../options/output-format.js';
 
 export type CheckFlags = CommonOptions & {
@@ -49,9 +51,10 @@ export type CheckParams = {
   readonly seed: number;
   readonly clients: number;
   readonly rate: number | undefined;
+  readonly schedule: Schedule | undefined;
 };
 
-export type CheckOutcome = Omit<CheckRun, 'history' | 'directory'> & {
+export type EtcdOutcome = Omit<EtcdRun, 'history' | 'directory'> & {
   /** The recorded histories: one for each entry of `apis`, or a single history if `apis` is absent. */
   readonly histories: readonly CheckRun['history'][];
   /** The etcd APIs that the clients used. Only the default check sets this field. */
@@ -63,17 +66,32 @@ export type CheckOutcome = Omit<CheckRun, 'history' | 'directory'> & {
   /** Violations that were detected outside the recorded histories, such as the crash of a member. */
   readonly violations?: readonly string[];
   readonly workload: readonly WorkloadName[];
-  readonly reproduceCommand: string;
+  /** The command line that generates the same faults again. Undefined for a replay. */
+  readonly reproduceCommand: string | undefined;
+  readonly replayCommand: string;
   /** The requested faults that were never injected. */
   readonly skippedFaults: readonly string[];
   /** Identifies the code under test. Unknown for an external cluster. */
   readonly code?: string;
 };
 
+export type CheckOutcome = EvaluatedRun & {
+  /** The histories with their results, in the order of `metadata.apis`. */
+  readonly parts: readonly {
+    readonly history: CheckRun['history'];
+    readonly result: CheckResult;
+  }[];
+  readonly metadata: CheckMetadata;
+  /** The command line that replays a schedule, once `--schedule FILE` is appended. */
+  readonly replayCommand: string;
+};
+
 export interface CheckTarget {
   /** Prints the plan and runs the check. */
   run(): Promise<CheckOutcome>;
-  /** Writes the last lines of each node's etcd log to `dir`. */
+  /** Present only on a cluster that the check has booted, because a rerun deletes the data. */
+  readonly rerun?: Rerun<CheckOutcome> | undefined;
+  /** Writes the last lines of each node's log to `dir`. */
   writeLogs?(dir: string): Promise<void>;
   close?(): Promise<void>;
 }

@@ -2,18 +2,23 @@
 // watches and leases, through every member and worker.
 import type { History } from '@corral/history-checker';
 import { EtcdClient } from '@corral/etcd-client';
+import type { Layout } from '../engine/layout.js';
+import { requireMatchingLayout } from '../engine/parse-schedule.js';
+import { planReplay } from '../engine/runner.js';
+import { recoveryTimeoutMs } from '../engine/target.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { StoreAddress, WorkloadOptions } from '../workload/options.js';
 import type { RecordingClient } from '../workload/recording-client.js';
 import type { BreakableCluster } from './checked-cluster.js';
-import { DefaultSchedule } from './default-schedule.js';
+import { listSequences, planDefaultRounds, toNamedStep } from './default-schedule.js';
 import type { ScheduleOptions } from './default-schedule.js';
-import { recoveryTimeoutMs } from './fault-cycle.js';
+import { createEtcdTarget } from './etcd-target.js';
+import type { EtcdCluster } from './etcd-target.js';
 import { joinHistories, shiftToZero } from './histories.js';
 import { checkExpiringKeys, writeExpiringKeys } from './key-expiry.js';
 import type { CheckOptions } from './options.js';
 import { runClients } from './run.js';
-import type { CheckRun } from './run.js';
+import type { EtcdRun, PrepareTarget } from './run.js';
 import type { SequenceCluster } from './sequences/sequence.js';
 import { workloads } from './workloads.js';
 
@@ -21,10 +26,11 @@ export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
   Pick<WorkloadOptions, 'leaseTtlSeconds'> &
   ScheduleOptions & {
     readonly apis: readonly ApiName[];
+    readonly layout: Layout;
     readonly members: readonly StoreAddress[];
   };
 
-export type DefaultCheckRun = Omit<CheckRun, 'history' | 'directory'> & {
+export type DefaultCheckRun = Omit<EtcdRun, 'history' | 'directory'> & {
   /**
    * The recorded histories. Each etcd API has a separate history, because v2 and v3 number their writes
    * separately.
@@ -36,6 +42,7 @@ export type DefaultCheckRun = Omit<CheckRun, 'history' | 'directory'> & {
 };
 
 type DefaultCheckCluster = BreakableCluster &
+  EtcdCluster &
   SequenceCluster & {
     recordingClient(options: { readonly apis: readonly ApiName[] }): RecordingClient;
   };
@@ -61,9 +68,27 @@ export async function runDefaultCheck(
   cluster: DefaultCheckCluster,
   options: DefaultCheckOptions,
 ): Promise<DefaultCheckRun> {
-  const { apis, members, seed, rate = defaultCheckRate } = options;
+  const { apis, members, layout, schedule, seed, rate = defaultCheckRate } = options;
   const client = cluster.recordingClient({ apis });
-  const schedule = new DefaultSchedule(cluster, client, options);
+  const sequences = listSequences(options);
+  const stepNames = sequences.map(([name]) => name);
+  if (schedule !== undefined) requireMatchingLayout(schedule, layout, stepNames);
+  const violations: string[] = [];
+  const violationFound = new AbortController();
+  const onViolation = (reason: string): void => {
+    violations.push(reason);
+    violationFound.abort();
+  };
+  const prepare: PrepareTarget = (context) => {
+    const steps = sequences.map(
+      ([name, sequence]) =>
+        [name, toNamedStep(sequence, { ...context, cluster, client, onViolation })] as const,
+    );
+    return {
+      target: { ...createEtcdTarget(cluster, layout, context), steps: Object.fromEntries(steps) },
+      plan: schedule === undefined ? planDefaultRounds(options) : planReplay(schedule),
+    };
+  };
   const specs = apis.flatMap((api) => listWorkloads(api, options));
   const clientCount = specs.reduce((sum, { clients }) => sum + clients, 0);
   const running = specs.map((spec) => {
@@ -80,7 +105,7 @@ export async function runDefaultCheck(
   };
   try {
     if (v2 !== undefined) await writeExpiringKeys(v2, ttlDirectory);
-    const run = await runClients(cluster, options, schedule.plan, {
+    const run = await runClients(cluster, options, prepare, {
       workloads: running.map(({ workload }) => workload),
       apis,
       // Allow a long time for the first write. Taking a lock needs several writes within one TTL, which an
@@ -88,7 +113,7 @@ export async function runDefaultCheck(
       startTimeoutMs: recoveryTimeoutMs,
       otherHistories: apis.map((api) => () => client.getSettledHistory(api)),
       finish: (withinMs, signal) => Promise.all([client.stop(withinMs, signal), checkTtls(signal)]),
-      violated: schedule.signal,
+      violated: violationFound.signal,
     });
     // Wait for the requests in flight. A history that lacks one of these writes could look like a violation.
     await client.halt();
@@ -99,8 +124,12 @@ export async function runDefaultCheck(
     return {
       ...run,
       histories: new Map(histories),
-      violations: [...schedule.violations, ...(ttlViolation === undefined ? [] : [ttlViolation])],
-      notCovered: schedule.notCovered,
+      violations: [...violations, ...(ttlViolation === undefined ? [] : [ttlViolation])],
+      notCovered: [
+        ...run.rounds.notCovered,
+        ...stepNames.flatMap((name) => (name in run.faults ? [] : `${name} (did not run)`)),
+        ...(options.loseQuorum === true ? [] : ['loss of quorum']),
+      ],
     };
   } finally {
     v2?.close();

@@ -1,8 +1,13 @@
 // Generates a check's faults from a seed. The same seed gives the same sequence of faults. Targets
 // are chosen by role (leader or follower), and mapped to node names only when a fault is injected.
+import { seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { getDescriptor, isNodeKind, linksBetween, needsMachineControl } from '../faults.js';
-import type { CheckFaultKind, Fault, FaultSpec, DirectedLink } from '../faults.js';
+import { holdMsMin, planWithoutFaults } from '../engine/runner.js';
+import type { RoundPlan } from '../engine/runner.js';
+import { toRole } from '../engine/schedule.js';
+import type { Round, ScheduledFault } from '../engine/schedule.js';
+import { getDescriptor } from '../faults.js';
+import type { CheckFaultKind } from '../faults.js';
 
 export { checkFaultKinds, checkLinkFaultKinds } from '../faults.js';
 export type { CheckFaultKind };
@@ -24,11 +29,7 @@ export type PlannedFault = {
   readonly degree: number;
 };
 
-/**
- * The shortest duration of a random fault. Election timeouts are 1 to 2 s, so a fault that lasts between
- * `holdMsMin` and `holdMsMax` may or may not trigger an election.
- */
-export const holdMsMin = 300;
+/** Election timeouts are 1 to 2 s, so a random fault may or may not trigger an election. */
 const holdMsMax = 4_000;
 const [restMsMin, restMsMax] = [300, 1_500];
 
@@ -86,44 +87,33 @@ export function* generateRandomFaults(
   }
 }
 
-/**
- * Converts a planned fault, whose targets are indexes, into faults on named nodes and links. `centralNames`
- * must list the leader first.
- */
-export function toFaultSpecs(
-  { kind, victims: targets, degree }: PlannedFault,
-  centralNames: readonly string[],
-  allNames: readonly string[],
-): readonly FaultSpec[] {
-  const targetNames = targets.flatMap((index) => centralNames[index] ?? []);
-  const partitions = splitNodes(targetNames, centralNames, allNames);
-  const links = partitions.flatMap(([group, others]) => linksBetween(group, others));
-  if (kind === 'partition') return [{ kind: 'cut', links }];
-  if (kind === 'one-way') {
-    const oneWay = partitions.flatMap((partition) => oneWayLinks(partition, degree < 0.5));
-    return [{ kind: 'cut', links: oneWay }];
-  }
-  const values = getDescriptor(kind).chooseValues?.(degree);
-  if (!isNodeKind(kind)) return [{ kind, links, ...values } as Fault];
-  // Older daemons do not accept a list of nodes in one fault, so inject a separate fault for each node. Disk,
-  // clock and power faults do use a list, because every daemon that knows these kinds also accepts lists.
-  const nodeLists = needsMachineControl(kind) ? [targetNames.join(',')] : targetNames;
-  return nodeLists.map((node) => ({ kind, node, ...values }) as Fault);
+/** Plans the initial faults, followed by random ones. `convert` turns each into a round. */
+export function planSeededFaults(
+  {
+    faults: kinds,
+    seed,
+    timeMs,
+  }: { readonly faults: readonly CheckFaultKind[]; readonly seed: number; readonly timeMs: number },
+  size: { readonly central: number; readonly victimsMax: number },
+  convert = toRound,
+): RoundPlan {
+  if (kinds.length === 0) return planWithoutFaults(timeMs);
+  const later = generateRandomFaults(seededPrng(seed).fork('faults'), { kinds, ...size });
+  return { first: planInitialFaults(kinds, timeMs).map(convert), later: mapLazily(later, convert) };
 }
 
-type Partition = readonly [targets: readonly string[], others: readonly string[]];
-
-function splitNodes(
-  targetNames: readonly string[],
-  centralNames: readonly string[],
-  allNames: readonly string[],
-): readonly Partition[] {
-  if (targetNames.length < centralNames.length)
-    return [[targetNames, allNames.filter((name) => !targetNames.includes(name))]];
-  return targetNames.map((name, i) => [[name], targetNames.slice(i + 1)]);
+export function toRound({ kind, victims, restMs, holdMs, degree }: PlannedFault): Round {
+  const values =
+    kind === 'one-way'
+      ? { incoming: degree >= 0.5 }
+      : kind !== 'partition' && getDescriptor(kind).chooseValues?.(degree);
+  return {
+    restMs,
+    holdMs,
+    faults: [{ kind, nodes: victims.map(toRole), atMs: 0, ...values } as ScheduledFault],
+  };
 }
 
-function oneWayLinks([targets, others]: Partition, cutsOutgoing: boolean): readonly DirectedLink[] {
-  const [from, to] = cutsOutgoing ? [targets, others] : [others, targets];
-  return linksBetween(from, to, { oneWay: true });
+export function* mapLazily<T, U>(items: Iterable<T>, convert: (item: T) => U): Generator<U> {
+  for (const item of items) yield convert(item);
 }

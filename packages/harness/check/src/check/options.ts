@@ -2,6 +2,7 @@
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { ApiName } from '../store/store-apis.js';
+import type { Schedule } from '../engine/schedule.js';
 import { allCheckFaultKinds } from '../faults.js';
 import type { CheckFaultKind } from './fault-schedule.js';
 import type { WorkloadName } from './workloads.js';
@@ -11,6 +12,8 @@ export type CheckOptions = {
   readonly workload: WorkloadName | readonly WorkloadName[];
   /** The fault kinds to inject. If empty, only the clients run. */
   readonly faults: readonly CheckFaultKind[];
+  /** Replays these rounds in full, instead of generating any from `faults`. */
+  readonly schedule?: Schedule | undefined;
   readonly timeMs: number;
   readonly seed: number;
   /** Requests per second, across all clients. */
@@ -31,6 +34,7 @@ export type CheckOptions = {
 /** The names of the check options that apply both to Corral's own clusters and to external clusters. */
 export const commonCheckKeys = {
   workload: true,
+  schedule: true,
   timeMs: true,
   seed: true,
   rate: true,

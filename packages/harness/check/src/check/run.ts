@@ -3,14 +3,15 @@
 // Once a violation is certain, it injects no more faults and does not wait for the cluster to recover.
 import { setMaxListeners } from 'node:events';
 import type { History } from '@corral/history-checker';
-import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
-import type { Step } from '@corral/kit';
+import { hasErrorCode, systemClock } from '@corral/kit';
+import type { ClusterError, Step } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
 import type { ApiName } from '../store/store-apis.js';
 import { joinHistories, shiftToZero } from './histories.js';
-import { Nemesis } from './nemesis.js';
-import type { NemesisPlan } from './nemesis.js';
-import { recoveryTimeoutMs } from './fault-cycle.js';
+import { asClusterError, runRounds } from '../engine/runner.js';
+import type { RoundPlan, RoundsRun } from '../engine/runner.js';
+import { recoveryTimeoutMs } from '../engine/target.js';
+import type { Target } from '../engine/target.js';
 import { ViolationMonitor } from './violation-monitor.js';
 import { workloads } from './workloads.js';
 import type { WorkloadName } from './workloads.js';
@@ -43,6 +44,19 @@ export type CheckRun = {
   readonly trouble: ClusterError | undefined;
 };
 
+/** A run with the rounds that the engine injected. */
+export type EtcdRun = CheckRun & { readonly rounds: RoundsRun };
+
+export type TargetContext = {
+  /** Aborts once the verdict is FAIL, so that nothing more needs to be awaited. */
+  readonly violated: AbortSignal;
+};
+
+export type PrepareTarget = (context: TargetContext) => {
+  readonly target: Target;
+  readonly plan: RoundPlan;
+};
+
 export type CheckClients = {
   /** The workloads to run. They must not have been started yet. */
   readonly workloads: readonly Workload[];
@@ -62,21 +76,21 @@ export type CheckClients = {
 };
 
 /**
- * Runs the chosen workloads under the faults of `plan`, and returns their joint history. The cluster must be
+ * Runs the chosen workloads under the faults from `prepare`, and returns their joint history. The cluster must be
  * healthy. Errors after the clients have started are returned in the result, not thrown.
  */
-export async function runCheck(
+export async function runWorkloads(
   cluster: CheckedCluster,
   options: Omit<CheckOptions, 'faults'>,
-  plan: NemesisPlan,
-): Promise<CheckRun> {
+  prepare: PrepareTarget,
+): Promise<EtcdRun> {
   const { clients, seed, rate, api } = options;
   const [firstName = 'register', ...otherNames] = [options.workload].flat();
   const ratePerWorkload = rate === undefined ? undefined : rate / (1 + otherNames.length);
   const create = (name: WorkloadName): Workload =>
     cluster.workload({ ...workloads[name], clients, seed, rate: ratePerWorkload, api });
   const [first, others] = [create(firstName), otherNames.map(create)];
-  const run = await runClients(cluster, options, plan, {
+  const run = await runClients(cluster, options, prepare, {
     workloads: [first, ...others],
     apis: [api],
   });
@@ -85,15 +99,18 @@ export async function runCheck(
 }
 
 /**
- * Runs the clients under the faults of `plan`, and then halts them. Throws only if the clients cannot start.
+ * Runs the clients under the faults from `prepare`, and then halts them. Throws only if the clients cannot start.
  * A later error is returned in the result's `trouble`.
  */
 export async function runClients(
   cluster: CheckedCluster,
-  options: Pick<CheckOptions, 'clients' | 'timeMs' | 'onProgress' | 'signal' | 'hasCrashed'>,
-  plan: NemesisPlan,
+  options: Pick<
+    CheckOptions,
+    'seed' | 'clients' | 'timeMs' | 'onProgress' | 'signal' | 'hasCrashed'
+  >,
+  prepare: PrepareTarget,
   { workloads: running, apis, startTimeoutMs, otherHistories, finish, ...others }: CheckClients,
-): Promise<Omit<CheckRun, 'history' | 'directory'>> {
+): Promise<Omit<EtcdRun, 'history' | 'directory'>> {
   const { clients, hasCrashed } = options;
   const forEachWorkload = async (
     action: (workload: Workload) => Promise<unknown>,
@@ -118,8 +135,10 @@ export async function runClients(
     if (!violated.aborted) recordFailure(error);
   };
   const startedAt = systemClock.now();
-  const nemesis = new Nemesis(plan, { ...options, onProgress }, violated);
-  await nemesis.run(startedAt + options.timeMs).catch(recordFailedWait);
+  const { target, plan } = prepare({ violated });
+  const signal = AbortSignal.any([violated, options.signal ?? []].flat());
+  const rounds = await runRounds(target, plan, { ...options, onProgress, signal });
+  if (rounds.runError !== undefined) recordFailedWait(rounds.runError);
   await cluster.heal().catch(recordFailure);
   const healedAt = systemClock.now();
   // Keep the clients running briefly, because damage from the last fault only shows when the
@@ -168,7 +187,13 @@ export async function runClients(
     onProgress({ kind: 'step', name: 'recovery', state: 'done', ms, text });
   }
   const equalAfterMs = hasRecovered ? ms : undefined;
-  return { faults: nemesis.counts, tookMs: healedAt - startedAt, equalAfterMs, trouble: failure };
+  return {
+    rounds,
+    faults: rounds.faults,
+    tookMs: healedAt - startedAt,
+    equalAfterMs,
+    trouble: failure,
+  };
 }
 
 /**
@@ -183,9 +208,4 @@ function delayAbort(signal: AbortSignal, delayMs: number): AbortSignal {
   if (signal.aborted) start();
   else signal.addEventListener('abort', start, { once: true });
   return delayed.signal;
-}
-
-export function asClusterError(error: unknown): ClusterError {
-  if (error instanceof ClusterError) return error;
-  return new ClusterError('E_FAILED', errorMessage(error), { cause: error });
 }

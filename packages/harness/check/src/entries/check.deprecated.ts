@@ -16,13 +16,11 @@ export {
 export {
   /** @deprecated Use `createNemesisPlan`. */
   createNemesisPlan as faultsOn,
-} from '../check/nemesis.js';
-export {
   /** @deprecated Use `runFaultCycle`. */
   runFaultCycle as strikeOnce,
   /** @deprecated Use `FaultOutcome`. */
   type FaultOutcome as Struck,
-} from '../check/fault-cycle.js';
+} from '../check/released-plans.js';
 export {
   /** @deprecated Use `generateRandomFaults`. */
   generateRandomFaults as drawStrikes,

@@ -2,12 +2,10 @@
 // evaluates the history. It can also check external clusters.
 export { validateCheckOptions } from '../check/options.js';
 export { assertEmptyDir, readResults, writeResults, writeReport } from '../check/results-dir.js';
-export { createNemesisPlan } from '../check/nemesis.js';
+export { createNemesisPlan, runCheck, runFaultCycle } from '../check/released-plans.js';
 export type { CheckOptions } from '../check/options.js';
-export { runCheck } from '../check/run.js';
 export type { CheckRun } from '../check/run.js';
-export { runFaultCycle } from '../check/fault-cycle.js';
-export type { FaultOutcome } from '../check/fault-cycle.js';
+export type { FaultOutcome } from '../check/released-plans.js';
 export {
   generateRandomFaults,
   planInitialFaults,

@@ -4,8 +4,12 @@ import type { TimelineEvent } from '@corral/history-checker';
 import { ClusterError } from '@corral/kit';
 import { commonCheckKeys, validateCheckOptions } from '../check/options.js';
 import type { CheckOptions } from '../check/options.js';
-import { runCheck } from '../check/run.js';
-import type { CheckRun } from '../check/run.js';
+import { planSeededFaults } from '../check/fault-schedule.js';
+import { runWorkloads } from '../check/run.js';
+import type { EtcdRun, PrepareTarget } from '../check/run.js';
+import { requireMatchingLayout } from '../engine/parse-schedule.js';
+import { planReplay } from '../engine/runner.js';
+import { toRole } from '../engine/schedule.js';
 import { defaultWorkloads } from '../check/workloads.js';
 import type { WorkloadName } from '../check/workloads.js';
 import { withArgumentCheck } from '../arguments/ignored-arguments.js';
@@ -40,7 +44,7 @@ export type ExternalCheckInfo = ClusterInfo & {
   readonly rate: number;
 };
 
-export type ExternalCheckRun = CheckRun & {
+export type ExternalCheckRun = EtcdRun & {
   /** The error that kept the check's keys from being deleted, or undefined if they were deleted. */
   readonly left: ClusterError | undefined;
 };
@@ -81,24 +85,51 @@ async function checkExternalCluster(
   await using cluster = await ExternalCluster.connect(access);
   const { info, keyPrefix, waitFor } = cluster;
   const workload = [options.workload ?? defaultWorkloads(info.api)].flat();
+  const targets = info.members.map(({ name }) => name);
+  const layout = { targets, diskTargets: [], others: [], central: [] };
+  const { schedule } = options;
+  if (schedule?.rounds.some(({ faults }) => faults.length > 0) === true)
+    throw new ClusterError(
+      'E_CONFIG',
+      "cannot replay the schedule's faults: only --nemesis reaches an external cluster",
+    );
+  if (schedule !== undefined)
+    requireMatchingLayout(schedule, layout, command === undefined ? [] : ['nemesis']);
   onStart({ ...info, folder: keyPrefix, workload, rate });
   const environment = {
     waitFor,
     fetchStatus: () => cluster.fetchStatus(),
-    members: info.members,
     addEvent: (event: TimelineEvent) => cluster.addEvent(event),
   };
   const nemesis =
     command === undefined ? undefined : new CommandNemesis(command, environment, options);
   cluster.heal = async () => nemesis?.heal();
+  const prepare: PrepareTarget = ({ violated }) => ({
+    target: {
+      layout,
+      steps: nemesis === undefined ? {} : { nemesis: nemesis.toStep(violated) },
+      findPrimary: async () => (await nemesis?.waitUntilHealthy(violated))?.leader ?? undefined,
+      waitUntilReady: async () => nemesis?.waitUntilHealthy(violated),
+    },
+    plan:
+      schedule === undefined
+        ? planSeededFaults(
+            { ...options, faults: nemesis === undefined ? [] : ['kill'] },
+            { central: targets.length, victimsMax: 1 },
+            ({ restMs, holdMs, victims }) => ({
+              step: 'nemesis',
+              nodes: victims.map(toRole),
+              restMs,
+              holdMs,
+              faults: [],
+            }),
+          )
+        : planReplay(schedule),
+  });
   let cleanupError: ClusterError | undefined;
-  let run: CheckRun;
+  let run: EtcdRun;
   try {
-    run = await runCheck(
-      cluster,
-      { ...rest, workload, rate, api: info.api },
-      nemesis?.plan ?? noFaults,
-    );
+    run = await runWorkloads(cluster, { ...rest, workload, rate, api: info.api }, prepare);
   } finally {
     await cluster.deleteKeys().catch((error: unknown) => {
       if (!(error instanceof ClusterError)) throw error;
@@ -107,5 +138,3 @@ async function checkExternalCluster(
   }
   return { ...run, left: cleanupError };
 }
-
-const noFaults = { first: [], nameOf: () => '', strike: () => Promise.resolve('') };

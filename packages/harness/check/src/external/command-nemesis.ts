@@ -2,15 +2,12 @@
 // Jepsen.
 import { relative, resolve } from 'node:path';
 import type { TimelineEvent } from '@corral/history-checker';
-import { ClusterError, hasErrorCode, seededPrng, systemClock } from '@corral/kit';
-import { formatRecovery } from '../check/nemesis.js';
-import type { NemesisPlan } from '../check/nemesis.js';
+import { ClusterError, hasErrorCode, systemClock } from '@corral/kit';
 import type { CheckOptions } from '../check/options.js';
-import { recoveryTimeoutMs } from '../check/fault-cycle.js';
-import { generateRandomFaults, planInitialFaults } from '../check/fault-schedule.js';
+import { recoveryTimeoutMs } from '../engine/target.js';
+import type { NamedStep } from '../engine/target.js';
 import type { ClusterWaiter } from '../cluster-waiter.js';
 import type { ClusterView } from '../cluster-view.js';
-import type { ExternalMember } from './resolve-cluster.js';
 import { runCommand } from './command.js';
 import type { Action, CommandOptions, CommandResult } from './command.js';
 
@@ -20,8 +17,6 @@ const startTimeoutMsMin = 1_000;
 export type NemesisEnvironment = {
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy'>;
   readonly fetchStatus: () => Promise<ClusterView>;
-  /** The cluster's members, in the order in which the user listed their endpoints. */
-  readonly members: readonly ExternalMember[];
   readonly addEvent: (event: TimelineEvent) => void;
 };
 
@@ -34,36 +29,26 @@ type ActiveFault = {
 export class CommandNemesis {
   readonly #command: CommandOptions;
   readonly #cluster: NemesisEnvironment;
-  readonly #options: Pick<CheckOptions, 'seed' | 'timeMs' | 'signal'>;
+  readonly #options: Pick<CheckOptions, 'seed' | 'signal'>;
   #faultCount = 0;
   #activeFault: ActiveFault | undefined;
 
   constructor(
     command: CommandOptions,
     cluster: NemesisEnvironment,
-    options: Pick<CheckOptions, 'seed' | 'timeMs' | 'signal'>,
+    options: Pick<CheckOptions, 'seed' | 'signal'>,
   ) {
     this.#command = command;
     this.#cluster = cluster;
     this.#options = options;
   }
 
-  get plan(): NemesisPlan {
-    const { seed, timeMs } = this.#options;
-    const prng = seededPrng(seed).fork('faults');
-    const centralCount = this.#cluster.members.length;
-    return {
-      first: planInitialFaults(['kill'], timeMs),
-      later: generateRandomFaults(prng, { kinds: ['kill'], central: centralCount, victimsMax: 1 }),
-      nameOf: () => 'nemesis',
-      strike: async ({ victims: [targetIndex = 0], holdMs }, { end: deadline, hold, violated }) => {
-        const { output, timedOut } = await this.#start(targetIndex, deadline, violated);
-        if (!timedOut) await hold(holdMs);
-        const healedAt = systemClock.now();
-        await this.heal();
-        await this.#waitUntilHealthy(violated);
-        return `${output} · ${formatRecovery(systemClock.now() - healedAt)}`;
-      },
+  toStep(violated: AbortSignal): NamedStep {
+    return async ({ nodes: [node] = [], holdMs }, { deadline, hold }) => {
+      const { output, timedOut } = await this.#start(node, deadline, violated);
+      if (!timedOut) await hold(holdMs);
+      await this.heal();
+      return { text: output };
     };
   }
 
@@ -88,22 +73,21 @@ export class CommandNemesis {
    * check's deadline, it is terminated and `timedOut` is true.
    */
   async #start(
-    targetIndex: number,
+    target: string | undefined,
     deadline: number,
     violated: AbortSignal | undefined,
   ): Promise<{ readonly output: string; readonly timedOut: boolean }> {
     const { signal, seed } = this.#options;
-    const { nodes, leader } = await this.#waitUntilHealthy(violated);
+    const { nodes, leader } = await this.waitUntilHealthy(violated);
     const urls = nodes.map(({ clientUrls: [url = ''] }) => url);
     const leaderUrl = nodes.find(({ name }) => name === leader)?.clientUrls[0];
-    const leaderFirst = urls.toSorted((a, b) => Number(b === leaderUrl) - Number(a === leaderUrl));
     this.#faultCount += 1;
     const variables = {
       NEMESIS_STRIKE: String(this.#faultCount),
       NEMESIS_SEED: String(seed),
       NEMESIS_ENDPOINTS: urls.join(','),
       NEMESIS_LEADER: leaderUrl ?? '',
-      NEMESIS_TARGET: leaderFirst[targetIndex] ?? '',
+      NEMESIS_TARGET: nodes.find(({ name }) => name === target)?.clientUrls[0] ?? '',
     };
     const startedAt = systemClock.now();
     const event: ActiveFault['event'] = {
@@ -125,7 +109,7 @@ export class CommandNemesis {
     return { output: event.text, timedOut };
   }
 
-  async #waitUntilHealthy(signal: AbortSignal | undefined): Promise<ClusterView> {
+  async waitUntilHealthy(signal: AbortSignal | undefined): Promise<ClusterView> {
     try {
       return await this.#cluster.waitFor.healthy({ within: recoveryTimeoutMs, signal });
     } catch (cause) {

@@ -1,8 +1,11 @@
 // Lists the faults that a generated schedule did not inject, so that a pass promises no more than was tested.
+import { needsDisk } from '../engine/layout.js';
+import { hitsNodes } from '../engine/schedule.js';
+import type { Round } from '../engine/schedule.js';
 import { listGroupSizes, longHoldMs } from './generate-schedule.js';
 import { identifyShape, listShapes } from './partitions.js';
-import { explainUnavailable, serviceFaultKinds } from './schedule.js';
-import type { Round, ServiceFaultKind, ServiceLayout } from './schedule.js';
+import { explainExcluded, serviceFaultKinds } from './fault-kinds.js';
+import type { ServiceFaultKind, ServiceLayout } from './fault-kinds.js';
 
 /**
  * `rounds` has the faults that were injected, and `kinds` those that were requested. `endReason` says why
@@ -19,7 +22,7 @@ export function listCoverageGaps(
     if (gaps.length > 0) gapsByReason.set(reason, [...(gapsByReason.get(reason) ?? []), ...gaps]);
   };
   const exclude = (kind: ServiceFaultKind): string | undefined =>
-    kinds.includes(kind) ? explainUnavailable(kind, layout) : 'not requested';
+    kinds.includes(kind) ? explainExcluded(kind, layout) : 'not requested';
   for (const kind of serviceFaultKinds) {
     const reason = exclude(kind);
     if (reason === undefined) add(endReason, listMissingVariants(kind, rounds, layout));
@@ -30,7 +33,8 @@ export function listCoverageGaps(
     const missing = targets.filter((node) => !covered.includes(node));
     return missing.length === 0 ? [] : [`${fault} on ${missing.join(' or ')}`];
   };
-  if (exclude('power-loss') === undefined) add('no disk', describeOn('power-loss', diskTargets));
+  for (const kind of ['power-loss', 'disk'] as const)
+    if (exclude(kind) === undefined) add('no disk', describeOn(kind, diskTargets));
   const longFaults = rounds.flatMap(({ holdMs, faults }) => (holdMs >= longHoldMs ? faults : []));
   const hasLongRounds = (['partition', 'kill', 'pause'] as const).some((kind) => !exclude(kind));
   add(
@@ -50,14 +54,14 @@ function listMissingVariants(
 ): readonly string[] {
   const faults = rounds.flatMap((round) => round.faults).filter((fault) => fault.kind === kind);
   if (faults.length === 0) return [kind];
-  if (kind === 'corrupt') return [];
   if (kind === 'partition') {
     const shapes = faults.map((fault) => fault.kind === kind && identifyShape(fault, layout));
     const missing = listShapes(layout).filter((shape) => !shapes.includes(shape));
     return missing.length === 0 ? [] : [`${missing.join(' or ')} partition`];
   }
+  if (kind === 'corrupt' || !hitsNodes(kind)) return [];
   const { length: nodeCount } = layout.targets;
-  const sizeMax = kind === 'power-loss' ? layout.diskTargets.length : nodeCount;
+  const sizeMax = needsDisk(kind) ? layout.diskTargets.length : nodeCount;
   const missing = [...new Set(listGroupSizes(nodeCount))].filter(
     (size) => size <= sizeMax && faults.every(({ nodes }) => nodes.length !== size),
   );

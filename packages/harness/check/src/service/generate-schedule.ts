@@ -2,8 +2,12 @@
 // drawn without replacement: no kind, size, shape or node repeats before the others have had their turn.
 import { seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
+import { needsDisk } from '../engine/layout.js';
+import { hitsNodes } from '../engine/schedule.js';
+import type { Round, ScheduledFault } from '../engine/schedule.js';
+import { getDescriptor } from '../faults.js';
+import type { ServiceFaultKind, ServiceLayout } from './fault-kinds.js';
 import { createPartition, listShapes } from './partitions.js';
-import type { Round, ScheduledFault, ServiceFaultKind, ServiceLayout } from './schedule.js';
 
 export type GeneratorOptions = {
   readonly seed: number;
@@ -107,7 +111,11 @@ function createFaultSource(
         seed: prng.below(1_000_000),
       };
     const order = shuffle(listCandidates(kind, layout), prng);
-    if (kind !== 'partition') return { kind, nodes: order.slice(0, drawSize()), atMs: 0 };
+    if (kind !== 'partition') {
+      const values = kind === 'kill-unit' ? {} : getDescriptor(kind).chooseValues?.(prng.next());
+      const nodes = order.slice(0, hitsNodes(kind) ? drawSize() : sizes[0]);
+      return { kind, nodes, atMs: 0, ...values } as ScheduledFault;
+    }
     return {
       ...createPartition(drawShape(), order, 1 + prng.below(order.length), layout),
       atMs: 0,
@@ -116,7 +124,7 @@ function createFaultSource(
 }
 
 function listCandidates(kind: ServiceFaultKind, layout: ServiceLayout): readonly string[] {
-  return kind === 'power-loss' ? layout.diskTargets : layout.targets;
+  return needsDisk(kind) ? layout.diskTargets : layout.targets;
 }
 
 /** The returned function deals all of `items` in random order, and then starts again. */

@@ -1,7 +1,12 @@
 // The shapes of the partitions in a service's schedule.
-import type { ScheduledFault, ServiceLayout } from './schedule.js';
+import type { ServiceLayout } from './fault-kinds.js';
 
-export type Partition = Omit<Extract<ScheduledFault, { kind: 'partition' }>, 'atMs'>;
+export type Partition = {
+  readonly kind: 'partition';
+  readonly nodes: readonly string[];
+  readonly peers: readonly string[];
+  readonly oneWay?: boolean;
+};
 
 /**
  * `isolation` cuts targets from all other nodes, `split` only from the other targets, and `central` only
@@ -35,9 +40,10 @@ export function createPartition(
 }
 
 export function identifyShape(
-  { nodes, peers, oneWay }: Partition,
+  { nodes, peers, oneWay }: Partial<Partition> & Pick<Partition, 'nodes'>,
   { targets, others }: ServiceLayout,
 ): PartitionShape {
+  if (peers === undefined) return 'isolation';
   const isAffected = (node: string): boolean => nodes.includes(node) || peers.includes(node);
   if (oneWay === true) return 'one-way';
   if (targets.length > 1 && !peers.some((node) => targets.includes(node))) return 'central';

@@ -2,12 +2,14 @@
 import type { History, Operation } from '@corral/history-checker';
 import type { SetVerdict } from '@corral/history-checker/internal';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
-import { recoveryTimeoutMs } from '../check/fault-cycle.js';
 import { shiftToZero } from '../check/histories.js';
-import { asClusterError } from '../check/run.js';
-import { startStep } from '../check/steps.js';
 import { evaluateHistory } from '../check/verdict.js';
 import type { CheckResult } from '../check/verdict.js';
+import { startStep } from '../engine/progress.js';
+import type { EvaluatedRun } from '../engine/reruns.js';
+import { asClusterError } from '../engine/runner.js';
+import type { RoundsRun } from '../engine/runner.js';
+import { recoveryTimeoutMs } from '../engine/target.js';
 import { ContractError } from '../workload/service-calls.js';
 import type { ClientOptions } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
@@ -16,8 +18,9 @@ import type { NodeAddresses } from './client-pool.js';
 import type { ClientCommand } from './client-process.js';
 import { prepareWorkload } from './client-workload.js';
 import type { ClientWorkload, ServiceWorkloadName } from './client-workload.js';
-import { FaultRunner } from './run-faults.js';
-import type { FaultRun, FaultRunOptions, FaultableService } from './run-faults.js';
+import { prepareFaults } from './run-faults.js';
+import type { FaultRunOptions } from './run-faults.js';
+import type { FaultableService } from './service-target.js';
 
 export interface CheckedService extends FaultableService {
   readonly addresses: NodeAddresses;
@@ -38,24 +41,17 @@ export type ServiceCheckOptions = FaultRunOptions &
     readonly needsEmptyService?: boolean;
   };
 
-export type Anomaly =
-  | NonNullable<SetVerdict['anomalies']>[number]
-  | 'not-linearizable'
-  | 'not-recovered';
+type Anomaly = NonNullable<SetVerdict['anomalies']>[number] | 'not-linearizable' | 'not-recovered';
 
-export type ServiceRun = FaultRun & {
-  /** Its times are relative to the first request or event. */
-  readonly history: History;
-  readonly result: CheckResult;
-  /** The kinds of failure that the run has proved, the one in the verdict's headline first. */
-  readonly anomalies: readonly Anomaly[];
-  /** When the first of `anomalies` occurred, in the time of `periods`, if that is known. */
-  readonly anomalyAt: number | undefined;
-  /** The nodes through which no request has succeeded since the last fault. They may be replicas, or down. */
-  readonly silentNodes: readonly string[];
-  readonly tookMs: number;
-  readonly clientCrashes: number;
-};
+export type ServiceRun = RoundsRun &
+  EvaluatedRun & {
+    /** Its times are relative to the first request or event. */
+    readonly history: History;
+    /** The nodes through which no request has succeeded since the last fault. They may be replicas, or down. */
+    readonly silentNodes: readonly string[];
+    readonly tookMs: number;
+    readonly clientCrashes: number;
+  };
 
 /**
  * Throws if the workload cannot start, or if the client violates the protocol. Other errors are returned
@@ -69,7 +65,7 @@ export async function runServiceCheck(
   const { unit, targets: nodes } = service.layout;
   await using pool = new ClientPool(options.client, service.addresses);
   const signal = AbortSignal.any([pool.broken, options.signal ?? []].flat());
-  const runner = new FaultRunner(service, { ...options, signal });
+  const runFaults = prepareFaults(service, { ...options, signal });
 
   const finishSetup = startStep('setup', options);
   const rejectStart = async (error: unknown): Promise<never> => {
@@ -94,7 +90,7 @@ export async function runServiceCheck(
   finishSetup(`${unit} on ${nodes.join(' ')} accepts writes`);
 
   const startedAt = systemClock.now();
-  const faultRun = await runner.run([workload]);
+  const faultRun = await runFaults([workload]);
   const tookMs = systemClock.now() - startedAt;
 
   // Report no new step after a failed round, because the progress output shows the last step as the failed

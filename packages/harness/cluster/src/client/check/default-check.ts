@@ -2,7 +2,10 @@
 // this cluster, and reports all others as not covered.
 import { apiNames, storeApis } from '@corral/check';
 import type { ApiName } from '@corral/check';
-import { runDefaultCheck as runGenericDefaultCheck } from '@corral/check/internal/check';
+import {
+  runDefaultCheck as runGenericDefaultCheck,
+  toEtcdLayout,
+} from '@corral/check/internal/check';
 import type { DefaultCheckRun } from '@corral/check/internal/check';
 import type { CheckFaultKind, CheckOptions } from '@corral/check/check';
 import type { Cluster } from '../cluster.js';
@@ -52,7 +55,17 @@ export async function runDefaultCheck(
   const faults = chooseFaults(cluster, status, options);
   const canRunSequences = status.tolerates > 0 && (status.otherMembers ?? []).length === 0;
   onStart?.({ apis, nodes: [...members.map(({ name }) => name), ...workers] });
-  const scope = { apis, members, workers, faults, central, faultyNodesMax, canRunSequences };
+  const layout = toEtcdLayout(status);
+  const scope = {
+    layout,
+    apis,
+    members,
+    workers,
+    faults,
+    central,
+    faultyNodesMax,
+    canRunSequences,
+  };
   const leaseTtlSeconds = status.etcd === undefined ? undefined : etcdLeaseTtlSeconds;
   const run = await runGenericDefaultCheck(cluster, { ...options, ...scope, leaseTtlSeconds });
   const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;

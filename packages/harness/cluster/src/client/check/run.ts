@@ -2,20 +2,24 @@
 // explanation that `corral status` would give.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  createNemesisPlan,
-  runCheck as runGenericCheck,
-  validateCheckOptions,
-  checkLinkFaultKinds,
-} from '@corral/check/check';
-import type { CheckOptions, CheckRun, CheckFaultKind } from '@corral/check/check';
+import { validateCheckOptions, checkLinkFaultKinds } from '@corral/check/check';
+import type { CheckOptions, CheckFaultKind } from '@corral/check/check';
 import { parseFault } from '@corral/check';
 import { isLinkKind, isNodeKind, linkFaults, nodeFaults } from '@corral/check/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { withArgumentCheck } from '@corral/check/internal';
-import { commonCheckKeys } from '@corral/check/internal/check';
-import { needsMachineControl } from '@corral/check/internal/faults';
+import {
+  commonCheckKeys,
+  createEtcdTarget,
+  planReplay,
+  planSeededFaults,
+  requireMatchingLayout,
+  runWorkloads,
+  toEtcdLayout,
+} from '@corral/check/internal/check';
+import type { EtcdRun } from '@corral/check/internal/check';
+import { allCheckFaultKinds, needsMachineControl } from '@corral/check/internal/faults';
 import type { Cluster } from '../cluster.js';
 import { findCrashes, readMemberLogs } from '../member-logs.js';
 import { listUnreachedMembers } from './store-disks.js';
@@ -50,14 +54,19 @@ async function checkCluster(
   cluster: Cluster,
   options: CheckOptions,
   onStart?: () => void,
-): Promise<CheckRun> {
-  const { central, faultyNodesMax } = await preflight(cluster, options);
+): Promise<EtcdRun> {
+  const { status, central, faultyNodesMax: victimsMax } = await preflight(cluster, options);
+  const layout = toEtcdLayout(status);
+  const { schedule } = options;
+  if (schedule !== undefined) requireMatchingLayout(schedule, layout);
   onStart?.();
-  return runGenericCheck(
-    cluster,
-    options,
-    createNemesisPlan(cluster, options, faultyNodesMax, central),
-  );
+  return runWorkloads(cluster, options, (context) => ({
+    target: createEtcdTarget(cluster, layout, context),
+    plan:
+      schedule === undefined
+        ? planSeededFaults(options, { central, victimsMax })
+        : planReplay(schedule),
+  }));
 }
 
 /**
@@ -90,14 +99,31 @@ export async function preflight(
   const node = votersOf(status.nodes)
     .map(({ name }) => name)
     .join(',');
-  for (const kind of options.faults) {
+  const rounds = options.schedule?.rounds;
+  const faults =
+    rounds === undefined
+      ? options.faults
+      : allCheckFaultKinds.filter((kind) =>
+          rounds.some((round) => round.faults.some((fault) => fault.kind === kind)),
+        );
+  for (const kind of faults) {
     if (isNodeKind(kind) && needsMachineControl(kind))
       await cluster.checkFault(parseFault({ kind, node, ...nodeFaults[kind].chooseValues?.(0) }));
     else await checkFaultSupported(cluster, kind, names);
   }
-  requireStoreDisks(cluster, status, options.faults);
-  checkSize(options, { central, tolerates: status.tolerates, name: cluster.name });
+  requireStoreDisks(cluster, status, faults);
+  checkSize({ ...options, faults }, { central, tolerates: status.tolerates, name: cluster.name });
   const faultyNodesMax = options.loseQuorum === true ? central : Math.max(1, status.tolerates);
+  const riskyIndex = (rounds ?? []).findIndex(
+    (round) => new Set(round.faults.flatMap(({ nodes }) => nodes)).size > faultyNodesMax,
+  );
+  if (riskyIndex >= 0 && options.loseQuorum !== true) {
+    throw new ClusterError(
+      'E_NO_QUORUM',
+      `round ${riskyIndex + 1} of the schedule hits more members than "${cluster.name}" can lose`,
+      { remedies: ['check that it recovers from a loss of quorum: --lose-quorum'] },
+    );
+  }
   return { status, central, faultyNodesMax };
 }
 

@@ -1,8 +1,9 @@
 // Implements `Cluster.runFaults`.
 import { randomInt } from 'node:crypto';
-import type { ServiceWorkload } from '@corral/check/internal';
-import { FaultRunner, readSchedule, recoveryTimeoutMs } from '@corral/check/internal/service';
-import type { FaultReport, FaultRunOptions, Schedule } from '@corral/check/internal/service';
+import { readSchedule } from '@corral/check/internal/check';
+import type { Schedule } from '@corral/check/internal/check';
+import { prepareFaults, recoveryTimeoutMs } from '@corral/check/internal/service';
+import type { FaultReport, FaultRunOptions, RunningWorkload } from '@corral/check/internal/service';
 import { ClusterError } from '@corral/kit';
 import { openService } from './checked-service.js';
 import type { HostCluster, ServiceSelection } from './checked-service.js';
@@ -15,7 +16,7 @@ export type RunFaultsOptions = ServiceSelection &
 
 export async function runFaults(
   cluster: HostCluster,
-  runningWorkloads: readonly Pick<ServiceWorkload, 'progress'>[],
+  runningWorkloads: readonly RunningWorkload[],
   options: RunFaultsOptions,
 ): Promise<FaultReport> {
   const { seed = randomInt(1_000_000), forMs = 120_000, recoveryMs = recoveryTimeoutMs } = options;
@@ -37,18 +38,10 @@ export async function runFaults(
       'runFaults needs a workload to tell when the service has recovered: start one first',
     );
   const schedule = options.schedule === undefined ? undefined : readSchedule(options.schedule);
-  const runner = new FaultRunner(await openService(cluster, options), {
-    ...options,
-    seed,
-    forMs,
-    schedule,
-  });
-  const {
-    runError,
-    periods: _periods,
-    healedAt: _healedAt,
-    ...report
-  } = await runner.run(runningWorkloads);
+  const service = await openService(cluster, options);
+  const run = await prepareFaults(service, { ...options, seed, forMs, schedule })(runningWorkloads);
+  const { notCovered, damage, runError } = run;
+  const report = { seed, schedule: run.schedule, notCovered, damage };
   if (runError === undefined) return report;
   const notes = [`seed ${seed}`, ...report.damage];
   throw new ClusterError(runError.code, [runError.message, ...notes].join('; '), {

@@ -1,7 +1,8 @@
 // Searches for the smallest part of a failing schedule that fails in the same way. A rerun takes about a
 // minute, so the search tries the likeliest candidates first, and keeps time for confirming its result.
 import { systemClock } from '@corral/kit';
-import type { Period } from './run-faults.js';
+import type { Period } from './runner.js';
+import { hitsNodes } from './schedule.js';
 import type { Round } from './schedule.js';
 
 export type ShrinkOptions<Evidence> = {
@@ -12,7 +13,7 @@ export type ShrinkOptions<Evidence> = {
   readonly anomalyAt: number | undefined;
   readonly budgetMs: number;
   /**
-   * Runs the rounds on a clean service. Returns the evidence if the anomaly occurred again, and undefined if
+   * Runs the rounds on a clean target. Returns the evidence if the anomaly occurred again, and undefined if
    * it did not. Rejecting ends the search. `signal` aborts when the budget is spent.
    */
   readonly rerun: (rounds: readonly Round[], signal: AbortSignal) => Promise<Evidence | undefined>;
@@ -193,7 +194,7 @@ function listWithFewerFaults(
 function listWithFewerNodes(rounds: readonly Round[]): readonly (readonly Round[])[] {
   return rounds.flatMap((round, i) =>
     round.faults.flatMap((fault, j) => {
-      if (fault.kind === 'partition' || fault.nodes.length === 1) return [];
+      if (!hitsNodes(fault.kind) || fault.nodes.length === 1) return [];
       const faults = round.faults.with(j, { ...fault, nodes: fault.nodes.slice(0, -1) });
       return [rounds.with(i, { ...round, faults })];
     }),

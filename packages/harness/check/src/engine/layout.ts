@@ -1,0 +1,103 @@
+// The nodes of a check's target, and what a scheduled fault means on them.
+import { linksBetween, needsMachineControl } from '../faults.js';
+import type { Fault } from '../faults.js';
+import { hitsNodes, toRole } from './schedule.js';
+import type { Round, ScheduledFault, ScheduledKind } from './schedule.js';
+
+export type Layout = {
+  /** The unit of the user's service, such as `db.service`. Absent in a check of etcd. */
+  readonly unit?: string;
+  /** The nodes that run the service, or etcd's voting members. */
+  readonly targets: readonly string[];
+  /** The targets whose data a disk fault reaches. */
+  readonly diskTargets: readonly string[];
+  /** The nodes that are not targets. */
+  readonly others: readonly string[];
+  /** The central nodes among `others`. */
+  readonly central: readonly string[];
+  /** Why a network fault would not reach the target, if it would not. */
+  readonly partitionLimit?: string | undefined;
+};
+
+export function needsDisk(kind: ScheduledKind): boolean {
+  return needsMachineControl(kind) && kind !== 'clock';
+}
+
+/** Returns why the target cannot get faults of this kind, or undefined if it can. */
+export function explainUnavailable(
+  kind: ScheduledKind,
+  { unit, targets, diskTargets, others, partitionLimit }: Layout,
+): string | undefined {
+  if (!hitsNodes(kind))
+    return targets.length + others.length === 1 ? 'the cluster has one node' : partitionLimit;
+  if (unit === undefined)
+    return kind === 'kill-unit' || kind === 'corrupt' ? 'it needs --client' : undefined;
+  if (kind === 'clock') return "it shifts only the clocks of Corral's own programs";
+  return needsDisk(kind) && diskTargets.length === 0
+    ? 'no node of the service has a disk'
+    : undefined;
+}
+
+/** Replaces the round's roles by names. A node's name takes precedence over a role. */
+export function resolveRoles(
+  round: Round,
+  { targets, others }: Layout,
+  primary: string | undefined,
+): Round {
+  const order = targets.toSorted((a, b) => Number(b === primary) - Number(a === primary));
+  const resolve = (names: readonly string[]): readonly string[] =>
+    names.map((name) =>
+      [...targets, ...others].includes(name)
+        ? name
+        : (order.find((_, i) => toRole(i) === name) ?? name),
+    );
+  return {
+    ...round,
+    ...(round.nodes && { nodes: resolve(round.nodes) }),
+    faults: round.faults.map((fault) => ({
+      ...fault,
+      nodes: resolve(fault.nodes),
+      ...(fault.peers && { peers: resolve(fault.peers) }),
+    })),
+  };
+}
+
+/** The fault's roles must have been resolved. `runSeed` decides what a power loss without a seed does to etcd. */
+export function toFaultSpecs(
+  fault: ScheduledFault,
+  { unit, targets, others }: Layout,
+  runSeed?: number,
+): readonly Fault[] {
+  const {
+    kind,
+    nodes,
+    peers,
+    oneWay = kind === 'one-way',
+    incoming,
+    atMs: _atMs,
+    ...values
+  } = fault;
+  if (kind === 'kill-unit') return [{ kind: 'kill', node: nodes.join(','), unit }];
+  if (hitsNodes(kind)) {
+    // A check of etcd may meet an older daemon, which accepts one node for each fault. Every daemon that knows
+    // disk, clock and power faults also accepts lists.
+    const lists = unit === undefined && !needsMachineControl(kind) ? nodes : [nodes.join(',')];
+    return lists.map(
+      (node) =>
+        ({ kind, node, ...(kind === 'power-loss' && { seed: runSeed }), ...values }) as Fault,
+    );
+  }
+  const connect = (near: readonly string[], far: readonly string[]) =>
+    incoming === true ? linksBetween(far, near, { oneWay }) : linksBetween(near, far, { oneWay });
+  // If all targets are hit, separate them from each other, because they could otherwise continue together.
+  const links =
+    peers === undefined && nodes.length > 1 && targets.every((node) => nodes.includes(node))
+      ? nodes.flatMap((node, i) => connect([node], nodes.slice(i + 1)))
+      : connect(
+          nodes,
+          (peers ?? [...targets, ...others]).filter((node) => !nodes.includes(node)),
+        );
+  return [
+    { kind: kind === 'partition' || kind === 'one-way' ? 'cut' : kind, links, ...values } as Fault,
+  ];
+}

@@ -1,0 +1,57 @@
+// Reruns parts of a failed check for the search in shrink.ts, and decides whether each fails in the same way.
+import type { CheckResult } from '../check/verdict.js';
+import { startStep } from './progress.js';
+import type { RoundsRun, RunnerOptions } from './runner.js';
+import { describeRounds } from './schedule.js';
+import type { Round, Schedule } from './schedule.js';
+import { shrinkSchedule } from './shrink.js';
+import type { ShrinkResult } from './shrink.js';
+
+export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'periods' | 'runError'> & {
+  readonly result: CheckResult;
+  /** The kinds of failure that the run has proved, the one in the verdict's headline first. */
+  readonly anomalies: readonly string[];
+  /** When the first of `anomalies` occurred, in the time of `periods`. If undefined, the last round is suspected. */
+  readonly anomalyAt: number | undefined;
+};
+
+/** Replays a schedule on a target without data. `anomaly` is the kind of failure to reproduce. */
+export type Rerun<Run> = (schedule: Schedule, anomaly: string, signal: AbortSignal) => Promise<Run>;
+
+/** `failedRun` must have an anomaly. */
+export function findSmallestSchedule<Run extends EvaluatedRun>(
+  replay: Rerun<Run>,
+  failedRun: Omit<EvaluatedRun, 'result' | 'runError'>,
+  options: Pick<RunnerOptions, 'onProgress'> & {
+    readonly budgetMs: number;
+    readonly signal: AbortSignal;
+  },
+): Promise<ShrinkResult<Run>> {
+  const [anomaly = ''] = failedRun.anomalies;
+  let rerunCount = 0;
+  const rerun = async (
+    rounds: readonly Round[],
+    signal: AbortSignal,
+    isRetry = false,
+  ): Promise<Run | undefined> => {
+    rerunCount += 1;
+    const finishStep = startStep(`rerun ${rerunCount}`, options);
+    const run = await replay({ version: 1, rounds }, anomaly, signal);
+    signal.throwIfAborted();
+    const isReproduced = run.anomalies.includes(anomaly);
+    finishStep(
+      `${isReproduced ? 'reproduced' : describeOtherResult(run)}: ${describeRounds(rounds)}`,
+    );
+    // A rerun whose fault could not be injected says nothing about its schedule, so it gets a second attempt.
+    if (run.anomalies.length === 0 && run.runError !== undefined && !isRetry)
+      return rerun(rounds, signal, true);
+    return isReproduced ? run : undefined;
+  };
+  return shrinkSchedule({ ...options, ...failedRun, rounds: failedRun.schedule.rounds, rerun });
+}
+
+function describeOtherResult({ anomalies, runError, result }: EvaluatedRun): string {
+  if (anomalies.length > 0) return `failed differently (${anomalies.join(', ')})`;
+  if (runError !== undefined) return `undecided (${runError.message})`;
+  return result.verdict;
+}

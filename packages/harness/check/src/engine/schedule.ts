@@ -1,0 +1,80 @@
+// The schedule of a check's faults. It is plain JSON, so that a check can save, reduce and replay it.
+import { allCheckFaultKinds, isNodeKind } from '../faults.js';
+import type { CheckFaultKind, Fault, NodeFaultKind } from '../faults.js';
+
+export type ScheduledKind = CheckFaultKind | 'kill-unit' | 'corrupt';
+
+export const scheduledKinds: readonly ScheduledKind[] = [
+  ...allCheckFaultKinds,
+  'kill-unit',
+  'corrupt',
+];
+
+type ParametersOf<Kind> = Kind extends Fault['kind']
+  ? Omit<Extract<Fault, { kind: Kind }>, 'node' | 'unit' | 'links' | 'published'>
+  : { readonly kind: Kind };
+
+export type ScheduledFault = ParametersOf<ScheduledKind> & {
+  /** Names or roles. The roles are `primary`, `replica-1`, `replica-2` and so on, as at the round's start. */
+  readonly nodes: readonly string[];
+  /** When the fault is injected, counted from the end of its round's rest. */
+  readonly atMs: number;
+  /** The other ends of a network fault's links. Default: all other nodes. */
+  readonly peers?: readonly string[];
+  /** Limits a network fault to the traffic from `nodes` to `peers`. */
+  readonly oneWay?: boolean;
+  /** Reverses the direction of a one-way fault. */
+  readonly incoming?: boolean;
+};
+
+/** Faults that overlap. The target must recover from them before the next round. */
+export type Round = {
+  /** How long the workload runs undisturbed before the round. */
+  readonly restMs: number;
+  /** When the faults are healed, counted like `atMs`. */
+  readonly holdMs: number;
+  /** In the order of `atMs`. */
+  readonly faults: readonly ScheduledFault[];
+  /** One of the target's named steps, which runs in place of `faults`. */
+  readonly step?: string;
+  /** The names or roles of the nodes that `step` is aimed at, if it does not choose them itself. */
+  readonly nodes?: readonly string[];
+};
+
+export type Schedule = { readonly version: 1; readonly rounds: readonly Round[] };
+
+/** Returns the role of the node at `index` in a list that starts with the primary. */
+export function toRole(index: number): string {
+  return index === 0 ? 'primary' : `replica-${index}`;
+}
+
+export function hitsNodes(kind: ScheduledKind): kind is NodeFaultKind | 'kill-unit' {
+  return kind === 'kill-unit' || isNodeKind(kind);
+}
+
+export function isInstant({ kind }: ScheduledFault): boolean {
+  return kind === 'kill-unit' || kind === 'reset';
+}
+
+/** Returns a text such as "partition w1 -x- w2,w3 + kill w2 for 5 s, then pause w3 for 45 s". */
+export function describeRounds(rounds: readonly Round[]): string {
+  const texts = rounds.flatMap(({ step, faults, holdMs }) => {
+    if (faults[0] === undefined) return step ?? [];
+    const duration = ` for ${Math.round((holdMs - faults[0].atMs) / 100) / 10} s`;
+    return `${faults.map(describeScheduledFault).join(' + ')}${faults.every(isInstant) ? '' : duration}`;
+  });
+  return texts.join(', then ') || 'no fault';
+}
+
+export function describeScheduledFault({
+  kind,
+  nodes,
+  peers,
+  oneWay,
+  incoming,
+}: ScheduledFault): string {
+  const text = `${kind} ${nodes.join(',')}`;
+  if (hitsNodes(kind)) return text;
+  const arrow = oneWay !== true && kind !== 'one-way' ? '-x-' : incoming === true ? '<x-' : '-x>';
+  return `${text} ${arrow} ${peers?.join(',') ?? 'the others'}`;
+}
