@@ -11,7 +11,9 @@ def handle(stream, request):
     if request["op"] == "setup":
         # With a limit per subject, NATS starts a new .blk file after 4 MB instead of 8 MB.
         stream.create(num_replicas=3, max_msgs_per_subject=10**9)
-        return {"type": "ok"}
+        return {"type": "ok", "features": ["repeatable-read", "primary"]}
+    if request["op"] == "primary":
+        return {"type": "ok", "value": stream.find_leader()}
     if request["op"] == "add":
         # The padding makes a short run fill several .blk files.
         stream.publish("new", str(request["value"]).ljust(500))

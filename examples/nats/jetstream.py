@@ -128,7 +128,7 @@ class Stream:
         """Yields the bodies of all messages on the leader, and raises if they may be incomplete."""
         if self._is_lost():
             return
-        leader = self._find_leader()
+        leader = self.find_leader()
         # A deposed or newly elected leader may be behind. A replica that has this empty message has
         # applied every earlier write.
         barrier = self.publish("barrier", "")
@@ -138,7 +138,7 @@ class Stream:
                 yield body
             elif sequence == barrier:
                 has_barrier = True
-        if not has_barrier or self._find_leader() != leader:
+        if not has_barrier or self.find_leader() != leader:
             raise Error(f"{leader} is behind, or is no longer the leader")
 
     def read_replica(self, server):
@@ -159,7 +159,7 @@ class Stream:
     def _is_listed(self):
         return self.name in (self._api("STREAM.NAMES")["streams"] or [])
 
-    def _find_leader(self):
+    def find_leader(self):
         leader = self._api(f"STREAM.INFO.{self.name}").get("cluster", {}).get("leader")
         if not leader:
             raise Error(f"the stream {self.name} has no leader")

@@ -11,7 +11,9 @@ def handle(stream, request):
     key = request.get("key")
     if request["op"] == "setup":
         stream.create(num_replicas=3, max_msgs_per_subject=1, allow_direct=True)
-        return {"type": "ok"}
+        return {"type": "ok", "features": ["primary"]}
+    if request["op"] == "primary":
+        return {"type": "ok", "value": stream.find_leader()}
     if request["op"] == "read":
         body = stream.get_direct(key) if "--direct" in sys.argv else stream.get(key)[0]
         return {"type": "ok", "value": json.loads(body or "null")}

@@ -4,8 +4,11 @@ import { createInterface } from 'node:readline';
 import { Pool } from 'pg';
 
 async function handle(pool, { op, value }) {
-  if (op === 'setup') await pool.query('create table if not exists orders (id bigint)');
-  else if (op === 'add') {
+  if (op === 'setup') {
+    await pool.query('create table if not exists orders (id bigint)');
+    return { type: 'ok', features: ['repeatable-read'] };
+  }
+  if (op === 'add') {
     // The timeout is on the client, because a cancelled wait for the replica looks like a commit.
     const text = 'insert into orders values ($1)';
     await pool.query({ text, values: [value], query_timeout: 2_500 });

@@ -25,10 +25,11 @@ Workloads (several run concurrently, each with its own clients):
 
 How a check runs:
   1. If no cluster exists, a fresh one is booted.
-  2. By default, clients use every API through every member and worker, while aimed sequences
-     lose a response, let a follower lag, and depose and isolate the leader. With --workload,
-     --api or --faults, they use one API, and each fault hits the leader in the order given.
-  3. Further faults and their nodes are chosen at random. The cluster recovers after each fault.
+  2. By default, clients use every API through every member and worker, while aimed rounds lose a
+     response, let a follower lag and crash, and depose and isolate the leader. On a fresh cluster,
+     they also install a snapshot, compact, cut the power and lose the quorum. With --workload,
+     --api or --faults, clients use one API, and each fault hits the leader in the order given.
+  3. Further faults are chosen at random. After each round, the cluster recovers and is verified.
   4. All faults are healed, all keys are read again, and all members must have the same data.
 
 --time covers the faults and the recovery from each, but not the boot of a fresh cluster. A fault
@@ -44,8 +45,9 @@ one response for each: see docs/guides/check-your-service.md. Unless you name a 
 boots a temporary one from corral.yaml. After a failure, it searches for the smallest schedule of
 faults that fails in the same way. These options have other values with --client:
   --workload  set (default) or register
-  --faults    power-loss, kill, kill-unit, pause, partition (default: all of these), corrupt; or none
-  --time      default: 2m
+  --faults    power-loss, kill, kill-unit, pause, partition (default: all of these);
+              stop, refuse, reset, slow, drop, disk, corrupt; or none
+  --time      default: 2m, or as long as the aimed rounds need
   --rate      default: 200
 
 Exit codes:
@@ -107,7 +109,10 @@ function addWorkloadOptions(run: Command): Command {
       '--faults <list>',
       `comma-separated faults: ${allCheckFaultKinds.join(', ')}; or none (default: kill,partition,pause; on a cluster that it boots, the default check adds power-loss)`,
     )
-    .option('--time <duration>', 'how long to run the workload and inject faults', '30s')
+    .option(
+      '--time <duration>',
+      'how long to run the workload and inject faults (default: 30s; 45s for the default check on a fresh cluster)',
+    )
     .option('--seed <number>', 'random seed; the same seed repeats the same requests and faults')
     .option(
       '--clients <number>',
@@ -129,26 +134,21 @@ function addFreshClusterOptions(run: Command): Command {
 
 function addServiceOptions(run: Command): Command {
   return run
-    .addOption(
-      new Option(
-        '--client <command>',
-        'check your own service, with this program as its client',
-      ).implies({ time: '2m' }),
-    )
+    .option('--client <command>', 'check your own service, with this program as its client')
     .option('--unit <name>', "with --client: the service's unit (default: your only running unit)")
     .option('--config <file>', 'with --client: cluster file to boot (default: ./corral.yaml)')
     .option(
       '--corrupt <pattern>',
       'with --client: also corrupt files that match, on a minority of the nodes',
     )
-    .option('--schedule <file>', 'with --client: replay the schedule.json of an earlier check')
+    .option('--schedule <file>', 'replay the schedule.json of an earlier check')
     .option(
       '--recovery-time <duration>',
       'with --client: how long the service may take to start or recover (default: 60s)',
     )
     .option(
       '--shrink-time <duration>',
-      'with --client: time limit for finding the smallest schedule (default: 5m; 0s with --schedule)',
+      'time limit for finding the smallest schedule on a fresh cluster (default: 5m with --client and no --schedule, otherwise 0s)',
     );
 }
 

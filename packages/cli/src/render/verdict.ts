@@ -1,7 +1,7 @@
 // Renders the verdict of `corral check`: PASS, FAIL or UNDECIDED with a reason, followed by the
 // statistics.
 import { dirname, join } from 'node:path';
-import { tooShortReason } from '@corral/check/internal/service';
+import { tooShortReason } from '@corral/check/internal/check';
 import { exitCodes } from '@corral/kit';
 import { formatSeconds } from '@corral/kit/internal';
 import { explainFailure } from '@corral/cluster/check';
@@ -29,6 +29,12 @@ export type CheckMetadata = {
    * fault was injected.
    */
   readonly faults?: string;
+  /** The aimed situations that were seen to arise, such as "isolated-primary, stale-node-first". */
+  readonly situations?: string;
+  /** The round in which the failure was found, with its number and its faults. */
+  readonly failedRound?: string;
+  /** "existing" if the check left out what could harm the data of a cluster that it had not booted. */
+  readonly cluster?: string;
   readonly tookMs?: number;
   /** The time from the end of the last fault until all members had the same data. */
   readonly equalAfterMs?: number;
@@ -128,7 +134,7 @@ export function renderVerdict(
   const label = verdictLabel(result, metadata);
   const headline = verdictReason(result, metadata) ?? describePass(result, metadata);
   const faultNote = gap?.fault === undefined ? '' : `, during ${gap.fault.text}`;
-  const { tested, notTested, faults, tookMs } = metadata;
+  const { tested, notTested, faults, tookMs, failedRound } = metadata;
   const durationNote = tookMs === undefined ? '' : `, in ${formatSeconds(tookMs)}`;
   const isService = metadata.recovered !== undefined;
   const rows: readonly Row[] = [
@@ -137,6 +143,7 @@ export function renderVerdict(
     ['longest time without a write', gap && `${Math.round(gap.milliseconds)} ms${faultNote}`],
     ['indeterminate writes', `${unknown}; requests that failed with no effect: ${notTaken}`],
     ['faults', faults && `${faults}${durationNote}`],
+    ['situations', metadata.situations],
     ...(isService
       ? listServiceRows(metadata, headline)
       : [['members converged', describeConvergence(metadata, headline)] as const]),
@@ -153,7 +160,7 @@ export function renderVerdict(
   ];
   const color = label === 'PASS' ? green : red;
   return [
-    `${color(label)}  ${headline}`,
+    `${color(label)}  ${headline}${label === 'FAIL' && failedRound !== undefined ? `; found in ${failedRound}` : ''}`,
     ...rows.flatMap(([name, text]) => (text === undefined ? [] : [` ${name.padEnd(30)}${text}`])),
     '',
   ].join('\n');
@@ -168,7 +175,7 @@ type Row = readonly [name: string, text: string | undefined];
  */
 function describePass(
   result: CheckResult,
-  { tested, notTested, faults, silentNodes, notCovered }: CheckMetadata,
+  { tested, notTested, faults, silentNodes, notCovered, cluster }: CheckMetadata,
 ): string {
   const { set, watches, locks } = getCheckStatuses(result);
   const registerClaim =
@@ -185,6 +192,7 @@ function describePass(
       ? []
       : [`the service was not seen to work on ${silentNodes} at the end`]),
     ...(notTested === undefined ? [] : ['your services were not tested']),
+    ...(cluster === 'existing' ? ['--fresh tests more'] : []),
   ].join('; ');
 }
 

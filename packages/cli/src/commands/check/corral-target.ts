@@ -44,6 +44,9 @@ type FaultCheckParams = CheckParams & {
   readonly isDefault: boolean;
 };
 
+/** The default time of the default check on a temporary cluster, which has more aimed rounds. */
+const fullCheckMs = 45_000;
+
 export async function createCorralTarget(
   commonParams: CheckParams,
   flags: CheckFlags,
@@ -65,6 +68,8 @@ export async function createCorralTarget(
   const { boot, ...opened } = await openOrBootCluster(params, flags, context, progress.on);
   const isFresh = boot !== undefined;
   let { cluster } = opened;
+  const isFull = isDefault && isFresh;
+  if (isFull && flags.time === undefined) params.timeMs = fullCheckMs;
   const check = async (
     options: FaultCheckParams & Pick<CheckOptions, 'onProgress' | 'signal'>,
     announce: (text: string) => void,
@@ -105,7 +110,15 @@ export async function createCorralTarget(
         options.schedule === undefined ? `${command}${faultOption} ${commonOptions}` : undefined,
     };
     return evaluateEtcdOutcome(
-      { ...run, ...scope, ...commands, trouble, violations, code: testedCode },
+      {
+        ...run,
+        ...scope,
+        ...commands,
+        trouble,
+        violations,
+        code: testedCode,
+        isExisting: !isFresh,
+      },
       params.seed,
     );
   };
@@ -124,7 +137,7 @@ export async function createCorralTarget(
     },
     rerun:
       boot &&
-      (async (schedule, _anomaly, rerunSignal) => {
+      (async (schedule, rerunSignal) => {
         await cluster.down();
         cluster = await boot(rerunSignal);
         return check({ ...params, schedule, signal: rerunSignal }, () => undefined);
@@ -205,6 +218,7 @@ async function runCustomCheck(
   return {
     ...run,
     histories: [run.history],
+    notCovered: run.rounds.notCovered,
     workload,
     skippedFaults: faults.filter(
       (kind) => options.schedule === undefined && run.faults[kind] === undefined,

@@ -55,7 +55,8 @@ export function describeFaultCounts(faults: EtcdOutcome['faults']): string {
 export function toCheckMetadata(outcome: EtcdOutcome, seed: number): CheckMetadata {
   const { workload, faults, skippedFaults, tookMs, equalAfterMs, trouble, reproduceCommand, code } =
     outcome;
-  const { apis, notCovered = [], userUnits = [], violations = [] } = outcome;
+  const { apis, notCovered = [], userUnits = [], violations = [], failedRound } = outcome;
+  const { situations } = outcome.rounds;
   const skippedNote =
     skippedFaults.length === 0 ? '' : ` (no time left for ${joinWithAnd(skippedFaults)})`;
   return {
@@ -67,6 +68,9 @@ export function toCheckMetadata(outcome: EtcdOutcome, seed: number): CheckMetada
     ...(apis === undefined ? {} : { apis: apis.join(',') }),
     seed,
     faults: `${describeFaultCounts(faults)}${skippedNote}`,
+    ...(situations.length > 0 && apis && { situations: situations.join(', ') }),
+    ...(failedRound !== undefined && { failedRound }),
+    ...(outcome.isExisting === true && { cluster: 'existing' }),
     tookMs: Math.round(tookMs),
     ...(equalAfterMs === undefined ? {} : { equalAfterMs }),
     ...(trouble === undefined ? {} : { trouble: trouble.message, troubleId: trouble.code }),

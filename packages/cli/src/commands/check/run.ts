@@ -57,7 +57,7 @@ export async function runCheckRun(
       flags.schedule === undefined
         ? undefined
         : readSchedule(resolve(context.folder, flags.schedule)),
-    timeMs: readDuration('--time', flags.time),
+    timeMs: readDuration('--time', flags.time ?? (flags.client === undefined ? '30s' : '2m')),
     seed,
     clients: readInteger('--clients', flags.clients),
     rate: flags.rate === undefined ? undefined : readInteger('--rate', flags.rate),

@@ -42,6 +42,7 @@ export function readServiceParams(
     workload: readChoice('--workload', workload, serviceWorkloadNames),
     seed,
     forMs: timeMs,
+    runsAllSituations: flags.time === undefined,
     clients,
     rate,
     faults:

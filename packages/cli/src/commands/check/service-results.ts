@@ -1,6 +1,7 @@
 // Saves the results of `corral check run --client`.
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { describeLastRound } from '@corral/check/internal/check';
 import type { ServiceRun } from '@corral/check/internal/service';
 import { tryOrUndefined } from '@corral/kit';
 import type { CheckMetadata } from '../../render/verdict.js';
@@ -9,23 +10,16 @@ import { describeFaultCounts } from './results.js';
 const clientLogBytesMax = 16 * 1024 ** 2;
 
 export function toServiceMetadata(
-  {
-    faults,
-    tookMs,
-    runError,
-    notCovered,
-    damage,
-    anomalies,
-    clientCrashes,
-    history,
-    silentNodes,
-  }: ServiceRun,
+  run: ServiceRun,
   {
     unit,
     workload,
     seed,
   }: { readonly unit: string; readonly workload: string; readonly seed: number },
 ): CheckMetadata {
+  const { faults, situations, tookMs, runError, notCovered, damage } = run;
+  const { anomalies, clientCrashes, history, silentNodes, hasAnomaly } = run;
+  const failedRound = hasAnomaly ? describeLastRound(run) : undefined;
   const copies = history.set?.copies?.map((copy) => {
     if ('failure' in copy) return `${copy.node} unreadable`;
     return `${copy.node} ${copy.missing.length + copy.extra.length === 0 ? 'matches' : 'differs'}`;
@@ -35,9 +29,15 @@ export function toServiceMetadata(
     workload,
     seed,
     faults: describeFaultCounts(faults),
+    ...(situations.length > 0 && { situations: situations.join(', ') }),
+    ...(failedRound !== undefined && { failedRound }),
     tookMs: Math.round(tookMs),
     recovered:
-      runError === undefined ? 'yes' : anomalies.includes('not-recovered') ? 'no' : 'unknown',
+      runError === undefined && run.isRecovered
+        ? 'yes'
+        : anomalies.includes('not-recovered')
+          ? 'no'
+          : 'unknown',
     ...(anomalies.length > 0 && { anomalies: anomalies.join(',') }),
     ...(runError && { trouble: runError.message, troubleId: runError.code }),
     ...(silentNodes.length > 0 && { silentNodes: silentNodes.join(' ') }),

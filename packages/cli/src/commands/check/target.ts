@@ -9,7 +9,7 @@ import type { CommonOptions } from '../../options/output-format.js';
 export type CheckFlags = CommonOptions & {
   readonly workload?: string;
   readonly faults?: string;
-  readonly time: string;
+  readonly time?: string;
   readonly seed?: string;
   readonly clients: string;
   readonly rate?: string;
@@ -73,6 +73,8 @@ export type EtcdOutcome = Omit<EtcdRun, 'history' | 'directory'> & {
   readonly skippedFaults: readonly string[];
   /** Identifies the code under test. Unknown for an external cluster. */
   readonly code?: string;
+  /** Set for a Corral cluster that the check did not boot, and whose data it therefore spares. */
+  readonly isExisting?: boolean;
 };
 
 export type CheckOutcome = EvaluatedRun & {
@@ -97,11 +99,11 @@ export interface CheckTarget {
 }
 
 export function formatSharedOptions(
-  { seed, clients, rate }: Pick<CheckParams, 'seed' | 'clients' | 'rate'>,
-  time: string,
+  { seed, clients, rate, timeMs }: Pick<CheckParams, 'timeMs' | 'seed' | 'clients' | 'rate'>,
+  time: string | undefined,
 ): readonly string[] {
   return [
-    `--time ${time} --seed ${seed} --clients ${clients}`,
+    `--time ${time ?? `${timeMs / 1_000}s`} --seed ${seed} --clients ${clients}`,
     ...(rate === undefined ? [] : [`--rate ${rate}`]),
   ];
 }

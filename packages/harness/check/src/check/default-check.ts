@@ -85,7 +85,10 @@ export async function runDefaultCheck(
         [name, toNamedStep(sequence, { ...context, cluster, client, onViolation })] as const,
     );
     return {
-      target: { ...createEtcdTarget(cluster, layout, context), steps: Object.fromEntries(steps) },
+      target: {
+        ...createEtcdTarget(cluster, layout, context, pinned),
+        steps: Object.fromEntries(steps),
+      },
       plan: schedule === undefined ? planDefaultRounds(options) : planReplay(schedule),
     };
   };
@@ -94,8 +97,10 @@ export async function runDefaultCheck(
   const running = specs.map((spec) => {
     const workloadRate = (rate * spec.clients) / clientCount;
     const workload = cluster.workload({ ...spec, seed, rate: workloadRate, probeTimeoutMs });
-    return { api: spec.api, workload };
+    return { ...spec, workload };
   });
+  // The clients of a lock may wait for each other for a long time, so they say nothing about their node.
+  const pinned = running.filter(({ keys }) => keys !== 'lock');
   const ttlDirectory = `${client.directory}-ttl`;
   const endpoints = members.map(({ url }) => url);
   const v2 = apis.includes('v2') ? new EtcdClient({ endpoints }) : undefined;
@@ -125,11 +130,7 @@ export async function runDefaultCheck(
       ...run,
       histories: new Map(histories),
       violations: [...violations, ...(ttlViolation === undefined ? [] : [ttlViolation])],
-      notCovered: [
-        ...run.rounds.notCovered,
-        ...stepNames.flatMap((name) => (name in run.faults ? [] : `${name} (did not run)`)),
-        ...(options.loseQuorum === true ? [] : ['loss of quorum']),
-      ],
+      notCovered: run.rounds.notCovered,
     };
   } finally {
     v2?.close();
@@ -144,7 +145,11 @@ export async function runDefaultCheck(
 function listWorkloads(
   api: ApiName,
   { members, workers, clients, leaseTtlSeconds }: DefaultCheckOptions,
-): readonly (WorkloadOptions & { readonly api: ApiName; readonly clients: number })[] {
+): readonly (WorkloadOptions & {
+  readonly api: ApiName;
+  readonly clients: number;
+  readonly through: readonly string[];
+})[] {
   const pinTo = (through: readonly string[], count: number) => {
     return { api, through, clients: Math.max(count, through.length) };
   };

@@ -1,6 +1,13 @@
-// The fault schedule of the default check. It first runs the scripted fault sequences in sequences/. It then
-// crashes the leader and, if allowed, enough members to lose quorum. Random faults fill the remaining time.
+// The rounds of the default check: the scripted sequences in sequences/, the engine's situations, a crash of
+// the leader and a loss of quorum, as far as the cluster allows them. Random faults fill the remaining time.
 import type { RoundPlan } from '../engine/runner.js';
+import { toRole } from '../engine/schedule.js';
+import type { Round } from '../engine/schedule.js';
+import {
+  crashAfterCatchUp,
+  crashDuringWrites,
+  returnStaleNodeFirst,
+} from '../engine/situations.js';
 import type { NamedStep } from '../engine/target.js';
 import { planInitialFaults, planSeededFaults, toRound } from './fault-schedule.js';
 import type { CheckFaultKind } from './fault-schedule.js';
@@ -25,37 +32,43 @@ export type ScheduleOptions = {
   /** Whether the cluster has three or more voting members, and all of them run on the cluster's own nodes. */
   readonly canRunSequences: boolean;
   readonly workers: readonly string[];
+  /** Whether the check has booted the cluster with frequent snapshots, and may destroy its data. */
+  readonly isDisposable?: boolean;
 };
 
 /**
- * The estimated duration of one fault sequence. The number of sequences to run is computed from this
- * estimate, so that number does not depend on the speed of the host.
+ * The estimated duration of an aimed round. The number of such rounds is computed from this estimate, so that
+ * it does not depend on the speed of the host.
  */
-const sequenceMs = 4_000;
-const attempts = 2;
-/**
- * The fault kinds that are aimed at the leader after the scripted sequences. Only crashes are needed, because
- * the sequences already pause and isolate the leader.
- */
-const crashKinds: ReadonlySet<CheckFaultKind> = new Set(['kill', 'power-loss']);
+const aimedRoundMs = 4_000;
+/** The mean election timeout. */
+const paceMs = 1_500;
 
 export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
   const { timeMs, faults, central, faultyNodesMax, canRunSequences } = options;
   const plan = planSeededFaults(options, { central, victimsMax: faultyNodesMax });
   if (faults.length === 0) return plan;
-  const sequences = listSequences(options).slice(0, Math.max(1, Math.floor(timeMs / sequenceMs)));
-  const timeLeftMs = timeMs - sequences.length * sequenceMs;
-  const initialKinds = canRunSequences ? faults.filter((kind) => crashKinds.has(kind)) : faults;
+  const members = Array.from({ length: central }, (_, i) => i);
+  const crash = faults.includes('power-loss') ? 'power-loss' : 'kill';
+  const mayLoseAll = faultyNodesMax >= central;
+  const aimed: readonly Round[] = [
+    ...listSequences(options).map(([step]) => ({ step, restMs: 0, holdMs: 0, faults: [] })),
+    ...(canRunSequences && mayLoseAll ? [returnStaleNodeFirst(crash, central, paceMs)] : []),
+    ...(canRunSequences ? [crashAfterCatchUp(crash, paceMs)] : []),
+    ...(mayLoseAll ? [crashDuringWrites(crash, members.map(toRole), paceMs)] : []),
+    // The sequences already pause and isolate the leader.
+    ...planInitialFaults(canRunSequences ? ['kill'] : faults, Infinity).map(toRound),
+  ];
   // To lose quorum, target the smallest number of nodes that leaves the others without a majority.
-  const victims = Array.from({ length: Math.ceil(central / 2) }, (_, i) => i);
-  const quorumLoss = victims.length > faultyNodesMax ? [] : planInitialFaults(faults, 0);
+  const victims = members.slice(0, Math.ceil(central / 2));
+  const quorumLoss = (mayLoseAll ? planInitialFaults(['kill'], 0) : []).map((fault) => ({
+    name: 'loss-of-quorum',
+    ...toRound({ ...fault, victims }),
+  }));
   return {
     ...plan,
-    first: [
-      ...sequences.map(([step]) => ({ step, restMs: 0, holdMs: 0, faults: [] })),
-      ...(timeLeftMs > 0 ? planInitialFaults(initialKinds, timeLeftMs) : []).map(toRound),
-      ...quorumLoss.map((fault) => toRound({ ...fault, victims })),
-    ],
+    first: [...aimed.slice(0, Math.max(1, Math.floor(timeMs / aimedRoundMs))), ...quorumLoss],
+    expected: [...aimed, ...quorumLoss].flatMap(({ name, step }) => name ?? step ?? []),
   };
 }
 
@@ -70,7 +83,7 @@ export function toNamedStep(
 ): NamedStep {
   return async () => {
     const [cluster, client] = abortWaitsOn(context.violated, context.cluster, context.client);
-    const result = await runSequence(sequence, cluster, client, { attempts });
+    const result = await runSequence(sequence, cluster, client, { attempts: 1 });
     if (result.kind === 'not-covered') return { text: 'ran', missed: result.reason };
     if (result.kind === 'violation') context.onViolation(result.reason);
     return { text: result.kind };

@@ -1,14 +1,31 @@
 // The etcd on a Corral cluster as the target of a schedule.
+import { ClusterError, systemClock } from '@corral/kit';
 import { votersOf } from '../cluster-view.js';
 import type { ClusterView } from '../cluster-view.js';
 import type { Layout } from '../engine/layout.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, Target } from '../engine/target.js';
+import { isAcknowledgedWrite, listSentSince, listWriters } from '../engine/traffic.js';
+import { delayAbort, eventually, unlessAborted } from '../engine/waits.js';
 import { withoutWarnings } from '../inject-options.js';
 import type { BreakableCluster } from './checked-cluster.js';
 import type { TargetContext } from './run.js';
+import type { SequenceCluster } from './sequences/sequence.js';
+import type { Workload } from '../workload/workload.js';
 
-export type EtcdCluster = FaultInjector & Pick<BreakableCluster, 'settle' | 'waitFor'>;
+export type EtcdCluster = FaultInjector &
+  Pick<BreakableCluster, 'settle' | 'waitFor'> &
+  Pick<SequenceCluster, 'status'>;
+
+/** A workload that has clients on each of the nodes in `through`. */
+export type PinnedWorkload = {
+  readonly workload: Pick<Workload, 'history'>;
+  readonly api: string;
+  readonly through: readonly string[];
+};
+
+/** After a violation, a node may never get ready, so its healing is only given time to start. */
+const healAfterViolationMs = 1_000;
 
 export function toEtcdLayout({ nodes }: Pick<ClusterView, 'nodes'>): Layout {
   const targets = votersOf(nodes).map(({ name }) => name);
@@ -19,16 +36,61 @@ export function toEtcdLayout({ nodes }: Pick<ClusterView, 'nodes'>): Layout {
 export function createEtcdTarget(
   cluster: EtcdCluster,
   layout: Layout,
-  { violated: signal }: TargetContext,
+  context: TargetContext,
+  pinned: readonly PinnedWorkload[] = [],
 ): Target {
+  const { violated: signal, clients, hasAnomaly } = context;
+  const fetchStatus = (): Promise<ClusterView> => cluster.status({ units: false });
+  const fetchRaft = async (node: string) =>
+    (await fetchStatus()).nodes.find(({ name }) => name === node)?.raft ?? undefined;
+  const endOfHealing = delayAbort(signal, healAfterViolationMs);
   return {
     layout,
-    injector: {
+    clients,
+    hasAnomaly,
+    control: {
       inject: (spec, { forMs }) => cluster.inject(spec, withoutWarnings(forMs)),
-      heal: (faults) => cluster.heal(faults),
+      heal: (faults) => unlessAborted(cluster.heal(faults), endOfHealing),
+      async isReplaced(nodes, since) {
+        const { leader } = await fetchStatus();
+        return leader !== null && !nodes.includes(leader) && listWriters(clients, since).length > 0;
+      },
+      isUp: async (node, isHealed) => isHealed || (await fetchRaft(node)) !== undefined,
+      async createCatchUpTest() {
+        const applied = Math.max(
+          ...(await fetchStatus()).nodes.map(({ raft }) => raft?.applied ?? 0),
+        );
+        return async (node) => ((await fetchRaft(node))?.applied ?? -1) >= applied;
+      },
     },
     findPrimary: async () =>
       (await cluster.settle({ withinMs: recoveryTimeoutMs, signal })).leader ?? undefined,
-    waitUntilReady: () => cluster.waitFor.healthy({ within: recoveryTimeoutMs, signal }),
+    async waitUntilReady(after) {
+      const since = systemClock.now();
+      await cluster.waitFor.healthy({ within: recoveryTimeoutMs, signal });
+      await waitForWrites(context, { since, after }, pinned);
+    },
   };
+}
+
+/** A healthy status is not enough, because a member or a proxy can report it without serving its clients. */
+export async function waitForWrites(
+  { clients, violated }: Pick<TargetContext, 'clients' | 'violated'>,
+  { since, after }: { readonly since: number; readonly after: string },
+  pinned: readonly PinnedWorkload[] = [],
+): Promise<void> {
+  let silent: readonly string[] = [];
+  const areServed = (): boolean => {
+    silent = pinned.flatMap(({ workload, api, through }) => {
+      const writers = listWriters([workload], since);
+      return through.flatMap((node) => (writers.includes(node) ? [] : `${node} (${api})`));
+    });
+    return silent.length === 0 && listSentSince(clients, since).some(isAcknowledgedWrite);
+  };
+  if (await eventually(areServed, recoveryTimeoutMs, violated)) return;
+  violated.throwIfAborted();
+  throw new ClusterError(
+    'E_TIMEOUT',
+    `the cluster did not recover after ${after}: no write via ${silent.join(', ') || 'any member'} was acknowledged within ${recoveryTimeoutMs / 1_000} s`,
+  );
 }

@@ -50,7 +50,7 @@ export function runCheck(
   options: Omit<CheckOptions, 'faults'>,
   plan: NemesisPlan,
 ): Promise<CheckRun> {
-  return runWorkloads(cluster, options, ({ violated }) => {
+  return runWorkloads(cluster, options, ({ violated, hasAnomaly }) => {
     // Rounds are created one at a time, so each can register its own function under its name.
     const steps: Record<string, NamedStep> = {};
     const toStep = (fault: PlannedFault): Round => {
@@ -71,6 +71,8 @@ export function runCheck(
     return {
       target: {
         layout: toEtcdLayout({ nodes: [] }),
+        clients: [],
+        hasAnomaly,
         steps,
         findPrimary: skip,
         waitUntilReady: skip,

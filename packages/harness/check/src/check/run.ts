@@ -8,10 +8,11 @@ import type { ClusterError, Step } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
 import type { ApiName } from '../store/store-apis.js';
 import { joinHistories, shiftToZero } from './histories.js';
-import { asClusterError, runRounds } from '../engine/runner.js';
+import { asClusterError, describeLastRound, runRounds } from '../engine/runner.js';
 import type { RoundPlan, RoundsRun } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { Target } from '../engine/target.js';
+import { delayAbort } from '../engine/waits.js';
 import { ViolationMonitor } from './violation-monitor.js';
 import { workloads } from './workloads.js';
 import type { WorkloadName } from './workloads.js';
@@ -45,9 +46,13 @@ export type CheckRun = {
 };
 
 /** A run with the rounds that the engine injected. */
-export type EtcdRun = CheckRun & { readonly rounds: RoundsRun };
+export type EtcdRun = CheckRun & {
+  readonly rounds: RoundsRun;
+  /** The round that ended the run with a violation or without a recovery. */
+  readonly failedRound: string | undefined;
+};
 
-export type TargetContext = {
+export type TargetContext = Pick<Target, 'clients' | 'hasAnomaly'> & {
   /** Aborts once the verdict is FAIL, so that nothing more needs to be awaited. */
   readonly violated: AbortSignal;
 };
@@ -135,10 +140,16 @@ export async function runClients(
     if (!violated.aborted) recordFailure(error);
   };
   const startedAt = systemClock.now();
-  const { target, plan } = prepare({ violated });
+  const hasAnomaly = async (): Promise<boolean> => {
+    await monitor.verify();
+    return violated.aborted;
+  };
+  const { target, plan } = prepare({ violated, clients: running, hasAnomaly });
   const signal = AbortSignal.any([violated, options.signal ?? []].flat());
   const rounds = await runRounds(target, plan, { ...options, onProgress, signal });
   if (rounds.runError !== undefined) recordFailedWait(rounds.runError);
+  const failedRound =
+    violated.aborted || hasErrorCode(failure, 'E_TIMEOUT') ? describeLastRound(rounds) : undefined;
   await cluster.heal().catch(recordFailure);
   const healedAt = systemClock.now();
   // Keep the clients running briefly, because damage from the last fault only shows when the
@@ -189,23 +200,10 @@ export async function runClients(
   const equalAfterMs = hasRecovered ? ms : undefined;
   return {
     rounds,
+    failedRound,
     faults: rounds.faults,
     tookMs: healedAt - startedAt,
     equalAfterMs,
     trouble: failure,
   };
-}
-
-/**
- * Returns a signal that aborts `delayMs` after `signal` aborts. If `signal` has already aborted, the delay
- * starts now.
- */
-function delayAbort(signal: AbortSignal, delayMs: number): AbortSignal {
-  const delayed = new AbortController();
-  setMaxListeners(0, delayed.signal);
-  const start = (): void =>
-    void systemClock.setTimer(delayMs, () => delayed.abort(), { background: true });
-  if (signal.aborted) start();
-  else signal.addEventListener('abort', start, { once: true });
-  return delayed.signal;
 }

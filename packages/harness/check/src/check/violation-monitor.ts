@@ -4,6 +4,7 @@ import { acknowledgedChanges, checkHistory, checkLocks, checkWatch } from '@corr
 import type { CheckOptions, History } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { Timer } from '@corral/kit';
+import { isVerificationDue, shortHistoryMax } from '../engine/verification-budget.js';
 import type { Workload } from '../workload/workload.js';
 
 export type ViolationSources = {
@@ -17,11 +18,6 @@ export type ViolationSources = {
 };
 
 const intervalMs = 1_000;
-/**
- * Longer histories are not searched for violations while the check runs. The search blocks the clients, so a
- * long search would distort their timing.
- */
-const operationsMax = 20_000;
 const quickSearchOptions = { stepsMax: 200_000 };
 /**
  * How long a step of the check must last before the monitor looks for crashed members. Looking is expensive,
@@ -40,12 +36,16 @@ export class ViolationMonitor {
   readonly #timer: Timer;
   /** Set once a violation has been found. Calling it checks again whether that violation exists. */
   #confirm: (() => boolean | Promise<boolean>) | undefined;
+  readonly #verifiedSizes = new Map<object, number>();
   #crashSearch: Promise<void> | undefined;
   #crashSearchDueAt = systemClock.now() + crashSearchIntervalMs;
 
   constructor(sources: ViolationSources) {
     this.#sources = sources;
-    this.#timer = systemClock.every(intervalMs, () => this.#search());
+    // The search blocks the clients, so a long history is left to `verify`, which runs between the faults.
+    this.#timer = systemClock.every(intervalMs, () =>
+      this.#search(sources.workloads.filter(({ counts }) => counts.operations <= shortHistoryMax)),
+    );
   }
 
   /** A signal that aborts when the monitor finds a violation. */
@@ -55,6 +55,17 @@ export class ViolationMonitor {
 
   onStep(): void {
     this.#crashSearchDueAt = systemClock.now() + crashSearchIntervalMs;
+  }
+
+  /** Searches the histories and the members' logs now. */
+  async verify(): Promise<void> {
+    const due = this.#sources.workloads.filter((workload) =>
+      isVerificationDue(workload.counts.operations, this.#verifiedSizes.get(workload) ?? 0),
+    );
+    for (const workload of due) this.#verifiedSizes.set(workload, workload.counts.operations);
+    this.#crashSearchDueAt = -Infinity;
+    this.#search(due);
+    await this.#crashSearch;
   }
 
   /** Stops the monitor. Returns true if it reported a violation earlier that a second look does not confirm. */
@@ -68,12 +79,10 @@ export class ViolationMonitor {
     await this.#crashSearch;
   }
 
-  #search(): void {
-    const { workloads, otherHistories = [], hasCrashed } = this.#sources;
-    const shortHistories = workloads
-      .filter(({ counts }) => counts.operations <= operationsMax)
-      .map((workload) => () => workload.settledHistory);
-    for (const getHistory of [...otherHistories, ...shortHistories]) {
+  #search(workloads: ViolationSources['workloads']): void {
+    const { otherHistories = [], hasCrashed } = this.#sources;
+    const histories = workloads.map((workload) => () => workload.settledHistory);
+    for (const getHistory of [...otherHistories, ...histories]) {
       if (!this.#hasViolation(getHistory(), quickSearchOptions)) continue;
       this.#report(() => this.#hasViolation(getHistory()));
       return;

@@ -1,6 +1,12 @@
 // The nodes of a check's target, and what a scheduled fault means on them.
-import { linksBetween, needsMachineControl } from '../faults.js';
-import type { Fault } from '../faults.js';
+import {
+  getParameterValues,
+  isLinkKind,
+  isNodeKind,
+  linksBetween,
+  needsMachineControl,
+} from '../faults.js';
+import type { Fault, NodeFault } from '../faults.js';
 import { hitsNodes, toRole } from './schedule.js';
 import type { Round, ScheduledFault, ScheduledKind } from './schedule.js';
 
@@ -38,6 +44,11 @@ export function explainUnavailable(
     : undefined;
 }
 
+export function usesRoles({ nodes = [], faults }: Round, { targets, others }: Layout): boolean {
+  const names = [...nodes, ...faults.flatMap((fault) => [...fault.nodes, ...(fault.peers ?? [])])];
+  return names.some((name) => !targets.includes(name) && !others.includes(name));
+}
+
 /** Replaces the round's roles by names. A node's name takes precedence over a role. */
 export function resolveRoles(
   round: Round,
@@ -68,15 +79,11 @@ export function toFaultSpecs(
   { unit, targets, others }: Layout,
   runSeed?: number,
 ): readonly Fault[] {
-  const {
-    kind,
-    nodes,
-    peers,
-    oneWay = kind === 'one-way',
-    incoming,
-    atMs: _atMs,
-    ...values
-  } = fault;
+  const { kind, nodes, peers, oneWay = kind === 'one-way', incoming } = fault;
+  const values =
+    isNodeKind(kind) || isLinkKind(kind)
+      ? getParameterValues({ ...fault, node: '' } as NodeFault)
+      : {};
   if (kind === 'kill-unit') return [{ kind: 'kill', node: nodes.join(','), unit }];
   if (hitsNodes(kind)) {
     // A check of etcd may meet an older daemon, which accepts one node for each fault. Every daemon that knows

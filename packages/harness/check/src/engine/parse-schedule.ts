@@ -4,7 +4,7 @@ import { isNameList } from '../workload/service-options.js';
 import { isLinkKind, isNodeKind, listParameters } from '../faults.js';
 import { parseValues } from '../parse-fault.js';
 import { explainUnavailable, needsDisk, resolveRoles } from './layout.js';
-import { hitsNodes, scheduledKinds } from './schedule.js';
+import { effects, hitsNodes, preconditions, scheduledKinds } from './schedule.js';
 import type { Schedule, ScheduledFault } from './schedule.js';
 import type { Layout } from './layout.js';
 
@@ -93,6 +93,7 @@ function validate(schedule: Schedule): void {
       restMs: duration,
       holdMs: duration,
       faults: list,
+      name: optional(label),
       step: optional(label),
       nodes: optional(names),
     });
@@ -121,6 +122,9 @@ function validateFault(
     kind: oneOf(...scheduledKinds),
     nodes: names,
     atMs: timeWithin(fromMs, toMs),
+    healAtMs: optional(timeWithin(fault?.atMs ?? 0, toMs)),
+    when: oneOf(...preconditions, undefined),
+    until: oneOf(...effects, undefined),
     ...(!hitsNodes(kind) && { peers: optional(names), oneWay: flag, incoming: flag }),
     // `parseValues` validates these.
     ...Object.fromEntries(parameters.map(([name]) => [name, [() => true, ''] as const])),

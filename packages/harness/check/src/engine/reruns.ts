@@ -15,8 +15,8 @@ export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'periods' | 'runError'> 
   readonly anomalyAt: number | undefined;
 };
 
-/** Replays a schedule on a target without data. `anomaly` is the kind of failure to reproduce. */
-export type Rerun<Run> = (schedule: Schedule, anomaly: string, signal: AbortSignal) => Promise<Run>;
+/** Replays a schedule on a target without data. */
+export type Rerun<Run> = (schedule: Schedule, signal: AbortSignal) => Promise<Run>;
 
 /** `failedRun` must have an anomaly. */
 export function findSmallestSchedule<Run extends EvaluatedRun>(
@@ -36,7 +36,7 @@ export function findSmallestSchedule<Run extends EvaluatedRun>(
   ): Promise<Run | undefined> => {
     rerunCount += 1;
     const finishStep = startStep(`rerun ${rerunCount}`, options);
-    const run = await replay({ version: 1, rounds }, anomaly, signal);
+    const run = await replay({ version: 1, rounds }, signal);
     signal.throwIfAborted();
     const isReproduced = run.anomalies.includes(anomaly);
     finishStep(

@@ -1,20 +1,25 @@
-// Runs rounds of faults against a target. The target must recover from each round before the next starts.
-import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
+// Runs rounds of faults against a target. Each round starts on a target that is ready, is aimed by role, and is
+// verified once the target has recovered.
+import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { formatSeconds } from '@corral/kit/internal';
-import { describeDamage } from '../faults.js';
-import type { FaultRecord } from '../faults.js';
-import { resolveRoles, toFaultSpecs } from './layout.js';
+import { resolveRoles, usesRoles } from './layout.js';
 import { startStep } from './progress.js';
-import { describeRounds, describeScheduledFault, isInstant } from './schedule.js';
-import type { Round, Schedule, ScheduledFault } from './schedule.js';
-import type { FaultInjector, Target } from './target.js';
+import { RoundExecution, writeGapMsMax } from './round.js';
+import type { Miss } from './round.js';
+import { describeRounds } from './schedule.js';
+import type { Round, Schedule } from './schedule.js';
+import type { Target } from './target.js';
+import { isAcknowledgedWrite, listEndedSince } from './traffic.js';
+import { hold } from './waits.js';
 
 export type RoundPlan = {
   /** These rounds run in full, however slow the host is. */
   readonly first: Iterable<Round>;
   /** Further rounds, which run until the time is up. */
   readonly later?: Iterable<Round>;
+  /** The situations and steps to list as not covered if the run does not reach them. */
+  readonly expected?: readonly string[];
   readonly isReplay?: boolean;
 };
 
@@ -30,8 +35,16 @@ export type RunnerOptions = {
 export type Period = { readonly from: number; readonly to: number };
 
 export type RoundsRun = {
-  /** Replays this run. */
+  /** Replays this run. A round that aims at a situation is saved whole, even if it ended early. */
   readonly schedule: Schedule;
+  /** What each round of `schedule` really injected, on which nodes and for how long. */
+  readonly injected: readonly Round[];
+  /** The situations that arose, and the steps that reached theirs. */
+  readonly situations: readonly string[];
+  /** Whether nodes took turns as the target of a round, because no primary was known. */
+  readonly tookTurns: boolean;
+  /** Whether the verification of the last round confirmed an anomaly. */
+  readonly hasAnomaly: boolean;
   /** When each round of `schedule` ran. */
   readonly periods: readonly Period[];
   /** How often each kind of fault and each step was injected. */
@@ -48,8 +61,9 @@ export type RoundsRun = {
 
 /** No round starts with less time left than this. */
 export const holdMsMin = 300;
-/** Faults heal by themselves this long after their planned end, in case this process dies first. */
-const autoHealMarginMs = { etcd: 20_000, service: 120_000 };
+/** The reason in `notCovered` for the faults that a longer run would have injected. */
+export const tooShortReason = 'the run was too short';
+export const endedEarlyReason = 'the run ended early';
 
 export function planReplay({ rounds }: Schedule): RoundPlan {
   return { first: rounds, isReplay: true };
@@ -68,16 +82,43 @@ export function runRounds(
   return new Runner(target, plan, options).run();
 }
 
+/** Returns a text such as "round 2 (isolated-primary): partition w1 -x- the others for 9 s". */
+export function describeLastRound({ injected }: Pick<RoundsRun, 'injected'>): string | undefined {
+  const round = injected.at(-1);
+  return (
+    round &&
+    `round ${injected.length}${round.name === undefined ? '' : ` (${round.name})`}: ${describeRounds([round])}`
+  );
+}
+
+/** A round as it is saved, and as it happened. */
+type RoundRecord = {
+  saved: Round;
+  injected: Round;
+  readonly period: { readonly from: number; to: number };
+};
+
+type RoundResult = {
+  readonly text: string;
+  readonly isComplete: boolean;
+  readonly miss: Miss | undefined;
+};
+
 class Runner {
   readonly #target: Target;
   readonly #plan: RoundPlan;
   readonly #options: RunnerOptions;
   readonly #deadline: number;
-  readonly #rounds: Round[] = [];
-  readonly #periods: Period[] = [];
-  readonly #misses = new Set<string>();
+  readonly #records: RoundRecord[] = [];
+  readonly #situations = new Set<string>();
+  /** Why each situation last failed to arise. */
+  readonly #misses = new Map<string, string>();
+  /** How often each situation has run without a known primary. */
+  readonly #turns = new Map<string | undefined, number>();
+  readonly #gaps: string[] = [];
   readonly #damage: string[] = [];
   #healedAt = -Infinity;
+  #hasAnomaly = false;
 
   constructor(target: Target, plan: RoundPlan, options: RunnerOptions) {
     this.#target = target;
@@ -88,118 +129,172 @@ class Runner {
 
   async run(): Promise<RoundsRun> {
     const runError = await this.#runPlan().then(() => undefined, asClusterError);
+    const injected = this.#records.map((record) => record.injected);
     const faults: Record<string, number> = {};
-    for (const name of this.#rounds.flatMap(
+    for (const name of injected.flatMap(
       (round) => round.step ?? round.faults.map(({ kind }) => kind),
     ))
       faults[name] = (faults[name] ?? 0) + 1;
+    const misses = [...this.#misses].filter(([name]) => !this.#situations.has(name));
+    const unreached = (this.#plan.expected ?? []).filter(
+      (name) => !this.#situations.has(name) && !this.#misses.has(name),
+    );
+    if (unreached.length > 0)
+      misses.push([
+        unreached.join(', '),
+        runError || this.#isOver() ? endedEarlyReason : tooShortReason,
+      ]);
+    if (this.#turns.size > 0)
+      misses.push(['faults aimed at the primary', 'no primary was known, so the nodes took turns']);
+    if (this.#plan.isReplay === true)
+      misses.push(['all other faults', 'the run replayed a schedule']);
     return {
-      schedule: { version: 1, rounds: this.#rounds },
-      periods: this.#periods,
+      schedule: { version: 1, rounds: this.#records.map(({ saved }) => saved) },
+      injected,
+      periods: this.#records.map(({ period }) => period),
       faults,
-      notCovered: [...this.#misses],
+      situations: [...this.#situations],
+      tookTurns: this.#turns.size > 0,
+      hasAnomaly: this.#hasAnomaly,
+      notCovered: [
+        ...new Set(this.#gaps),
+        ...misses.map(([name, reason]) => `${name} (${reason})`),
+      ],
       damage: this.#damage,
       healedAt: this.#healedAt,
       runError,
     };
   }
 
-  get #isOver(): boolean {
-    return this.#options.signal?.aborted === true;
+  #isOver(): boolean {
+    return this.#hasAnomaly || this.#options.signal?.aborted === true;
   }
 
   async #runPlan(): Promise<void> {
-    for (const round of this.#plan.first) await this.#runRound(round);
-    for (const round of this.#plan.later ?? []) {
-      const remainingMs = Math.round(this.#deadline - systemClock.now() - round.restMs);
-      if (remainingMs < holdMsMin || this.#isOver) return this.#hold(remainingMs + round.restMs);
-      await this.#runRound({ ...round, holdMs: Math.min(round.holdMs, remainingMs) });
-    }
-  }
-
-  async #runRound(plan: Round): Promise<void> {
-    const { layout, steps, injector } = this.#target;
-    await this.#hold(plan.restMs);
-    if (this.#isOver) return;
-    const name = layout.unit === undefined ? (plan.step ?? plan.faults[0]?.kind) : undefined;
-    const finishStep = startStep(name ?? `round ${this.#rounds.length + 1}`, this.#options);
-    const round = resolveRoles(plan, layout, await this.#target.findPrimary());
-    const injected: ScheduledFault[] = [];
-    const period = { from: systemClock.now(), to: Infinity };
-    this.#rounds.push({ ...plan, faults: injected });
-    this.#periods.push(period);
-    const step = steps?.[plan.step ?? ''];
-    const result = await step?.(round, { deadline: this.#deadline, hold: this.#hold });
-    if (result?.missed !== undefined) this.#misses.add(`${plan.step} (${result.missed})`);
-    const active: FaultRecord[] = [];
-    try {
-      // Count only the scheduled waits, so that a slow host does not shorten the faults.
-      let elapsedMs = 0;
-      for (const [i, fault] of round.faults.entries()) {
-        if (fault.atMs > round.holdMs || injector === undefined) break;
-        await this.#hold(fault.atMs - elapsedMs);
-        if (this.#options.signal?.aborted === true) break;
-        elapsedMs = fault.atMs;
-        if (await this.#inject(injector, fault, round.holdMs, active))
-          injected.push(plan.faults[i] ?? fault);
-      }
-      if (step === undefined) await this.#hold(round.holdMs - elapsedMs);
-    } finally {
-      await injector?.heal(active);
-      if (injected.length > 0) this.#healedAt = systemClock.now();
-    }
-    const healedAt = systemClock.now();
-    await this.#target.waitUntilReady(describeRounds([round]));
-    period.to = systemClock.now();
-    finishStep(
-      `${result?.text ?? describeRounds([round])} · recovered ${formatSeconds(period.to - healedAt)} later`,
+    const { signal } = this.#options;
+    for (const round of this.#plan.first) await this.#runRound(round, signal);
+    const timeUp = new AbortController();
+    const timer = systemClock.setTimer(Math.max(0, this.#deadline - systemClock.now()), () =>
+      timeUp.abort(),
     );
-  }
-
-  /** Adds the records to heal to `active`. Returns false if the fault found nothing to hit. */
-  async #inject(
-    injector: FaultInjector,
-    fault: ScheduledFault,
-    holdMs: number,
-    active: FaultRecord[],
-  ): Promise<boolean> {
-    const { layout } = this.#target;
-    const text = describeScheduledFault(fault);
+    const untilTimeUp = AbortSignal.any([timeUp.signal, signal ?? []].flat());
     try {
-      for (const spec of toFaultSpecs(fault, layout, this.#options.seed)) {
-        const record = await injector.inject(spec, {
-          forMs: isInstant(fault)
-            ? 0
-            : holdMs + autoHealMarginMs[layout.unit === undefined ? 'etcd' : 'service'],
-          onReach: ({ missed }) => {
-            for (const { message } of missed)
-              this.#misses.add(`part of a ${fault.kind} (${message})`);
-          },
-        });
-        this.#damage.push(...(record?.damage ?? []).map(describeDamage));
-        if (record !== undefined) active.push(record);
+      for (const round of this.#plan.later ?? []) {
+        if (this.#isOver()) return;
+        const remainingMs = Math.round(this.#deadline - systemClock.now() - round.restMs);
+        if (remainingMs < holdMsMin) return await hold(remainingMs + round.restMs, signal);
+        // The length of a situation is not known in advance, so the deadline has to interrupt it.
+        if (round.name !== undefined) await this.#runRound(round, untilTimeUp);
+        else
+          await this.#runRound({ ...round, holdMs: Math.min(round.holdMs, remainingMs) }, signal);
       }
-      return true;
-    } catch (cause) {
-      // Skip a fault that finds no process to kill or no file to corrupt. The unit may have exited because of
-      // an overlapping fault, and its files may not exist yet.
-      const hasNoTarget =
-        (fault.kind === 'kill-unit' && errorMessage(cause).includes('found no process')) ||
-        (fault.kind === 'corrupt' && hasErrorCode(cause, 'E_FAULT_UNAVAILABLE'));
-      // Never skip a fault in a replay, because the run could then pass as if the bug were fixed.
-      if (!hasNoTarget || this.#plan.isReplay === true)
-        throw new ClusterError('E_FAILED', `cannot inject ${text}: ${errorMessage(cause)}`, {
-          cause,
-        });
-      this.#misses.add(`${text} (${errorMessage(cause)})`);
-      return false;
+    } finally {
+      timer.cancel();
     }
   }
 
-  readonly #hold = async (ms: number): Promise<void> => {
-    if (ms > 0)
-      await systemClock.sleep(ms, { signal: this.#options.signal }).catch(() => undefined);
-  };
+  async #runRound(plan: Round, signal: AbortSignal | undefined, isRepeat = false): Promise<void> {
+    const target = this.#target;
+    const { layout, clients } = target;
+    const isCanceled = (): boolean => this.#isOver() || signal?.aborted === true;
+    if (!isCanceled()) await hold(plan.restMs, signal);
+    if (isCanceled()) return;
+    const situation = plan.name ?? plan.step;
+    const label = layout.unit === undefined ? (situation ?? plan.faults[0]?.kind) : undefined;
+    const finishStep = startStep(label ?? `round ${this.#records.length + 1}`, this.#options);
+    if (!listEndedSince(clients, systemClock.now() - writeGapMsMax).some(isAcknowledgedWrite))
+      await target.waitUntilReady(
+        describeRounds(this.#records.slice(-1).map(({ injected }) => injected)),
+      );
+    const isAimed = usesRoles(plan, layout);
+    const primary = isAimed ? await target.findPrimary() : undefined;
+    const round = isAimed ? resolveRoles(plan, layout, primary ?? this.#takeTurn(situation)) : plan;
+    const period = { from: systemClock.now(), to: Infinity };
+    const record = { saved: primary === undefined ? round : plan, injected: round, period };
+    this.#records.push(record);
+
+    const { text, isComplete, miss } = await this.#execute(round, record, signal);
+    if (miss !== undefined) this.#misses.set(situation ?? describeRounds([plan]), miss.reason);
+    else if (situation !== undefined && isComplete) this.#situations.add(situation);
+
+    const healedAt = systemClock.now();
+    await target.waitUntilReady(describeRounds([record.injected]));
+    period.to = systemClock.now();
+    this.#hasAnomaly = await target.hasAnomaly();
+    const notes = [
+      label === undefined ? situation : undefined,
+      primary && `${layout.unit === undefined ? 'leader' : 'primary'} ${primary}`,
+      text,
+      miss && `not covered: ${miss.reason}`,
+      this.#hasAnomaly
+        ? 'found an anomaly'
+        : `recovered ${formatSeconds(period.to - healedAt)} later`,
+    ];
+    finishStep(notes.filter((note) => note !== undefined).join(' · '));
+    if (miss?.isRepeatable === true && !isRepeat) await this.#runRound(plan, signal, true);
+  }
+
+  /** Injects and heals the round's faults, and updates its record even if that fails. */
+  async #execute(
+    round: Round,
+    record: RoundRecord,
+    signal: AbortSignal | undefined,
+  ): Promise<RoundResult> {
+    const { layout, clients, control, steps } = this.#target;
+    const step = round.step === undefined ? undefined : steps?.[round.step];
+    if (step !== undefined) {
+      const { text, missed } = await step(round, {
+        deadline: this.#deadline,
+        hold: (ms) => hold(ms, signal),
+      });
+      return {
+        text,
+        isComplete: true,
+        miss: missed === undefined ? undefined : { reason: missed, isRepeatable: true },
+      };
+    }
+    if (control === undefined) {
+      await hold(round.holdMs, signal);
+      return { text: describeRounds([]), isComplete: false, miss: undefined };
+    }
+    const { isReplay = false } = this.#plan;
+    const execution = new RoundExecution(round, {
+      layout,
+      clients,
+      control,
+      seed: this.#options.seed,
+      isReplay,
+      signal,
+    });
+    let heldUntil: number;
+    try {
+      await execution.run();
+    } finally {
+      const { injected, elapsedMs } = execution;
+      const faults = [...injected.values()];
+      record.injected = { ...round, holdMs: elapsedMs, faults };
+      if (round.name === undefined && !isReplay)
+        record.saved = {
+          ...record.saved,
+          faults: record.saved.faults.filter((_, i) => injected.has(i)),
+        };
+      this.#gaps.push(...execution.gaps);
+      this.#damage.push(...execution.damage);
+      heldUntil = systemClock.now();
+      await execution.heal();
+      if (faults.length > 0) this.#healedAt = systemClock.now();
+    }
+    const text = `${describeRounds([record.injected])} · healed in ${formatSeconds(systemClock.now() - heldUntil)}`;
+    return { text, isComplete: execution.isComplete, miss: execution.miss };
+  }
+
+  /** Returns the node that stands for the primary. Each situation goes through all nodes. */
+  #takeTurn(situation: string | undefined): string | undefined {
+    const { targets } = this.#target.layout;
+    const turn = this.#turns.get(situation) ?? 0;
+    this.#turns.set(situation, turn + 1);
+    return targets[(this.#options.seed + turn) % targets.length];
+  }
 }
 
 export function asClusterError(error: unknown): ClusterError {

@@ -14,11 +14,26 @@ type ParametersOf<Kind> = Kind extends Fault['kind']
   ? Omit<Extract<Fault, { kind: Kind }>, 'node' | 'unit' | 'links' | 'published'>
   : { readonly kind: Kind };
 
+/**
+ * What a round can wait for before it injects a fault. `writing`: writes are being acknowledged. `caught-up`: the
+ * fault's nodes have the writes that they had missed.
+ */
+export const preconditions = ['writing', 'caught-up'] as const;
+/**
+ * What a round can wait for after it has injected a fault. `replaced`: another node has taken over. `behind`:
+ * writes have been acknowledged without the fault's nodes.
+ */
+export const effects = ['replaced', 'behind'] as const;
+
 export type ScheduledFault = ParametersOf<ScheduledKind> & {
   /** Names or roles. The roles are `primary`, `replica-1`, `replica-2` and so on, as at the round's start. */
   readonly nodes: readonly string[];
-  /** When the fault is injected, counted from the end of its round's rest. */
+  /** When the fault is injected, counted from the end of its round's rest, without the time that waits take. */
   readonly atMs: number;
+  /** Heals the fault before the end of its round. It is counted like `atMs`. */
+  readonly healAtMs?: number;
+  readonly when?: (typeof preconditions)[number];
+  readonly until?: (typeof effects)[number];
   /** The other ends of a network fault's links. Default: all other nodes. */
   readonly peers?: readonly string[];
   /** Limits a network fault to the traffic from `nodes` to `peers`. */
@@ -29,6 +44,8 @@ export type ScheduledFault = ParametersOf<ScheduledKind> & {
 
 /** Faults that overlap. The target must recover from them before the next round. */
 export type Round = {
+  /** The situation that the round is meant to create. */
+  readonly name?: string;
   /** How long the workload runs undisturbed before the round. */
   readonly restMs: number;
   /** When the faults are healed, counted like `atMs`. */
@@ -60,8 +77,15 @@ export function isInstant({ kind }: ScheduledFault): boolean {
 export function describeRounds(rounds: readonly Round[]): string {
   const texts = rounds.flatMap(({ step, faults, holdMs }) => {
     if (faults[0] === undefined) return step ?? [];
-    const duration = ` for ${Math.round((holdMs - faults[0].atMs) / 100) / 10} s`;
-    return `${faults.map(describeScheduledFault).join(' + ')}${faults.every(isInstant) ? '' : duration}`;
+    const span = (from: number, to: number): string =>
+      `for ${Math.round((to - from) / 100) / 10} s`;
+    if (faults.every(({ healAtMs, until }) => (healAtMs ?? until) === undefined))
+      return `${faults.map(describeScheduledFault).join(' + ')}${faults.every(isInstant) ? '' : ` ${span(faults[0].atMs, holdMs)}`}`;
+    const describe = (fault: ScheduledFault): string => {
+      const { atMs, healAtMs = holdMs, until } = fault;
+      return `${describeScheduledFault(fault)} ${until === undefined ? '' : `until ${until} and `}${span(atMs, healAtMs)}`;
+    };
+    return faults.map(describe).join(' + ');
   });
   return texts.join(', then ') || 'no fault';
 }

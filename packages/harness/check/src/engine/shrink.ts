@@ -183,9 +183,7 @@ function listWithFewerFaults(
       rounds.filter((other) => other !== round),
     ),
     ...rounds.flatMap((round, i) =>
-      round.faults.map((_, j) =>
-        rounds.with(i, { ...round, faults: round.faults.toSpliced(j, 1) }),
-      ),
+      round.faults.map((_, j) => rounds.with(i, withFaults(round, round.faults.toSpliced(j, 1)))),
     ),
   ];
 }
@@ -196,7 +194,12 @@ function listWithFewerNodes(rounds: readonly Round[]): readonly (readonly Round[
     round.faults.flatMap((fault, j) => {
       if (!hitsNodes(fault.kind) || fault.nodes.length === 1) return [];
       const faults = round.faults.with(j, { ...fault, nodes: fault.nodes.slice(0, -1) });
-      return [rounds.with(i, { ...round, faults })];
+      return [rounds.with(i, withFaults(round, faults))];
     }),
   );
+}
+
+/** Drops the round's name, because a part of its faults no longer creates that situation. */
+function withFaults({ name: _name, ...round }: Round, faults: Round['faults']): Round {
+  return { ...round, faults };
 }

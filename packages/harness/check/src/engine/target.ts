@@ -2,6 +2,7 @@
 import type { FaultReach, FaultRecord, FaultSpec } from '../faults.js';
 import type { Layout } from './layout.js';
 import type { Round } from './schedule.js';
+import type { Clients } from './traffic.js';
 
 /** How long a target may take to recover from a round. The limit is high, because container nodes have to boot. */
 export const recoveryTimeoutMs = 60_000;
@@ -24,13 +25,26 @@ export interface FaultInjector {
   heal(faults: readonly FaultRecord[]): Promise<unknown>;
 }
 
+/** Injects faults, and observes their effects. The engine polls the functions that return a boolean. */
+export interface NodeControl extends FaultInjector {
+  /** Whether a node other than `nodes` has visibly become the primary, and taken writes after `since`. */
+  isReplaced(nodes: readonly string[], since: number): Promise<boolean>;
+  /** Whether the node's program runs, although it may not be ready. `isHealed` is true once its healing has ended. */
+  isUp(node: string, isHealed: boolean): Promise<boolean>;
+  /** Returns a test of whether a node has every write that has been acknowledged by now. */
+  createCatchUpTest(): Promise<(node: string) => Promise<boolean>>;
+}
+
 export interface Target {
   readonly layout: Layout;
   /** Absent if only the steps can inject faults. */
-  readonly injector?: FaultInjector;
+  readonly control?: NodeControl;
+  readonly clients: Clients;
   readonly steps?: Readonly<Record<string, NamedStep>>;
   /** Returns the primary of a target that is ready, or undefined if that cannot be observed. */
   findPrimary(): Promise<string | undefined>;
   /** Rejects with `ClusterError` E_TIMEOUT if the target does not recover from the round that `after` describes. */
   waitUntilReady(after: string): Promise<unknown>;
+  /** Checks the writes that have been acknowledged so far, and returns true for a confirmed anomaly. */
+  hasAnomaly(): Promise<boolean>;
 }

@@ -1,9 +1,10 @@
 // Checks an external cluster. Faults come from the user's nemesis command, if there is one, and the
 // check's keys are deleted afterward.
 import type { TimelineEvent } from '@corral/history-checker';
-import { ClusterError } from '@corral/kit';
+import { ClusterError, systemClock } from '@corral/kit';
 import { commonCheckKeys, validateCheckOptions } from '../check/options.js';
 import type { CheckOptions } from '../check/options.js';
+import { waitForWrites } from '../check/etcd-target.js';
 import { planSeededFaults } from '../check/fault-schedule.js';
 import { runWorkloads } from '../check/run.js';
 import type { EtcdRun, PrepareTarget } from '../check/run.js';
@@ -104,12 +105,18 @@ async function checkExternalCluster(
   const nemesis =
     command === undefined ? undefined : new CommandNemesis(command, environment, options);
   cluster.heal = async () => nemesis?.heal();
-  const prepare: PrepareTarget = ({ violated }) => ({
+  const prepare: PrepareTarget = ({ violated, clients, hasAnomaly }) => ({
     target: {
       layout,
+      clients,
+      hasAnomaly,
       steps: nemesis === undefined ? {} : { nemesis: nemesis.toStep(violated) },
       findPrimary: async () => (await nemesis?.waitUntilHealthy(violated))?.leader ?? undefined,
-      waitUntilReady: async () => nemesis?.waitUntilHealthy(violated),
+      async waitUntilReady(after) {
+        const since = systemClock.now();
+        await nemesis?.waitUntilHealthy(violated);
+        await waitForWrites({ clients, violated }, { since, after });
+      },
     },
     plan:
       schedule === undefined

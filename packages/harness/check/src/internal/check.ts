@@ -19,7 +19,7 @@ export type { EtcdRun } from '../check/run.js';
 export { readSchedule, requireMatchingLayout } from '../engine/parse-schedule.js';
 export { findSmallestSchedule } from '../engine/reruns.js';
 export type { EvaluatedRun, Rerun } from '../engine/reruns.js';
-export { planReplay } from '../engine/runner.js';
+export { describeLastRound, planReplay, tooShortReason } from '../engine/runner.js';
 export type { RoundsRun } from '../engine/runner.js';
 export { describeRounds } from '../engine/schedule.js';
 export type { Schedule } from '../engine/schedule.js';

@@ -19,6 +19,8 @@ export type ClientResponse = {
   readonly type: (typeof responseTypes)[number];
   readonly value?: unknown;
   readonly error?: unknown;
+  /** What the client declares in its response to `setup`. */
+  readonly features?: unknown;
 };
 
 /** Fits the final read of a check with the maximum number of operations. */

@@ -20,7 +20,6 @@ type PrepareOptions = {
   readonly workload: ServiceWorkloadName;
   readonly nodes: readonly string[];
   readonly seed: number;
-  readonly skipsCopies?: boolean | undefined;
   /** The limit for each of the first requests, including its retries. */
   readonly withinMs: number;
   readonly signal?: AbortSignal | undefined;
@@ -41,8 +40,21 @@ export async function prepareWorkload(
   pool: Pool,
   options: PrepareOptions,
 ): Promise<ClientWorkload> {
-  await isSupported(pool, { op: 'setup' }, options);
-  return options.workload === 'set' ? prepareSet(pool, options) : prepareRegister(pool, options);
+  // The client declares its features, because an older client may crash on a request that it does not know.
+  const { features } = await sendOptional(pool, { op: 'setup' }, options);
+  const declares = (feature: string): boolean =>
+    Array.isArray(features) && features.includes(feature);
+  const isSet = options.workload === 'set';
+  const workload = await (isSet ? prepareSet(pool, options) : prepareRegister(pool, options));
+  const findPrimary = (context: CallContext) =>
+    call(pool, { op: 'primary' }, context) as Promise<string | null>;
+  const calls = {
+    ...workload.calls,
+    // The clients of a register read it all the time.
+    isReadRepeatable: !isSet || declares('repeatable-read'),
+    findPrimary: declares('primary') ? findPrimary : undefined,
+  };
+  return { ...workload, calls };
 }
 
 async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWorkload> {
@@ -54,7 +66,7 @@ async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWo
       isSupported(pool, { op: 'read-copy' }, { ...options, nodes: [node] }),
     ),
   );
-  const readsCopies = options.skipsCopies !== true && !supportByNode.includes(false);
+  const readsCopies = !supportByNode.includes(false);
   const readWith = (op: string) => async (context: CallContext) =>
     parseIds(await call(pool, { op }, context)).filter((id) => !oldIds.has(id));
   const calls: SetWorkloadOptions = {
@@ -65,12 +77,10 @@ async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWo
     read: readWith('read'),
     readCopy: readsCopies ? readWith('read-copy') : undefined,
   };
-  const reason =
-    options.skipsCopies === true ? 'not read in this run' : 'the client has no read-copy';
   return {
     calls,
     hasOldData: oldIds.size > 0,
-    notCovered: readsCopies ? [] : [`each node's copy (${reason})`],
+    notCovered: readsCopies ? [] : ["each node's copy (the client has no read-copy)"],
   };
 }
 
@@ -109,13 +119,24 @@ function callUntilOk(pool: Pool, request: Request, options: PrepareOptions): Pro
   return retryFirst(request, (context) => call(pool, request, context), options);
 }
 
+async function isSupported(
+  pool: Pool,
+  request: Request,
+  options: PrepareOptions,
+): Promise<boolean> {
+  return (await sendOptional(pool, request, options)).type !== 'unsupported';
+}
+
 /** Sends an optional request until it succeeds, or until the client responds that it is unsupported. */
-function isSupported(pool: Pool, request: Request, options: PrepareOptions): Promise<boolean> {
-  const attempt = async (context: CallContext): Promise<boolean> => {
+function sendOptional(
+  pool: Pool,
+  request: Request,
+  options: PrepareOptions,
+): Promise<ClientResponse> {
+  const attempt = async (context: CallContext): Promise<ClientResponse> => {
     const response = await pool.send(request, context);
-    if (response.type === 'unsupported') return false;
-    unwrap(request, response);
-    return true;
+    if (response.type !== 'unsupported') unwrap(request, response);
+    return response;
   };
   return retryFirst(request, attempt, options);
 }
@@ -131,6 +152,11 @@ function retryFirst<T>(
 
 function unwrap({ op }: Request, { type, value, error = `"${type}"` }: ClientResponse): unknown {
   if (type === 'ok') return value;
+  if (type === 'unsupported' && op === 'primary')
+    throw new ContractError(
+      'E_USAGE',
+      'the client lists "primary" in its features, but does not support that request',
+    );
   if (type === 'unsupported') {
     throw new ContractError(
       'E_USAGE',

@@ -1,18 +1,20 @@
 // Lists the faults that a generated schedule did not inject, so that a pass promises no more than was tested.
 import { needsDisk } from '../engine/layout.js';
+import { longHoldMs } from '../engine/round.js';
+import type { RoundsRun } from '../engine/runner.js';
 import { hitsNodes } from '../engine/schedule.js';
 import type { Round } from '../engine/schedule.js';
-import { listGroupSizes, longHoldMs } from './generate-schedule.js';
+import { listGroupSizes } from './generate-schedule.js';
 import { identifyShape, listShapes } from './partitions.js';
 import { explainExcluded, serviceFaultKinds } from './fault-kinds.js';
 import type { ServiceFaultKind, ServiceLayout } from './fault-kinds.js';
 
 /**
- * `rounds` has the faults that were injected, and `kinds` those that were requested. `endReason` says why
+ * `kinds` are the faults that were requested. `endReason` says why
  * the run had no more rounds. Returns one entry for each reason.
  */
 export function listCoverageGaps(
-  rounds: readonly Round[],
+  { injected: rounds, tookTurns }: Pick<RoundsRun, 'injected' | 'tookTurns'>,
   layout: ServiceLayout,
   kinds: readonly ServiceFaultKind[],
   endReason: string,
@@ -35,15 +37,20 @@ export function listCoverageGaps(
   };
   for (const kind of ['power-loss', 'disk'] as const)
     if (exclude(kind) === undefined) add('no disk', describeOn(kind, diskTargets));
-  const longFaults = rounds.flatMap(({ holdMs, faults }) => (holdMs >= longHoldMs ? faults : []));
-  const hasLongRounds = (['partition', 'kill', 'pause'] as const).some((kind) => !exclude(kind));
-  add(
-    hasLongRounds ? endReason : 'it needs partition, kill or pause',
-    describeOn(
-      `a fault of ${longHoldMs / 1_000} s`,
-      longFaults.flatMap(({ nodes }) => nodes),
-    ),
+  const longFaults = rounds.flatMap(({ holdMs, faults }) =>
+    faults.filter(({ atMs, healAtMs = holdMs }) => healAtMs - atMs >= longHoldMs),
   );
+  const hasLongRounds = (['partition', 'kill', 'pause'] as const).some((kind) => !exclude(kind));
+  if (targets.length === 1) add('the service has one node', ['failover']);
+  else if (!hasLongRounds) add('it needs partition, kill or pause', ['failover']);
+  else if (tookTurns)
+    add(
+      endReason,
+      describeOn(
+        `a fault of ${longHoldMs / 1_000} s`,
+        longFaults.flatMap(({ nodes }) => nodes),
+      ),
+    );
   return [...gapsByReason].map(([reason, gaps]) => `${gaps.join(', ')} (${reason})`);
 }
 

@@ -5,6 +5,12 @@ import type { Prng } from '@corral/kit';
 import { needsDisk } from '../engine/layout.js';
 import { hitsNodes } from '../engine/schedule.js';
 import type { Round, ScheduledFault } from '../engine/schedule.js';
+import {
+  crashAfterCatchUp,
+  crashDuringWrites,
+  isolatePrimary,
+  returnStaleNodeFirst,
+} from '../engine/situations.js';
 import { getDescriptor } from '../faults.js';
 import type { ServiceFaultKind, ServiceLayout } from './fault-kinds.js';
 import { createPartition, listShapes } from './partitions.js';
@@ -17,14 +23,49 @@ export type GeneratorOptions = {
   readonly corruptFiles?: string | undefined;
 };
 
-/** Outlasts a lease of 30 s and the failover that follows it, as with Patroni's defaults. */
-export const longHoldMs = 45_000;
+const paceMs = 2_000;
 /** Services that elect their leader fail over within this range, so a fault may end just before or after that. */
 const shortHoldRangeMs = [3_000, 10_000] as const;
 const restRangeMs = [2_000, 4_000] as const;
 const overlapRangeMs = [500, 2_500] as const;
 
-/** Each cycle has one short round for each kind, and one long round. */
+/** Returns the situations that `kinds` can create. They come before the random rounds. */
+export function listSituations(
+  layout: ServiceLayout,
+  kinds: readonly ServiceFaultKind[],
+  isPrimaryKnown: boolean,
+): readonly Round[] {
+  const { targets, diskTargets } = layout;
+  const crash = (['power-loss', 'kill', 'kill-unit'] as const).find((kind) => kinds.includes(kind));
+  const crashes =
+    crash === undefined ? [] : [crashDuringWrites(crash, listCandidates(crash, layout), paceMs)];
+  // A role may fall on any node, so a power loss needs a disk on each.
+  const nodeCrash =
+    crash === 'power-loss' && diskTargets.length === targets.length ? crash : 'kill';
+  const restarts =
+    targets.length > 1 && kinds.includes(nodeCrash)
+      ? [
+          returnStaleNodeFirst(nodeCrash, targets.length, paceMs),
+          crashAfterCatchUp(nodeCrash, paceMs),
+        ]
+      : [];
+  const isolations = listIsolations(layout, kinds);
+  // Without a known primary, an isolation takes its full time and may hit a replica, so the crash comes first.
+  return [
+    ...(isPrimaryKnown ? [...isolations, ...crashes] : [...crashes, ...isolations]),
+    ...restarts,
+  ];
+}
+
+function listIsolations(
+  { targets }: ServiceLayout,
+  kinds: readonly ServiceFaultKind[],
+): readonly Round[] {
+  const kind = (['partition', 'pause', 'kill'] as const).find((other) => kinds.includes(other));
+  return kind === undefined || targets.length === 1 ? [] : [isolatePrimary(kind, paceMs)];
+}
+
+/** Each cycle has one short round for each kind, and then isolates the primary. */
 export function* generateRounds(
   layout: ServiceLayout,
   options: GeneratorOptions,
@@ -32,14 +73,10 @@ export function* generateRounds(
   const { seed, kinds } = options;
   const prng = seededPrng(seed).fork('service faults');
   const createFault = createFaultSource(layout, options, prng);
-  const drawNode = createDeck(layout.targets, prng);
   const between = ([min, max]: readonly [number, number]): number => min + prng.below(max - min);
-  const toRound = (
-    faults: readonly ScheduledFault[],
-    holdMs = between(shortHoldRangeMs),
-  ): Round => ({
+  const toRound = (faults: readonly ScheduledFault[]): Round => ({
     restMs: between(restRangeMs),
-    holdMs,
+    holdMs: between(shortHoldRangeMs),
     faults: faults.map((fault, i) => ({
       ...fault,
       nodes: fault.nodes.toSorted(),
@@ -56,31 +93,9 @@ export function* generateRounds(
     if (!kinds.includes('pause') || spared.length === 0) return toRound([fault]);
     return toRound([{ kind: 'pause', nodes: shuffle(spared, prng).slice(0, 1), atMs: 0 }, fault]);
   };
-  const createLongRound = (): readonly Round[] => {
-    // Target the nodes in turn, because Corral does not know which one leads the service.
-    const node = drawNode();
-    if (kinds.includes('partition')) {
-      const order = [node, ...layout.targets.filter((other) => other !== node)];
-      return [
-        toRound([{ ...createPartition('isolation', order, 1, layout), atMs: 0 }], longHoldMs),
-      ];
-    }
-    const kind = shuffle(kinds, prng).find((other) => other === 'kill' || other === 'pause');
-    return kind === undefined ? [] : [toRound([{ kind, nodes: [node], atMs: 0 }], longHoldMs)];
-  };
-  // Open with a short round, during which the service gathers data. Then schedule a crash (the hardest test
-  // of durability) and a long round (the hardest test of failover), so that even a short run has both.
-  const crash = (['power-loss', 'kill', 'kill-unit'] as const).find((kind) => kinds.includes(kind));
-  const [opening = 'kill', ...remaining] = shuffle(
-    kinds.filter((kind) => kind !== crash),
-    prng,
-  );
-  if (kinds.some((kind) => kind !== crash)) yield createShortRound(opening);
-  if (crash !== undefined)
-    yield toRound([{ kind: crash, nodes: listCandidates(crash, layout), atMs: 0 }]);
-  for (let cycle = remaining; ; cycle = shuffle(kinds, prng)) {
-    yield* createLongRound();
-    for (const kind of cycle) yield createShortRound(kind);
+  for (;;) {
+    for (const kind of shuffle(kinds, prng)) yield createShortRound(kind);
+    yield* listIsolations(layout, kinds);
   }
 }
 

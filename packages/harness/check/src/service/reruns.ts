@@ -19,11 +19,10 @@ export function createServiceRerun(
   runCheck = runServiceCheck,
 ): Rerun<ServiceRun> {
   let canReset = true;
-  return async (schedule, anomaly, signal) => {
+  return async (schedule, signal) => {
     const rerunOptions: ServiceCheckOptions = {
       ...options,
       schedule,
-      skipsCopies: anomaly !== 'diverged' && anomaly !== 'not-recovered',
       needsEmptyService: true,
       onProgress: undefined,
       signal,

@@ -2,15 +2,23 @@
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { requireMatchingLayout } from '../engine/parse-schedule.js';
-import { asClusterError, planReplay, planWithoutFaults, runRounds } from '../engine/runner.js';
-import type { RoundsRun } from '../engine/runner.js';
+import {
+  asClusterError,
+  endedEarlyReason,
+  planReplay,
+  planWithoutFaults,
+  runRounds,
+  tooShortReason,
+} from '../engine/runner.js';
+import type { RoundPlan, RoundsRun } from '../engine/runner.js';
 import type { Schedule } from '../engine/schedule.js';
 import { listCoverageGaps } from './coverage.js';
 import { defaultServiceFaults, explainExcluded, serviceFaultKinds } from './fault-kinds.js';
 import type { ServiceFaultKind, ServiceLayout } from './fault-kinds.js';
-import { generateRounds } from './generate-schedule.js';
-import { createServiceTarget } from './service-target.js';
-import type { FaultableService, RunningWorkload } from './service-target.js';
+import { generateRounds, listSituations } from './generate-schedule.js';
+import type { RunningWorkload } from './node-readiness.js';
+import { ServiceTarget } from './service-target.js';
+import type { FaultableService } from './service-target.js';
 
 export type FaultRunOptions = {
   /** The same seed gives the same faults in the same order. */
@@ -30,12 +38,20 @@ export type FaultRunOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
-export type FaultReport = Pick<RoundsRun, 'schedule' | 'notCovered' | 'damage'> & {
+export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'notCovered' | 'damage'> & {
   readonly seed: number;
+  /** The round after which a workload with `isReadRepeatable` showed an anomaly, which ended the run. */
+  readonly failedRound?: string | undefined;
 };
 
-/** The reason in `notCovered` for the faults that a longer run would have injected. */
-export const tooShortReason = 'the run was too short';
+export type FaultRun = RoundsRun & Pick<ServiceTarget, 'isRecovered'>;
+
+export type PreparedOptions = FaultRunOptions & {
+  /** Runs every situation in full, even if that takes longer than `forMs`. */
+  readonly runsAllSituations?: boolean;
+  /** Called before the first round, with the nodes that acknowledge writes. */
+  readonly onReady?: (writers: readonly string[], primary: string | undefined) => void;
+};
 
 /**
  * Throws `ClusterError` E_CONFIG or E_FAULT_UNAVAILABLE if the options do not fit the cluster. The returned
@@ -43,8 +59,8 @@ export const tooShortReason = 'the run was too short';
  */
 export function prepareFaults(
   service: FaultableService,
-  options: FaultRunOptions,
-): (workloads: readonly RunningWorkload[]) => Promise<RoundsRun> {
+  options: PreparedOptions,
+): (workloads: readonly RunningWorkload[]) => Promise<FaultRun> {
   const { layout } = service;
   const { seed, forMs: timeMs, faults, corrupt: corruptFiles, schedule, signal } = options;
   const optional = corruptFiles === undefined ? [] : (['corrupt'] as const);
@@ -53,24 +69,39 @@ export function prepareFaults(
   const requested = [...new Set([...(faults ?? defaultServiceFaults), ...optional])];
   const kinds = requested.filter((kind) => explainExcluded(kind, layout) === undefined);
   const isGenerated = schedule === undefined && kinds.length > 0;
+  const planRounds = (isPrimaryKnown: boolean): RoundPlan => {
+    if (schedule !== undefined) return planReplay(schedule);
+    if (!isGenerated) return planWithoutFaults(timeMs);
+    const situations = listSituations(layout, kinds, isPrimaryKnown);
+    const first = options.runsAllSituations === true ? situations : [];
+    function* generateLater() {
+      yield* situations.slice(first.length);
+      yield* generateRounds(layout, { seed, kinds, corruptFiles });
+    }
+    return {
+      first,
+      later: generateLater(),
+      expected: situations.flatMap(({ name }) => name ?? []),
+    };
+  };
   return async (workloads) => {
-    const target = createServiceTarget(service, workloads, options);
-    const plan = isGenerated
-      ? { first: [], later: generateRounds(layout, { seed, kinds, corruptFiles }) }
-      : schedule === undefined
-        ? planWithoutFaults(timeMs)
-        : planReplay(schedule);
-    const run = await runRounds(target, plan, { ...options, timeMs });
+    const target = new ServiceTarget(service, workloads, options);
+    const writers = await target.observeBaseline();
+    const primary = await target.findPrimary();
+    options.onReady?.(writers, primary);
+    const run = await runRounds(target, planRounds(primary !== undefined), { ...options, timeMs });
     let { runError } = run;
     if (signal?.aborted === true) runError ??= asClusterError(signal.reason);
     if (isGenerated && Object.keys(run.faults).length === 0)
       runError ??= asClusterError(`no fault was injected: ${run.notCovered[0] ?? tooShortReason}`);
-    const endReason = runError === undefined ? tooShortReason : 'the run ended early';
-    const gaps =
-      schedule === undefined
-        ? listCoverageGaps(run.schedule.rounds, layout, requested, endReason)
-        : ['all other faults (the run replayed a schedule)'];
-    return { ...run, notCovered: [...run.notCovered, ...gaps], runError };
+    const endReason = runError === undefined && !run.hasAnomaly ? tooShortReason : endedEarlyReason;
+    const gaps = schedule === undefined ? listCoverageGaps(run, layout, requested, endReason) : [];
+    return {
+      ...run,
+      isRecovered: target.isRecovered,
+      notCovered: [...run.notCovered, ...target.notCovered, ...gaps],
+      runError,
+    };
   };
 }
 

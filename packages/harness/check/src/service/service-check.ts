@@ -8,7 +8,6 @@ import type { CheckResult } from '../check/verdict.js';
 import { startStep } from '../engine/progress.js';
 import type { EvaluatedRun } from '../engine/reruns.js';
 import { asClusterError } from '../engine/runner.js';
-import type { RoundsRun } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import { ContractError } from '../workload/service-calls.js';
 import type { ClientOptions } from '../workload/service-options.js';
@@ -19,7 +18,7 @@ import type { ClientCommand } from './client-process.js';
 import { prepareWorkload } from './client-workload.js';
 import type { ClientWorkload, ServiceWorkloadName } from './client-workload.js';
 import { prepareFaults } from './run-faults.js';
-import type { FaultRunOptions } from './run-faults.js';
+import type { FaultRun, PreparedOptions } from './run-faults.js';
 import type { FaultableService } from './service-target.js';
 
 export interface CheckedService extends FaultableService {
@@ -31,19 +30,17 @@ export interface CheckedService extends FaultableService {
   workload(options: ClientWorkload['calls']): ServiceWorkload;
 }
 
-export type ServiceCheckOptions = FaultRunOptions &
+export type ServiceCheckOptions = PreparedOptions &
   Required<Pick<ClientOptions, 'clients' | 'rate'>> & {
     readonly client: ClientCommand;
     readonly workload: ServiceWorkloadName;
-    /** Saves the time that the nodes' copies get to catch up. */
-    readonly skipsCopies?: boolean;
     /** Makes the check throw if the service has data from an earlier run. */
     readonly needsEmptyService?: boolean;
   };
 
 type Anomaly = NonNullable<SetVerdict['anomalies']>[number] | 'not-linearizable' | 'not-recovered';
 
-export type ServiceRun = RoundsRun &
+export type ServiceRun = FaultRun &
   EvaluatedRun & {
     /** Its times are relative to the first request or event. */
     readonly history: History;
@@ -65,7 +62,15 @@ export async function runServiceCheck(
   const { unit, targets: nodes } = service.layout;
   await using pool = new ClientPool(options.client, service.addresses);
   const signal = AbortSignal.any([pool.broken, options.signal ?? []].flat());
-  const runFaults = prepareFaults(service, { ...options, signal });
+  let startedAt = 0;
+  const onReady = (writers: readonly string[], primary: string | undefined): void => {
+    const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
+    finishSetup(
+      `${unit} accepts writes${via} · ${primary === undefined ? 'no primary is known' : `primary ${primary}`}`,
+    );
+    startedAt = systemClock.now();
+  };
+  const runFaults = prepareFaults(service, { ...options, signal, onReady });
 
   const finishSetup = startStep('setup', options);
   const rejectStart = async (error: unknown): Promise<never> => {
@@ -87,9 +92,7 @@ export async function runServiceCheck(
   await using workload = service.workload({ ...prepared.calls, nodes, clients, rate });
   signal.addEventListener('abort', () => void workload.halt());
   await workload.start(withinMs).catch(rejectStart);
-  finishSetup(`${unit} on ${nodes.join(' ')} accepts writes`);
 
-  const startedAt = systemClock.now();
   const faultRun = await runFaults([workload]);
   const tookMs = systemClock.now() - startedAt;
 
@@ -100,7 +103,8 @@ export async function runServiceCheck(
     .stop(withinMs, signal)
     .then(findUnreadableCopies, asClusterError);
   pool.broken.throwIfAborted();
-  if (readError instanceof ContractError) throw readError;
+  for (const error of [faultRun.runError, readError])
+    if (error instanceof ContractError) throw error;
   if (readError === undefined)
     finishRead?.(`after ${workload.counts.acknowledged} acknowledged writes`);
   const runError = attributeError(faultRun.runError ?? asFailedRecovery(readError), signal, pool);
@@ -108,6 +112,8 @@ export async function runServiceCheck(
     ...faultRun,
     silentNodes: listSilentNodes(workload.history, nodes, faultRun.healedAt),
     ...evaluate(workload.history, runError),
+    // The search for the smallest schedule starts with the round whose verification failed.
+    ...(faultRun.hasAnomaly && { anomalyAt: undefined }),
     runError,
     notCovered: [...faultRun.notCovered, ...prepared.notCovered],
     tookMs,

@@ -2,9 +2,15 @@
 import { setMaxListeners } from 'node:events';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { recoveryTimeoutMs } from '../engine/target.js';
-import type { FaultInjector, Target } from '../engine/target.js';
-import type { ServiceWorkload } from '../workload/service-workload.js';
+import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
+import { isAcknowledgedWrite } from '../engine/traffic.js';
+import { isVerificationDue } from '../engine/verification-budget.js';
+import { eventually, hold } from '../engine/waits.js';
+import { probe } from '../workload/service-workload.js';
 import type { ServiceLayout } from './fault-kinds.js';
+import { NodeReadiness } from './node-readiness.js';
+import type { RunningWorkload } from './node-readiness.js';
+import { ServiceRoles } from './service-roles.js';
 
 /** The part of a cluster that a schedule needs. */
 export interface FaultableService extends FaultInjector {
@@ -13,63 +19,46 @@ export interface FaultableService extends FaultInjector {
   restoreUnit(node: string, withinMs: number, signal?: AbortSignal): Promise<string | undefined>;
 }
 
-export type RunningWorkload = Pick<ServiceWorkload, 'progress'>;
-
 /** A single acknowledgment may be the late response to a write from before the fault. */
 const recoveryWrites = 10;
 const unitCheckMs = 5_000;
+/** A service that has lost data may never recover, so a slow recovery is verified at this interval. */
+const verifyIntervalMs = 10_000;
 
-export function createServiceTarget(
-  service: FaultableService,
-  workloads: readonly RunningWorkload[],
-  {
-    recoveryMs = recoveryTimeoutMs,
-    signal,
-  }: { readonly recoveryMs?: number | undefined; readonly signal?: AbortSignal | undefined },
-): Target {
-  const { unit, targets } = service.layout;
-  const waitUntilReady = async (after: string): Promise<void> => {
-    const workloadProblems = workloads.map((workload) =>
-      workload.progress(recoveryWrites, recoveryMs, signal).then(
-        () => [],
-        (error: unknown) => {
-          if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-          return errorMessage(error);
-        },
-      ),
-    );
-    const workloadsSettled = new AbortController();
-    setMaxListeners(0, workloadsSettled.signal);
-    void Promise.allSettled(workloadProblems).then(() => workloadsSettled.abort());
-    const downNodes: string[] = [];
-    const unitProblems = targets.map(async (node) => {
-      // Keep checking the unit until the waits for the workloads have ended. A unit may exit some time after
-      // the healing, for example when it notices that its lease has expired.
-      for (;;) {
-        const isLastCheck = workloadsSettled.signal.aborted;
-        const state = await service.restoreUnit(node, recoveryMs, signal);
-        if (state !== undefined) {
-          downNodes.push(node);
-          return `${unit} never returned on ${node}: ${state}`;
-        }
-        if (isLastCheck) return [];
-        await systemClock
-          .sleep(unitCheckMs, { signal: workloadsSettled.signal })
-          .catch(() => undefined);
-      }
-    });
-    const problems = (await Promise.all([...unitProblems, ...workloadProblems])).flat();
-    if (problems.length === 0) return;
-    throw new ClusterError(
-      'E_TIMEOUT',
-      `the service did not recover within ${recoveryMs / 1_000} s after ${after}: ${problems.join('; ')}`,
-      { details: downNodes.length === 0 ? {} : { downNodes } },
-    );
-  };
-  return {
-    layout: service.layout,
-    injector: {
-      inject: (spec, options) => service.inject(spec, options),
+export class ServiceTarget implements Target {
+  readonly layout: ServiceLayout;
+  readonly clients: readonly RunningWorkload[];
+  readonly control: NodeControl;
+  /** What the clients could not show, with the reasons. */
+  readonly notCovered = new Set<string>();
+  /** False if the last wait for a recovery did not see it. */
+  isRecovered = true;
+  readonly #service: FaultableService;
+  readonly #recoveryMs: number;
+  readonly #signal: AbortSignal;
+  readonly #roles: ServiceRoles;
+  readonly #readiness: NodeReadiness;
+  #verifiedSize = 0;
+  #hasAnomaly = false;
+
+  constructor(
+    service: FaultableService,
+    workloads: readonly RunningWorkload[],
+    options: {
+      readonly recoveryMs?: number | undefined;
+      readonly signal?: AbortSignal | undefined;
+    },
+  ) {
+    this.layout = service.layout;
+    this.clients = workloads;
+    this.#service = service;
+    this.#recoveryMs = options.recoveryMs ?? recoveryTimeoutMs;
+    this.#signal = AbortSignal.any([options.signal ?? []].flat());
+    setMaxListeners(0, this.#signal);
+    this.#roles = new ServiceRoles(workloads, service.layout.targets, this.#signal);
+    this.#readiness = new NodeReadiness(workloads);
+    this.control = {
+      inject: (spec, injectOptions) => service.inject(spec, injectOptions),
       // Replace the error's code, so that a timeout of Corral's own does not count against the service.
       heal: (faults) =>
         service.heal(faults).catch((cause: unknown) => {
@@ -77,8 +66,160 @@ export function createServiceTarget(
             cause,
           });
         }),
-    },
-    findPrimary: () => Promise.resolve(undefined),
-    waitUntilReady,
-  };
+      isReplaced: (nodes, since) => this.#roles.isReplaced(nodes, since),
+      isUp: async (node, isHealed) =>
+        isHealed && (await service.restoreUnit(node, unitCheckMs, this.#signal)) === undefined,
+      createCatchUpTest: () => Promise.resolve(this.#createCatchUpTest()),
+    };
+  }
+
+  /** Learns how the service behaves without faults, and returns the nodes that acknowledge writes. */
+  async observeBaseline(): Promise<readonly string[]> {
+    const { targets } = this.layout;
+    await this.#readiness.waitForFirstResponses(targets, this.#signal);
+    const writers = await this.#roles.observeWriters();
+    const { unresponsive } = this.#readiness;
+    this.#readiness.needsWrites = writers.length === targets.length;
+    if (unresponsive.length > 0)
+      this.notCovered.add(
+        `nodes that hang (requests via ${unresponsive.join(' and ')} timed out even before the first fault)`,
+      );
+    if (this.clients.every((workload) => workload[probe].hasAnomaly === undefined))
+      this.notCovered.add(
+        'a read after each round (the client does not declare that its read is repeatable)',
+      );
+    return writers;
+  }
+
+  findPrimary(): Promise<string | undefined> {
+    return this.#roles.findPrimary();
+  }
+
+  /** Also resolves if an anomaly is confirmed in the meantime. */
+  async waitUntilReady(after: string): Promise<void> {
+    this.isRecovered = false;
+    const ended = new AbortController();
+    const signal = AbortSignal.any([ended.signal, this.#signal]);
+    setMaxListeners(0, signal);
+    const verifyRepeatedly = async (): Promise<void> => {
+      while (!this.#hasAnomaly) {
+        await systemClock.sleep(verifyIntervalMs, { signal });
+        if (this.#isVerificationDue) await this.#verify(signal).catch(describeTimeout);
+      }
+    };
+    await Promise.race([this.#waitForRecovery(after, signal), verifyRepeatedly()]).finally(() =>
+      ended.abort(),
+    );
+  }
+
+  async hasAnomaly(): Promise<boolean> {
+    if (this.#hasAnomaly || !this.#isVerificationDue) return this.#hasAnomaly;
+    this.#verifiedSize = this.#size;
+    await this.#verify(this.#signal).catch((cause: unknown) => {
+      throw new ClusterError(
+        'E_TIMEOUT',
+        `the service did not recover: ${describeTimeout(cause)}`,
+        { cause },
+      );
+    });
+    return this.#hasAnomaly;
+  }
+
+  get #size(): number {
+    return this.clients.reduce((sum, { history }) => sum + history.operations.length, 0);
+  }
+
+  get #isVerificationDue(): boolean {
+    return isVerificationDue(this.#size, this.#verifiedSize);
+  }
+
+  async #verify(signal: AbortSignal): Promise<void> {
+    for (const workload of this.clients) {
+      if ((await workload[probe].hasAnomaly?.(this.#recoveryMs, signal)) === true)
+        this.#hasAnomaly = true;
+    }
+  }
+
+  async #waitForRecovery(after: string, signal: AbortSignal): Promise<void> {
+    const { unit, targets } = this.layout;
+    const clientProblems = Promise.all([
+      ...this.clients.map((workload) =>
+        workload.progress(recoveryWrites, this.#recoveryMs, signal).then(() => [], describeTimeout),
+      ),
+      ...targets.map((node) => this.#waitForNode(node, signal)),
+    ]);
+    const clientsSettled = new AbortController();
+    setMaxListeners(0, clientsSettled.signal);
+    void Promise.allSettled([clientProblems]).then(() => clientsSettled.abort());
+    const downNodes: string[] = [];
+    const unitProblems = targets.map(async (node) => {
+      // Keep checking the unit until the waits for the clients have ended. A unit may exit some time after
+      // the healing, for example when it notices that its lease has expired.
+      for (;;) {
+        signal.throwIfAborted();
+        const isLastCheck = clientsSettled.signal.aborted;
+        const state = await this.#service.restoreUnit(node, this.#recoveryMs, signal);
+        if (state !== undefined) {
+          downNodes.push(node);
+          return `${unit} never returned on ${node}: ${state}`;
+        }
+        if (isLastCheck) return [];
+        await hold(unitCheckMs, clientsSettled.signal);
+      }
+    });
+    const problems = (await Promise.all([...unitProblems, clientProblems])).flat(2);
+    if (problems.length > 0)
+      throw new ClusterError(
+        'E_TIMEOUT',
+        `the service did not recover within ${this.#recoveryMs / 1_000} s after ${after}: ${problems.join('; ')}`,
+        { details: downNodes.length === 0 ? {} : { downNodes } },
+      );
+    this.isRecovered = true;
+    // A replaced primary discards its writes only when it steps down, so a read before that proves little.
+    await this.#roles.findPrimary();
+  }
+
+  /** Returns the problem of a node that does not get ready. */
+  async #waitForNode(node: string, signal: AbortSignal): Promise<readonly string[]> {
+    const since = systemClock.now();
+    // Reading a copy costs as much as a verification.
+    const readsCopy = this.#isVerificationDue;
+    let problem: string | undefined = 'its requests time out';
+    const isReady = async (): Promise<boolean> => {
+      problem = await this.#readiness.findProblem(node, since, readsCopy, signal);
+      return problem === undefined;
+    };
+    if (await eventually(isReady, this.#recoveryMs, signal)) return [];
+    signal.throwIfAborted();
+    return [`${node} is not ready: ${problem}`];
+  }
+
+  #createCatchUpTest(): (node: string) => Promise<boolean> {
+    const readiness = this.#readiness;
+    const lastWrites = new Map(
+      this.clients.map((workload) => [
+        workload,
+        workload.history.operations.findLast(isAcknowledgedWrite),
+      ]),
+    );
+    let since: number | undefined;
+    return async (node) => {
+      since ??= systemClock.now();
+      const reader = readiness.findCopyReader(node);
+      if (reader === undefined) {
+        this.notCovered.add(
+          "a crash at the very moment of catching up (the client cannot read a node's copy)",
+        );
+        return (await readiness.findProblem(node, since, false, this.#signal)) === undefined;
+      }
+      const copy = await readiness.readCopy(node, this.#signal);
+      return typeof copy === 'object' && copy.includes(lastWrites.get(reader)?.key ?? '');
+    };
+  }
+}
+
+/** Returns the message of a timeout, and throws any other error. */
+function describeTimeout(error: unknown): string {
+  if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
+  return errorMessage(error);
 }

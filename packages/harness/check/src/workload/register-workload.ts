@@ -1,5 +1,6 @@
 // Runs Jepsen's register test against the user's own service: all clients read, write and
 // compare-and-swap one key at a time. No value is written twice, so each read identifies its write.
+import { checkHistory } from '@corral/history-checker';
 import type { Outcome } from '@corral/history-checker';
 import { randomPrng, seededPrng, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
@@ -8,14 +9,16 @@ import { reject, requireSuccess, retryCall } from './service-calls.js';
 import type { CallContext } from './service-calls.js';
 import { resolveRegisterOptions } from './service-options.js';
 import type { RegisterWorkloadOptions, ResolvedClientOptions } from './service-options.js';
-import { ServiceWorkload } from './service-workload.js';
-import type { ServiceEnvironment, ServiceRequest } from './service-workload.js';
+import { ServiceWorkload, probe } from './service-workload.js';
+import type { ServiceEnvironment, ServiceRequest, WorkloadProbe } from './service-workload.js';
 
 /**
  * The clients move on to a new key after this many acknowledged writes. Each key is checked separately, so
  * this keeps each linearizability search small.
  */
 const writesPerKey = 100;
+/** The search blocks the clients, so a hard one is left to the end of the run. */
+const quickSearch = { stepsMax: 200_000 };
 const readAction = { kind: 'get', quorum: true } as const;
 
 type Register = {
@@ -40,6 +43,17 @@ export class RegisterWorkload extends ServiceWorkload {
     this.#ids = environment.ids;
     this.#prng = resolved.seed === undefined ? randomPrng() : seededPrng(resolved.seed);
     this.#register = this.#createRegister();
+  }
+
+  get [probe](): WorkloadProbe {
+    const hasAnomaly = async (withinMs: number, signal: AbortSignal): Promise<boolean> => {
+      await this.#readKeys(new Set(this.#unreadKeys), withinMs, signal, 'a read');
+      return checkHistory(this.settledHistory, quickSearch).kind === 'violation';
+    };
+    return {
+      ...this.#options,
+      hasAnomaly: this.#options.isReadRepeatable === true ? hasAnomaly : undefined,
+    };
   }
 
   protected nextRequest(): ServiceRequest {
@@ -73,21 +87,27 @@ export class RegisterWorkload extends ServiceWorkload {
     return { key, action: { kind: 'compareAndSwap', value: String(value), previous }, send };
   }
 
-  /**
-   * Reads every key one last time. The limit `withinMs` applies to each key separately, because a longer run
-   * has more keys.
-   */
-  protected async readFinalState(withinMs: number, signal: AbortSignal): Promise<void> {
+  protected readFinalState(withinMs: number, signal: AbortSignal): Promise<void> {
+    return this.#readKeys(this.#unreadKeys, withinMs, signal, 'the final read');
+  }
+
+  /** Reads each key, and removes it from `keys`. `withinMs` applies to each, because a longer run has more keys. */
+  async #readKeys(
+    keys: Set<string>,
+    withinMs: number,
+    signal: AbortSignal,
+    what: string,
+  ): Promise<void> {
     const { timeoutMs } = this.#options;
     let { nodes } = this.#options;
-    for (const key of this.#unreadKeys) {
+    for (const key of keys) {
       const attempt = async (context: CallContext) => {
         const request = { ...(nodes && { node: context.node }), invokedAt: systemClock.now() };
         return { ...request, outcome: await this.#read(key, context) };
       };
-      const read = await retryCall(attempt, { nodes, timeoutMs, withinMs, signal });
+      const read = await retryCall(attempt, { what, nodes, timeoutMs, withinMs, signal });
       this.recordFinalRead({ ...read, key, action: readAction, returnedAt: systemClock.now() });
-      this.#unreadKeys.delete(key);
+      keys.delete(key);
       // For the next key, try the node that has just responded first, so that a dead node costs only one
       // timeout.
       nodes = nodes?.toSorted((a, b) => Number(b === read.node) - Number(a === read.node));

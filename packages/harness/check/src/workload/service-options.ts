@@ -13,6 +13,10 @@ export type ClientOptions = {
   readonly timeoutMs?: number;
   /** The maximum number of calls per second, across all clients. */
   readonly rate?: number | undefined;
+  /** Lets `runFaults` verify each round. `read` must then change nothing, and work while other calls write. */
+  readonly isReadRepeatable?: boolean | undefined;
+  /** Returns the node that `context.node` regards as the primary, or null. This option requires `nodes`. */
+  readonly findPrimary?: ((context: CallContext) => Promise<string | null>) | undefined;
 };
 
 type ReadIds = (context: CallContext) => Promise<Iterable<number | string | bigint>>;
@@ -92,7 +96,15 @@ export function resolveRegisterOptions(
  * the error message for an unknown option.
  */
 function resolveClientOptions(options: ClientOptions, optionsRule: string): ResolvedClientOptions {
-  const { nodes, clients = 4, timeoutMs = 3_000, rate, ...others } = options;
+  const {
+    nodes,
+    clients = 4,
+    timeoutMs = 3_000,
+    rate,
+    isReadRepeatable,
+    findPrimary,
+    ...others
+  } = options;
   if (nodes !== undefined && !isNameList(nodes))
     reject("nodes must be a list of names, such as ['w1', 'w2']", nodes);
   if (!Number.isInteger(clients) || clients < 1 || clients > clientsMax)
@@ -100,9 +112,25 @@ function resolveClientOptions(options: ClientOptions, optionsRule: string): Reso
   if (!Number.isFinite(timeoutMs) || timeoutMs <= 0)
     reject('timeoutMs must be a positive number', timeoutMs);
   if (rate !== undefined && !(rate > 0)) reject('rate must be a positive number', rate);
+  if (isReadRepeatable !== undefined && typeof isReadRepeatable !== 'boolean')
+    reject('isReadRepeatable must be true or false', isReadRepeatable);
+  if (findPrimary !== undefined && typeof findPrimary !== 'function')
+    reject("findPrimary must be a function that returns a node's name", findPrimary);
+  if (findPrimary !== undefined && nodes === undefined)
+    reject('with findPrimary, nodes must list the nodes of the service', nodes);
   for (const name of Object.keys(others))
-    reject(`${optionsRule}, nodes, rate, clients and timeoutMs`, name);
-  return { nodes, clients: Math.max(clients, nodes?.length ?? 0), timeoutMs, rate };
+    reject(
+      `${optionsRule}, isReadRepeatable, findPrimary, nodes, rate, clients and timeoutMs`,
+      name,
+    );
+  return {
+    nodes,
+    clients: Math.max(clients, nodes?.length ?? 0),
+    timeoutMs,
+    rate,
+    isReadRepeatable,
+    findPrimary,
+  };
 }
 
 export function isNameList(value: unknown): value is readonly string[] {

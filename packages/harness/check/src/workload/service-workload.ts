@@ -37,6 +37,19 @@ export type ServiceRequest = Pick<Operation, 'key' | 'action'> & {
   readonly send: (context: CallContext) => Promise<Outcome>;
 };
 
+/** What a schedule of faults can find out through a running workload, beyond its history. */
+export type WorkloadProbe = Pick<ResolvedClientOptions, 'nodes' | 'timeoutMs' | 'findPrimary'> & {
+  readonly readCopy?: ((context: CallContext) => Promise<readonly string[]>) | undefined;
+  /**
+   * Checks the writes that have been acknowledged so far, and returns true for a confirmed anomaly. Rejects with
+   * `ClusterError` E_TIMEOUT if they cannot be read. Absent unless `read` is repeatable.
+   */
+  readonly hasAnomaly?: ((withinMs: number, signal: AbortSignal) => Promise<boolean>) | undefined;
+};
+
+/** The key of a workload's probe. It is a symbol, because the probe is not part of the public API. */
+export const probe = Symbol('probe');
+
 export abstract class ServiceWorkload {
   readonly #options: ResolvedClientOptions;
   readonly #environment: ServiceEnvironment;
@@ -60,6 +73,8 @@ export abstract class ServiceWorkload {
     this.#environment = environment;
     setMaxListeners(0, this.#halted.signal);
   }
+
+  abstract readonly [probe]: WorkloadProbe;
 
   protected abstract nextRequest(): ServiceRequest;
 

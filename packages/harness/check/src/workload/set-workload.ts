@@ -1,14 +1,17 @@
 // Runs Jepsen's set test against the user's own service: clients add unique IDs, and a final read
 // returns the IDs that the service kept.
 import type { History } from '@corral/history-checker';
+import { checkSet } from '@corral/history-checker/internal';
+import { ClusterError } from '@corral/kit';
 import { readFinalSet } from './final-set.js';
 import type { IdSequence } from './id-sequence.js';
 import { parseIds, requireSuccess, retryCall } from './service-calls.js';
 import type { CallContext } from './service-calls.js';
 import { resolveSetOptions } from './service-options.js';
 import type { ResolvedClientOptions, SetWorkloadOptions } from './service-options.js';
-import { ServiceWorkload } from './service-workload.js';
-import type { ServiceEnvironment, ServiceRequest } from './service-workload.js';
+import { ServiceWorkload, probe } from './service-workload.js';
+import type { ServiceEnvironment, ServiceRequest, WorkloadProbe } from './service-workload.js';
+import { confirmSetAnomaly } from './set-anomalies.js';
 
 const acknowledgedOutcome = { kind: 'ok', node: undefined, previous: undefined } as const;
 
@@ -16,12 +19,33 @@ export class SetWorkload extends ServiceWorkload {
   readonly #options: SetWorkloadOptions & ResolvedClientOptions;
   readonly #ids: IdSequence;
   #finalState: History['set'];
+  #hasAnomaly = false;
 
   constructor(options: SetWorkloadOptions, environment: ServiceEnvironment) {
     const resolved = resolveSetOptions(options);
     super(resolved, environment);
     this.#options = resolved;
     this.#ids = environment.ids;
+  }
+
+  get [probe](): WorkloadProbe {
+    const { read, readCopy, isReadRepeatable } = this.#options;
+    const hasAnomaly = async (withinMs: number, signal: AbortSignal): Promise<boolean> => {
+      const readIds = (): Promise<readonly string[]> =>
+        retryCall(async (context) => parseIds(await read(context)), {
+          ...this.#options,
+          what: 'a read',
+          withinMs,
+          signal,
+        });
+      this.#hasAnomaly ||= await confirmSetAnomaly([...this.history.operations], readIds, signal);
+      return this.#hasAnomaly;
+    };
+    return {
+      ...this.#options,
+      readCopy: readCopy && (async (context) => parseIds(await readCopy(context))),
+      hasAnomaly: isReadRepeatable === true ? hasAnomaly : undefined,
+    };
   }
 
   override get history(): History {
@@ -50,9 +74,10 @@ export class SetWorkload extends ServiceWorkload {
       parseIds(await call(context)).filter((id) => addedIds.has(id) || !this.#ids.has(id));
     const read = omitOtherWorkloads(this.#options.read);
     const limits = { timeoutMs, withinMs, signal };
+    // After a confirmed anomaly, waiting for the nodes' copies would only delay the verdict.
     this.#finalState =
-      nodes === undefined
-        ? { finalRead: await retryCall(read, limits) }
+      nodes === undefined || this.#hasAnomaly
+        ? { finalRead: await retryCall(read, { ...limits, nodes }) }
         : await readFinalSet({
             ...limits,
             nodes,
@@ -63,5 +88,10 @@ export class SetWorkload extends ServiceWorkload {
               outcome.kind === 'ok' ? key : [],
             ),
           });
+    if (this.#hasAnomaly && checkSet(this.history).kind === 'complete')
+      throw new ClusterError(
+        'E_FAILED',
+        'the faults ended early for an anomaly that the final read does not show: read must fail while its data may be stale',
+      );
   }
 }

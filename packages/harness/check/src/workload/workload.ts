@@ -27,6 +27,8 @@ import { validateApi, createJob } from './create-job.js';
 import type { WorkloadOptions, WorkloadEnvironment } from './options.js';
 import { Recorder } from './recorder.js';
 import type { OperationCounts } from './recorder.js';
+import { probe } from './service-workload.js';
+import type { WorkloadProbe } from './service-workload.js';
 import { announceStart } from './started-workloads.js';
 import { WatcherGroup } from './watchers.js';
 
@@ -70,6 +72,11 @@ export class Workload {
     this.directory = `${directory}/${randomBytes(4).toString('hex')}`;
     this.#recorder = new Recorder({ tracksLatest: typeof keys === 'number' });
     this.#job = createJob(options, this.directory, (key) => this.#recorder.latest(key));
+  }
+
+  /** A workload of etcd shows nothing about the nodes of the user's service. */
+  get [probe](): WorkloadProbe {
+    return { timeoutMs: readTimeoutMs };
   }
 
   get counts(): OperationCounts {

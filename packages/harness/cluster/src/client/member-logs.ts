@@ -11,6 +11,8 @@ export type Crash = {
   readonly exit: string;
   /** The last lines that the node logged before the exit. */
   readonly lastLines: readonly string[];
+  /** The error that the process logged before it exited, if it logged one. */
+  readonly cause?: string | undefined;
 };
 
 /**
@@ -25,6 +27,10 @@ const exitPattern = /\.service: Main process exited, (code=\w+, status=[\w/]+)/;
 const cleanExitPattern = /\.service: Deactivated successfully/;
 const unitStatePattern = /(Stopped|Starting|Started) etcd2\.service|Scheduled restart job/;
 const lastLineCount = 8;
+/** Matches an uncaught error of Node, and a panic of a real etcd. */
+const causePattern = /(?:\b\w*(?:Error|Violation)|\bpanic): .{1,300}/;
+/** Enough lines for a stack trace. */
+const causeLineCount = 40;
 
 /** Returns the lines that etcd has logged on all nodes. `since` is an ISO 8601 time, and excludes older lines. */
 export async function readMemberLogs(
@@ -47,7 +53,16 @@ export function findCrashes(lines: readonly LogLine[]): readonly Crash[] {
     const exit = isUnrequestedCleanExit ? 'code=exited, status=0' : exitPattern.exec(text)?.[1];
     if (exit === undefined) return [];
     const earlierLines = lines.slice(0, index).filter((line) => line.node === node);
-    return { node, exit, lastLines: earlierLines.slice(-lastLineCount).map((line) => line.text) };
+    const cause = earlierLines
+      .slice(-causeLineCount)
+      .flatMap((line) => causePattern.exec(line.text)?.[0] ?? [])
+      .at(-1);
+    return {
+      node,
+      exit,
+      cause,
+      lastLines: earlierLines.slice(-lastLineCount).map((line) => line.text),
+    };
   });
 }
 

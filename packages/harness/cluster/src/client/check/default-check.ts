@@ -18,8 +18,8 @@ import { listUnreachedMembers } from './store-disks.js';
 
 export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api' | 'faults'> & {
   /**
-   * Whether the cluster's data may be destroyed. If so, the check also injects power losses, which destroy
-   * the data of a store that does not sync its writes.
+   * Whether the cluster's data may be destroyed. If so, the check also loses the quorum, compacts, and injects
+   * power losses, which destroy the data of a store that does not sync its writes.
    */
   readonly isDisposable?: boolean;
 };
@@ -42,12 +42,14 @@ const readOnlyPattern = /\b(HTTP|status) 501\b/;
  */
 export async function runDefaultCheck(
   cluster: Cluster,
-  options: DefaultCheckOptions,
+  request: DefaultCheckOptions,
   onStart?: (scope: {
     readonly apis: readonly ApiName[];
     readonly nodes: readonly string[];
   }) => void,
 ): Promise<DefaultCheckRun> {
+  const { isDisposable = false, loseQuorum = false, schedule } = request;
+  const options = { ...request, loseQuorum: loseQuorum || isDisposable };
   const { status, central, faultyNodesMax } = await preflight(cluster, { ...options, faults: [] });
   const members = listStoreAddresses(status, undefined);
   const { apis, gaps: apiGaps } = await findApis(members[0]?.url ?? '');
@@ -81,9 +83,14 @@ export async function runDefaultCheck(
       .filter((kind) => kind === 'kill' || (!canRunSequences && kind !== 'power-loss'))
       .map((kind) => [!hasInjected(kind), `${kind} (did not run)`] as const),
     [!hasInjected('power-loss'), 'power loss'],
-    [true, 'disk and clock faults, compaction, membership changes'],
+    [!options.loseQuorum, 'loss of quorum'],
+    [!isDisposable, 'compaction, snapshots'],
+    [true, 'disk and clock faults, membership changes'],
   ];
-  const otherGaps = gapsByCondition.flatMap(([applies, text]) => (applies ? text : []));
+  const otherGaps =
+    schedule !== undefined
+      ? []
+      : gapsByCondition.flatMap(([applies, text]) => (applies ? text : []));
   const workerGaps = listWorkerGaps(status.nodes, { workers, readOnlyWorkers });
   return { ...run, notCovered: [...apiGaps, ...run.notCovered, ...workerGaps, ...otherGaps] };
 }

@@ -258,7 +258,10 @@ export async function describeCrashes(
   since: string,
 ): Promise<readonly string[]> {
   const crashes = findCrashes(await readMemberLogs(cluster, environment, since));
-  return crashes.map(({ node, exit }) => `etcd on ${node} crashed (${exit}); see logs/${node}.log`);
+  return crashes.map(
+    ({ node, exit, cause }) =>
+      `etcd on ${node} crashed (${exit})${cause === undefined ? '' : `: ${cause}`}; see logs/${node}.log`,
+  );
 }
 
 const logLinesMax = 10_000;

@@ -1,6 +1,6 @@
 // Implements `Cluster.runFaults`.
 import { randomInt } from 'node:crypto';
-import { readSchedule } from '@corral/check/internal/check';
+import { describeLastRound, readSchedule } from '@corral/check/internal/check';
 import type { Schedule } from '@corral/check/internal/check';
 import { prepareFaults, recoveryTimeoutMs } from '@corral/check/internal/service';
 import type { FaultReport, FaultRunOptions, RunningWorkload } from '@corral/check/internal/service';
@@ -40,8 +40,15 @@ export async function runFaults(
   const schedule = options.schedule === undefined ? undefined : readSchedule(options.schedule);
   const service = await openService(cluster, options);
   const run = await prepareFaults(service, { ...options, seed, forMs, schedule })(runningWorkloads);
-  const { notCovered, damage, runError } = run;
-  const report = { seed, schedule: run.schedule, notCovered, damage };
+  const { situations, notCovered, damage, runError } = run;
+  const report = {
+    seed,
+    schedule: run.schedule,
+    situations,
+    notCovered,
+    damage,
+    ...(run.hasAnomaly && { failedRound: describeLastRound(run) }),
+  };
   if (runError === undefined) return report;
   const notes = [`seed ${seed}`, ...report.damage];
   throw new ClusterError(runError.code, [runError.message, ...notes].join('; '), {

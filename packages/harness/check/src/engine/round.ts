@@ -1,0 +1,226 @@
+// Injects and heals the faults of one round in their order, and observes whether they have the intended effect.
+import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
+import { describeDamage } from '../faults.js';
+import type { FaultRecord } from '../faults.js';
+import { toFaultSpecs } from './layout.js';
+import { describeScheduledFault, isInstant } from './schedule.js';
+import type { Round, ScheduledFault } from './schedule.js';
+import type { NodeControl, Target } from './target.js';
+import { isAcknowledgedWrite, listEndedSince, listSentSince } from './traffic.js';
+import { eventually, hold } from './waits.js';
+
+/** The limit of each wait for an effect. It outlasts a lease of 30 s and the failover that follows, as with Patroni. */
+export const longHoldMs = 45_000;
+/** A fault hits during writes if one was acknowledged at most this long before it. */
+export const writeGapMsMax = 1_000;
+/** A node that returns before the others may be unable to start alone, so the round continues after this time. */
+const headStartMsMax = 20_000;
+const missedWritesMin = 10;
+/** Faults heal by themselves this long after their planned end, in case this process dies first. */
+const autoHealMarginMs = { etcd: 20_000, service: 120_000 };
+
+export type RoundContext = Pick<Target, 'layout' | 'clients'> & {
+  readonly control: NodeControl;
+  readonly seed: number;
+  readonly isReplay: boolean;
+  /** Heals the faults, and ends the round. */
+  readonly signal: AbortSignal | undefined;
+};
+
+/** Why a round's situation did not arise. A round that has already waited in vain is not worth repeating. */
+export type Miss = { readonly reason: string; readonly isRepeatable: boolean };
+
+export class RoundExecution {
+  /** The injected faults with the times that they really had, by their index in the round. */
+  readonly injected = new Map<number, ScheduledFault>();
+  /** The faults, or parts of them, that did not reach the target. */
+  readonly gaps: string[] = [];
+  readonly damage: string[] = [];
+  /** The time spent holding and waiting. Injections do not count, so that a slow host does not shorten the faults. */
+  elapsedMs = 0;
+  /** Whether the round ran to its end, with all its faults and waits. */
+  isComplete = false;
+  miss: Miss | undefined;
+  readonly #round: Round;
+  readonly #context: RoundContext;
+  readonly #active = new Map<number, FaultRecord[]>();
+  readonly #healings: Promise<void>[] = [];
+  #hasCaughtUp: ((node: string) => Promise<boolean>) | undefined;
+
+  /** The round's roles must have been resolved. */
+  constructor(round: Round, context: RoundContext) {
+    this.#round = round;
+    this.#context = context;
+  }
+
+  /** Runs the round up to its final healing. Call `heal` afterward, even if this rejects. */
+  async run(): Promise<void> {
+    const { faults, holdMs } = this.#round;
+    const events = faults
+      .flatMap((fault, i) => [
+        { atMs: fault.atMs, run: () => this.#start(fault, i) },
+        { atMs: fault.healAtMs ?? Infinity, run: () => this.#healEarly(i) },
+      ])
+      .filter(({ atMs }) => atMs <= holdMs)
+      .sort((a, b) => a.atMs - b.atMs);
+    const { signal } = this.#context;
+    let scheduledMs = 0;
+    for (const { atMs, run } of [...events, { atMs: holdMs, run: undefined }]) {
+      const startedAt = systemClock.now();
+      await hold(atMs - scheduledMs, signal);
+      const isAborted = signal?.aborted === true;
+      this.elapsedMs += isAborted ? Math.round(systemClock.now() - startedAt) : atMs - scheduledMs;
+      scheduledMs = atMs;
+      if (isAborted) return;
+      await run?.();
+      if (this.miss !== undefined) return;
+    }
+    this.isComplete = this.injected.size === faults.length;
+  }
+
+  /** Heals the remaining faults, and then those whose early healing has failed while other nodes were down. */
+  async heal(): Promise<void> {
+    const healActive = (): Promise<unknown> => {
+      const records = [...this.#active.values()].flat();
+      this.#active.clear();
+      return this.#context.control.heal(records);
+    };
+    await Promise.all([healActive(), ...this.#healings]);
+    if (this.#active.size > 0) await healActive();
+  }
+
+  async #start(fault: ScheduledFault, index: number): Promise<void> {
+    const { when, until, healAtMs: _healAtMs, ...plain } = fault;
+    const { control, clients } = this.#context;
+    const names = fault.nodes.join(' ');
+    let since = systemClock.now();
+    const countWrites = (): number =>
+      listSentSince(clients, since).filter(isAcknowledgedWrite).length;
+    if (
+      when === 'writing' &&
+      !(await this.#expect(() => countWrites() > 0, 'no write was acknowledged'))
+    )
+      return;
+    if (when === 'caught-up') {
+      const hasCaughtUp = this.#hasCaughtUp ?? (await control.createCatchUpTest());
+      const areBack = async (): Promise<boolean> => {
+        await Promise.all(this.#healings);
+        return isTrueForAll(fault.nodes, hasCaughtUp);
+      };
+      if (!(await this.#expect(areBack, `${names} did not catch up`))) return;
+    }
+    const requestedAt = systemClock.now();
+    if (!(await this.#inject(fault, index))) return;
+    this.injected.set(index, { ...plain, atMs: this.elapsedMs });
+    since = systemClock.now();
+    if (when === 'writing' && !this.#hitWrites(requestedAt))
+      this.miss = {
+        reason: 'the writes had stalled before the fault took effect',
+        isRepeatable: true,
+      };
+    if (until === 'replaced')
+      await this.#expect(
+        () => control.isReplaced(fault.nodes, since),
+        'no other node was seen to take over',
+      );
+    if (until === 'behind')
+      await this.#expect(
+        () => countWrites() >= missedWritesMin,
+        `writes did not continue without ${names}`,
+      );
+  }
+
+  /** An injection can take seconds, so this uses the time at which the cluster recorded the fault. */
+  #hitWrites(requestedAt: number): boolean {
+    const { clients } = this.#context;
+    const mark = clients[0]?.history.marks.findLast(({ kind }) => kind === 'fault');
+    const faultAt = Math.max(requestedAt, mark?.at ?? 0);
+    return listEndedSince(clients, faultAt - writeGapMsMax).some(isAcknowledgedWrite);
+  }
+
+  async #healEarly(index: number): Promise<void> {
+    const { control } = this.#context;
+    const [fault, records = []] = [this.injected.get(index), this.#active.get(index)];
+    if (fault === undefined) return;
+    const awaitsCatchUp = this.#round.faults.some(({ when }) => when === 'caught-up');
+    if (awaitsCatchUp) this.#hasCaughtUp = await control.createCatchUpTest();
+    this.injected.set(index, { ...fault, healAtMs: this.elapsedMs });
+    this.#active.delete(index);
+    // Do not await the healing, because it lasts until the node is ready, which may need the other nodes.
+    let isHealed = false;
+    this.#healings.push(
+      control.heal(records).then(
+        () => void (isHealed = true),
+        () => void this.#active.set(index, records),
+      ),
+    );
+    await this.#wait(
+      () => isTrueForAll(fault.nodes, (node) => control.isUp(node, isHealed)),
+      headStartMsMax,
+    );
+  }
+
+  async #expect(holds: () => boolean | Promise<boolean>, failure: string): Promise<boolean> {
+    if (await this.#wait(holds, longHoldMs)) return true;
+    if (this.#context.signal?.aborted !== true)
+      this.miss = { reason: `${failure} within ${longHoldMs / 1_000} s`, isRepeatable: false };
+    return false;
+  }
+
+  async #wait(holds: () => boolean | Promise<boolean>, limitMs: number): Promise<boolean> {
+    const { signal } = this.#context;
+    const startedAt = systemClock.now();
+    const isMet = await eventually(holds, limitMs, signal);
+    this.elapsedMs +=
+      isMet || signal?.aborted === true ? Math.round(systemClock.now() - startedAt) : limitMs;
+    return isMet;
+  }
+
+  /** Returns false if the fault found nothing to hit. */
+  async #inject(fault: ScheduledFault, index: number): Promise<boolean> {
+    const { control, layout, seed, isReplay } = this.#context;
+    const { holdMs, faults } = this.#round;
+    const text = describeScheduledFault(fault);
+    const waits = faults
+      .flatMap(({ when, until, healAtMs }) => [when, until, healAtMs])
+      .filter((wait) => wait !== undefined);
+    const forMs =
+      holdMs +
+      waits.length * longHoldMs +
+      autoHealMarginMs[layout.unit === undefined ? 'etcd' : 'service'];
+    const records: FaultRecord[] = [];
+    this.#active.set(index, records);
+    try {
+      for (const spec of toFaultSpecs(fault, layout, seed)) {
+        const record = await control.inject(spec, {
+          forMs: isInstant(fault) ? 0 : forMs,
+          onReach: ({ missed }) =>
+            this.gaps.push(...missed.map(({ message }) => `part of a ${fault.kind} (${message})`)),
+        });
+        this.damage.push(...(record?.damage ?? []).map(describeDamage));
+        if (record !== undefined) records.push(record);
+      }
+      return true;
+    } catch (cause) {
+      // Skip a fault that finds no process to kill or no file to corrupt. The unit may have exited because of
+      // an overlapping fault, and its files may not exist yet.
+      const hasNoTarget =
+        (fault.kind === 'kill-unit' && errorMessage(cause).includes('found no process')) ||
+        (fault.kind === 'corrupt' && hasErrorCode(cause, 'E_FAULT_UNAVAILABLE'));
+      // Never skip a fault in a replay, because the run could then pass as if the bug were fixed.
+      if (!hasNoTarget || isReplay)
+        throw new ClusterError('E_FAILED', `cannot inject ${text}: ${errorMessage(cause)}`, {
+          cause,
+        });
+      this.gaps.push(`${text} (${errorMessage(cause)})`);
+      return false;
+    }
+  }
+}
+
+async function isTrueForAll(
+  nodes: readonly string[],
+  test: (node: string) => Promise<boolean>,
+): Promise<boolean> {
+  return !(await Promise.all(nodes.map(test))).includes(false);
+}

@@ -1,0 +1,29 @@
+// Reads what the running clients have seen lately. It looks only at the ends of their histories, so its cost
+// does not grow with the length of the run.
+import type { History, Operation } from '@corral/history-checker';
+
+export type Clients = readonly { readonly history: History }[];
+
+/** Returns the requests that got a response or an error at `time` or later. */
+export function listEndedSince(clients: Clients, time: number): readonly Operation[] {
+  return clients.flatMap(({ history: { operations } }) =>
+    operations.slice(
+      operations.findLastIndex(({ returnedAt = Infinity }) => returnedAt < time) + 1,
+    ),
+  );
+}
+
+/** Returns the finished requests that were sent at `time` or later. */
+export function listSentSince(clients: Clients, time: number): readonly Operation[] {
+  return listEndedSince(clients, time).filter(({ invokedAt }) => invokedAt >= time);
+}
+
+export function isAcknowledgedWrite({ action, outcome }: Operation): boolean {
+  return action.kind !== 'get' && outcome.kind === 'ok';
+}
+
+/** Returns the nodes that have acknowledged a write that was sent at `time` or later. */
+export function listWriters(clients: Clients, time: number): readonly string[] {
+  const writes = listSentSince(clients, time).filter(isAcknowledgedWrite);
+  return [...new Set(writes.flatMap(({ node }) => node ?? []))].sort();
+}

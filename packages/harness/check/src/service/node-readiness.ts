@@ -1,0 +1,103 @@
+// Decides whether each node of a service is ready, as far as its clients can show that. What is normal for a
+// node is learned before the first fault: a replica may reject every write, or even let it time out.
+import { systemClock } from '@corral/kit';
+import type { Operation } from '@corral/history-checker';
+import { isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
+import { eventually, hold } from '../engine/waits.js';
+import { callService } from '../workload/service-calls.js';
+import { probe } from '../workload/service-workload.js';
+import type { ServiceWorkload } from '../workload/service-workload.js';
+
+export type RunningWorkload = Pick<ServiceWorkload, 'progress' | 'history' | typeof probe>;
+
+/** How long the nodes get to respond before the first fault. */
+const firstResponseMs = 10_000;
+/** An error that takes longer than this share of the request's timeout is probably the client's own timeout. */
+const promptShare = 0.5;
+const copyTimeoutMs = 15_000;
+const copyIntervalMs = 300;
+
+export class NodeReadiness {
+  /** The nodes that did not respond even before the first fault. */
+  unresponsive: readonly string[] = [];
+  /** Set if every node acknowledged writes before the first fault, so that every node must do so again. */
+  needsWrites = false;
+  readonly #workloads: readonly RunningWorkload[];
+
+  constructor(workloads: readonly RunningWorkload[]) {
+    this.#workloads = workloads;
+  }
+
+  async waitForFirstResponses(
+    nodes: readonly string[],
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const since = systemClock.now();
+    const listSilent = () => nodes.filter((node) => !this.#responds(node, since));
+    await eventually(() => listSilent().length === 0, firstResponseMs, signal);
+    this.unresponsive = listSilent();
+  }
+
+  /** Returns why the node has not been seen to be ready after `since`, or undefined if it has. */
+  async findProblem(
+    node: string,
+    since: number,
+    readsCopy: boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<string | undefined> {
+    const requests = listSentSince(this.#workloads, since).filter(
+      (request) => request.node === node,
+    );
+    if (this.needsWrites)
+      return requests.some(isAcknowledgedWrite) ? undefined : 'it no longer acknowledges writes';
+    if (requests.some(hasSucceeded)) return undefined;
+    const copy = readsCopy ? await this.readCopy(node, signal) : undefined;
+    if (copy !== undefined)
+      return typeof copy === 'string' ? `its copy cannot be read (${copy})` : undefined;
+    // Roles change, so a node may do what any node did at the start.
+    return this.unresponsive.length > 0 || this.#responds(node, since)
+      ? undefined
+      : 'its requests time out';
+  }
+
+  /** The workload that can read the node's own copy, if there is one. */
+  findCopyReader(node: string): RunningWorkload | undefined {
+    return this.#workloads.find(
+      ({ [probe]: { readCopy, nodes } }) => readCopy && nodes?.includes(node),
+    );
+  }
+
+  /** Returns the IDs in the node's copy, the error of that read, or undefined if the client has no such read. */
+  async readCopy(
+    node: string,
+    signal: AbortSignal | undefined,
+  ): Promise<readonly string[] | string | undefined> {
+    const { readCopy, timeoutMs = 0 } = this.findCopyReader(node)?.[probe] ?? {};
+    if (readCopy === undefined) return undefined;
+    const result = await callService(readCopy, Math.max(timeoutMs, copyTimeoutMs), signal, node);
+    if (result.kind === 'ok') return result.value;
+    await hold(copyIntervalMs, signal);
+    return result.failure;
+  }
+
+  /** A node without a client counts as responding, because nothing can show otherwise. */
+  #responds(node: string, since: number): boolean {
+    const workloads = this.#workloads.filter((workload) => workload[probe].nodes?.includes(node));
+    return (
+      workloads.length === 0 ||
+      workloads.some((workload) => {
+        const promptMs = promptShare * workload[probe].timeoutMs;
+        return listSentSince([workload], since).some(
+          (request) =>
+            request.node === node &&
+            (hasSucceeded(request) ||
+              (request.returnedAt ?? Infinity) - request.invokedAt < promptMs),
+        );
+      })
+    );
+  }
+}
+
+function hasSucceeded({ outcome }: Operation): boolean {
+  return outcome.kind === 'ok' || outcome.kind === 'refused';
+}

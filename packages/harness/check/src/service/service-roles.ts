@@ -1,0 +1,99 @@
+// Finds the primary of a service: the node that its client names, or else the only one that acknowledges writes.
+import { systemClock } from '@corral/kit';
+import { listSentSince, listWriters } from '../engine/traffic.js';
+import { eventually, hold } from '../engine/waits.js';
+import { callService, reject } from '../workload/service-calls.js';
+import { probe } from '../workload/service-workload.js';
+import type { RunningWorkload } from './node-readiness.js';
+
+/** How long the nodes get to agree on a primary. A replaced primary may take seconds to step down. */
+const agreementMs = 20_000;
+/** How long writes are observed. The maximum applies if a node does not respond. */
+const observationMs = { min: 500, max: 4_000 };
+const queryIntervalMs = 300;
+
+export class ServiceRoles {
+  readonly #workloads: readonly RunningWorkload[];
+  readonly #targets: readonly string[];
+  readonly #signal: AbortSignal | undefined;
+  /** The result of the last search. */
+  #primary: string | undefined;
+  #isNamed = false;
+
+  constructor(
+    workloads: readonly RunningWorkload[],
+    targets: readonly string[],
+    signal: AbortSignal | undefined,
+  ) {
+    this.#workloads = workloads;
+    this.#targets = targets;
+    this.#signal = signal;
+  }
+
+  /** If the service has had a primary, or its client can name one, this waits a while for it to have one again. */
+  async findPrimary(): Promise<string | undefined> {
+    if (this.#targets.length === 1) return this.#targets[0];
+    const canName = this.#workloads.some((workload) => workload[probe].findPrimary !== undefined);
+    const deadline = systemClock.now() + (canName || this.#primary !== undefined ? agreementMs : 0);
+    for (;;) {
+      const named = await this.#query(this.#targets);
+      this.#isNamed = named.length > 0;
+      const candidates = this.#isNamed ? named : await this.observeWriters();
+      this.#primary = candidates.length === 1 ? candidates[0] : undefined;
+      const isOver = systemClock.now() >= deadline || this.#signal?.aborted === true;
+      if (this.#primary !== undefined || isOver) return this.#primary;
+      await hold(queryIntervalMs, this.#signal);
+    }
+  }
+
+  /**
+   * Whether another node has taken over from the primary, which must be among `nodes`. That the old primary
+   * acknowledges writes proves nothing, and neither does a write via a node that could always forward it.
+   */
+  async isReplaced(nodes: readonly string[], since: number): Promise<boolean> {
+    if (this.#primary === undefined || !nodes.includes(this.#primary)) return false;
+    const writers = listWriters(this.#workloads, since).filter((node) => !nodes.includes(node));
+    if (writers.length === 0 || !this.#isNamed) return writers.length > 0;
+    await hold(queryIntervalMs, this.#signal);
+    return (await this.#query(writers)).some((node) => !nodes.includes(node));
+  }
+
+  /** Returns the targets that acknowledge writes now. It is empty unless every target has a client. */
+  async observeWriters(): Promise<readonly string[]> {
+    const [workloads, targets] = [this.#workloads, this.#targets];
+    const served = workloads.flatMap((workload) => workload[probe].nodes ?? []);
+    if (!targets.every((node) => served.includes(node))) return [];
+    const since = systemClock.now();
+    const haveAllResponded = (): boolean => {
+      const writes = listSentSince(workloads, since).filter(
+        ({ action, outcome }) => action.kind !== 'get' && outcome.kind !== 'refused',
+      );
+      return targets.every((node) => writes.some((write) => write.node === node));
+    };
+    await Promise.all([
+      hold(observationMs.min, this.#signal),
+      eventually(haveAllResponded, observationMs.max, this.#signal),
+    ]);
+    return listWriters(workloads, since).filter((node) => targets.includes(node));
+  }
+
+  /** Returns the distinct primaries that the client names when it uses `nodes`. */
+  async #query(nodes: readonly string[]): Promise<readonly string[]> {
+    const calls = this.#workloads.flatMap(
+      ({ [probe]: { findPrimary, timeoutMs, nodes: served = [] } }) =>
+        served.flatMap((node) =>
+          findPrimary && nodes.includes(node)
+            ? callService(findPrimary, timeoutMs, this.#signal, node)
+            : [],
+        ),
+    );
+    const names = (await Promise.all(calls)).flatMap((result) =>
+      result.kind === 'ok' ? (result.value ?? []) : [],
+    );
+    for (const name of names) {
+      if (!this.#targets.includes(name))
+        reject(`the primary must be null or one of ${this.#targets.join(', ')}`, name);
+    }
+    return [...new Set(names)];
+  }
+}
