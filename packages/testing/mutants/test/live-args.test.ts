@@ -37,6 +37,18 @@ describe('--against', () => {
   });
 
   it.each([
+    ['check', undefined],
+    ['check --fresh', { firstSeed: 1 }],
+    ['check --fresh --seed 101', { firstSeed: 101 }],
+  ])('selects the cluster and the first seed with `%s`', (line, fresh) => {
+    expect(parseLive('--against', ...line.split(' ')).fresh).toEqual(fresh);
+  });
+
+  it.each([
+    ['--fresh', '--fresh needs --against check'],
+    ['--against suite --fresh', '--fresh needs --against check'],
+    ['--against check --seed 2', '--seed needs --fresh'],
+    ['--against check --fresh --seed 1-5', '--seed must be an integer of at least 1'],
     ['--against sim', '--against must be suite or check, not "sim"'],
     ['--runs 3', '--runs needs --against'],
     ['stack', '"stack" needs --against suite'],

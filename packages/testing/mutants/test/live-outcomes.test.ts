@@ -1,6 +1,6 @@
 // Tests which results of the suite and of a check count as a catch.
 import { describe, expect, it } from 'vitest';
-import { formatLiveVerdict, toLiveVerdict } from '../src/command/live-command.js';
+import { formatLiveRun, formatLiveVerdict, toLiveVerdict } from '../src/command/live-command.js';
 import { classifyCheck, classifySuite, isDecided } from '../src/live/outcomes.js';
 import type { Outcome } from '../src/live/outcomes.js';
 import type { LiveRun } from '../src/live/run-live.js';
@@ -80,6 +80,26 @@ describe('repeated runs', () => {
     expect(text.replace(/(?<=\S) +/g, ' ')).toBe(
       'caught bug caught in 2 of 2 (12 s, 12 s)\n  a > b\n  an invariant was violated: a write was lost\n',
     );
+  });
+});
+
+describe('runs with --fresh', () => {
+  const run = { outcome: 'caught', found: 'lost', message: '', ms: 9_000, seed: 7 } as const;
+
+  it('prints the seed, time and reason of a run', () => {
+    expect(formatLiveRun('bug', run, 1)).toBe('  bug, seed 7: caught in 9 s: lost\n');
+  });
+
+  it('prints the number of catches and the median time of all runs', () => {
+    const runs: LiveRun[] = [
+      run,
+      { ...run, outcome: 'undecided', ms: 100_000 },
+      { ...run, ms: 20_000 },
+    ];
+
+    const text = formatLiveVerdict(toLiveVerdict('bug', runs, { against: 'check', runs: 3 }));
+
+    expect(text).toContain('caught in 2 of 3 (median 20 s)');
   });
 });
 

@@ -59,6 +59,9 @@ Options:
 
 Options with --against:
   --runs N     Run up to N times. A bug counts if most runs catch it (default: 1)
+  --fresh      Run corral check run --fresh, which boots its own cluster. Makes all --runs, with
+               consecutive seeds
+  --seed N     With --fresh: the seed of the first run (default: 1)
   --bugs FILE  Take the bugs from a JSON file instead of the catalog: [{ name, file, from, to, also }]
   --tests TEXT Run only the files of the suite whose path contains TEXT (repeatable)
   --out DIR    Keep the output, timelines and logs of each run in DIR
@@ -96,6 +99,8 @@ function parse(args: readonly string[], mutants: readonly Mutant[]): ParseResult
   const { values, positionals } = parseOptions(args);
   if (values.help) return { kind: 'help' };
   const { output, update, against } = values;
+  if (values.fresh && against !== 'check') throw new Error('--fresh needs --against check');
+  if (values.seed !== undefined && !values.fresh) throw new Error('--seed needs --fresh');
   const misplacedOption = (
     against === undefined
       ? (['runs', 'bugs', 'tests', 'out'] as const)
@@ -139,6 +144,8 @@ function parseOptions(args: readonly string[]) {
       list: { type: 'boolean', default: false },
       against: { type: 'string' },
       runs: { type: 'string' },
+      fresh: { type: 'boolean', default: false },
+      seed: { type: 'string' },
       bugs: { type: 'string' },
       tests: { type: 'string', multiple: true },
       out: { type: 'string' },
@@ -154,7 +161,9 @@ function parseLiveSettings(values: ReturnType<typeof parseOptions>['values']): L
     throw new Error(`--against must be suite or check, not "${against ?? ''}"`);
   if (against === 'check' && testFilters.length > 0)
     throw new Error('--tests needs --against suite');
-  return { against, runs: parsePositiveInteger('runs', runs), testFilters, outDir };
+  const firstSeed = parsePositiveInteger('seed', values.seed ?? '1');
+  const fresh = values.fresh ? { firstSeed } : undefined;
+  return { against, runs: parsePositiveInteger('runs', runs), fresh, testFilters, outDir };
 }
 
 function selectLiveBugs(

@@ -14,6 +14,7 @@ import { repoRoot } from '../trial/plant.js';
 import type { LiveCommand } from './args.js';
 import { checkPlantable, exitCodes, mapConcurrently } from './command.js';
 import type { CommandContext } from './command.js';
+import { median } from './table.js';
 
 export type LiveVerdict = Pick<LiveRun, 'found' | 'message'> & {
   readonly name: string;
@@ -54,9 +55,7 @@ export async function runLiveCommand(
   const verdicts = await mapConcurrently(selected, command.jobs, signal, async (bug) => {
     const name = bug?.name ?? controlName;
     const onRun = (run: LiveRun, runNumber: number): void => {
-      if (command.runs === 1) return;
-      const outcome = nameOutcome(name, run.outcome);
-      err(`  ${name}, run ${runNumber}: ${outcome} in ${formatSeconds(run.ms)}: ${run.found}\n`);
+      if (command.runs > 1 || run.seed !== undefined) err(formatLiveRun(name, run, runNumber));
     };
     const testFilters = selectTestFilters(bug, command);
     const runs = await runLive(bug, { ...sharedOptions, testFilters, control, onRun });
@@ -106,10 +105,20 @@ export function toLiveVerdict(
   return { name, judge: against, outcome: nameOutcome(name, outcome), found, message, runs };
 }
 
+export function formatLiveRun(name: string, run: LiveRun, runNumber: number): string {
+  const label = run.seed === undefined ? `run ${runNumber}` : `seed ${run.seed}`;
+  const outcome = nameOutcome(name, run.outcome);
+  return `  ${name}, ${label}: ${outcome} in ${formatSeconds(run.ms)}: ${run.found}\n`;
+}
+
 export function formatLiveVerdict(verdict: LiveVerdict): string {
   const { name, judge: against, outcome, found, message, runs } = verdict;
   const count = `${name === controlName ? 'failed' : 'caught'} in ${countCaught(runs)} of ${runs.length}`;
-  const times = runs.map(({ ms }) => formatSeconds(ms)).join(', ');
+  const timesMs = runs.map(({ ms }) => ms);
+  const isFresh = runs.some(({ seed }) => seed !== undefined);
+  const times = isFresh
+    ? `median ${formatSeconds(median(timesMs))}`
+    : timesMs.map(formatSeconds).join(', ');
   const hasTestError = against === 'suite' && (outcome === 'caught' || outcome === 'false-alarm');
   const errorLines = hasTestError ? [firstLine(message)] : [];
   const details = [found, ...errorLines].map((line) => `  ${line}\n`).join('');

@@ -45,9 +45,12 @@ export function classifySuite(report: SuiteReport | undefined, command: CommandR
 
 /** `command` is a `corral check run -o json`. */
 export function classifyCheck(command: CommandResult): RunResult {
-  type CheckJson = { verdict?: string; reason?: string | null; repeat?: string };
+  type CheckJson = { verdict?: string; reason?: string | null; repeat?: string; message?: string };
   const json = tryOrUndefined(() => JSON.parse(command.stdout) as CheckJson | null);
-  const { verdict, reason, repeat: message = '' } = json ?? {};
+  const { verdict, reason, repeat: message = '', message: errorText } = json ?? {};
+  // A check that cannot start, as after a failed boot, prints its error as JSON and only progress to stderr.
+  if (verdict === undefined && errorText !== undefined)
+    return { outcome: 'error', found: firstLine(errorText), message: command.stdout };
   if (verdict === undefined) return toFailedCommand('error', command);
   const found = firstLine(reason ?? 'PASS');
   if (verdict === 'pass') return { outcome: 'survived', found, message };

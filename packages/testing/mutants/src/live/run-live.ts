@@ -25,6 +25,8 @@ import type { SuiteReport } from './suite-reporter.js';
 export type LiveSettings = {
   readonly against: 'suite' | 'check';
   readonly runs: number;
+  /** If set, each check boots its own cluster, and the runs have consecutive seeds. */
+  readonly fresh?: { readonly firstSeed: number } | undefined;
   /** vitest's filters for the files of the suite. */
   readonly testFilters: readonly string[];
   /** The directory in which to keep the output and the results of each run. */
@@ -32,8 +34,10 @@ export type LiveSettings = {
 };
 
 export type LiveRun = RunResult & {
-  /** The wall time of the suite or the check, without the build and the first boot. */
+  /** The wall time of the suite or the check, without the build and `corral up`. */
   readonly ms: number;
+  /** The seed of a check with `--fresh`. */
+  readonly seed?: number;
   /** The run's directory in `outDir`. */
   readonly dir?: string;
 };
@@ -48,15 +52,18 @@ export type LiveOptions = LiveSettings &
 /** The name that selects the unmodified code. */
 export const controlName = 'none';
 
+const corralPath = 'packages/cli/bin/corral.js';
+const checkArgs = ['check', 'run', '--out', 'results', '--output', 'json'];
+
 /**
- * Stops as soon as the majority of the runs is decided. Without a `bug`, makes every run, because
- * each false alarm counts. Returns the finished runs if the signal is aborted.
+ * Stops as soon as the majority of the runs is decided. Without a `bug` or with `fresh`, makes every
+ * run, because the result is a rate. Returns the finished runs if the signal is aborted.
  */
 export async function runLive(
   bug: Bug | undefined,
   options: LiveOptions,
 ): Promise<readonly LiveRun[]> {
-  const { environment, signal, hasContainers } = options;
+  const { environment, signal, hasContainers, fresh } = options;
   const runs: LiveRun[] = [];
   const buildSandbox = new Sandbox({ environment, signal });
   let removeImage: (() => Promise<void>) | undefined;
@@ -68,8 +75,10 @@ export async function runLive(
     if (buildError !== undefined)
       return [{ outcome: 'no-build', found: firstLine(buildError), message: buildError, ms: 0 }];
     if (hasContainers === true) removeImage = await buildPlantedImage(tree, environment);
-    while (bug === undefined ? runs.length < options.runs : !isDecided(runs, options.runs)) {
-      const result = await runOnce(tree, bug?.name ?? controlName, options);
+    const makesAllRuns = bug === undefined || fresh !== undefined;
+    while (makesAllRuns ? runs.length < options.runs : !isDecided(runs, options.runs)) {
+      const seed = fresh === undefined ? undefined : fresh.firstSeed + runs.length;
+      const result = await runOnce(tree, bug?.name ?? controlName, seed, options);
       const run = bug && options.control ? await options.control.confirm(result) : result;
       if (signal.aborted) break;
       runs.push(run);
@@ -84,11 +93,19 @@ export async function runLive(
   return runs;
 }
 
-async function runOnce(tree: string, name: string, options: LiveOptions): Promise<LiveRun> {
+async function runOnce(
+  tree: string,
+  name: string,
+  freshSeed: number | undefined,
+  options: LiveOptions,
+): Promise<LiveRun> {
   const { signal, outDir } = options;
   const sandbox = new Sandbox(options);
   try {
-    const run = await bootAndRun(tree, sandbox, options).catch(toErrorRun);
+    const run =
+      freshSeed === undefined
+        ? await bootAndRun(tree, sandbox, options).catch(toErrorRun)
+        : await runFreshCheck(tree, sandbox, freshSeed);
     if (outDir === undefined || signal.aborted) return run;
     mkdirSync(outDir, { recursive: true });
     const dir = mkdtempSync(join(outDir, `${name}-${options.against}-`));
@@ -102,18 +119,24 @@ async function runOnce(tree: string, name: string, options: LiveOptions): Promis
 }
 
 async function bootAndRun(tree: string, sandbox: Sandbox, options: LiveOptions): Promise<LiveRun> {
-  const corral = join(tree, 'packages/cli/bin/corral.js');
+  const corral = join(tree, corralPath);
   // The suite needs this boot too: if no cluster boots, every test fails, which proves nothing.
   const boot = await sandbox.runNode([corral, 'up', '--runtime', 'process', '--quiet']);
   if (boot.exitCode !== 0) return { ...toFailedCommand('no-boot', boot), ms: 0 };
   if (options.against === 'suite') await sandbox.runNode([corral, 'down', '--yes']);
   const startedAt = performance.now();
-  const checkArgs = [corral, 'check', 'run', '--out', 'results', '--output', 'json'];
   const result =
     options.against === 'suite'
       ? await runSuite(tree, sandbox, options.testFilters)
-      : classifyCheck(await sandbox.runNode(checkArgs));
+      : classifyCheck(await sandbox.runNode([corral, ...checkArgs]));
   return { ...result, ms: Math.round(performance.now() - startedAt) };
+}
+
+async function runFreshCheck(tree: string, sandbox: Sandbox, seed: number): Promise<LiveRun> {
+  const args = [join(tree, corralPath), ...checkArgs, '--fresh', '--seed', String(seed)];
+  const startedAt = performance.now();
+  const result = await sandbox.runNode(args).then(classifyCheck, toErrorRun);
+  return { ...result, ms: Math.round(performance.now() - startedAt), seed };
 }
 
 /** vitest's cache in the tree makes a later run start with the file that failed. */
