@@ -218,7 +218,14 @@ async function serve(
 function toDataDirOptions(options: ResolvedOptions, metrics: MemberMetrics): DataDirOptions {
   const { config, clock, pid, loggerFor } = options;
   const { dataDir, walDir, diskReserveBytes: reserveBytes, maxSnapshots, maxWals } = config;
-  const settings = { dataDir, walDir, reserveBytes, maxSnapshots, maxWals };
+  const settings = {
+    dataDir,
+    walDir,
+    reserveBytes,
+    maxSnapshots,
+    maxWals,
+    keptEntries: config.keptEntries,
+  };
   return { ...settings, clock, logger: loggerFor('wal'), pid, metrics };
 }
 
@@ -326,6 +333,7 @@ function serverOptions(
     },
     tickMs: config.heartbeatMs,
     snapshotCount: config.snapshotCount,
+    keptEntries: config.keptEntries,
     strictReconfigCheck: config.strictReconfigCheck,
     learnersMax: config.learnersMax,
     quorumRead: config.quorumRead,

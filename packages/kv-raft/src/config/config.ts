@@ -23,6 +23,7 @@ import type {
   ProgramSpec,
   FlagReader,
 } from '@corral/server-kit';
+import { catchUpEntries } from '../disk/storage.js';
 import type { RequestLimits } from './limits.js';
 import { defaultWatchHistory } from './limits.js';
 import { changedFeatures, features, parseFeatureGates } from './features.js';
@@ -130,6 +131,11 @@ function readStorageSettings(settings: FlagReader, warnings: string[]) {
     initialData: optional('initial-data'),
     bumpRevision: number('bump-revision'),
     snapshotCount: number('snapshot-count'),
+    /** How many entries the log retains after a snapshot. etcd 2.3 has no flag for it. */
+    keptEntries:
+      optional('snapshot-catchup-entries') === undefined
+        ? catchUpEntries
+        : number('snapshot-catchup-entries'),
     maxSnapshots: number('max-snapshots'),
     maxWals: number('max-wals'),
     diskReserveBytes: number('disk-reserve'),

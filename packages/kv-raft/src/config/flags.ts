@@ -463,12 +463,12 @@ const newerFlags = group('newer', [
     '300ms',
     'log a warning for unary requests that take longer than this',
   ]),
-  ...noEffectFlags('the number and total size of retained entries are fixed', [
+  formerlyExperimental(
     'snapshot-catchup-entries',
     'number',
     '5000',
-    'number of entries to keep for slow followers',
-  ]),
+    'number of entries to keep for slow followers after a snapshot, up to 32 MiB in total',
+  ),
   formerlyExperimental(
     'peer-skip-client-san-verification',
     'boolean',

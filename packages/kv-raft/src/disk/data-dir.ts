@@ -45,6 +45,8 @@ export type DataDirOptions = MemberDirs & {
   readonly reserveBytes?: number;
   readonly maxSnapshots?: number;
   readonly maxWals?: number;
+  /** How many entries from before the last snapshot are recovered. */
+  readonly keptEntries?: number;
   readonly fs?: DiskFs;
   readonly metrics?: StorageMetrics | undefined;
   /** Called before each WAL write. Throws if another process now holds the directory. */
@@ -58,7 +60,6 @@ const defaultSegmentBytes = 8 * 1024 * 1024;
 const firstSegmentBytesMax = 256 * 1024;
 const defaultReserveBytes = 4 * 1024 * 1024;
 export const spacePollIntervalMs = 1_000;
-const retentionLimits = { entriesMax: catchUpEntries, bytesMax: catchUpBytesMax };
 
 /**
  * The name of an empty file that tells the user which Corral version can read this log. An older
@@ -335,7 +336,10 @@ async function openFiles(
     snapshot,
     // The log files hold more old entries than needed. Keep only as many as a running member keeps
     // in memory for lagging followers.
-    entries: replay.entries.after(snapshotIndex, retentionLimits),
+    entries: replay.entries.after(snapshotIndex, {
+      entriesMax: options.keptEntries ?? catchUpEntries,
+      bytesMax: catchUpBytesMax,
+    }),
   };
   return { recovered, storage };
 }

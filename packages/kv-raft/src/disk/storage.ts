@@ -4,7 +4,7 @@
 import type { Counter, DurationHistogram } from '@corral/kit';
 import type { Entry, HardState, NodeId, SnapshotMeta } from '@corral/raft';
 
-/** How many log entries before a snapshot are retained for slightly lagging followers (5,000, as in etcd). */
+/** How many log entries before a snapshot are retained for slightly lagging followers by default, as in etcd. */
 export const catchUpEntries = 5_000;
 /** Size limit for the retained entries, since a single entry can be a MiB. */
 export const catchUpBytesMax = 32 * 1024 * 1024;

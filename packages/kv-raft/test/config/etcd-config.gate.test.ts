@@ -29,6 +29,8 @@ const supportedFlags: readonly (readonly [string, Partial<ServerConfig>])[] = [
   ['--log-level=panic', { logLevel: 'error' }],
   ['--debug', { logLevel: 'debug' }],
   ['--log-format=console', { logFormat: 'console' }],
+  ['--snapshot-catchup-entries=10', { keptEntries: 10 }],
+  ['--experimental-snapshot-catchup-entries=20', { keptEntries: 20 }],
   ['--max-learners=3', { learnersMax: 3 }],
   ['--experimental-max-learners=4', { learnersMax: 4 }],
   ['--log-outputs=stdout,/l,stderr', { logOutputs: ['stdout', '/l', 'stderr'] }],

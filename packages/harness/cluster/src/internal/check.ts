@@ -6,3 +6,4 @@ export { openService } from '../client/services/checked-service.js';
 export { getCheckStatuses, mergeResults } from '@corral/check/internal/check';
 export type { CheckStatus } from '@corral/check/internal/check';
 export type { DefaultCheckRun } from '@corral/check/internal/check';
+export { withSmallSnapshots } from '../client/check/small-snapshots.js';

@@ -32,6 +32,8 @@ export class MemberMetrics {
     slowBuckets,
     'etcd_debugging_snap_save_marshalling_duration_seconds',
   ).fromZero();
+  /** Snapshots that this member received from a leader and installed. */
+  readonly snapshotsInstalled = new Counter('etcd_network_snapshot_receive_success');
   /** Time from a request until it is applied on this member. */
   readonly proposals = new DurationHistogram(
     slowBuckets,
@@ -66,6 +68,7 @@ export class MemberMetrics {
       this.snapshotSaves,
       this.snapshotFsyncs,
       this.snapshotMaking,
+      this.snapshotsInstalled,
       this.proposals,
       this.proposalsFailed,
       this.readsFailed,

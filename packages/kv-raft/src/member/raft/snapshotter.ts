@@ -22,7 +22,7 @@ export type SnapshotterOptions = {
   readonly storage: Pick<Storage, 'createSnapshot' | 'commitSnapshot'>;
   readonly clock: Pick<Clock, 'now'>;
   readonly logger: Logger;
-  readonly metrics?: Pick<MemberMetrics, 'snapshotMaking'> | undefined;
+  readonly metrics?: Pick<MemberMetrics, 'snapshotMaking' | 'snapshotsInstalled'> | undefined;
   /** The number of applied entries that triggers a snapshot. */
   readonly snapshotCount: number;
   /** The maximum number of entries that the log retains after a snapshot. */
@@ -81,6 +81,7 @@ export class Snapshotter {
   onInstalled(index: number, bytes: number): void {
     this.#lastIndex = index;
     this.#lastBytes = bytes;
+    this.#options.metrics?.snapshotsInstalled.add();
   }
 
   /** Starts a snapshot if enough has been applied since the last one. */
