@@ -43,6 +43,8 @@ export type ClusterView = {
   readonly state: 'healthy' | 'degraded' | 'no-quorum' | 'stopped';
   readonly leader: string | null;
   readonly nodes: readonly NodeView[];
+  /** Set if the members run a real etcd. */
+  readonly etcd?: { readonly version: string };
   /** Active alarms of the v3 API. */
   readonly alarms?: readonly { readonly alarm: string }[];
   /** The etcd members that run outside the cluster's nodes. `raft` is null while the member does not respond. */

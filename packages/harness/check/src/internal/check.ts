@@ -24,3 +24,6 @@ export type { RoundsRun } from '../engine/runner.js';
 export { describeRounds } from '../engine/schedule.js';
 export type { Schedule } from '../engine/schedule.js';
 export type { ShrinkResult } from '../engine/shrink.js';
+export { compactHistory } from '../check/sequences/compaction.js';
+export { installSnapshotUnderWatch } from '../check/sequences/snapshot-install.js';
+export { compareMemberState, writeLongLivedState } from '../check/member-state.js';

@@ -4,6 +4,7 @@ import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
 import { Etcd3ApiError } from '@corral/etcd-client/v3';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
+import { withoutRepeatedEvents, withoutSkippedEvents } from './snapshot-watch-bugs.js';
 import type { StoreClient } from './store-api.js';
 
 export interface ChangeSource {
@@ -21,9 +22,19 @@ const outOfRangeCode = 11;
 /** The v2 error code for an index that has left the event history. */
 const indexClearedCode = 401;
 
-export function createChangeSource({ etcd2, etcd3 }: StoreClient, directory: string): ChangeSource {
-  if (etcd3 !== undefined) return createV3Source(etcd3, directory);
-  if (etcd2 !== undefined) return createV2Source(etcd2, directory);
+export function createChangeSource(
+  { etcd2, etcd3 }: StoreClient,
+  directory: string,
+  { isRealEtcd = false }: { readonly isRealEtcd?: boolean | undefined } = {},
+): ChangeSource {
+  if (etcd3 !== undefined) {
+    const source = createV3Source(etcd3, directory);
+    return isRealEtcd ? withoutRepeatedEvents(source) : source;
+  }
+  if (etcd2 !== undefined) {
+    const source = createV2Source(etcd2, directory);
+    return isRealEtcd ? withoutSkippedEvents(source) : source;
+  }
   throw new TypeError('this store client cannot watch');
 }
 

@@ -56,6 +56,8 @@ export type WorkloadEnvironment = {
   readonly api?: ApiName;
   /** Whether the cluster supports quick failover but does not have it enabled. Default: false. */
   readonly couldBeQuicker?: boolean;
+  /** Whether the watchers work around the known bugs of a real etcd that installs a snapshot. Default: false. */
+  readonly isRealEtcd?: boolean;
   readonly access?: StoreAccess;
   /** Returns the cluster's events so far, which are included in the history. */
   readonly marks?: () => readonly TimelineEvent[];

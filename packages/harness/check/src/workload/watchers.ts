@@ -15,6 +15,7 @@ export type WatcherGroupOptions = {
   readonly directory: string;
   readonly endpoints: () => readonly string[];
   readonly prng: Prng;
+  readonly isRealEtcd?: boolean | undefined;
 };
 
 export class WatcherGroup {
@@ -134,7 +135,7 @@ class ResumingWatcher {
       const offset = round % allEndpoints.length;
       const endpoints = [...allEndpoints.slice(offset), ...allEndpoints.slice(0, offset)];
       const client = this.#options.api.connect({ endpoints });
-      const source = createChangeSource(client, this.#options.directory);
+      const source = createChangeSource(client, this.#options.directory, this.#options);
       try {
         await this.#watch(source);
       } catch (error) {

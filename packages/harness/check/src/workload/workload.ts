@@ -242,7 +242,8 @@ export class Workload {
     try {
       const { index } = await reader.list(directory, readTimeoutMs);
       const options = { api: this.#api, directory, endpoints, prng: this.#prng.fork('watchers') };
-      this.#watchers = new WatcherGroup(count, index + 1, options);
+      const { isRealEtcd } = this.#environment;
+      this.#watchers = new WatcherGroup(count, index + 1, { ...options, isRealEtcd });
     } finally {
       reader.close();
     }
