@@ -21,6 +21,11 @@ import { AuthTokenCache } from './auth-token-cache.js';
 
 export type Etcd3Options = Omit<EtcdClientOptions, 'exchange' | 'rounds'> & {
   readonly rounds?: number | undefined;
+  /**
+   * Whether a member ends this client's streams when it has no leader, so that they move to another member.
+   * Defaults to true.
+   */
+  readonly requiresLeader?: boolean;
 };
 
 export type RequestOf<Name extends RpcName> = Sparse<MessageOf<(typeof rpcs)[Name]['request']>>;
@@ -41,10 +46,18 @@ export class Etcd3Caller {
   readonly #transport: HttpTransport | GrpcTransport;
   readonly #sender: FailoverSender;
   readonly #tasks = new Set<AbortController>();
+  readonly #requiresLeader: boolean;
   #isClosed = false;
   readonly #tokenCache: AuthTokenCache | undefined;
 
-  constructor({ username = '', password = '', rounds, ...options }: Etcd3Options) {
+  constructor({
+    username = '',
+    password = '',
+    rounds,
+    requiresLeader = true,
+    ...options
+  }: Etcd3Options) {
+    this.#requiresLeader = requiresLeader;
     // Use gRPC if there is a client certificate. etcd derives the user from the certificate only
     // over gRPC, and not at its JSON gateway.
     const hasCertificate = options.cert !== undefined;
@@ -144,7 +157,8 @@ export class Etcd3Caller {
     const body = writeJson(rpc.request, request);
     const token = await this.#tokenCache?.token(signal);
     // Do not require a leader for a snapshot, which is needed most when there is none.
-    const requireLeaderHeader = name === 'snapshot' ? {} : { 'Grpc-Metadata-hasleader': 'true' };
+    const requireLeaderHeader =
+      name === 'snapshot' || !this.#requiresLeader ? {} : { 'Grpc-Metadata-hasleader': 'true' };
     const headers = { ...requireLeaderHeader, ...authorizationHeader(token) };
     const opened = await this.#transport.open(endpoint, {
       ...postDefaults,

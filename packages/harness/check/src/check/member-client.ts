@@ -20,7 +20,8 @@ export type MemberClient = StoreAddress &
 export const requestTimeoutMs = 10_000;
 
 export function connectMember(address: StoreAddress, apis: readonly ApiName[]): MemberClient {
-  const options = { endpoints: [address.url], timeoutMs: requestTimeoutMs };
+  // A watch must stay open while its member is disconnected from the leader.
+  const options = { endpoints: [address.url], timeoutMs: requestTimeoutMs, requiresLeader: false };
   const clients = new Map<ApiName, StoreClient>(
     apis.map((api) => [api, storeApis[api].connect(options)]),
   );

@@ -26,6 +26,8 @@ export type StoreClientOptions = StoreAccess & {
    * revision has two changes.
    */
   readonly writesPairs?: boolean;
+  /** With the v3 API, whether a watch ends when its member has no leader. Default: true. */
+  readonly requiresLeader?: boolean;
   readonly onConnect?: () => void;
 };
 
