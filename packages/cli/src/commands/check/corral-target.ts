@@ -14,7 +14,11 @@ import {
   durationForAllKindsMs,
   writeLogs,
 } from '@corral/cluster/check';
-import { describeCrashes, runDefaultCheck } from '@corral/cluster/internal/check';
+import {
+  describeCrashes,
+  runDefaultCheck,
+  withSmallSnapshots,
+} from '@corral/cluster/internal/check';
 import type { DefaultCheckOptions } from '@corral/cluster/internal/check';
 import { allCheckFaultKinds } from '@corral/check/internal/faults';
 import type { CheckFaultKind, CheckOptions } from '@corral/cluster/check';
@@ -283,7 +287,12 @@ async function openOrBootCluster(
       `booting a fresh cluster "${name}" with ${pluralize(central + workers, 'node')} · runtime: ${runtime}${reasonSuffix}\n`,
     );
   }
-  const bootOptions = { home, environment, spec, isTemporary: true };
+  const bootOptions = {
+    home,
+    environment,
+    spec: options.isDefault ? withSmallSnapshots(spec) : spec,
+    isTemporary: true,
+  };
   return {
     cluster: await Cluster.up({ ...bootOptions, signal, onProgress }),
     boot: (rerunSignal) => Cluster.up({ ...bootOptions, signal: rerunSignal }),

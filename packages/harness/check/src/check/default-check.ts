@@ -16,6 +16,7 @@ import { createEtcdTarget } from './etcd-target.js';
 import type { EtcdCluster } from './etcd-target.js';
 import { joinHistories, shiftToZero } from './histories.js';
 import { checkExpiringKeys, writeExpiringKeys } from './key-expiry.js';
+import { compareMemberState, writeLongLivedState } from './member-state.js';
 import type { CheckOptions } from './options.js';
 import { runClients } from './run.js';
 import type { EtcdRun, PrepareTarget } from './run.js';
@@ -104,12 +105,26 @@ export async function runDefaultCheck(
   const ttlDirectory = `${client.directory}-ttl`;
   const endpoints = members.map(({ url }) => url);
   const v2 = apis.includes('v2') ? new EtcdClient({ endpoints }) : undefined;
-  let ttlViolation: string | undefined;
   const checkTtls = async (signal: AbortSignal): Promise<void> => {
-    ttlViolation = v2 && (await checkExpiringKeys(v2, ttlDirectory, signal));
+    const violation = v2 && (await checkExpiringKeys(v2, ttlDirectory, signal));
+    if (violation !== undefined) onViolation(violation);
+  };
+  const state = options.isDisposable === true && {
+    members,
+    apis,
+    directory: `${client.directory}-state`,
+  };
+  const stateGaps: string[] = [];
+  const compareState = async (withinMs: number, signal: AbortSignal): Promise<void> => {
+    if (state === false) return;
+    const result = await compareMemberState(state, cluster, withinMs, signal);
+    if (result.kind === 'violation') onViolation(result.reason);
+    if (result.kind === 'not-covered')
+      stateGaps.push(`the members' leases and expiration times (${result.reason})`);
   };
   try {
     if (v2 !== undefined) await writeExpiringKeys(v2, ttlDirectory);
+    if (state !== false) await writeLongLivedState(state);
     const run = await runClients(cluster, options, prepare, {
       workloads: running.map(({ workload }) => workload),
       apis,
@@ -117,7 +132,12 @@ export async function runDefaultCheck(
       // overloaded machine often misses.
       startTimeoutMs: recoveryTimeoutMs,
       otherHistories: apis.map((api) => () => client.getSettledHistory(api)),
-      finish: (withinMs, signal) => Promise.all([client.stop(withinMs, signal), checkTtls(signal)]),
+      finish: (withinMs, signal) =>
+        Promise.all([
+          client.stop(withinMs, signal),
+          checkTtls(signal),
+          compareState(withinMs, signal),
+        ]),
       violated: violationFound.signal,
     });
     // Wait for the requests in flight. A history that lacks one of these writes could look like a violation.
@@ -129,8 +149,8 @@ export async function runDefaultCheck(
     return {
       ...run,
       histories: new Map(histories),
-      violations: [...violations, ...(ttlViolation === undefined ? [] : [ttlViolation])],
-      notCovered: run.rounds.notCovered,
+      violations,
+      notCovered: [...run.rounds.notCovered, ...stateGaps],
     };
   } finally {
     v2?.close();

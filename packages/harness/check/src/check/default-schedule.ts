@@ -11,12 +11,14 @@ import {
 import type { NamedStep } from '../engine/target.js';
 import { planInitialFaults, planSeededFaults, toRound } from './fault-schedule.js';
 import type { CheckFaultKind } from './fault-schedule.js';
+import { compactHistory } from './sequences/compaction.js';
 import { readFromDeposedLeader } from './sequences/deposed-leader.js';
 import { writeToIsolatedLeader } from './sequences/isolated-leader.js';
 import { readFromLaggingFollower } from './sequences/lagging-follower.js';
 import { loseResponseToWorker } from './sequences/lost-response.js';
 import { abortWaitsOn, runSequence } from './sequences/sequence.js';
 import type { Sequence, SequenceClient, SequenceCluster } from './sequences/sequence.js';
+import { installSnapshotUnderWatch } from './sequences/snapshot-install.js';
 
 export type ScheduleOptions = {
   readonly seed: number;
@@ -92,6 +94,7 @@ export function toNamedStep(
 
 export function listSequences({
   canRunSequences,
+  isDisposable,
   workers: [worker],
 }: ScheduleOptions): readonly (readonly [string, Sequence])[] {
   if (!canRunSequences) return [];
@@ -100,6 +103,8 @@ export function listSequences({
     ['deposed-leader', readFromDeposedLeader],
     ['isolated-leader', writeToIsolatedLeader],
   ];
+  if (isDisposable === true)
+    sequences.push(['snapshot-install', installSnapshotUnderWatch], ['compaction', compactHistory]);
   // Run `lost-response` before any other fault, because after a fault the worker's proxy avoids the affected
   // member for a while.
   if (worker !== undefined)

@@ -84,7 +84,7 @@ export async function runDefaultCheck(
       .map((kind) => [!hasInjected(kind), `${kind} (did not run)`] as const),
     [!hasInjected('power-loss'), 'power loss'],
     [!options.loseQuorum, 'loss of quorum'],
-    [!isDisposable, 'compaction, snapshots'],
+    [!isDisposable || !canRunSequences, 'compaction, snapshots'],
     [true, 'disk and clock faults, membership changes'],
   ];
   const otherGaps =
