@@ -8,10 +8,10 @@ import {
   findDisagreement,
   findUnexpectedState,
   readState,
-} from './expiring-state.js';
-import type { StateDescription } from './expiring-state.js';
-import { connectMember, requestTimeoutMs, toNotCovered } from './member-client.js';
-import type { MemberClient } from './member-client.js';
+} from './sequences/expiring-state.js';
+import type { StateDescription } from './sequences/expiring-state.js';
+import { connectMember, requestTimeoutMs, toNotCovered } from './sequences/member-client.js';
+import type { MemberClient } from './sequences/member-client.js';
 import type { SequenceCluster, SequenceResult } from './sequences/sequence.js';
 
 export type MemberStateOptions = {

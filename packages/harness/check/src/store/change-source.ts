@@ -4,7 +4,6 @@ import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
 import { Etcd3ApiError } from '@corral/etcd-client/v3';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { withoutRepeatedEvents, withoutSkippedEvents } from './snapshot-watch-bugs.js';
 import type { StoreClient } from './store-api.js';
 
 export interface ChangeSource {
@@ -22,6 +21,10 @@ const outOfRangeCode = 11;
 /** The v2 error code for an index that has left the event history. */
 const indexClearedCode = 401;
 
+/**
+ * With `isRealEtcd`, the source works around the known bugs of watches that are open while etcd installs a
+ * snapshot. Corral's etcd must not have those bugs.
+ */
 export function createChangeSource(
   { etcd2, etcd3 }: StoreClient,
   directory: string,
@@ -77,4 +80,51 @@ function createV2Source(etcd2: EtcdClient, directory: string): ChangeSource {
     isHistoryGone: (error) => isEtcdError(error, indexClearedCode),
     describeGap: async () => ({ revision: (await etcd2.keys.get('', { quorum: true })).etcdIndex }),
   };
+}
+
+/**
+ * In a real etcd, a pending v2 long poll ignores the events in a snapshot, and returns the first event after it.
+ * The event history is right, so an event that follows a gap is requested again.
+ */
+export function withoutSkippedEvents(source: ChangeSource): ChangeSource {
+  const readFirst = async (index: number, signal: AbortSignal) => {
+    for await (const change of source.watch(index, signal)) return change;
+    return undefined;
+  };
+  return {
+    ...source,
+    async *watch(fromRevision, signal) {
+      for (let next = fromRevision; ;) {
+        let change = await readFirst(next, signal);
+        if (change !== undefined && change.index > next) change = await readFirst(next, signal);
+        if (change === undefined) return;
+        yield change;
+        next = Math.max(next, change.index) + 1;
+      }
+    },
+  };
+}
+
+/**
+ * In older releases of etcd, a snapshot rewinds a v3 watch to where it started (etcd issue 15271). The watch then
+ * repeats its events, or is canceled if they have been compacted.
+ */
+export function withoutRepeatedEvents(source: ChangeSource): ChangeSource {
+  const watch: ChangeSource['watch'] = async function* (fromRevision, signal) {
+    const delivered = new Set<string>();
+    let next = fromRevision;
+    try {
+      for await (const change of source.watch(fromRevision, signal)) {
+        const id = `${change.index} ${change.key}`;
+        if (delivered.has(id)) continue;
+        delivered.add(id);
+        next = change.index + 1;
+        yield change;
+      }
+    } catch (error) {
+      if (next === fromRevision || !source.isHistoryGone(error)) throw error;
+      yield* watch(next, signal);
+    }
+  };
+  return { ...source, watch };
 }

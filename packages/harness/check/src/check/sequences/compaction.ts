@@ -2,7 +2,7 @@
 // revision, and must serve that revision and all later ones as before.
 import { createChangeSource } from '../../store/change-source.js';
 import { V3Client } from '../../store/v3-client.js';
-import { findAddress, requestTimeoutMs, toNotCovered } from '../member-client.js';
+import { findAddress, requestTimeoutMs, toNotCovered } from './member-client.js';
 import { sequenceWait, uniqueKey } from './sequence.js';
 import type { SequenceClient, SequenceCluster, SequenceResult } from './sequence.js';
 import { WatchProbe } from './watch-probe.js';

@@ -3,12 +3,12 @@ import { ClientError, EtcdApiError } from '@corral/etcd-client';
 import type { EtcdClient } from '@corral/etcd-client';
 import { Etcd3ApiError } from '@corral/etcd-client/v3';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import type { ClusterView } from '../cluster-view.js';
-import type { StoreClient } from '../store/store-api.js';
-import { storeApis } from '../store/store-apis.js';
-import type { ApiName } from '../store/store-apis.js';
-import type { StoreAddress } from '../workload/options.js';
-import type { SequenceResult } from './sequences/sequence.js';
+import type { ClusterView } from '../../cluster-view.js';
+import type { StoreClient } from '../../store/store-api.js';
+import { storeApis } from '../../store/store-apis.js';
+import type { ApiName } from '../../store/store-apis.js';
+import type { StoreAddress } from '../../workload/options.js';
+import type { SequenceResult } from './sequence.js';
 
 export type MemberClient = StoreAddress &
   Disposable & {
