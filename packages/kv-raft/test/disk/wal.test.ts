@@ -90,6 +90,18 @@ describe('WAL', () => {
     expect(metrics.snapshotFsyncs.render()).toContain('snapshot_syncs_sum 0.003');
   });
 
+  it('recovers the configured number of entries from before the last snapshot', async () => {
+    const disk = new MemoryDisk();
+    await createStorage(disk);
+    const { storage } = await openStorage(disk);
+    await save(storage, [entries(1, 10, 1)], makeHardState(1, 10));
+    await saveSnapshot(storage, { index: 9, term: 1 }, 'state');
+    await storage.close();
+
+    const { recovered } = await openStorage(disk, { keptEntries: 2 });
+    expect(recovered.entries.map(({ index }) => index)).toEqual([8, 9, 10]);
+  });
+
   it('recovers at most catchUpEntries entries from before the last snapshot', async () => {
     const disk = new MemoryDisk();
     const largeSegments = { segmentBytes: 4 * 1024 * 1024 };

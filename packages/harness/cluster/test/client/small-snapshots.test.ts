@@ -1,0 +1,22 @@
+import { describe, expect, it } from 'vitest';
+import { withSmallSnapshots } from '../../src/client/check/small-snapshots.js';
+
+describe('withSmallSnapshots', () => {
+  it("sets the interval and the retention for Corral's etcd", () => {
+    expect(withSmallSnapshots({})).toEqual({
+      set: { 'snapshot-count': 100, 'snapshot-catchup-entries': 10 },
+    });
+  });
+
+  it('gives a real etcd only the flag that every version has', () => {
+    expect(withSmallSnapshots({ store: 'etcd' })).toEqual({
+      store: 'etcd',
+      set: { 'snapshot-count': 100 },
+    });
+  });
+
+  it("keeps the spec's own settings, in any spelling", () => {
+    const set = { 'snapshot-count': 7, ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES: 3 };
+    expect(withSmallSnapshots({ set })).toEqual({ set });
+  });
+});
