@@ -17,6 +17,8 @@ export type MemberProbe = {
   readonly term: number;
   readonly commit: number;
   readonly applied: number;
+  /** The index of the last entry in the member's log. Earlier releases do not report it. */
+  readonly lastIndex?: number;
   readonly leader: string | null;
   /** Whether the member serves clients. False until it first reaches a quorum, while client requests wait. */
   readonly serves: boolean;

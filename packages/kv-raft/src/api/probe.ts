@@ -21,13 +21,14 @@ export function handleProbe(
   { backend, v3, serves, disk, shouldAvoid, isCatchingUp }: ProbeTarget,
   response: ServerResponse,
 ): void {
-  const { role, term, commitIndex, appliedIndex, leaderId } = backend.raft;
+  const { role, term, commitIndex, appliedIndex, lastIndex, leaderId } = backend.raft;
   const state: MemberProbe = {
     id: backend.memberId,
     role,
     term,
     commit: commitIndex,
     applied: appliedIndex,
+    lastIndex,
     leader: leaderId ?? null,
     serves,
     learners: backend.members().flatMap(({ id, isLearner }) => (isLearner === true ? [id] : [])),

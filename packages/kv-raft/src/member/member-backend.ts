@@ -83,6 +83,7 @@ export class MemberBackend implements Backend {
       term: this.#components.core.term,
       appliedIndex: this.#components.applier.appliedIndex,
       commitIndex: this.#components.core.commit,
+      lastIndex: this.#components.core.lastIndex,
       leaderId: this.#components.core.leader,
       leaderlessMs:
         leaderlessSince === undefined ? 0 : this.#components.options.clock.now() - leaderlessSince,

@@ -256,6 +256,7 @@ describe('MemberBackend status', () => {
         term: 3,
         appliedIndex: 2,
         commitIndex: 4,
+        lastIndex: 4,
         leaderId: leader,
         leaderlessMs,
         role: reportedRole,

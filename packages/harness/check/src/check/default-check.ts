@@ -16,6 +16,7 @@ import { createEtcdTarget } from './etcd-target.js';
 import type { EtcdCluster } from './etcd-target.js';
 import { joinHistories, shiftToZero } from './histories.js';
 import { checkExpiringKeys, writeExpiringKeys } from './key-expiry.js';
+import { monitorLeaders } from './leader-monitor.js';
 import { compareMemberState, writeLongLivedState } from './member-state.js';
 import type { CheckOptions } from './options.js';
 import { runClients } from './run.js';
@@ -125,6 +126,7 @@ export async function runDefaultCheck(
   try {
     if (v2 !== undefined) await writeExpiringKeys(v2, ttlDirectory);
     if (state !== false) await writeLongLivedState(state);
+    using _ = monitorLeaders(members, onViolation);
     const run = await runClients(cluster, options, prepare, {
       workloads: running.map(({ workload }) => workload),
       apis,

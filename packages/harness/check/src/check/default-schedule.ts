@@ -45,6 +45,11 @@ export type ScheduleOptions = {
 const aimedRoundMs = 4_000;
 /** The mean election timeout. */
 const paceMs = 1_500;
+/** The sequences that only a temporary cluster gets. They follow the rounds that test elections. */
+const storageSequences = new Map<string, Sequence>([
+  ['snapshot-install', installSnapshotUnderWatch],
+  ['compaction', compactHistory],
+]);
 
 export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
   const { timeMs, faults, central, faultyNodesMax, canRunSequences } = options;
@@ -53,9 +58,16 @@ export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
   const members = Array.from({ length: central }, (_, i) => i);
   const crash = faults.includes('power-loss') ? 'power-loss' : 'kill';
   const mayLoseAll = faultyNodesMax >= central;
+  const steps = listSequences(options).map(([step]) => ({
+    step,
+    restMs: 0,
+    holdMs: 0,
+    faults: [],
+  }));
   const aimed: readonly Round[] = [
-    ...listSequences(options).map(([step]) => ({ step, restMs: 0, holdMs: 0, faults: [] })),
+    ...steps.filter(({ step }) => !storageSequences.has(step)),
     ...(canRunSequences && mayLoseAll ? [returnStaleNodeFirst(crash, central, paceMs)] : []),
+    ...steps.filter(({ step }) => storageSequences.has(step)),
     ...(canRunSequences ? [crashAfterCatchUp(crash, paceMs)] : []),
     ...(mayLoseAll ? [crashDuringWrites(crash, members.map(toRole), paceMs)] : []),
     // The sequences already pause and isolate the leader.
@@ -103,8 +115,7 @@ export function listSequences({
     ['deposed-leader', readFromDeposedLeader],
     ['isolated-leader', writeToIsolatedLeader],
   ];
-  if (isDisposable === true)
-    sequences.push(['snapshot-install', installSnapshotUnderWatch], ['compaction', compactHistory]);
+  if (isDisposable === true) sequences.push(...storageSequences);
   // Run `lost-response` before any other fault, because after a fault the worker's proxy avoids the affected
   // member for a while.
   if (worker !== undefined)

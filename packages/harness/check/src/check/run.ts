@@ -150,7 +150,9 @@ export async function runClients(
   if (rounds.runError !== undefined) recordFailedWait(rounds.runError);
   const failedRound =
     violated.aborted || hasErrorCode(failure, 'E_TIMEOUT') ? describeLastRound(rounds) : undefined;
-  await cluster.heal().catch(recordFailure);
+  // If a node has already failed to start, healing it again would only repeat that long wait.
+  if (target.control === undefined || failedRound === undefined)
+    await cluster.heal().catch(recordFailure);
   const healedAt = systemClock.now();
   // Keep the clients running briefly, because damage from the last fault only shows when the
   // cluster is used. Skip this after a failure, so that the failed step stays last in the progress

@@ -78,7 +78,7 @@ export function describeRounds(rounds: readonly Round[]): string {
   const texts = rounds.flatMap(({ step, faults, holdMs }) => {
     if (faults[0] === undefined) return step ?? [];
     const span = (from: number, to: number): string =>
-      `for ${Math.round((to - from) / 100) / 10} s`;
+      to === from ? 'for a moment' : `for ${Math.round((to - from) / 100) / 10} s`;
     if (faults.every(({ healAtMs, until }) => (healAtMs ?? until) === undefined))
       return `${faults.map(describeScheduledFault).join(' + ')}${faults.every(isInstant) ? '' : ` ${span(faults[0].atMs, holdMs)}`}`;
     const describe = (fault: ScheduledFault): string => {

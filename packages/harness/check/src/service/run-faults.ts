@@ -53,6 +53,9 @@ export type PreparedOptions = FaultRunOptions & {
   readonly onReady?: (writers: readonly string[], primary: string | undefined) => void;
 };
 
+/** The rest before the first round. A service may accept writes before its nodes have all found each other. */
+const warmUpMs = 6_000;
+
 /**
  * Throws `ClusterError` E_CONFIG or E_FAULT_UNAVAILABLE if the options do not fit the cluster. The returned
  * function runs the faults once the workloads have started, and returns errors in its result.
@@ -72,7 +75,9 @@ export function prepareFaults(
   const planRounds = (isPrimaryKnown: boolean): RoundPlan => {
     if (schedule !== undefined) return planReplay(schedule);
     if (!isGenerated) return planWithoutFaults(timeMs);
-    const situations = listSituations(layout, kinds, isPrimaryKnown);
+    const situations = listSituations(layout, kinds, isPrimaryKnown).map((round, i) =>
+      i === 0 ? { ...round, restMs: Math.min(warmUpMs, Math.round(timeMs / 10)) } : round,
+    );
     const first = options.runsAllSituations === true ? situations : [];
     function* generateLater() {
       yield* situations.slice(first.length);

@@ -110,7 +110,10 @@ export async function runServiceCheck(
   const runError = attributeError(faultRun.runError ?? asFailedRecovery(readError), signal, pool);
   return {
     ...faultRun,
-    silentNodes: listSilentNodes(workload.history, nodes, faultRun.healedAt),
+    silentNodes:
+      faultRun.hasAnomaly && faultRun.isRecovered
+        ? []
+        : listSilentNodes(workload.history, nodes, faultRun.healedAt),
     ...evaluate(workload.history, runError),
     // The search for the smallest schedule starts with the round whose verification failed.
     ...(faultRun.hasAnomaly && { anomalyAt: undefined }),

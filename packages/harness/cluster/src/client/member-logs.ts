@@ -27,8 +27,9 @@ const exitPattern = /\.service: Main process exited, (code=\w+, status=[\w/]+)/;
 const cleanExitPattern = /\.service: Deactivated successfully/;
 const unitStatePattern = /(Stopped|Starting|Started) etcd2\.service|Scheduled restart job/;
 const lastLineCount = 8;
-/** Matches an uncaught error of Node, and a panic of a real etcd. */
-const causePattern = /(?:\b\w*(?:Error|Violation)|\bpanic): .{1,300}/;
+/** Matches a logged error, an uncaught error of Node, and a panic of a real etcd. */
+const causePattern =
+  /(?<="level":"(?:error|fatal|panic)".*?"msg":")(?:[^"\\]|\\.){1,400}|\b(?:\w*Error|panic): .{1,400}/;
 /** Enough lines for a stack trace. */
 const causeLineCount = 40;
 

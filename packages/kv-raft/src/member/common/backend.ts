@@ -86,6 +86,7 @@ export type RaftSummary = {
   readonly term: number;
   readonly appliedIndex: number;
   readonly commitIndex: number;
+  readonly lastIndex: number;
   readonly leaderId: string | undefined;
   /** How long there has been no leader, or 0 if there is one. */
   readonly leaderlessMs: number;

@@ -24,6 +24,7 @@ export const idleBackend: Backend = {
     term: 3,
     appliedIndex: 7,
     commitIndex: 7,
+    lastIndex: 8,
     leaderId: undefined,
     leaderlessMs: 0,
     role: 'follower',

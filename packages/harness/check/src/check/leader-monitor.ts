@@ -1,0 +1,69 @@
+// Checks two of Raft's guarantees on what the members report (Raft thesis, figure 3.2). A cluster that breaks
+// them may stop serving its clients, so that no history could show the violation.
+import { memberProbePath, parseMemberProbe } from '@corral/kit';
+import type { MemberProbe } from '@corral/kit';
+import { hold } from '../engine/waits.js';
+import type { StoreAddress } from '../workload/options.js';
+
+export type MemberReport = Pick<MemberProbe, 'role' | 'term' | 'commit' | 'lastIndex'> & {
+  readonly name: string;
+};
+
+const intervalMs = 300;
+const probeTimeoutMs = 500;
+
+export class LeaderInvariants {
+  readonly #leaders = new Map<number, string>();
+  /** The highest commit index that a member has reported in each term. */
+  readonly #commits = new Map<number, number>();
+
+  /** Returns the violation in `reports`, which must all have been requested after the previous call. */
+  add(reports: readonly MemberReport[]): string | undefined {
+    for (const { name, role, term, lastIndex = Infinity } of reports) {
+      if (role !== 'leader') continue;
+      const other = this.#leaders.get(term) ?? name;
+      if (other !== name) return `${other} and ${name} were both leader in term ${term}`;
+      this.#leaders.set(term, name);
+      // A deposed leader rightly lacks the entries of later terms.
+      const committed = Math.max(
+        ...[...this.#commits].map(([at, commit]) => (at <= term ? commit : 0)),
+      );
+      if (lastIndex < committed)
+        return `${name} was leader in term ${term} without all committed entries: its log ended at index ${lastIndex}, but index ${committed} had been committed`;
+    }
+    for (const { term, commit } of reports)
+      this.#commits.set(term, Math.max(commit, this.#commits.get(term) ?? 0));
+    return undefined;
+  }
+}
+
+/** Polls the members until it is disposed. A real etcd has no such probe, so it is not checked. */
+export function monitorLeaders(
+  members: readonly StoreAddress[],
+  onViolation: (reason: string) => void,
+): Disposable {
+  const stopped = new AbortController();
+  const invariants = new LeaderInvariants();
+  const run = async (): Promise<void> => {
+    for (;;) {
+      const reports = await Promise.all(members.map(fetchReport));
+      if (stopped.signal.aborted) return;
+      const violation = invariants.add(reports.flat());
+      if (violation !== undefined) return onViolation(violation);
+      await hold(intervalMs, stopped.signal);
+    }
+  };
+  void run();
+  return { [Symbol.dispose]: () => stopped.abort() };
+}
+
+/** Returns nothing for a member that is down or paused. */
+async function fetchReport({ name, url }: StoreAddress): Promise<readonly MemberReport[]> {
+  const body = await fetch(`${url}${memberProbePath}`, {
+    signal: AbortSignal.timeout(probeTimeoutMs),
+  })
+    .then((response) => response.text())
+    .catch(() => '');
+  const probe = parseMemberProbe(body);
+  return probe === undefined ? [] : [{ ...probe, name }];
+}
