@@ -83,6 +83,7 @@ export async function createExternalTarget(
         workload,
         skippedFaults: [],
         notCovered: [
+          ...run.rounds.notCovered,
           'crashes (the logs of an external cluster are not read)',
           ...describeUncomparedMembers(clusterInfo?.unasked ?? [], 'not in --endpoints'),
         ],

@@ -25,7 +25,7 @@ import type { SequenceCluster } from './sequences/sequence.js';
 import { workloads } from './workloads.js';
 
 export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
-  Pick<WorkloadOptions, 'leaseTtlSeconds'> &
+  Pick<WorkloadOptions, 'leaseTtlSeconds' | 'toleratesSnapshotBugs'> &
   ScheduleOptions & {
     readonly apis: readonly ApiName[];
     readonly layout: Layout;
@@ -151,7 +151,7 @@ export async function runDefaultCheck(
     return {
       ...run,
       histories: new Map(histories),
-      violations,
+      violations: [...violations],
       notCovered: [...run.rounds.notCovered, ...stateGaps],
     };
   } finally {
@@ -166,14 +166,14 @@ export async function runDefaultCheck(
  */
 function listWorkloads(
   api: ApiName,
-  { members, workers, clients, leaseTtlSeconds }: DefaultCheckOptions,
+  { members, workers, clients, leaseTtlSeconds, toleratesSnapshotBugs }: DefaultCheckOptions,
 ): readonly (WorkloadOptions & {
   readonly api: ApiName;
   readonly clients: number;
   readonly through: readonly string[];
 })[] {
   const pinTo = (through: readonly string[], count: number) => {
-    return { api, through, clients: Math.max(count, through.length) };
+    return { api, through, toleratesSnapshotBugs, clients: Math.max(count, through.length) };
   };
   const memberNames = members.map(({ name }) => name);
   // Send no local reads through a proxy. It spreads requests over the members, so a later read could return

@@ -45,9 +45,8 @@ export function monitorLeaders(
   const stopped = new AbortController();
   const invariants = new LeaderInvariants();
   const run = async (): Promise<void> => {
-    for (;;) {
+    while (!stopped.signal.aborted) {
       const reports = await Promise.all(members.map(fetchReport));
-      if (stopped.signal.aborted) return;
       const violation = invariants.add(reports.flat());
       if (violation !== undefined) return onViolation(violation);
       await hold(intervalMs, stopped.signal);

@@ -1,4 +1,4 @@
-// Keeps the released functions that take a `PlannedFault` working on top of the engine. Corral's checks do not use them.
+// The released functions that take a `PlannedFault`. Corral's checks do not use them.
 import { seededPrng, systemClock } from '@corral/kit';
 import { formatSeconds } from '@corral/kit/internal';
 import { isCentral } from '../cluster-view.js';

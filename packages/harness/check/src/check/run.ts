@@ -1,4 +1,4 @@
-// Runs a check on a live cluster. Clients send requests while faults are injected one at a time.
+// Runs a check on a live cluster. Clients send requests while the engine runs rounds of faults.
 // After a failure or abort, it still tries to heal the cluster, and returns the history.
 // Once a violation is certain, it injects no more faults and does not wait for the cluster to recover.
 import { setMaxListeners } from 'node:events';
@@ -12,7 +12,7 @@ import { asClusterError, describeLastRound, runRounds } from '../engine/runner.j
 import type { RoundPlan, RoundsRun } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { Target } from '../engine/target.js';
-import { delayAbort } from '../engine/waits.js';
+import { delayAbort, eventually } from '../engine/waits.js';
 import { ViolationMonitor } from './violation-monitor.js';
 import { workloads } from './workloads.js';
 import type { WorkloadName } from './workloads.js';
@@ -29,6 +29,7 @@ const finalReadsTimeoutMs = 10_000;
  * only add the number of lost writes to the report.
  */
 const finalReadsAfterViolationMs = 3_000;
+const healAfterFailureMs = 5_000;
 
 export type CheckRun = {
   /** The recorded history. Its times are relative to the first request or event. */
@@ -150,9 +151,10 @@ export async function runClients(
   if (rounds.runError !== undefined) recordFailedWait(rounds.runError);
   const failedRound =
     violated.aborted || hasErrorCode(failure, 'E_TIMEOUT') ? describeLastRound(rounds) : undefined;
-  // If a node has already failed to start, healing it again would only repeat that long wait.
-  if (target.control === undefined || failedRound === undefined)
-    await cluster.heal().catch(recordFailure);
+  // After a failed round, a node may never get ready. The daemon continues the healing without this wait.
+  const healing = cluster.heal().catch(recordFailure);
+  if (target.control === undefined || failedRound === undefined) await healing;
+  else await eventually(() => healing.then(() => true), healAfterFailureMs, undefined);
   const healedAt = systemClock.now();
   // Keep the clients running briefly, because damage from the last fault only shows when the
   // cluster is used. Skip this after a failure, so that the failed step stays last in the progress

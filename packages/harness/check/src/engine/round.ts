@@ -14,7 +14,7 @@ export const longHoldMs = 45_000;
 /** A fault hits during writes if one was acknowledged at most this long before it. */
 export const writeGapMsMax = 1_000;
 /** A node that returns before the others may be unable to start alone, so the round continues after this time. */
-const headStartMsMax = 20_000;
+const headStartMsMax = 30_000;
 const missedWritesMin = 10;
 /** Faults heal by themselves this long after their planned end, in case this process dies first. */
 const autoHealMarginMs = { etcd: 20_000, service: 120_000 };
@@ -45,6 +45,8 @@ export class RoundExecution {
   readonly #context: RoundContext;
   readonly #active = new Map<number, FaultRecord[]>();
   readonly #healings: Promise<void>[] = [];
+  /** Set if a node was not seen to return before the others. The round then continues, but does not count. */
+  #lateStart: Miss | undefined;
   #hasCaughtUp: ((node: string) => Promise<boolean>) | undefined;
 
   /** The round's roles must have been resolved. */
@@ -73,8 +75,16 @@ export class RoundExecution {
       scheduledMs = atMs;
       if (isAborted) return;
       await run?.();
-      if (this.miss !== undefined) return;
+      if (this.miss === undefined) continue;
+      // A replay that leaves out faults must not pass as if the bug were fixed.
+      if (this.#context.isReplay && !this.miss.isRepeatable && this.injected.size < faults.length)
+        throw new ClusterError(
+          'E_FAILED',
+          `cannot replay the rest of the round: ${this.miss.reason}`,
+        );
+      return;
     }
+    this.miss = this.#lateStart;
     this.isComplete = this.injected.size === faults.length;
   }
 
@@ -154,10 +164,10 @@ export class RoundExecution {
         () => void this.#active.set(index, records),
       ),
     );
-    await this.#wait(
-      () => isTrueForAll(fault.nodes, (node) => control.isUp(node, isHealed)),
-      headStartMsMax,
-    );
+    const areUp = () => isTrueForAll(fault.nodes, (node) => control.isUp(node, isHealed));
+    if ((await this.#wait(areUp, headStartMsMax)) || awaitsCatchUp) return;
+    const reason = `${fault.nodes.join(' ')} was not seen to start within ${headStartMsMax / 1_000} s while other nodes were down`;
+    this.#lateStart ??= { reason, isRepeatable: false };
   }
 
   async #expect(holds: () => boolean | Promise<boolean>, failure: string): Promise<boolean> {

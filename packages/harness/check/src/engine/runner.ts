@@ -202,12 +202,15 @@ class Runner {
     const situation = plan.name ?? plan.step;
     const label = layout.unit === undefined ? (situation ?? plan.faults[0]?.kind) : undefined;
     const finishStep = startStep(label ?? `round ${this.#records.length + 1}`, this.#options);
-    if (!listEndedSince(clients, systemClock.now() - writeGapMsMax).some(isAcknowledgedWrite))
+    if (!listEndedSince(clients, systemClock.now() - writeGapMsMax).some(isAcknowledgedWrite)) {
       await target.waitUntilReady(
         describeRounds(this.#records.slice(-1).map(({ injected }) => injected)),
       );
+      this.#hasAnomaly = await target.hasAnomaly();
+    }
     const isAimed = usesRoles(plan, layout);
     const primary = isAimed ? await target.findPrimary() : undefined;
+    if (isCanceled()) return finishStep('skipped, because the run has ended');
     const round = isAimed ? resolveRoles(plan, layout, primary ?? this.#takeTurn(situation)) : plan;
     const period = { from: systemClock.now(), to: Infinity };
     const record = { saved: primary === undefined ? round : plan, injected: round, period };

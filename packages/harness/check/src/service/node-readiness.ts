@@ -14,7 +14,8 @@ export type RunningWorkload = Pick<ServiceWorkload, 'progress' | 'history' | typ
 const firstResponseMs = 10_000;
 /** An error that takes longer than this share of the request's timeout is probably the client's own timeout. */
 const promptShare = 0.5;
-const copyTimeoutMs = 15_000;
+/** So is an error that takes much longer than those before the first fault. */
+const slowError = { factor: 4, msMin: 400 };
 const copyIntervalMs = 300;
 
 export class NodeReadiness {
@@ -23,8 +24,13 @@ export class NodeReadiness {
   /** Set if every node acknowledged writes before the first fault, so that every node must do so again. */
   needsWrites = false;
   readonly #workloads: readonly RunningWorkload[];
+  #promptMsMax = Infinity;
 
-  constructor(workloads: readonly RunningWorkload[]) {
+  readonly #copyTimeoutMs: number;
+
+  constructor(workloads: readonly RunningWorkload[], recoveryMs: number) {
+    // Leave time for further attempts, because a read may hang on a dead connection.
+    this.#copyTimeoutMs = recoveryMs / 4;
     this.#workloads = workloads;
   }
 
@@ -36,6 +42,11 @@ export class NodeReadiness {
     const listSilent = () => nodes.filter((node) => !this.#responds(node, since));
     await eventually(() => listSilent().length === 0, firstResponseMs, signal);
     this.unresponsive = listSilent();
+    this.#promptMsMax = listSentSince(this.#workloads, since).reduce(
+      (max, request) =>
+        hasSucceeded(request) ? max : Math.max(max, slowError.factor * getDuration(request)),
+      slowError.msMin,
+    );
   }
 
   /** Returns why the node has not been seen to be ready after `since`, or undefined if it has. */
@@ -74,7 +85,12 @@ export class NodeReadiness {
   ): Promise<readonly string[] | string | undefined> {
     const { readCopy, timeoutMs = 0 } = this.findCopyReader(node)?.[probe] ?? {};
     if (readCopy === undefined) return undefined;
-    const result = await callService(readCopy, Math.max(timeoutMs, copyTimeoutMs), signal, node);
+    const result = await callService(
+      readCopy,
+      Math.max(timeoutMs, this.#copyTimeoutMs),
+      signal,
+      node,
+    );
     if (result.kind === 'ok') return result.value;
     await hold(copyIntervalMs, signal);
     return result.failure;
@@ -86,16 +102,18 @@ export class NodeReadiness {
     return (
       workloads.length === 0 ||
       workloads.some((workload) => {
-        const promptMs = promptShare * workload[probe].timeoutMs;
+        const promptMs = Math.min(this.#promptMsMax, promptShare * workload[probe].timeoutMs);
         return listSentSince([workload], since).some(
           (request) =>
-            request.node === node &&
-            (hasSucceeded(request) ||
-              (request.returnedAt ?? Infinity) - request.invokedAt < promptMs),
+            request.node === node && (hasSucceeded(request) || getDuration(request) < promptMs),
         );
       })
     );
   }
+}
+
+function getDuration({ invokedAt, returnedAt = Infinity }: Operation): number {
+  return returnedAt - invokedAt;
 }
 
 function hasSucceeded({ outcome }: Operation): boolean {

@@ -58,7 +58,7 @@ const warmUpMs = 6_000;
 
 /**
  * Throws `ClusterError` E_CONFIG or E_FAULT_UNAVAILABLE if the options do not fit the cluster. The returned
- * function runs the faults once the workloads have started, and returns errors in its result.
+ * function runs the faults once the workloads have started, and returns the errors of the rounds in its result.
  */
 export function prepareFaults(
   service: FaultableService,

@@ -9,6 +9,7 @@ import { startStep } from '../engine/progress.js';
 import type { EvaluatedRun } from '../engine/reruns.js';
 import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
+import { shortHistoryMax } from '../engine/verification-budget.js';
 import { ContractError } from '../workload/service-calls.js';
 import type { ClientOptions } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
@@ -115,8 +116,9 @@ export async function runServiceCheck(
         ? []
         : listSilentNodes(workload.history, nodes, faultRun.healedAt),
     ...evaluate(workload.history, runError),
-    // The search for the smallest schedule starts with the round whose verification failed.
-    ...(faultRun.hasAnomaly && { anomalyAt: undefined }),
+    // If every round was verified, the search for the smallest schedule starts with the last.
+    ...(faultRun.hasAnomaly &&
+      workload.counts.operations <= shortHistoryMax && { anomalyAt: undefined }),
     runError,
     notCovered: [...faultRun.notCovered, ...prepared.notCovered],
     tookMs,

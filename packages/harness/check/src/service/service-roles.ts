@@ -19,6 +19,7 @@ export class ServiceRoles {
   /** The result of the last search. */
   #primary: string | undefined;
   #isNamed = false;
+  #isFirstSearch = true;
 
   constructor(
     workloads: readonly RunningWorkload[],
@@ -30,17 +31,20 @@ export class ServiceRoles {
     this.#signal = signal;
   }
 
-  /** If the service has had a primary, or its client can name one, this waits a while for it to have one again. */
-  async findPrimary(): Promise<string | undefined> {
+  /** Waits a while for a primary if the last search found one, and in the first search if the client can name one. */
+  async findPrimary(signal = this.#signal): Promise<string | undefined> {
     if (this.#targets.length === 1) return this.#targets[0];
-    const canName = this.#workloads.some((workload) => workload[probe].findPrimary !== undefined);
+    const canName =
+      this.#isFirstSearch &&
+      this.#workloads.some((workload) => workload[probe].findPrimary !== undefined);
+    this.#isFirstSearch = false;
     const deadline = systemClock.now() + (canName || this.#primary !== undefined ? agreementMs : 0);
     for (;;) {
       const named = await this.#query(this.#targets);
       this.#isNamed = named.length > 0;
       const candidates = this.#isNamed ? named : await this.observeWriters();
       this.#primary = candidates.length === 1 ? candidates[0] : undefined;
-      const isOver = systemClock.now() >= deadline || this.#signal?.aborted === true;
+      const isOver = systemClock.now() >= deadline || signal?.aborted === true;
       if (this.#primary !== undefined || isOver) return this.#primary;
       await hold(queryIntervalMs, this.#signal);
     }
@@ -91,9 +95,9 @@ export class ServiceRoles {
       result.kind === 'ok' ? (result.value ?? []) : [],
     );
     for (const name of names) {
-      if (!this.#targets.includes(name))
+      if (name !== '' && !this.#targets.includes(name))
         reject(`the primary must be null or one of ${this.#targets.join(', ')}`, name);
     }
-    return [...new Set(names)];
+    return [...new Set(names)].filter((name) => name !== '');
   }
 }

@@ -7,6 +7,7 @@ import { isAcknowledgedWrite } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
 import { eventually, hold } from '../engine/waits.js';
 import { probe } from '../workload/service-workload.js';
+import { Workload } from '../workload/workload.js';
 import type { ServiceLayout } from './fault-kinds.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from './node-readiness.js';
@@ -34,6 +35,7 @@ export class ServiceTarget implements Target {
   /** False if the last wait for a recovery did not see it. */
   isRecovered = true;
   readonly #service: FaultableService;
+  readonly #workloads: readonly RunningWorkload[];
   readonly #recoveryMs: number;
   readonly #signal: AbortSignal;
   readonly #roles: ServiceRoles;
@@ -50,13 +52,16 @@ export class ServiceTarget implements Target {
     },
   ) {
     this.layout = service.layout;
-    this.clients = workloads;
+    this.#workloads = workloads;
+    // A workload of etcd must also recover, but its writes say nothing about the service.
+    const serviceClients = workloads.filter((workload) => !(workload instanceof Workload));
+    this.clients = serviceClients.length > 0 ? serviceClients : workloads;
     this.#service = service;
     this.#recoveryMs = options.recoveryMs ?? recoveryTimeoutMs;
     this.#signal = AbortSignal.any([options.signal ?? []].flat());
     setMaxListeners(0, this.#signal);
-    this.#roles = new ServiceRoles(workloads, service.layout.targets, this.#signal);
-    this.#readiness = new NodeReadiness(workloads);
+    this.#roles = new ServiceRoles(this.clients, service.layout.targets, this.#signal);
+    this.#readiness = new NodeReadiness(this.clients, this.#recoveryMs);
     this.control = {
       inject: (spec, injectOptions) => service.inject(spec, injectOptions),
       // Replace the error's code, so that a timeout of Corral's own does not count against the service.
@@ -113,7 +118,11 @@ export class ServiceTarget implements Target {
   }
 
   async hasAnomaly(): Promise<boolean> {
-    if (this.#hasAnomaly || !this.#isVerificationDue) return this.#hasAnomaly;
+    if (this.#hasAnomaly) return true;
+    if (!this.#isVerificationDue) {
+      this.notCovered.add('a read after every round (a long history is read less often)');
+      return false;
+    }
     this.#verifiedSize = this.#size;
     await this.#verify(this.#signal).catch((cause: unknown) => {
       throw new ClusterError(
@@ -143,7 +152,7 @@ export class ServiceTarget implements Target {
   async #waitForRecovery(after: string, signal: AbortSignal): Promise<void> {
     const { unit, targets } = this.layout;
     const clientProblems = Promise.all([
-      ...this.clients.map((workload) =>
+      ...this.#workloads.map((workload) =>
         workload.progress(recoveryWrites, this.#recoveryMs, signal).then(() => [], describeTimeout),
       ),
       ...targets.map((node) => this.#waitForNode(node, signal)),
@@ -176,7 +185,7 @@ export class ServiceTarget implements Target {
       );
     this.isRecovered = true;
     // A replaced primary discards its writes only when it steps down, so a read before that proves little.
-    await this.#roles.findPrimary();
+    await this.#roles.findPrimary(signal);
   }
 
   /** Returns the problem of a node that does not get ready. */
@@ -208,7 +217,7 @@ export class ServiceTarget implements Target {
       const reader = readiness.findCopyReader(node);
       if (reader === undefined) {
         this.notCovered.add(
-          "a crash at the very moment of catching up (the client cannot read a node's copy)",
+          "a crash at the very moment of catching up (it needs a repeatable read of a node's copy)",
         );
         return (await readiness.findProblem(node, since, false, this.#signal)) === undefined;
       }

@@ -43,6 +43,8 @@ export type WorkloadOptions = {
    * the node's other clients use this timeout.
    */
   readonly probeTimeoutMs?: number;
+  /** Makes the watchers work around the events that a real etcd skips or repeats when it installs a snapshot. */
+  readonly toleratesSnapshotBugs?: boolean | undefined;
 };
 
 export type WorkloadKeys = KeyCount | 'queue' | 'lock';
@@ -56,8 +58,6 @@ export type WorkloadEnvironment = {
   readonly api?: ApiName;
   /** Whether the cluster supports quick failover but does not have it enabled. Default: false. */
   readonly couldBeQuicker?: boolean;
-  /** Whether the watchers work around the known bugs of a real etcd that installs a snapshot. Default: false. */
-  readonly isRealEtcd?: boolean;
   readonly access?: StoreAccess;
   /** Returns the cluster's events so far, which are included in the history. */
   readonly marks?: () => readonly TimelineEvent[];

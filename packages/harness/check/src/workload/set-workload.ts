@@ -29,22 +29,29 @@ export class SetWorkload extends ServiceWorkload {
   }
 
   get [probe](): WorkloadProbe {
-    const { read, readCopy, isReadRepeatable } = this.#options;
+    const { read, readCopy, isReadRepeatable, ...options } = this.#options;
+    // Such reads may drain a queue, or never end while clients write.
+    if (isReadRepeatable !== true) return options;
     const hasAnomaly = async (withinMs: number, signal: AbortSignal): Promise<boolean> => {
-      const readIds = (): Promise<readonly string[]> =>
-        retryCall(async (context) => parseIds(await read(context)), {
-          ...this.#options,
+      let { nodes } = options;
+      const readIds = (): Promise<readonly string[]> => {
+        // Start each read at another node, so that one stale node cannot confirm an anomaly.
+        nodes &&= [...nodes.slice(1), ...nodes.slice(0, 1)];
+        return retryCall(async (context) => parseIds(await read(context)), {
+          ...options,
+          nodes,
           what: 'a read',
           withinMs,
           signal,
         });
+      };
       this.#hasAnomaly ||= await confirmSetAnomaly([...this.history.operations], readIds, signal);
       return this.#hasAnomaly;
     };
     return {
-      ...this.#options,
+      ...options,
       readCopy: readCopy && (async (context) => parseIds(await readCopy(context))),
-      hasAnomaly: isReadRepeatable === true ? hasAnomaly : undefined,
+      hasAnomaly,
     };
   }
 
@@ -91,7 +98,7 @@ export class SetWorkload extends ServiceWorkload {
     if (this.#hasAnomaly && checkSet(this.history).kind === 'complete')
       throw new ClusterError(
         'E_FAILED',
-        'the faults ended early for an anomaly that the final read does not show: read must fail while its data may be stale',
+        'the run ended early because reads were wrong for several seconds, but the final read is right; make read fail on a node whose data may be stale',
       );
   }
 }

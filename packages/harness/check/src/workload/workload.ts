@@ -242,7 +242,7 @@ export class Workload {
     try {
       const { index } = await reader.list(directory, readTimeoutMs);
       const options = { api: this.#api, directory, endpoints, prng: this.#prng.fork('watchers') };
-      const { isRealEtcd } = this.#environment;
+      const { toleratesSnapshotBugs: isRealEtcd } = this.#options;
       this.#watchers = new WatcherGroup(count, index + 1, { ...options, isRealEtcd });
     } finally {
       reader.close();

@@ -66,6 +66,7 @@ const workload: OptionKeys<WorkloadOptions> = {
   clients: true,
   keys: true,
   watchers: true,
+  toleratesSnapshotBugs: true,
   leaseTtlSeconds: (_, { keys }) => keys === 'lock' || "it needs keys: 'lock'",
   mix: true,
   rate: true,

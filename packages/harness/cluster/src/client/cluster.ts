@@ -711,7 +711,6 @@ export class Cluster extends FaultShorthands {
               stores: async () => listStoreAddresses(await this.status(), options.through),
               api: getStoreAdapter(this.plan).api,
               couldBeQuicker: canUseQuickFailover(this.plan),
-              isRealEtcd: this.plan.etcd !== undefined,
             });
     this.#workloads = [...this.#workloads.filter(({ isHalted }) => !isHalted), workload];
     return workload;

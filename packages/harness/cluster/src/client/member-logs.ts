@@ -54,7 +54,9 @@ export function findCrashes(lines: readonly LogLine[]): readonly Crash[] {
     const exit = isUnrequestedCleanExit ? 'code=exited, status=0' : exitPattern.exec(text)?.[1];
     if (exit === undefined) return [];
     const earlierLines = lines.slice(0, index).filter((line) => line.node === node);
+    const startIndex = earlierLines.findLastIndex((line) => unitStatePattern.test(line.text));
     const cause = earlierLines
+      .slice(startIndex + 1)
       .slice(-causeLineCount)
       .flatMap((line) => causePattern.exec(line.text)?.[0] ?? [])
       .at(-1);

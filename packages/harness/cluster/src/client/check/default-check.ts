@@ -69,7 +69,13 @@ export async function runDefaultCheck(
     canRunSequences,
   };
   const leaseTtlSeconds = status.etcd === undefined ? undefined : etcdLeaseTtlSeconds;
-  const run = await runGenericDefaultCheck(cluster, { ...options, ...scope, leaseTtlSeconds });
+  const toleratesSnapshotBugs = isDisposable && status.etcd !== undefined;
+  const run = await runGenericDefaultCheck(cluster, {
+    ...options,
+    ...scope,
+    leaseTtlSeconds,
+    toleratesSnapshotBugs,
+  });
   const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;
   const gapsByCondition: readonly (readonly [boolean, string])[] = [
     [faults.length === 0, 'all faults (the cluster cannot lose a member)'],
@@ -85,6 +91,10 @@ export async function runDefaultCheck(
     [!hasInjected('power-loss'), 'power loss'],
     [!options.loseQuorum, 'loss of quorum'],
     [!isDisposable || !canRunSequences, 'compaction, snapshots'],
+    [
+      toleratesSnapshotBugs,
+      'repeated v3 events and skipped v2 events (a real etcd may cause them when it installs a snapshot)',
+    ],
     [true, 'disk and clock faults, membership changes'],
   ];
   const otherGaps =
