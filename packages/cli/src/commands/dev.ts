@@ -15,7 +15,7 @@ import {
   watchSources,
 } from '@corral/cluster/dev';
 import type { BuiltCode, Component, TypeReport } from '@corral/cluster/dev';
-import { systemClock } from '@corral/kit';
+import { errorMessage, systemClock } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError, reportError } from '../render/error.js';
@@ -122,7 +122,12 @@ async function watchUntilInterrupted(
     }
   };
   const coalescer = new Coalescer({ clock: systemClock, quietMs: debounceMs, run });
-  const watcher = watchSources(listSourceDirs(tree), () => coalescer.poke());
+  const watcher = watchSources(
+    listSourceDirs(tree),
+    () => coalescer.poke(),
+    (error) => printErr(context, `warning: some changes will be missed: ${errorMessage(error)}\n`),
+  );
+  await watcher.ready;
   if (flags.quiet !== true)
     printErr(context, `watching ${tree}/packages/**/src; press Ctrl-C to stop\n`);
   coalescer.poke();

@@ -1,8 +1,8 @@
 // Watches source directories for changes. Changes in quick succession are coalesced into one run,
 // and changes during a run trigger the next one.
-import { existsSync, readdirSync, watch } from 'node:fs';
-import type { FSWatcher } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, resolve, sep } from 'node:path';
+import { watch } from 'chokidar';
 import type { Clock, Timer } from '@corral/kit';
 import { findPackages } from '@corral/kit/internal';
 
@@ -13,47 +13,39 @@ export function listSourceDirs(tree: string): readonly string[] {
 }
 
 /**
- * Calls `onChange` with the path of each source file under `dirs` that is written, created or
- * removed. That includes renames, which editors use to save. New subdirectories are watched too.
+ * Calls `onChange` with the path of each source file under `dirs` that is written, created or removed after
+ * `ready` has resolved. That includes renames, which editors use to save, and directories that are added or
+ * replaced. `onError` is called if a directory cannot be watched. By default, that is an uncaught error.
  */
 export function watchSources(
   dirs: readonly string[],
   onChange: (path: string) => void,
-): { readonly close: () => void } {
-  const watchers = new Map<string, FSWatcher>();
-  const add = (dir: string): void => {
-    if (!watchers.has(dir)) {
-      const watcher = watch(dir, (_event, file) => {
-        rescan(dir);
-        if (file === null || isSource(file)) onChange(join(dir, file ?? ''));
-      });
-      watcher.on('error', () => unwatch(dir));
-      watchers.set(dir, watcher);
-    }
-    rescan(dir);
-  };
-  const unwatch = (dir: string): void => {
-    watchers.get(dir)?.close();
-    watchers.delete(dir);
-  };
-  const rescan = (dir: string): void => {
-    if (!existsSync(dir)) {
-      unwatch(dir);
-      return;
-    }
-    for (const entry of readdirSync(dir, { withFileTypes: true })) {
-      const path = join(dir, entry.name);
-      if (!entry.isDirectory() || watchers.has(path)) continue;
-      add(path);
-    }
-  };
-  for (const dir of dirs) add(dir);
+  onError?: (error: unknown) => void,
+): { readonly ready: Promise<void>; readonly close: () => void } {
+  const sourceDirs = dirs.map((dir) => resolve(dir));
+  // Watch the ancestors too, because only a directory's parent sees it being replaced.
+  const watcher = watch(dirname(findCommonDir(sourceDirs)), {
+    ignoreInitial: true,
+    ignored: (path) => !sourceDirs.some((dir) => contains(dir, path) || contains(path, dir)),
+  });
+  watcher.on('all', (_event, path) => {
+    if (isSource(basename(path))) onChange(path);
+  });
+  if (onError !== undefined) watcher.on('error', onError);
   return {
-    close() {
-      for (const watcher of watchers.values()) watcher.close();
-      watchers.clear();
-    },
+    ready: new Promise((onReady) => watcher.once('ready', onReady)),
+    close: () => void watcher.close(),
   };
+}
+
+function findCommonDir(dirs: readonly string[]): string {
+  let commonDir = dirs[0] ?? sep;
+  for (const dir of dirs) while (!contains(commonDir, dir)) commonDir = dirname(commonDir);
+  return commonDir;
+}
+
+function contains(dir: string, path: string): boolean {
+  return dir === sep || path === dir || path.startsWith(`${dir}${sep}`);
 }
 
 /** Whether `file` is a TypeScript or JSON source. Editors' temporary files, which start with `.` or `#`, are not. */

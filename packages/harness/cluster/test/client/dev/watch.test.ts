@@ -1,5 +1,5 @@
 // Tests which source changes the watcher reports, and how changes are coalesced into runs.
-import { mkdirSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -7,10 +7,10 @@ import { Coalescer, listSourceDirs, watchSources } from '../../../src/client/dev
 import { createTestTree } from '../../daemon/dev/test-tree.js';
 
 /** `next()` waits for a new change, or resolves at once if one has arrived since the previous call. */
-function recordChanges(dirs: readonly string[]): {
+async function recordChanges(dirs: readonly string[]): Promise<{
   next(): Promise<void>;
   readonly paths: readonly string[];
-} {
+}> {
   const paths: string[] = [];
   let consumedCount = 0;
   let wake = (): void => undefined;
@@ -19,6 +19,7 @@ function recordChanges(dirs: readonly string[]): {
     wake();
   });
   onTestFinished(() => watcher.close());
+  await watcher.ready;
   return {
     paths,
     async next() {
@@ -40,7 +41,7 @@ describe('watching sources', () => {
 
   it('reports files that are written, replaced, created or removed', async () => {
     const { dir, write } = createTestTree();
-    const changes = recordChanges(listSourceDirs(dir));
+    const changes = await recordChanges(listSourceDirs(dir));
     const file = 'packages/kit/src/greeting.ts';
 
     write(file, 'export const greeting = 1;\n');
@@ -63,7 +64,7 @@ describe('watching sources', () => {
 
   it('reports changes in directories that are created later', async () => {
     const { dir, write } = createTestTree();
-    const changes = recordChanges(listSourceDirs(dir));
+    const changes = await recordChanges(listSourceDirs(dir));
     mkdirSync(join(dir, 'packages/kit/src/deep/er'), { recursive: true });
     write('packages/kit/src/marker.ts', '');
     await changes.next();
@@ -73,9 +74,32 @@ describe('watching sources', () => {
     await changes.next();
   });
 
+  describe.each(['packages/kit/src/deep', 'packages/kit/src', 'packages/kit', 'packages'])(
+    'after %s was replaced',
+    (replaced) => {
+      it.each(['deleted', 'moved away'])('reports changes if the original was %s', async (fate) => {
+        const { dir, write } = createTestTree();
+        write('packages/kit/src/deep/old.ts', '');
+        const { paths } = await recordChanges(listSourceDirs(dir));
+        const [original, copy] = [join(dir, replaced), join(dir, 'copy')];
+        const restored = join(dir, 'packages/kit/src/deep/restored.ts');
+        cpSync(original, copy, { recursive: true });
+        writeFileSync(restored.replace(original, copy), '');
+
+        if (fate === 'deleted') rmSync(original, { recursive: true });
+        else renameSync(original, join(dir, 'backup'));
+        renameSync(copy, original);
+        await expect.poll(() => paths).toContain(restored);
+        write('packages/kit/src/deep/late.ts', '');
+
+        await expect.poll(() => paths).toContain(join(dir, 'packages/kit/src/deep/late.ts'));
+      });
+    },
+  );
+
   it('ignores editor temporary files and non-source files', async () => {
     const { dir, write } = createTestTree();
-    const changes = recordChanges(listSourceDirs(dir));
+    const changes = await recordChanges(listSourceDirs(dir));
 
     for (const name of ['.greeting.ts.swp', 'greeting.ts~', '4913', '#greeting.ts#', 'notes.md']) {
       write(`packages/kit/src/${name}`, 'x');
