@@ -29,10 +29,13 @@ async function prompt(question: string, { isSecret = false } = {}): Promise<stri
   const muted = new Writable({ write: (_chunk, _encoding, done) => done() });
   const outputOptions = isSecret ? { output: muted, terminal: true } : { output: stderr };
   const reader = createInterface({ input: stdin, ...outputOptions });
+  // readline puts the terminal in raw mode, so Ctrl-C sends no signal. Like Ctrl-D, it closes the reader.
+  reader.once('close', interrupts.interrupt);
   if (isSecret) stderr.write(question);
   try {
     return await reader.question(isSecret ? '' : question, { signal: interrupts.signal });
   } finally {
+    reader.off('close', interrupts.interrupt);
     reader.close();
     if (isSecret) stderr.write('\n');
   }

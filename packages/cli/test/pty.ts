@@ -14,6 +14,7 @@ export const hasPtySupport = String(spawnSync('script', ['--version']).stdout).i
 export type PtySession = {
   /** Waits until the output matches `pattern`, and returns all of it. */
   readonly waitForOutput: (pattern: RegExp) => Promise<string>;
+  readonly type: (keys: string) => void;
   readonly close: () => void;
   /** Returns the exit status as a shell reports it: 128 plus the signal number if a signal killed the CLI. */
   readonly waitForExit: () => Promise<number>;
@@ -46,6 +47,7 @@ export function runInPty(
       waitFor(`${String(pattern)} on the terminal`, () =>
         pattern.test(output) ? output : undefined,
       ),
+    type: (keys) => void child.stdin.write(keys),
     close: () => void child.kill('SIGKILL'),
     waitForExit: () =>
       waitFor('the program to exit', () =>

@@ -60,6 +60,11 @@ export class InterruptHandler {
     this.#notice = notice;
   };
 
+  /** Aborts the command as Ctrl-C does. */
+  readonly interrupt = (): void => {
+    this.#abort(undefined);
+  };
+
   readonly ignoreClosedPipes = (): void => {
     this.#ignoresClosedPipes = true;
   };
