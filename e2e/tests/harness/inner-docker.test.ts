@@ -155,9 +155,25 @@ describe.runIf(canBoot('docker'))('a container node', { timeout: 180_000 }, () =
         iptables -P INPUT ACCEPT`;
 
       expect(await sh(cluster, script)).toBe(cluster.plan.nodes[0]?.address);
-      expect(await sh(cluster, "iptables-save | grep -c -e '-j NODE-DNS'")).toBe('3');
+      expect(await sh(cluster, "iptables-save | grep -c -e '-j NODE-DNS'")).toBe('4');
     },
   );
+
+  it('resolves names behind a firewall that allows outgoing UDP only to port 53', async ({
+    cluster,
+  }) => {
+    const rule = 'OUTPUT -p udp ! --dport 53 -j DROP';
+    // Only the engine's resolver knows the name of the node's container.
+    const container = (await cluster.status()).nodes[0]?.container?.slice(0, 12) ?? '';
+    const script = `iptables -A ${rule}
+      ${lookUp('n1')}
+      ${lookUp(container)}
+      docker run --rm tools ${lookUp('n1')}
+      iptables -D ${rule}`;
+    const address = cluster.plan.nodes[0]?.address;
+
+    expect((await sh(cluster, script)).split('\n')).toEqual([address, address, address]);
+  });
 
   it('resolves names after a firewall replaces all rules, and the forwarder restarts', async ({
     cluster,

@@ -50,7 +50,10 @@ const recipes: Readonly<Record<string, Recipe>> = {
       const cutScript = (peer: string): string =>
         filterScript([{ peer, out: { ...healthyLinkRule, cut: true }, in: undefined }], '10.0.0.1');
       const script = `${cutScript('10.0.0.8')}
-        iptables-save -t filter >/var/lib/iptables/rules-save; systemctl restart iptables-restore
+        for options in '-t filter' '' --counters; do
+          iptables-save $options >/var/lib/iptables/rules-save
+          /usr/lib/corral/restore-rules || exit
+        done
         ${cutScript('10.0.0.9')}\nsystemctl restart iptables-restore`;
       await exec('sh', '-c', script);
       const after = (await exec('iptables', '-S')).split('\n');
