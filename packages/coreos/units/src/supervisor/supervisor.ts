@@ -38,7 +38,7 @@ export class Supervisor {
   readonly #options: SupervisorOptions;
   readonly #units: UnitTable;
   readonly #queue: JobQueue;
-  /** The number of `stopAll` and `killAll` calls in progress. No unit can start while there is one. */
+  /** The number of `stopAll`, `stopAllExcept` and `killAll` calls in progress. No unit can start while there is one. */
   #shutdownsInProgress = 0;
 
   constructor(options: SupervisorOptions) {
@@ -138,7 +138,27 @@ export class Supervisor {
    * stop in time and were killed.
    */
   stopAll(): Promise<readonly string[]> {
-    return this.#shutDown(() => this.#stopAll());
+    return this.#shutDown(async () => {
+      const killed = await this.#stopInOrder([...this.#units.started.keys()]);
+      await this.killAll();
+      return killed;
+    });
+  }
+
+  /** Like `stopAll`, but keeps the unit `name` running, with the units that it requires or is ordered after. */
+  stopAllExcept(name: string): Promise<readonly string[]> {
+    const { started } = this.#units;
+    const predecessors = this.#findPredecessors();
+    const kept = new Set([this.#resolveAlias(name)]);
+    // A Set iterator also visits the entries that are added during the loop.
+    for (const unit of kept) {
+      const { Requires = [], BindsTo = [] } = started.get(unit)?.dependencies ?? {};
+      for (const other of [...(predecessors.get(unit) ?? []), ...Requires, ...BindsTo])
+        kept.add(other);
+    }
+    return this.#shutDown(() =>
+      this.#stopInOrder([...started.keys()].filter((unit) => !kept.has(unit))),
+    );
   }
 
   get stopping(): readonly string[] {
@@ -222,19 +242,22 @@ export class Supervisor {
     }
   }
 
-  async #stopAll(): Promise<readonly string[]> {
-    const killed: string[] = [];
+  #findPredecessors(): ReadonlyMap<string, ReadonlySet<string>> {
     const orders = [...this.#units.started].map(
       ([name, entry]) => [name, entry.dependencies] as const,
     );
-    const { predecessors } = orderUnits(new Map(orders));
+    return orderUnits(new Map(orders)).predecessors;
+  }
+
+  /** Stops the units in reverse start order, and returns the ones that had to be killed. */
+  async #stopInOrder(names: readonly string[]): Promise<readonly string[]> {
+    const killed: string[] = [];
+    const predecessors = this.#findPredecessors();
     const jobs = new Map<string, Promise<void>>();
     const stop = (name: string): Promise<void> => {
       const existingJob = jobs.get(name);
       if (existingJob !== undefined) return existingJob;
-      const successors = [...this.#units.started.keys()].filter((other) =>
-        predecessors.get(other)?.has(name),
-      );
+      const successors = names.filter((other) => predecessors.get(other)?.has(name));
       const job = Promise.all(successors.map(stop)).then(async () => {
         const running = this.#units.started.get(name)?.running;
         await running?.stop();
@@ -243,8 +266,7 @@ export class Supervisor {
       jobs.set(name, job);
       return job;
     };
-    await Promise.all([...this.#units.started.keys()].map(stop));
-    await this.killAll();
+    await Promise.all(names.map(stop));
     return killed;
   }
 

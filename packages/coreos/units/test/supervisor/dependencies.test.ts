@@ -229,3 +229,25 @@ describe('systemctl commands', () => {
     expect(node.processes.events.slice(1)).toEqual(events);
   });
 });
+
+describe('stopping all units except one', () => {
+  it('keeps what that unit requires or is ordered after', async () => {
+    const units = {
+      disk: 'Before=vpn.service',
+      vpn: '',
+      sidecar: '',
+      store: 'After=vpn.service\nBindsTo=sidecar.service',
+      client: 'After=store.service',
+      unordered: '',
+    };
+    await using node = nodeWithServices(units);
+    for (const name of Object.keys(units)) await node.supervisor.start(`${name}.service`);
+
+    await node.supervisor.stopAllExcept('store.service');
+
+    const active = Object.keys(units).filter(
+      (name) => node.stateOf(`${name}.service`) === 'active',
+    );
+    expect(active).toEqual(['disk', 'vpn', 'sidecar', 'store']);
+  });
+});

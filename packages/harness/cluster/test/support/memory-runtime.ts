@@ -97,6 +97,10 @@ export class MemoryNode implements NodeHandle {
     return result;
   }
 
+  stopStoreClients(): Promise<NodeStopResult> {
+    return Promise.resolve(cleanStop);
+  }
+
   listStoppingUnits(): Promise<readonly string[]> {
     return Promise.resolve(this.slowUnits);
   }

@@ -241,16 +241,20 @@ export class Controller implements ControllerParts {
   }
 
   /**
-   * Stops the workers, then the followers, then the leader. Nodes send final requests to etcd while
-   * they stop, so etcd must stay available for as long as possible.
+   * Stops the workers and etcd's clients on the members, then the followers, then the leader. Clients such as
+   * fleet send final requests while they stop, which would time out once the quorum is gone.
    */
   async #stopAll(warn: Warn): Promise<void> {
     const { nodes, leader } = await this.nodes.status({ units: false });
-    for (const group of groupLeaderLast(nodes, leader)) {
-      await Promise.all(
-        group.map(({ name }) => this.lifecycle.stop(this.nodes.getHandle(name), warn)),
-      );
-    }
+    const [workers = [], ...memberGroups] = groupLeaderLast(nodes, leader).map((group) =>
+      group.map(({ name }) => this.nodes.getHandle(name)),
+    );
+    await Promise.all([
+      ...workers.map((handle) => this.lifecycle.stop(handle, warn)),
+      ...memberGroups.flat().map((handle) => this.lifecycle.stopStoreClients(handle, warn)),
+    ]);
+    for (const group of memberGroups)
+      await Promise.all(group.map((handle) => this.lifecycle.stop(handle, warn)));
   }
 
   /** Kills all nodes. This also cuts short a graceful shutdown in progress. */

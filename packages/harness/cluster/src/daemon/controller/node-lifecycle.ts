@@ -1,5 +1,6 @@
 // Starts, stops and reboots single nodes.
 import { ClusterError } from '@corral/kit';
+import { errorFields } from '@corral/kit/internal';
 import { takesDown } from '@corral/check/internal/faults';
 import { explainTimeout, removedNodeError } from '../../model/status/boot-errors.js';
 import type { BootContext } from './boot.js';
@@ -18,9 +19,9 @@ import type {
 } from '../../model/runtime/runtime.js';
 import { reloadNodeConfig } from '../../model/planner/reload.js';
 import { isCentral, withoutProblems } from '../../model/status/status.js';
+import { cleanStop } from '../../model/runtime/runtime.js';
 import { stopWithProgress } from '../../model/runtime/stop-node.js';
 import type { Warn } from '../../model/runtime/stop-node.js';
-import { cleanStop } from '../../model/runtime/runtime.js';
 import { withBootTimeout } from '../../model/runtime/boot-timeout.js';
 import type { NodeSet, NodeSetOptions } from './node-set.js';
 import { requireMounts } from '../../model/mounts/check-mounts.js';
@@ -172,6 +173,16 @@ export class NodeLifecycle {
       this.#inspectors.whileDetached(handle.plan.name, () => handle.stop());
     await stopWithProgress(handle, stop, { clock: this.#options.clock, warn });
     await this.#nodes.publisher.refresh();
+  }
+
+  /** See `NodeHandle.stopStoreClients`. An error is only logged, because `stop` stops the same units. */
+  async stopStoreClients(handle: NodeHandle, warn: Warn): Promise<void> {
+    const { clock, logger } = this.#options;
+    const stop = async (): Promise<NodeStopResult> =>
+      (await handle.stopStoreClients?.()) ?? cleanStop;
+    await stopWithProgress(handle, stop, { clock, warn }).catch((error: unknown) => {
+      logger.warn("cannot stop etcd's clients", { node: handle.plan.name, ...errorFields(error) });
+    });
   }
 
   countAction(name: string): void {

@@ -163,6 +163,11 @@ export interface NodeHandle {
   start(options?: NodeStartOptions): Promise<void>;
   /** Stops the node gracefully, giving each unit its stop timeout. A paused node is resumed first. */
   stop(): Promise<NodeStopResult>;
+  /**
+   * Does the first part of `stop`, which must follow. Any unit may be a client of etcd, so only etcd and the
+   * units that it depends on keep running. Absent if the node has no units.
+   */
+  stopStoreClients?(): Promise<NodeStopResult>;
   /** Lists the units that are still stopping. The list is empty if the node does not report them. */
   listStoppingUnits(): Promise<readonly string[]>;
   /**

@@ -68,6 +68,7 @@ import {
 import { nameFlag, replaceNodeCommand } from '../../model/status/missing-nodes.js';
 import { planToSpec, formatUpCommand } from '../../model/planner/up-command.js';
 import { currentUrls, withObservedStore } from '../../model/store-settings/observed-store.js';
+import { stopUnitsExcept } from './exec/partial-shutdown.js';
 import { MountProbe } from './exec/mount-probe.js';
 import { NodeDisks } from './disks/node-disks.js';
 import { ContainerUnitFaults } from './unit-faults/unit-faults.js';
@@ -189,6 +190,12 @@ export class DockerNode implements NodeHandle {
   stop(): Promise<NodeStopResult> {
     this.#markStopRequested();
     return this.#stopNow();
+  }
+
+  async stopStoreClients(): Promise<NodeStopResult> {
+    this.#markStopRequested();
+    if (!(await this.#prepareStop())) return cleanStop;
+    return stopUnitsExcept(storeUnit, (args) => this.exec(args));
   }
 
   async listStoppingUnits(): Promise<readonly string[]> {
@@ -453,12 +460,13 @@ export class DockerNode implements NodeHandle {
     return this.stateCache.bypassDuring(() => handleDisks(kill));
   }
 
-  async #stopNow(): Promise<NodeStopResult> {
+  /** Resumes whatever is paused, so that it can stop gracefully. Returns whether the node is running. */
+  async #prepareStop(): Promise<boolean> {
     await this.#waitForContainer();
     const info = await this.#inspectContainer();
-    if (info === undefined) return cleanStop;
+    if (info === undefined) return false;
     await this.#setRestartPolicy('no');
-    if (!info.State.Running) return cleanStop;
+    if (!info.State.Running) return false;
     if (info.State.Paused) {
       await this.#runIfPresent('continued', () => this.#container.unpause());
       // Apply the current link rules first. Otherwise a link fault that was healed during the pause would
@@ -466,6 +474,11 @@ export class DockerNode implements NodeHandle {
       await this.#options.onResumed(this.plan).catch(() => undefined);
     }
     await this.unitFaults.resumeAll().catch(() => undefined);
+    return true;
+  }
+
+  async #stopNow(): Promise<NodeStopResult> {
+    if (!(await this.#prepareStop())) return cleanStop;
     const shutDown = (): Promise<NodeStopResult> => halt(this.#container, this.#options.clock);
     return this.stateCache.bypassDuring(shutDown).catch((error: unknown) => {
       throw this.#wrapError('stopped', error);

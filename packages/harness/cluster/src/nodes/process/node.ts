@@ -24,6 +24,7 @@ import {
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import { clientProxyAddress } from '../../model/plan/client-proxy-addresses.js';
 import type { MountRule, NodePlan, NodeSettings } from '../../model/plan/cluster-plan.js';
+import { cleanStop } from '../../model/runtime/runtime.js';
 import type {
   InspectOptions,
   InspectorAccess,
@@ -178,6 +179,14 @@ export class ProcessNode implements NodeHandle {
   stop(): Promise<NodeStopResult> {
     this.#starts.cancel('stopped');
     return this.#shutDown();
+  }
+
+  async stopStoreClients(): Promise<NodeStopResult> {
+    this.#starts.cancel('stopped');
+    this.#resume();
+    if (this.#state !== 'running') return cleanStop;
+    const killedUnits = (await this.#supervisor?.stopAllExcept(storeUnit)) ?? [];
+    return { killedUnits, isKilled: (await this.inspect()).state === 'killed' };
   }
 
   listStoppingUnits(): Promise<readonly string[]> {

@@ -230,6 +230,38 @@ describe('Controller', () => {
     expect(new Set(states())).toEqual(new Set(['killed']));
   });
 
+  it("stops no member before etcd's clients have stopped on all members", async () => {
+    const { controller, runtime } = createFixture();
+    for (const node of runtime.nodes.values()) await node.start();
+    let finishClients = (): void => undefined;
+    runtime.nodes.get('n2')!.stopStoreClients = () =>
+      new Promise((resolve) => {
+        finishClients = () => resolve({ killedUnits: ['db.service'], isKilled: false });
+      });
+    const messages: string[] = [];
+
+    const shutdown = controller.shutdown({ orderly: true, remove: false }, (text) =>
+      messages.push(text),
+    );
+    await expect.poll(() => runtime.nodes.get('w1')!.state).not.toBe('running');
+    const states = [...runtime.nodes.values()].map(({ state }) => state);
+    finishClients();
+    await shutdown;
+
+    expect(states).toEqual(['running', 'running', 'running', 'stopped']);
+    expect(messages).toEqual([expect.stringMatching(/^db\.service on n2 .*was killed/)]);
+  });
+
+  it('shuts down even if a member cannot stop its clients first', async () => {
+    const { controller, runtime } = createFixture();
+    for (const node of runtime.nodes.values()) await node.start();
+    runtime.nodes.get('n2')!.stopStoreClients = () => Promise.reject(new Error('no systemd yet'));
+
+    await controller.shutdown({ orderly: true, remove: false });
+
+    expect(runtime.closed).toBe(true);
+  });
+
   it('cuts a graceful shutdown short on `killAll()`', async () => {
     const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
