@@ -78,7 +78,13 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
   ];
   const noDiscovery = status.discovery === null && status.state !== 'stopped';
   if (noDiscovery) parts.push('  the discovery service is stopped');
-  if (status.state === 'stopped') parts.push(`next: corral start ${status.name}` satisfies Hint);
+  if (status.hasNeverBooted === true) {
+    parts.push(
+      `  the first boot failed. Fix the cause before you start the cluster, or remove it: corral down ${status.name}` satisfies Hint,
+      `next: corral logs -n ${status.name}` satisfies Hint,
+    );
+  } else if (status.state === 'stopped')
+    parts.push(`next: corral start ${status.name}` satisfies Hint);
   else if (noDiscovery || view.faults.length > 0) {
     parts.push(`next: corral fault heal --all${nameFlag(status.name)}` satisfies Hint);
   } else if (listSlowNodes(status).length > 0) {

@@ -11,6 +11,7 @@ export type CommandTemplate =
   | `corral ${'ls' | 'gc' | 'open' | 'version' | 'help *' | 'start *' | 'upgrade*'}`
   | `corral up ${'*' | '--runtime process' | `OTHER-NAME --runtime ${'docker' | 'process'}`}`
   | `${'CORRAL_HOME=ELSEWHERE' | 'PATH=/PATH/TO/ETCD:$PATH'} corral up*`
+  | 'CORRAL_HOME=* corral stop *'
   | 'corral stop* && corral start*'
   | `corral stop * && corral up *${'' | ' --enable-v3' | ' --failover *' | ' --set *'}`
   | 'corral stop && corral up --enable-v3'

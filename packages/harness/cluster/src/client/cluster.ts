@@ -66,6 +66,7 @@ import {
 import { explainFullDisk } from '../model/status/disk-check.js';
 import { readMembership } from '../model/status/membership-file.js';
 import { withMembership, withoutRemovedNodes } from '../model/status/membership.js';
+import { requireUnclaimedAddresses } from './address-conflicts.js';
 import { DaemonClient } from './daemon-client.js';
 import { LazyFaultProxy } from './fault-proxy.js';
 import type { PendingRequestFault, RequestFaultKind } from './fault-proxy.js';
@@ -327,6 +328,7 @@ export class Cluster extends FaultShorthands {
     requireEtcd(this.plan);
     requireMounts(this.plan);
     await this.#provider.sweep(this.#state, { remove: false });
+    requireUnclaimedAddresses(this.#state);
     await requireLocalPorts(this.plan.ports);
     await startDaemon(this.#state, 'start');
     await this.#daemon.boot(onProgress, signal, true);
@@ -394,6 +396,7 @@ export class Cluster extends FaultShorthands {
       nodes,
       ...getStoreInfo(plan),
       ...(publishedPorts && { publishedPorts }),
+      ...(this.#state.isKept && !this.#state.isVerified && { hasNeverBooted: true }),
       ...(note && { notes: [note] }),
     };
   }

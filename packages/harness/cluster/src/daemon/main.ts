@@ -44,6 +44,7 @@ import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { NodeRuntime } from '../model/runtime/runtime.js';
 import { listenForDashboard } from './dashboard-listener.js';
 import { httpProbe } from '../model/store-adapters/http-probe.js';
+import { withoutNodeRemedies } from '../model/status/stopped-remedies.js';
 import { SharedBoot } from './rpc/shared-boot.js';
 import { DirChanges } from './dir-changes.js';
 
@@ -109,7 +110,7 @@ const boot = new SharedBoot(async (context) => {
     if (keepOnFailure && isNew) state.markKept();
     const reason = `the boot failed: ${errorMessage(error)}`;
     await shutDown({ reason, level: 'warn' }, !keepOnFailure, false);
-    throw error;
+    throw withoutNodeRemedies(error);
   }
 });
 

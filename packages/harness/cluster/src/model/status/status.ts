@@ -227,6 +227,8 @@ export type ClusterStatus = {
    * and the workers' proxies.
    */
   readonly isQuick?: true;
+  /** Set for a stopped cluster that was kept after its first boot failed, and has not booted since. */
+  readonly hasNeverBooted?: true;
   /** How many more central nodes can safely fail without losing quorum. */
   readonly tolerates: number;
   readonly leader: string | null;

@@ -1,4 +1,4 @@
-// Adapts the remedies of a rejected `corral up` to a cluster that is stopped.
+// Adapts the remedies of a rejected `corral up`, or of a failed boot, to a cluster that is stopped.
 import { ClusterError, joinRemedies } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 
@@ -19,4 +19,14 @@ export function adaptToStoppedCluster(error: unknown, name: string, hasMoved: bo
     .map((remedy) => (scalingPattern.test(remedy) ? joinRemedies([start, remedy]) : remedy))
     .map((remedy): Remedy => (hasMoved && remedy.startsWith(start) ? moveRemedy : remedy));
   return error.withRemedies([...new Set(remedies)]);
+}
+
+/**
+ * Removes the `corral node` remedies from the error of a boot after which the cluster was shut down. Those
+ * commands would only suggest the `corral start` that has just failed. Returns any error that is not a
+ * ClusterError unchanged.
+ */
+export function withoutNodeRemedies(error: unknown): unknown {
+  if (!(error instanceof ClusterError)) return error;
+  return error.withRemedies(error.remedies.filter((remedy) => !remedy.startsWith('corral node ')));
 }

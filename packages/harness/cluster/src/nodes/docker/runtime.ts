@@ -35,7 +35,7 @@ import type { ClusterKey } from './engine/labels.js';
 import { DockerLinks } from './links/links.js';
 import { readDelayProgram } from './links/packet-delay.js';
 import { tunnelWrapper } from './links/packet-loss.js';
-import { ensureNetwork, hasClientContainers } from './engine/network.js';
+import { ensureNetwork, hasClientContainers, reconnectContainers } from './engine/network.js';
 import { requireReachableNodes } from './engine/reachability.js';
 import { renderMachineFiles } from '../machine/machine-files.js';
 import { containerDisk } from './container/container-factory.js';
@@ -111,8 +111,10 @@ export class DockerRuntime implements NodeRuntime {
       setOptions: (serviceOptions) => this.#discovery.setOptions(serviceOptions),
       prepare: async () => {
         // For a new cluster, the provider has already checked that the nodes are reachable.
-        if (!options.isNew)
-          await requireReachableNodes(options.engine, "use Corral on Docker's host");
+        if (options.isNew) return;
+        await requireReachableNodes(options.engine, "use Corral on Docker's host");
+        await ensureNetwork();
+        await reconnectContainers(options.engine, options.key);
       },
       start: () => this.#startDiscovery(),
       stop: async () => {

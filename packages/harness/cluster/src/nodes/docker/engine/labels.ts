@@ -9,7 +9,7 @@ import type { ClusterState } from '../../../model/state/cluster-state.js';
 
 export const clusterLabel = 'io.corral.cluster';
 /** The Corral home directory that the cluster belongs to. Clusters in different homes may have the same name. */
-const homeLabel = 'io.corral.home';
+export const homeLabel = 'io.corral.home';
 export const nodeLabel = 'io.corral.node';
 /**
  * The image that the node is pinned to. Without this label, the node uses the image that matches

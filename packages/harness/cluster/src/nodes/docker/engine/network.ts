@@ -1,16 +1,19 @@
 // Creates and removes a cluster's private Docker network. Corral chooses the subnet itself, and
 // finds the network again by its labels.
 import type { Subnet } from '@corral/flannel/internal/subnet';
-import { ClusterError, tryOrUndefined } from '@corral/kit';
+import { ClusterError, shellQuote, tryOrUndefined } from '@corral/kit';
+import type Docker from 'dockerode';
 import { createNetwork, engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
-import { clusterNetwork } from '../../../model/plan/addresses.js';
+import { clusterNetwork, macAddress } from '../../../model/plan/addresses.js';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { parseSubnets } from '../../../model/plan/subnet-option.js';
 import {
   belongsToCluster,
   planFromLabels,
   clusterFilter,
+  clusterLabel,
+  homeLabel,
   resourceName,
   networkLabels,
 } from './labels.js';
@@ -54,6 +57,7 @@ export async function ensureNetwork(
       },
     });
   } catch (error) {
+    await rejectClaimedSubnet(engine, key, subnet);
     throw new ClusterError(
       'E_FAILED',
       `cannot create the network ${subnet}: ${engineErrorMessage(error)}`,
@@ -63,6 +67,61 @@ export async function ensureNetwork(
       },
     );
   }
+}
+
+/**
+ * Connects the stopped containers to the cluster's current network. They refer to their network by its ID,
+ * which changes if `docker network prune` removes the network and `ensureNetwork` creates it again. Throws
+ * ClusterError E_FAILED.
+ */
+export async function reconnectContainers({ docker }: Engine, key: ClusterKey): Promise<void> {
+  const name = resourceName(key, undefined);
+  const network = docker.getNetwork(name);
+  const filters = JSON.stringify({ ...clusterFilter(key), status: ['exited'] });
+  try {
+    const { Id: networkId } = await network.inspect();
+    for (const { Id, NetworkSettings } of await docker.listContainers({ all: true, filters })) {
+      // Podman may report the network's name as its ID.
+      if (['', name, networkId].includes(NetworkSettings.Networks[name]?.NetworkID ?? '')) continue;
+      const info = await docker.getContainer(Id).inspect();
+      const endpoint = info.NetworkSettings.Networks[name] as Docker.EndpointSettings;
+      const { IPAMConfig, Aliases } = endpoint;
+      // A stopped container does not report its MAC address, on which the rules for link faults match.
+      const MacAddress = macAddress(IPAMConfig?.IPv4Address ?? '');
+      await network.connect({ Container: Id, EndpointConfig: { IPAMConfig, Aliases, MacAddress } });
+    }
+  } catch (error) {
+    const message = `cannot connect the nodes to the network ${name}: ${engineErrorMessage(error)}`;
+    throw new ClusterError('E_FAILED', message, { cause: error });
+  }
+}
+
+/**
+ * Throws ClusterError E_FAILED if the network of another cluster has `subnet`. A cluster in another Corral
+ * home can take the subnet after `docker network prune` has removed a stopped cluster's network.
+ */
+async function rejectClaimedSubnet(
+  { docker }: Engine,
+  key: ClusterKey,
+  subnet: string,
+): Promise<void> {
+  const networks = await docker.listNetworks().catch(() => []);
+  const network = networks.find(({ IPAM }) =>
+    IPAM?.Config?.some((config) => config.Subnet === subnet),
+  );
+  const { [clusterLabel]: name, [homeLabel]: home } = network?.Labels ?? {};
+  if (network === undefined || name === undefined || home === undefined || home === key.home)
+    return;
+  throw new ClusterError(
+    'E_FAILED',
+    `cannot create the network ${subnet}: it is in use by the cluster "${name}" in ${home}`,
+    {
+      details: { otherCluster: name, otherHome: home },
+      remedies: [
+        `CORRAL_HOME=${shellQuote(home)} corral stop ${shellQuote(name)} && docker network rm ${shellQuote(network.Name)}  # keeps its data`,
+      ],
+    },
+  );
 }
 
 /**
