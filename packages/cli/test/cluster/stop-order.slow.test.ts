@@ -52,7 +52,9 @@ it.for(runtimes)(
       expect(code, stderr).toBe(0);
       return `${stdout}${stderr}`;
     };
-    onTestFinished(async () => void (await corral('down --all')));
+    onTestFinished(async () => {
+      await corral('down --all');
+    });
     writeFileSync(join(home, 'node.yaml'), config);
     await corral(`up --runtime ${runtime} --workers 0 --cloud-config central=${home}/node.yaml`);
     await corral('fault pause follower');

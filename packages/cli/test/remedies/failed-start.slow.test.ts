@@ -19,7 +19,9 @@ function createHome() {
     expect(code, `${line}: ${stderr}`).toBe(expectedCode);
     return `${stdout}${stderr}`;
   };
-  onTestFinished(async () => void (await run('corral down --all')));
+  onTestFinished(async () => {
+    await run('corral down --all');
+  });
   return { home, run };
 }
 
