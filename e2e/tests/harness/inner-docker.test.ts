@@ -166,7 +166,7 @@ describe.runIf(canBoot('docker'))('a container node', { timeout: 180_000 }, () =
     // Only the engine's resolver knows the name of the node's container.
     const container = (await cluster.status()).nodes[0]?.container?.slice(0, 12) ?? '';
     const script = `iptables -A ${rule}
-      ${lookUp('n1')}
+      dig +short n1
       ${lookUp(container)}
       docker run --rm tools ${lookUp('n1')}
       iptables -D ${rule}`;
