@@ -89,6 +89,8 @@ export class FailoverSender {
   readonly #headerTimeoutMs: number;
   readonly #roundsMax: number;
   readonly #rules: FailoverRules;
+  /** A request is not retried once `close` has been called since its start. */
+  #closeCount = 0;
 
   constructor(options: EtcdClientOptions, rules: FailoverRules = v2Rules) {
     this.#rules = rules;
@@ -119,9 +121,16 @@ export class FailoverSender {
     const deadline = this.clock.now() + (options.timeoutMs ?? this.timeoutMs);
     const failures = new Map<string, EndpointFailure>();
     const retryBackoff = backoff({ firstMs: initialBackoffMs, maxMs: backoffMaxMs });
+    const closeCount = this.#closeCount;
+    const isClosed = (): boolean => this.#closeCount !== closeCount;
     for (let round = 1; ; round += 1) {
       const roundStartedAt = this.clock.now();
-      const response = await this.#tryEachEndpoint(request, { ...options, deadline, failures });
+      const response = await this.#tryEachEndpoint(request, {
+        ...options,
+        deadline,
+        failures,
+        isClosed,
+      });
       if (response !== undefined) return response;
       const delayMs = retryBackoff.next();
       const remainingMs = deadline - this.clock.now() - delayMs;
@@ -132,7 +141,7 @@ export class FailoverSender {
       const isRetryFutile = [...failures.values()].every(
         ({ kind }) => kind === 'unusable' || kind === 'unsupported',
       );
-      if (isRetryFutile || round >= this.#roundsMax || remainingMs <= neededMs) break;
+      if (isClosed() || isRetryFutile || round >= this.#roundsMax || remainingMs <= neededMs) break;
       await this.clock.sleep(delayMs, { signal: request.signal }).catch(() => undefined);
       request.signal?.throwIfAborted();
     }
@@ -161,9 +170,10 @@ export class FailoverSender {
       readonly idempotent: boolean;
       readonly deadline: number;
       readonly failures: Map<string, EndpointFailure>;
+      readonly isClosed: () => boolean;
     },
   ): Promise<EndpointResponse | undefined> {
-    const { idempotent, deadline, failures } = options;
+    const { idempotent, deadline, failures, isClosed } = options;
     const urls = [...this.endpoints.list()];
     // A read splits its remaining time among the endpoints. Those that were unreachable on their
     // last attempt get no share.
@@ -171,7 +181,7 @@ export class FailoverSender {
       !['not-sent', 'unusable'].includes(failures.get(url)?.kind ?? '');
     for (const [i, endpoint] of urls.entries()) {
       const remainingMs = deadline - this.clock.now();
-      if (remainingMs <= 0) break;
+      if (remainingMs <= 0 || isClosed()) break;
       const laterEndpointCount = urls.slice(i + 1).filter(getsTimeShare).length;
       const shareMs = idempotent ? remainingMs / (1 + laterEndpointCount) : remainingMs;
       const timeoutMs = Math.min(shareMs, this.#headerTimeoutMs);
@@ -214,6 +224,7 @@ export class FailoverSender {
   }
 
   close(): void {
+    this.#closeCount += 1;
     this.transport.close();
   }
 }

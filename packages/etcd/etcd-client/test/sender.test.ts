@@ -4,6 +4,7 @@ import { systemClock } from '@corral/kit';
 import { connectionRefusedUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { ClientError, EtcdApiError, isEtcdError } from '../src/errors.js';
+import { EtcdClient } from '../src/etcd-client.js';
 import { createClient } from './support/clients.js';
 import { fakeMember, fakeTcp, sendJson, setResponse } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
@@ -321,4 +322,11 @@ describe('endpoint selection', () => {
 
     expect(node.key).toBe(`127.7.0.9:${port}`);
   });
+});
+
+it('does not retry a read after the client has been closed', async () => {
+  const [first, second] = [await fakeMember(() => client.close()), await healthyMember()];
+  const client: EtcdClient = new EtcdClient({ endpoints: [first.url, second.url] });
+
+  await expect(client.keys.get('/a')).rejects.toMatchObject({ code: 'E_NO_ENDPOINT' });
 });
