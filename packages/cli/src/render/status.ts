@@ -64,7 +64,7 @@ export function renderStatus(view: StatusView, context: Context, wide = false): 
     nodeTable(rows, context, wide),
     ...foldedWorkerLines(foldedWorkers),
     ...otherMemberLines(status, wide),
-    ...applicationLines(status, wide),
+    ...applicationLines(view, wide),
     ...publishedPortLines(status),
     ...waitingLines(status),
     ...removedLines(status),
@@ -349,7 +349,19 @@ function formatDevCell({ dev, code }: NodeStatus, hasMixedCode: boolean): string
 
 const listedUnitsMax = 20;
 
-function applicationLines({ nodes }: ClusterStatus, wide: boolean): readonly string[] {
+function applicationLines({ status, fleet }: StatusView, wide: boolean): readonly string[] {
+  // The fleet section lists fleet's units. Repeat one only for restarts or a problem, which fleet may not know of.
+  const fleetUnits = new Map(
+    fleet?.units.filter(({ wanted }) => wanted !== 'inactive').map((unit) => [unit.name, unit]),
+  );
+  const nodes = status.nodes.map(({ name: node, userUnits = [] }) => ({
+    name: node,
+    userUnits: userUnits.filter(({ name, state, restarts = 0, problem }) => {
+      const place = fleetUnits.get(name)?.places.find((candidate) => candidate.node === node);
+      if (place === undefined || restarts > 0 || state === 'paused') return true;
+      return problem !== undefined && problem !== place.sub;
+    }),
+  }));
   const groups = wide ? groupUserUnits(nodes) : foldUserUnits(nodes);
   const rows = groups.map((group) => [
     `  ${group.name}`,

@@ -120,7 +120,8 @@ it('folds workers that are up and instances unless it is wide, and lists the exc
   const text = renderStatus(view, context);
 
   expect(text.match(/^w\d+/gm)).toEqual(['w10']);
-  expect(text).toContain(`and 49 workers that are up: w1..w9 w11..w50; use -o wide to show all
+  expect(renderStatus({ ...view, fleet: null }, context))
+    .toContain(`and 49 workers that are up: w1..w9 w11..w50; use -o wide to show all
 application
   web@99.service            failed   -  w50
   web@*.service (99 units)  running  -  w1..w50
@@ -130,7 +131,7 @@ fleet
   web@99.service            failed on w50
   web@*.service (99 units)  running on w1..w50
 `);
-  expect(renderStatus(view, context, true).match(/^(w| {2}web@)\d+/gm)).toHaveLength(250);
+  expect(renderStatus(view, context, true).match(/^(w| {2}web@)\d+/gm)).toHaveLength(150);
 });
 
 it('lists a stopped worker as missing, with the command that starts it', () => {
@@ -392,6 +393,26 @@ describe('fleet units', () => {
       '  all.service  running on n1 n2, failed on w1',
       '  big.service  not scheduled: no machine can take it',
     ]);
+  });
+
+  it.each([
+    [1, 'fleet reports the same', 'n1', 0],
+    [2, 'they have restarted', 'n1', 2],
+    [2, 'they also run where fleet does not know', 'n2', 0],
+  ])('get %i rows if %s', (rowCount, _, fleetNode, restarts) => {
+    const userUnits = [{ name: 'a.service', state: 'running', restarts }] as const;
+    const nodes = [{ ...status.nodes[0]!, name: 'n1', userUnits }];
+    const units = [
+      { name: 'a.service', wanted: 'launched', places: [placement(fleetNode, 'running')] },
+    ] as const;
+    const view = {
+      status: { ...status, nodes },
+      faults: [],
+      wallTime: 0,
+      fleet: { nodes: [], units },
+    };
+
+    expect(renderStatus(view, context).match(/a\.service/g)).toHaveLength(rowCount);
   });
 
   it('come first if they run twice, with all their nodes', () => {
