@@ -26,7 +26,7 @@ type Gap = {
 export const missedEvents: Rule = {
   name: 'missed-events',
   check(evidence) {
-    const { run } = evidence;
+    const { run, repetitions } = evidence;
     const trace = readTrace(run);
     const [gap] = findGaps(trace);
     if (gap === undefined) return skipIfUnobserved(trace);
@@ -52,11 +52,19 @@ export const missedEvents: Rule = {
       if (recovery.status === 'unknown')
         return { ...details, category: 'undecided', next: recovery.next };
     }
+    // A watcher that only notifies its caller may skip changes, and its requests look the same. So a finding needs
+    // a failure that the gap explains: the test saw the new watch, and never passed with such a gap.
+    const explainsFailure =
+      replacement.at <= trace.testEndAt &&
+      ![run, ...repetitions].some(
+        (other) =>
+          other.code === 0 && other.isHeld !== true && findGaps(readTrace(other)).length > 0,
+      );
     // List the closed watch in `errorSources`, so that a finding is downgraded if the test may have ignored the
     // watch's error. In that case, the test itself may have reopened the watch.
     return {
       ...details,
-      category: run.code === 0 ? 'to-review' : 'finding',
+      category: explainsFailure ? 'finding' : 'to-review',
       errorSources: [watch],
     };
   },

@@ -186,6 +186,31 @@ describe('the missed-events rule alone', () => {
     expect(categorize(missedEvents, { ...scenario, ...changes })).toBe(category);
   });
 
+  it.each([
+    ['to-review', 'passes with the same gap', { trace: reopened }],
+    ['finding', 'fails with the same gap', { trace: reopened, failure: wrongValue }],
+    ['finding', 'passes without a gap', { trace: `${reopened}\n${read}` }],
+  ])('returns "%s" for a failed test whose rerun %s', (category, _, rerun) => {
+    const failed = { trace: `${reopened}\n@3000 cleanup`, failure: wrongValue };
+
+    expect(categorize(missedEvents, { ...scenario, ...failed, reruns: [rerun] })).toBe(category);
+  });
+
+  it.each([
+    ['to-review', 101],
+    ['finding', 100],
+  ])(
+    'returns "%s" if the test fails at 100 ms and the watch reopens at %i ms',
+    (category, atMs) => {
+      const trace = `${closed}\n@100 fail\n@${atMs} ${watch}\n@200 cleanup`;
+      const longerRun = { trace: `${reopened}\n@7000 cleanup` };
+
+      expect(categorize(missedEvents, { ...scenario, trace, failure: wrongValue, longerRun })).toBe(
+        category,
+      );
+    },
+  );
+
   it('takes a read whose response has no revision as current', () => {
     const { seen } = recordRun({ trace: `${reopened}\n${read}` });
     Object.assign(seen.at(-1)!, { revision: undefined });

@@ -13,6 +13,8 @@ export type Scenario = RunScript & {
   readonly baseline: string | RunScript;
   /** A rerun with the same fault, in which the test was paused to give the application more time. */
   readonly longerRun?: RunScript;
+  /** Further runs with the fault, in which the test is not held. */
+  readonly reruns?: readonly RunScript[];
   /** The trace of a held run without a fault. */
   readonly heldControl?: string;
   /** A run of the same test with a different fault. Some rules request one for comparison. */
@@ -111,7 +113,10 @@ function createEvidence(scenario: Scenario): Evidence {
       baseline,
       ...(scenario.otherBaselines?.map((trace) => recordRun({ trace })) ?? [baseline]),
     ],
-    repetitions: longerRun === undefined ? [] : [{ ...record(longerRun), isHeld: true }],
+    repetitions: [
+      ...(longerRun === undefined ? [] : [{ ...record(longerRun), isHeld: true }]),
+      ...(scenario.reruns ?? []).map((rerun) => record(rerun)),
+    ],
     heldControl:
       scenario.heldControl === undefined ? undefined : recordRun({ trace: scenario.heldControl }),
     findProbe: (fault) => (formatFaultId(fault) === comparisonFaultId ? comparison : undefined),
