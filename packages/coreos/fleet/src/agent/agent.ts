@@ -12,6 +12,9 @@ import type { AgentRegistry } from '../registry/agent-registry.js';
 import type { Registry } from '../registry/registry.js';
 import type { SchedulingState, Job, Machine } from '../model/snapshot.js';
 import type { PeerQuorum } from '../peers/peer-quorum.js';
+import type { ClaimStore } from '../registry/claim-store.js';
+import type { Placements } from '../registry/placements.js';
+import { ClaimPublisher } from './claim-publisher.js';
 import { Fence } from './fence.js';
 import type { FenceStorage, FenceOptions } from './fence.js';
 import { HeartbeatSender } from './heartbeat-sender.js';
@@ -25,6 +28,8 @@ export type AgentOptions = {
   readonly view: Pick<ClusterView, 'latest' | 'readAtMs' | 'onUpdate' | 'refresh'>;
   readonly registry: Pick<Registry, 'snapshot'>;
   readonly presence: AgentRegistry;
+  readonly claims: ClaimStore;
+  readonly placements: Pick<Placements, 'isPlacedOn'>;
   readonly units: UnitManager;
   /** Defaults to reading from the file system. */
   readonly readUnitFile?: ((path: string) => Promise<string>) | undefined;
@@ -44,6 +49,9 @@ export type AgentOptions = {
 
 /** How often to retry failed work when no change triggers a round. */
 const retryIntervalMs = 5_000;
+/** The delay after a failed round. It is short, because units may be waiting for a change of the claim. */
+const failedRoundDelayMs = 1_000;
+const concurrentReadsMax = 16;
 
 export class Agent {
   readonly #options: AgentOptions;
@@ -51,6 +59,7 @@ export class Agent {
   readonly #fence: Fence | undefined;
   readonly #heartbeats: HeartbeatSender;
   readonly #statePublisher: StatePublisher;
+  readonly #claim: ClaimPublisher;
   readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
   #isRestored = false;
@@ -67,12 +76,13 @@ export class Agent {
       requestReconcile: () => this.#reconcileTask.wake(),
     });
     this.#statePublisher = new StatePublisher({ ...options, loaded: this.#loaded });
+    this.#claim = new ClaimPublisher(options);
     if (members !== undefined) {
       this.#fence = new Fence({
         ...options,
         members,
         storage,
-        onFence: () => this.#loaded.stopMovable(),
+        onFence: () => this.#loaded.fenceMovable(),
       });
     }
     this.#heartbeats = new HeartbeatSender({
@@ -82,11 +92,15 @@ export class Agent {
         this.#fence?.recordHeartbeat(atMs);
         options.onHeartbeat?.();
       },
-      onAlive: () => view.refresh(),
+      onAlive: () => {
+        this.#claim.invalidate();
+        view.refresh();
+      },
     });
     this.#reconcileTask = new PeriodicTask({
       clock,
       periodMs: retryIntervalMs,
+      retryMs: failedRoundDelayMs,
       gatherMs: 0,
       round: () => this.#reconcile(),
       logger,
@@ -110,6 +124,8 @@ export class Agent {
     await this.#loaded.reload();
     try {
       await this.#statePublisher.close();
+      // An unregistered machine leaves its claim to the engine. Its ID may even belong to another machine.
+      if (this.#heartbeats.aliveSinceMs !== undefined) await this.#publishClaim([]);
     } finally {
       await this.#heartbeats.close();
     }
@@ -176,16 +192,48 @@ export class Agent {
     const unwanted = unitsToUnload(this.#desiredUnits(cluster), byName);
     for (const name of unwanted) void loaded.unload(name);
     const desired = this.#desiredUnits(cluster);
-    await Promise.all(unitsToLoad(desired, byName).map((job) => loaded.load(job)));
+    const { aliveSinceMs } = this.#heartbeats;
+    const fenced = [...desired.values()].filter(({ name }) => loaded.isFenced(name));
+    const claimed = await this.#claimUnits([
+      ...new Set([...unitsToLoad(desired, byName), ...fenced]),
+    ]);
+    const isRegistered = (): boolean =>
+      aliveSinceMs !== undefined && this.#heartbeats.aliveSinceMs === aliveSinceMs;
+    if (isRegistered()) await Promise.all(claimed.map((job) => loaded.load(job)));
     await loaded.reload();
     await Promise.all(unitsToStop(desired, byName).map(({ name }) => loaded.stop(name)));
     // Start no units if the machine's registration may have expired during the steps above.
-    if (this.#heartbeats.aliveSinceMs === undefined) return;
-    for (const start of unitsToStart(desired, byName)) void loaded.start(start);
+    if (!isRegistered()) return;
+    for (const start of unitsToStart(desired, byName)) {
+      if (!loaded.isFenced(start.job.name)) void loaded.start(start);
+    }
+    await this.#publishClaim([]);
     for (const { name, run } of desired.values()) {
       if (run === undefined || run.isCompleted || byName.get(name)?.completed !== run.id) continue;
       await this.#options.presence.setCompleted(name, run.id);
     }
+  }
+
+  /** Claims the movable units among `jobs`, and returns the jobs that this machine may load. */
+  async #claimUnits(jobs: readonly Job[]): Promise<readonly Job[]> {
+    const { placements, machineId, view } = this.#options;
+    const names = jobs.flatMap(({ name, requirements }) => (requirements.isGlobal ? [] : name));
+    if (names.length === 0) return jobs;
+    await this.#publishClaim(names);
+    const moved = new Set<string>();
+    for (let offset = 0; offset < names.length; offset += concurrentReadsMax) {
+      await Promise.all(
+        names.slice(offset, offset + concurrentReadsMax).map(async (name) => {
+          if (!(await placements.isPlacedOn(name, machineId))) moved.add(name);
+        }),
+      );
+    }
+    if (moved.size > 0) view.refresh();
+    return jobs.filter(({ name }) => !moved.has(name));
+  }
+
+  #publishClaim(newUnits: readonly string[]): Promise<void> {
+    return this.#claim.publish([...this.#loaded.listMovable(), ...newUnits]);
   }
 
   /**

@@ -27,8 +27,12 @@ export class LoadedUnits {
   readonly #byName = new Map<string, UnitRecord>();
   /** Adopted units have no job until the registry responds, so their files tell which are global. */
   readonly #adoptedGlobals = new Set<string>();
-  /** Units whose last stop request failed, so that they may be running although `isStarted` is false. */
-  readonly #failedStops = new Set<string>();
+  /** Units whose files the fence has removed. They keep their records, and must be loaded again. */
+  readonly #fenced = new Set<string>();
+  /** Movable units whose files are gone. systemd can still start them until its next reload. */
+  readonly #removed = new Set<string>();
+  readonly #pendingStarts = new Set<StartAction>();
+  #lastReload: Promise<void> = Promise.resolve();
   #adoption: Promise<void> | undefined;
   #needsReload = false;
 
@@ -38,6 +42,15 @@ export class LoadedUnits {
 
   get byName(): ReadonlyMap<string, UnitRecord> {
     return this.#byName;
+  }
+
+  /** Returns the units that an engine may move, and that this machine may still run. */
+  listMovable(): readonly string[] {
+    return [...[...this.#byName.keys()].filter((name) => this.#isMovable(name)), ...this.#removed];
+  }
+
+  isFenced(name: string): boolean {
+    return this.#fenced.has(name);
   }
 
   /** Adopts the units left behind by an earlier agent, unless that is done. Running units keep running. */
@@ -72,6 +85,8 @@ export class LoadedUnits {
     const isStarted = previous?.isStarted === true || hasCompletedRun(job);
     try {
       await this.#options.units.load(name, file.text);
+      this.#fenced.delete(name);
+      this.#removed.delete(name);
       this.#needsReload = true;
       this.#update(name, {
         job,
@@ -86,10 +101,11 @@ export class LoadedUnits {
   }
 
   /** Runs a daemon-reload if unit files have changed. Call this once after all loads and before any start. */
-  async reload(): Promise<void> {
-    if (!this.#needsReload) return;
-    this.#needsReload = false;
-    await this.#options.units.daemonReload();
+  reload(): Promise<void> {
+    // Reloads run in sequence, so that one of them serves all callers that have waited meanwhile.
+    const run = (): Promise<void> => this.#reloadIfNeeded();
+    this.#lastReload = this.#lastReload.then(run, run);
+    return this.#lastReload;
   }
 
   /**
@@ -99,10 +115,9 @@ export class LoadedUnits {
   async unload(name: string): Promise<void> {
     this.#update(name, { isLeaving: true });
     try {
-      await this.#options.units.unload(name);
-      this.#needsReload = true;
+      await this.#removeFile(name);
       this.#byName.delete(name);
-      this.#failedStops.delete(name);
+      this.#fenced.delete(name);
       this.#options.onChange(name);
       // Reconcile again, because conflicting units may be waiting for this unit to be unloaded.
       this.#options.requestReconcile();
@@ -128,44 +143,54 @@ export class LoadedUnits {
     this.#update(name, { isStarted: false });
     try {
       await this.#options.units.stop(name);
-      this.#failedStops.delete(name);
     } catch (error) {
-      this.#failedStops.add(name);
       this.#recordProblem(name, {}, error);
     }
   }
 
   /**
-   * Stops the running units that could be rescheduled to other machines. Global units are not
-   * rescheduled, so they keep running. Rejects if another attempt is needed.
+   * Stops every unit that an engine may move, however it was started. Also removes the unit's file, so that
+   * no timer, socket or dependency can start it again. Rejects if another attempt is needed.
    */
-  async stopMovable(): Promise<void> {
-    const { units, logger } = this.#options;
+  async fenceMovable(): Promise<void> {
     await this.adopt();
-    const movable = [...this.#byName].flatMap(([name, { job, isStarted }]) => {
-      const isGlobal = job?.requirements.isGlobal ?? this.#adoptedGlobals.has(name);
-      return !isGlobal && (isStarted || this.#failedStops.has(name)) ? [name] : [];
-    });
+    const movable = [...this.#byName.keys()].filter(
+      (name) => this.#isMovable(name) && !this.#fenced.has(name),
+    );
+    const starting = new Set([...this.#pendingStarts].map(({ job }) => job.name));
+    const active = new Set(await this.#filterActive(movable));
     // Skip units that have already failed or finished. Marking them as stopped would make the agent
     // start them again later.
-    const active = (await units.states(movable)).filter(
-      ({ activeState }) => activeState !== 'inactive' && activeState !== 'failed',
+    const names = movable.filter(
+      (name) => this.#byName.has(name) && (active.has(name) || starting.has(name)),
     );
-    const names = active.map(({ name }) => name);
-    if (names.length === 0) return;
-    logger.warn('the registry is unreachable; stopping units that other machines may start', {
-      units: names,
-    });
-    await Promise.all(names.map((name) => this.stop(name)));
-    const failed = names.filter((name) => this.#failedStops.has(name));
-    if (failed.length > 0) throw new Error(`the stop request failed for ${failed.join(', ')}`);
+    if (names.length > 0) {
+      this.#options.logger.warn(
+        'the registry is unreachable; stopping units that other machines may start',
+        {
+          units: names,
+        },
+      );
+    }
+    for (const name of names) this.#update(name, { isStarted: false });
+    const removals = movable.map((name) => this.#fence(name));
+    await Promise.allSettled(removals);
+    await Promise.all(removals);
+    await this.reload();
+    if (
+      this.#removed.size > 0 ||
+      movable.some((name) => this.#byName.has(name) && !this.#fenced.has(name))
+    )
+      throw new Error('some units are still stopping');
   }
 
   /** Starts or restarts a unit, and resolves when the unit manager has finished the job. */
-  async start({ job, command }: StartAction): Promise<void> {
+  async start(action: StartAction): Promise<void> {
+    const { job, command } = action;
     const { name, startRequest, run } = job;
     const generation = startRequest?.generation ?? 0;
     this.#update(name, { job, isStarted: true, asked: generation, completed: undefined });
+    this.#pendingStarts.add(action);
     try {
       const result = await this.#options.units.command(command, name);
       if (result === 'dependency') {
@@ -191,7 +216,57 @@ export class LoadedUnits {
         isUnloadable ? { fulfilled: generation } : { isStarted: false },
         error,
       );
+    } finally {
+      this.#pendingStarts.delete(action);
     }
+  }
+
+  #isMovable(name: string): boolean {
+    return !(this.#byName.get(name)?.job?.requirements.isGlobal ?? this.#adoptedGlobals.has(name));
+  }
+
+  async #fence(name: string): Promise<void> {
+    if (this.#byName.get(name)?.isLeaving !== false) return;
+    // The agent skips a leaving unit, so it cannot start this one too early if the registry returns.
+    this.#update(name, { isLeaving: true });
+    try {
+      await this.#removeFile(name);
+      this.#fenced.add(name);
+      // Reload now, because other units may take long to stop.
+      await this.reload();
+    } finally {
+      this.#update(name, { isLeaving: false });
+      this.#options.requestReconcile();
+    }
+  }
+
+  async #removeFile(name: string): Promise<void> {
+    await this.#options.units.unload(name);
+    this.#needsReload = true;
+    if (this.#isMovable(name)) this.#removed.add(name);
+  }
+
+  async #reloadIfNeeded(): Promise<void> {
+    const { units } = this.#options;
+    const removed = [...this.#removed];
+    if (this.#needsReload) {
+      this.#needsReload = false;
+      await units.daemonReload().catch((error: unknown) => {
+        this.#needsReload = true;
+        throw error;
+      });
+    }
+    // A timer or socket may have started a unit between its stop and the reload.
+    const restarted = await this.#filterActive(removed);
+    for (const name of removed) if (!restarted.includes(name)) this.#removed.delete(name);
+    await Promise.all(restarted.map((name) => units.stop(name)));
+  }
+
+  async #filterActive(names: readonly string[]): Promise<readonly string[]> {
+    if (names.length === 0) return [];
+    return (await this.#options.units.states(names)).flatMap(({ name, activeState }) =>
+      activeState === 'inactive' || activeState === 'failed' ? [] : name,
+    );
   }
 
   async #adoptUnits(): Promise<void> {

@@ -1,22 +1,25 @@
 // The engine of one machine. One engine in the cluster is the leader and places units. The others
 // wait for its lease to expire, and track the cluster so that they can take over immediately.
 import { PeriodicTask } from '@corral/kit';
-import type { Clock, Logger } from '@corral/kit';
+import type { Clock, Logger, Timer } from '@corral/kit';
 import type { ClusterView } from '../registry/cluster-view.js';
 import type { Placements } from '../registry/placements.js';
 import { isLongOutage } from '../model/outage.js';
 import type { SchedulingState } from '../model/snapshot.js';
 import type { PeerQuorum } from '../peers/peer-quorum.js';
+import type { ClaimStore } from '../registry/claim-store.js';
+import type { HeartbeatHistory } from '../registry/heartbeat-history.js';
+import { ClaimExpiry } from './claim-expiry.js';
 import { planScheduling } from './scheduler.js';
 import type { SchedulingDecision, SchedulingOptions } from './scheduler.js';
 import type { LeaderElection } from './leader-election.js';
 import {
   findHoldReason,
   hasOutlastedVoters,
-  listMissingTargets,
+  listMissingHosts,
   updateLiveness,
 } from './liveness.js';
-import type { MachineLiveness } from './liveness.js';
+import type { LivenessOptions, MachineLiveness } from './liveness.js';
 import { EngineMetrics } from './metrics.js';
 import { TaskRunner } from './task-runner.js';
 
@@ -26,6 +29,8 @@ export type EngineOptions = {
   readonly peers: Pick<PeerQuorum, 'ruleOutOutage'>;
   readonly leadership: LeaderElection;
   readonly placements: Placements;
+  readonly claims: ClaimStore;
+  readonly history: HeartbeatHistory;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly intervalMs: number;
@@ -38,11 +43,15 @@ export type EngineOptions = {
  * others check it only when it would expire.
  */
 const standbyCount = 2;
+/** While units wait for a claim, the next round follows after this fraction of the wait so far. */
+const recheckFraction = 1 / 4;
+const recheckMinMs = 100;
 
 export class Engine {
   readonly metrics = new EngineMetrics();
   readonly #options: EngineOptions;
   readonly #taskRunner: TaskRunner;
+  readonly #claimExpiry: ClaimExpiry;
   readonly #reconcileTask: PeriodicTask;
   readonly #unsubscribeView: () => void;
   #liveness: MachineLiveness = { storeAvailableSinceMs: 0, lastSeenMs: new Map() };
@@ -54,6 +63,7 @@ export class Engine {
   /** The last cluster state that was fully scheduled. Rounds are skipped until the state changes. */
   #scheduledCluster: SchedulingState | undefined;
   #leadingSinceMs: number | undefined;
+  #recheck: { readonly sinceMs: number; readonly timer: Timer } | undefined;
   #isStandby = true;
   #holdReason: string | undefined;
   #unplaced: ReadonlyMap<string, string> = new Map();
@@ -63,6 +73,7 @@ export class Engine {
     this.#options = options;
     const { clock, intervalMs, agentTtlMs, leadership, view, logger } = options;
     this.#taskRunner = new TaskRunner({ ...options, metrics: this.metrics });
+    this.#claimExpiry = new ClaimExpiry(options);
     this.#reconcileTask = new PeriodicTask({
       clock,
       // Cap the period, because a longer gap between rounds would look like a store outage.
@@ -73,7 +84,8 @@ export class Engine {
       logger,
       failure: 'the engine cannot schedule units',
     });
-    this.#unsubscribeView = view.onUpdate(() => {
+    this.#unsubscribeView = view.onUpdate((cluster) => {
+      this.#claimExpiry.observe(cluster);
       const wasStandby = this.#isStandby;
       this.#updateStandby();
       if (leadership.isLeading || (this.#isStandby && !wasStandby)) this.#reconcileTask.wake();
@@ -85,6 +97,11 @@ export class Engine {
     if (!this.#isStandby && this.#leadingSinceMs === undefined) this.#recordStoreResponse();
   }
 
+  /** Records that the store has reached this index. An engine that takes over dates heartbeats by these calls. */
+  recordIndex(storeIndex: number): void {
+    this.#claimExpiry.recordIndex(storeIndex);
+  }
+
   /** Resigns, so that another engine can lead immediately. Rejects if the store does not respond. */
   async close(): Promise<void> {
     await this.abandon();
@@ -94,7 +111,8 @@ export class Engine {
   /** Stops the engine, and leaves its lease to expire. */
   async abandon(): Promise<void> {
     this.#unsubscribeView();
-    await this.#reconcileTask.close();
+    await Promise.all([this.#reconcileTask.close(), this.#claimExpiry.close()]);
+    this.#recheck?.timer.cancel();
   }
 
   #findIdleEndMs(): number {
@@ -140,10 +158,13 @@ export class Engine {
   }
 
   async #schedule(cluster: SchedulingState): Promise<void> {
-    const { view, clock, intervalMs, agentTtlMs, movesInMinority } = this.#options;
-    const options = { nowMs: clock.now(), liveness: this.#liveness, agentTtlMs, movesInMinority };
+    const { view, clock, intervalMs, movesInMinority } = this.#options;
+    const options = { ...this.#getLivenessOptions(), movesInMinority };
     const mayHaveOutageVote = !(await this.#confirmLosses(cluster, options));
-    const decision = planScheduling(cluster, { ...options, mayHaveOutageVote });
+    const unexpired = mayHaveOutageVote
+      ? new Set<string>()
+      : await this.#claimExpiry.revokeExpired(listMissingHosts(cluster, options));
+    const decision = planScheduling(cluster, { ...options, mayHaveOutageVote, unexpired });
     this.#logDecision(decision);
     const isWaiting = decision.holdReason !== undefined;
     // Reread the registry periodically while waiting for missing machines. The watch may be hanging, and
@@ -153,12 +174,30 @@ export class Engine {
     // Keep scheduling while units are left on missing machines. The wait for those machines can end
     // without any change to the cluster state.
     this.#scheduledCluster = isDone && !isWaiting ? cluster : undefined;
+    this.#scheduleRecheck(!isDone || unexpired.size > 0);
   }
 
-  /** Whether the missing machines have stopped their units. Polls the others only if that decides a move. */
+  /** No watch reports the end of a claim, and most claims end long before the next periodic round. */
+  #scheduleRecheck(isNeeded: boolean): void {
+    const { clock } = this.#options;
+    const sinceMs = this.#recheck?.sinceMs ?? clock.now();
+    const delayMs = Math.max(recheckMinMs, (clock.now() - sinceMs) * recheckFraction);
+    this.#recheck?.timer.cancel();
+    this.#recheck = isNeeded
+      ? { sinceMs, timer: clock.setTimer(delayMs, () => this.#reconcileTask.wake()) }
+      : undefined;
+  }
+
+  #getLivenessOptions(): LivenessOptions {
+    const { clock, agentTtlMs } = this.#options;
+    const claimants = this.#leadingSinceMs === undefined ? [] : this.#taskRunner.claimants;
+    return { nowMs: clock.now(), liveness: this.#liveness, agentTtlMs, claimants };
+  }
+
+  /** Whether no outage lets missing machines keep their units. Polls the others only if that decides a move. */
   async #confirmLosses(cluster: SchedulingState, options: SchedulingOptions): Promise<boolean> {
     const { peers, view } = this.#options;
-    const missing = listMissingTargets(cluster);
+    const missing = listMissingHosts(cluster, options);
     if (missing.length === 0 || findHoldReason(cluster, options) !== undefined) return false;
     const isConfirmed = await peers.ruleOutOutage({
       present: [...cluster.machines.values()],
@@ -179,12 +218,13 @@ export class Engine {
     this.#lastResponse = { nowMs, wallMs };
     if (isLongOutage(silenceMs, agentTtlMs)) {
       this.#liveness = { ...this.#liveness, storeAvailableSinceMs: nowMs };
+      this.#claimExpiry.recordOutage();
       // Reread the registry only on the leader and the standby engines. The other engines get here from
       // heartbeats, and with a slow store every heartbeat can look like the end of an outage.
       if (this.#isStandby || this.#leadingSinceMs !== undefined) view.refresh();
     }
     if (view.latest !== undefined)
-      this.#liveness = updateLiveness(view.latest, { nowMs, liveness: this.#liveness, agentTtlMs });
+      this.#liveness = updateLiveness(view.latest, this.#getLivenessOptions());
   }
 
   #logDecision({ holdReason, unplaced }: SchedulingDecision): void {

@@ -16,6 +16,8 @@ export type LivenessOptions = {
   readonly liveness: MachineLiveness;
   /** A machine without a heartbeat for this long is considered gone. */
   readonly agentTtlMs: number;
+  /** The machines whose claims keep units from being placed. */
+  readonly claimants?: readonly string[];
 };
 
 /** A machine that has units placed on it but was never seen counts as seen now. */
@@ -29,6 +31,7 @@ export function updateLiveness(
   for (const { target } of jobs.values()) {
     if (target !== undefined && !lastSeenMs.has(target)) lastSeenMs.set(target, nowMs);
   }
+  for (const id of options.claimants ?? []) if (!lastSeenMs.has(id)) lastSeenMs.set(id, nowMs);
   for (const id of machines.keys()) lastSeenMs.set(id, nowMs);
   if (isMinority(machines.size, lastSeenMs.size))
     return { ...liveness, lastSeenMs, lastMinorityMs: nowMs };
@@ -36,17 +39,21 @@ export function updateLiveness(
   // outage or the loss of most machines, and while any of them has units placed on it.
   const { storeAvailableSinceMs, lastMinorityMs = -Infinity } = liveness;
   const wasMinority = nowMs - Math.max(lastMinorityMs, storeAvailableSinceMs) < 2 * agentTtlMs;
-  if (wasMinority || listMissingTargets(cluster).length > 0) return { ...liveness, lastSeenMs };
+  if (wasMinority || listMissingHosts(cluster, options).length > 0)
+    return { ...liveness, lastSeenMs };
   // Forget machines that have been gone for at least one TTL. Machines that fail together all
   // disappear within one TTL, so a later loss counts as a separate failure.
   const recent = [...lastSeenMs].filter(([, seenAtMs]) => nowMs - seenAtMs < agentTtlMs);
   return { ...liveness, lastSeenMs: new Map(recent) };
 }
 
-/** Returns the IDs of the missing machines on which units are placed. */
-export function listMissingTargets({ machines, jobs }: SchedulingState): readonly string[] {
-  const targets = new Set([...jobs.values()].flatMap(({ target }) => target ?? []));
-  return [...targets].filter((id) => !machines.has(id));
+/** Returns the IDs of the missing machines on which units are placed, or whose claims keep units waiting. */
+export function listMissingHosts(
+  { machines, jobs }: SchedulingState,
+  { claimants = [] }: LivenessOptions,
+): readonly string[] {
+  const targets = [...jobs.values()].flatMap(({ target }) => target ?? []);
+  return [...new Set([...targets, ...claimants])].filter((id) => !machines.has(id));
 }
 
 /**
@@ -57,7 +64,7 @@ export function listMissingTargets({ machines, jobs }: SchedulingState): readonl
 export function hasOutlastedVoters(cluster: SchedulingState, options: LivenessOptions): boolean {
   const { nowMs, liveness, agentTtlMs } = options;
   const { storeAvailableSinceMs, lastSeenMs, lastMinorityMs = -Infinity } = liveness;
-  const lossesMs = listMissingTargets(cluster).map((id) => lastSeenMs.get(id) ?? nowMs);
+  const lossesMs = listMissingHosts(cluster, options).map((id) => lastSeenMs.get(id) ?? nowMs);
   return nowMs - Math.max(storeAvailableSinceMs, lastMinorityMs, ...lossesMs) >= 2 * agentTtlMs;
 }
 

@@ -20,6 +20,8 @@ export type SchedulingOptions = LivenessOptions & {
   readonly movesInMinority: boolean;
   /** Whether missing machines may be keeping their units after an outage vote. Defaults to false. */
   readonly mayHaveOutageVote?: boolean;
+  /** The missing machines whose claims have not expired. Their units stay, because they may well return. */
+  readonly unexpired?: ReadonlySet<string>;
 };
 
 export type SchedulingDecision = {
@@ -43,7 +45,10 @@ export function planScheduling(
     (options.mayHaveOutageVote === true
       ? 'too few machines have confirmed that they can reach etcd'
       : undefined);
-  const placement = placeUnits(cluster, () => holdReason !== undefined);
+  const placement = placeUnits(
+    cluster,
+    (id) => holdReason !== undefined || options.unexpired?.has(id) === true,
+  );
   const { targets, evictions } = placement;
   const jobs = [...cluster.jobs.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   const removals = jobs.flatMap(({ name, target }): readonly SchedulingTask[] => {
@@ -67,6 +72,8 @@ export function planScheduling(
         explainUnplaced(job, cluster, placement),
       ]),
     ),
-    holdReason: isHolding ? holdReason : undefined,
+    holdReason: isHolding
+      ? (holdReason ?? 'their last heartbeat may be more recent than agent_ttl')
+      : undefined,
   };
 }

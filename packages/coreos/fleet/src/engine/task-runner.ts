@@ -1,7 +1,7 @@
 // Writes the leading engine's decisions to the registry. It moves a unit off a lost machine in three
 // steps: remove the unit, check that the machine is still gone, and place the unit. A machine that
 // registers after the check sees the removal. One that registered before it may have started the unit
-// again, so it gets the unit back.
+// again, so it gets the unit back. No unit is placed while another machine claims it.
 import type { Logger } from '@corral/kit';
 import type { SchedulingState } from '../model/snapshot.js';
 import type { ClusterView } from '../registry/cluster-view.js';
@@ -9,12 +9,13 @@ import type { Placements } from '../registry/placements.js';
 import type { LeaderElection } from './leader-election.js';
 import type { EngineMetrics } from './metrics.js';
 import type { SchedulingTask } from './scheduler.js';
-import { largeClusterMin } from '../model/cluster-size.js';
+import type { ClaimStore } from '../registry/claim-store.js';
 
 export type TaskRunnerOptions = {
   readonly view: Pick<ClusterView, 'refresh'>;
   readonly leadership: Pick<LeaderElection, 'isLeading'>;
   readonly placements: Placements;
+  readonly claims: Pick<ClaimStore, 'list'>;
   readonly metrics: EngineMetrics;
   readonly logger: Logger;
 };
@@ -25,40 +26,81 @@ export class TaskRunner {
   readonly #options: TaskRunnerOptions;
   /** The lost machine of each unit whose removal has not been checked. It outlasts a failed round. */
   readonly #uncheckedRemovals = new Map<string, string>();
+  /** For each unit that had to wait in the last round, the machines that claim it. */
+  #waiting: ReadonlyMap<string, readonly string[]> = new Map();
 
   constructor(options: TaskRunnerOptions) {
     this.#options = options;
   }
 
+  /** The machines whose claims kept units waiting in the last round. */
+  get claimants(): readonly string[] {
+    return [...this.#waiting.values()].flat();
+  }
+
   /** Returns false if the lease ended first, or a unit has to wait. */
-  async run(tasks: readonly SchedulingTask[], { machines }: SchedulingState): Promise<boolean> {
+  async run(
+    tasks: readonly SchedulingTask[],
+    { machines, jobs }: SchedulingState,
+  ): Promise<boolean> {
     const removals = tasks.filter(({ kind }) => kind === 'remove');
     for (const { unit, machineId } of removals) {
       if (!machines.has(machineId)) this.#uncheckedRemovals.set(unit, machineId);
     }
     if (!(await this.#runAll(removals))) return false;
     const additions = tasks.filter(({ kind }) => kind === 'place');
-    const reversals = await this.#findReversals(additions);
+    const [reversals, reported] = await Promise.all([
+      this.#findReversals(additions),
+      this.#listReportedElsewhere(additions, machines),
+      this.#updateWaiting(additions),
+    ]);
     // If a lost machine has returned, only give it its units back, because the other placements are now
     // outdated. Refreshing the view starts another scheduling round.
     if (reversals.length > 0) this.#options.view.refresh();
     if (!(await this.#runAll(reversals))) return false;
     this.#uncheckedRemovals.clear();
     if (reversals.length > 0) return true;
-    return this.#runAll(additions, (task) => this.#awaitsUnload(task, machines));
+    const waiting = new Set([...this.#waiting.keys(), ...reported]);
+    // A unit must not arrive before its MachineOf= peers. The loop also visits the units that it adds.
+    for (const peer of waiting) {
+      for (const { unit } of additions) {
+        if (jobs.get(unit)?.requirements.peers.includes(peer) === true) waiting.add(unit);
+      }
+    }
+    const ready = additions.filter(({ unit }) => !waiting.has(unit));
+    const isDone = await this.#runAll(ready);
+    return isDone && waiting.size === 0;
   }
 
-  /**
-   * A machine of a large cluster can see a removal late, so the unit waits until that machine has unloaded it.
-   * Unlike the launched marker, the unit's state outlasts `fleetctl destroy`.
-   */
-  async #awaitsUnload(
-    { unit, machineId }: SchedulingTask,
+  async #updateWaiting(additions: readonly SchedulingTask[]): Promise<void> {
+    const claims = additions.length === 0 ? [] : await this.#options.claims.list();
+    const waiting = new Map<string, readonly string[]>();
+    for (const { unit, machineId } of additions) {
+      const machineIds = claims.flatMap((claim) =>
+        claim.machineId !== machineId && claim.units.has(unit) ? claim.machineId : [],
+      );
+      if (machineIds.length === 0) continue;
+      waiting.set(unit, machineIds);
+      if (!this.#waiting.has(unit))
+        this.#options.logger.info('a unit waits until other machines have stopped it', {
+          unit,
+          machineIds,
+        });
+    }
+    this.#waiting = waiting;
+  }
+
+  /** Agents of fleet 1.0 and of earlier releases write no claims, so only a unit's state shows that they have it. */
+  async #listReportedElsewhere(
+    additions: readonly SchedulingTask[],
     machines: SchedulingState['machines'],
-  ): Promise<boolean> {
-    if (machines.size < largeClusterMin) return false;
-    const reporters = await this.#options.placements.listReporters(unit);
-    return reporters.some((id) => id !== machineId && machines.has(id));
+  ): Promise<readonly string[]> {
+    const reporters = await this.#options.placements.readReporters(
+      additions.map(({ unit }) => unit),
+    );
+    return additions.flatMap(({ unit, machineId }) =>
+      reporters.get(unit)?.some((id) => id !== machineId && machines.has(id)) === true ? unit : [],
+    );
   }
 
   async #findReversals(additions: readonly SchedulingTask[]): Promise<readonly SchedulingTask[]> {
@@ -72,23 +114,16 @@ export class TaskRunner {
     });
   }
 
-  async #runAll(
-    tasks: readonly SchedulingTask[],
-    mustWait?: (task: SchedulingTask) => Promise<boolean>,
-  ): Promise<boolean> {
+  async #runAll(tasks: readonly SchedulingTask[]): Promise<boolean> {
     const { leadership, metrics } = this.#options;
-    let isDone = true;
     for (let offset = 0; offset < tasks.length; offset += concurrentTasksMax) {
       const batch = tasks.slice(offset, offset + concurrentTasksMax);
-      const waits = mustWait === undefined ? [] : await Promise.all(batch.map(mustWait));
       if (!leadership.isLeading) return false;
-      const ready = batch.filter((_, i) => waits[i] !== true);
-      isDone &&= ready.length === batch.length;
       await Promise.all(
-        ready.map((task) => metrics.measureTask(task.kind, () => this.#runTask(task))),
+        batch.map((task) => metrics.measureTask(task.kind, () => this.#runTask(task))),
       );
     }
-    return isDone;
+    return true;
   }
 
   async #runTask(task: SchedulingTask): Promise<void> {

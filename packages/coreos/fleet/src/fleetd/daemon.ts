@@ -10,6 +10,8 @@ import type { UnitManager } from '@corral/units';
 import { Agent } from '../agent/agent.js';
 import type { FenceStorage } from '../agent/fence.js';
 import { EtcdMemberProber } from '../agent/etcd-member-prober.js';
+import { ClaimStore } from '../registry/claim-store.js';
+import { HeartbeatHistory } from '../registry/heartbeat-history.js';
 import { ClusterView } from '../registry/cluster-view.js';
 import { Engine } from '../engine/engine.js';
 import { LeaderElection } from '../engine/leader-election.js';
@@ -152,7 +154,15 @@ export class Fleetd {
           version,
         };
       },
-      presence: new AgentRegistry({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
+      presence: new AgentRegistry({
+        etcd,
+        prefix,
+        machineId,
+        ttlMs: agentTtlMs,
+        onWrite: (index) => this.#engine?.recordIndex(index),
+      }),
+      claims: new ClaimStore(shared),
+      placements: new Placements(shared),
     });
     if (!isEngineDisabled) this.#engine = this.#startEngine(options, { etcd, view });
     const reports = new MachineReports({
@@ -227,6 +237,13 @@ export class Fleetd {
       peers: this.#peers,
       leadership: new LeaderElection({ keys, clock, machineId, ttlMs }),
       placements: new Placements({ etcd, prefix }),
+      claims: new ClaimStore({ etcd, prefix }),
+      history: new HeartbeatHistory({
+        etcd,
+        prefix,
+        clock,
+        timeoutMs: Math.min(ttlMs, agentTtlMs) / 5,
+      }),
     });
   }
 }

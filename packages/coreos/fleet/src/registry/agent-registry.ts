@@ -1,25 +1,33 @@
 // The registry keys that an agent writes: its machine's presence, its units' states, and which
 // units it has launched. They all have a TTL, except for the record of a completed run.
-import type { EtcdClient } from '@corral/etcd-client';
+import type { EtcdClient, EtcdNode } from '@corral/etcd-client';
 import type { Machine, UnitState } from '../model/snapshot.js';
+import { ClaimStore } from './claim-store.js';
 import { encodeMachine, decodeMachine, encodeUnitState } from './encoding.js';
 import { RegistryKeys } from './keys.js';
 import type { KeyParts } from './keys.js';
 
 export class AgentRegistry {
   readonly #keys: RegistryKeys;
+  readonly #claims: ClaimStore;
   readonly #machineId: string;
   readonly #ttlMs: number;
   /** The values that this instance has written, by key. */
   readonly #written = new Map<string, string>();
+  readonly #onWrite: ((storeIndex: number) => void) | undefined;
+  #machineCreatedIndex: number | undefined;
 
   constructor(options: {
     readonly etcd: Pick<EtcdClient, 'keys'>;
     readonly prefix: string;
     readonly machineId: string;
     readonly ttlMs: number;
+    /** Receives the store's index of each heartbeat and state report. */
+    readonly onWrite?: (storeIndex: number) => void;
   }) {
+    this.#onWrite = options.onWrite;
     this.#keys = new RegistryKeys(options.etcd, options.prefix);
+    this.#claims = new ClaimStore(options);
     this.#machineId = options.machineId;
     this.#ttlMs = options.ttlMs;
   }
@@ -48,11 +56,13 @@ export class AgentRegistry {
     // out may have been applied.
     if (written === undefined) return this.announce(machine);
     this.#written.set(parts.join('/'), encodeMachine(machine));
+    await this.#touchClaimIfCreated(written);
     return true;
   }
 
-  renew(machine: Machine): Promise<void> {
-    return this.#writeOrRefresh(this.#machineParts(), encodeMachine(machine));
+  async renew(machine: Machine): Promise<void> {
+    const node = await this.#writeOrRefresh(this.#machineParts(), encodeMachine(machine));
+    await this.#touchClaimIfCreated(node);
   }
 
   async leave(): Promise<void> {
@@ -81,8 +91,8 @@ export class AgentRegistry {
     await this.#keys.remove(['states', unit, this.#machineId]);
   }
 
-  setLaunched(unit: string): Promise<void> {
-    return this.#writeOrRefresh(['job', unit, 'job-state'], this.#machineId);
+  async setLaunched(unit: string): Promise<void> {
+    await this.#writeOrRefresh(['job', unit, 'job-state'], this.#machineId);
   }
 
   async clearLaunched(unit: string): Promise<void> {
@@ -95,12 +105,26 @@ export class AgentRegistry {
     await this.#keys.write(['job', unit, 'completed'], run);
   }
 
+  /**
+   * If the clocks of etcd's members differ, a new machine key can expire before any engine has seen it. So a
+   * heartbeat that creates the key succeeds only once it has also left a trace in the machine's claim.
+   */
+  async #touchClaimIfCreated(node: EtcdNode | undefined): Promise<void> {
+    if (node?.createdIndex === this.#machineCreatedIndex) return;
+    await this.#claims.touch(this.#machineId);
+    this.#machineCreatedIndex = node?.createdIndex;
+  }
+
   /** Writes a key with the agent's TTL. If the value is unchanged, only the TTL is refreshed. */
-  async #writeOrRefresh(parts: KeyParts, value: string): Promise<void> {
+  async #writeOrRefresh(parts: KeyParts, value: string): Promise<EtcdNode | undefined> {
     const key = parts.join('/');
-    if (this.#written.get(key) === value) await this.#keys.keepAlive(parts, value, this.#ttlMs);
-    else await this.#keys.write(parts, value, { ttlMs: this.#ttlMs });
+    const node =
+      this.#written.get(key) === value
+        ? await this.#keys.keepAlive(parts, value, this.#ttlMs)
+        : await this.#keys.write(parts, value, { ttlMs: this.#ttlMs });
+    if (node !== undefined) this.#onWrite?.(node.modifiedIndex);
     this.#written.set(key, value);
+    return node;
   }
 
   #machineParts(): readonly string[] {

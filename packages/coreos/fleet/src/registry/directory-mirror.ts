@@ -34,7 +34,11 @@ export const replayedEventsMax = 500;
 const burstWindowMs = 1_000;
 /** Reading this many entries costs about as much as one event, so large directories tolerate more events. */
 const entriesPerEvent = 100;
-const removalActions = new Set(['delete', 'compareAndDelete', 'expire']);
+export const removalActions: ReadonlySet<string> = new Set([
+  'delete',
+  'compareAndDelete',
+  'expire',
+]);
 
 export class DirectoryMirror {
   readonly #options: DirectoryMirrorOptions;

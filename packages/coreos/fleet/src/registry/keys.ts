@@ -59,19 +59,19 @@ export class RegistryKeys {
 
   /**
    * Writes a key with a TTL. If the key already has this value, only refreshes the TTL, which wakes
-   * no watchers.
+   * no watchers. Returns the written key.
    */
-  async keepAlive(parts: KeyParts, value: string, ttlMs: number): Promise<void> {
+  async keepAlive(parts: KeyParts, value: string, ttlMs: number): Promise<EtcdNode | undefined> {
     if (await this.#canRefresh(parts, value, ttlMs)) {
       const options = { prevExist: true, refresh: true, ttl: toTtlSeconds(ttlMs) };
       try {
         const { node } = await this.#keys.set(this.path(parts), undefined, options);
-        if (node.value === value) return;
+        if (node.value === value) return node;
       } catch (error) {
         unmetConditionIndex(error);
       }
     }
-    await this.write(parts, value, { ttlMs });
+    return this.write(parts, value, { ttlMs });
   }
 
   /**

@@ -5,6 +5,8 @@ import { RegistryKeys } from './keys.js';
 import { decodeMachine } from './encoding.js';
 import { keyBasename } from './directories.js';
 
+const separateReadsMax = 16;
+
 export class Placements {
   readonly #keys: RegistryKeys;
 
@@ -18,6 +20,10 @@ export class Placements {
     return (await this.#keys.write(parts, machineId, { prevExist: false })) !== undefined;
   }
 
+  async isPlacedOn(unit: string, machineId: string): Promise<boolean> {
+    return (await this.#keys.read(['job', unit, 'target'])).node?.value === machineId;
+  }
+
   async isRegistered(machineId: string): Promise<boolean> {
     const { node } = await this.#keys.read(['machines', machineId, 'object']);
     return decodeMachine(node?.value ?? '')?.id === machineId;
@@ -27,6 +33,19 @@ export class Placements {
   async listReporters(unit: string): Promise<readonly string[]> {
     const { node } = await this.#keys.read(['states', unit]);
     return node?.nodes.map(keyBasename) ?? [];
+  }
+
+  /** Like `listReporters`, by unit. For many units, one read of all states is quicker than a read for each. */
+  async readReporters(units: readonly string[]): Promise<ReadonlyMap<string, readonly string[]>> {
+    if (units.length <= separateReadsMax) {
+      return new Map(
+        await Promise.all(
+          units.map(async (unit) => [unit, await this.listReporters(unit)] as const),
+        ),
+      );
+    }
+    const { node } = await this.#keys.read(['states'], { recursive: true });
+    return new Map(node?.nodes.map((unit) => [keyBasename(unit), unit.nodes.map(keyBasename)]));
   }
 
   /** Unassigns a unit from a machine. Returns false if it is not assigned to that machine. */

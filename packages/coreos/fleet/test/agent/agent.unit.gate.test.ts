@@ -143,6 +143,21 @@ describe('Agent', () => {
     expect(units.calls).toContain('unload a.service');
   });
 
+  it('loads no unit that has moved since its view was read', async () => {
+    await cluster.launch('a.service', { on: 'm1' });
+    await cluster.launch('b.service', { on: 'm1' });
+    const { units, connection } = cluster.start('m1');
+    connection.cutKeys = /\/target$/;
+    await cluster.advanceUntil(async () => expect(await cluster.claims.list()).toHaveLength(1));
+
+    connection.cutKeys = /\/(target|job)$/;
+    await cluster.unplace('a.service', 'm1');
+    connection.cutKeys = /\/job$/;
+    await waitForStates('b.service', 'm1 loaded active');
+
+    expect(units.calls).not.toContain('load a.service');
+  });
+
   it('runs the global units that fit its machine', async () => {
     await cluster.launch('a.service', {
       text: '[X-Fleet]\nGlobal=true\nMachineMetadata=disk=ssd',
@@ -221,7 +236,7 @@ describe('Agent', () => {
     await cluster.advanceUntil(() => expect(starts).toBe(2));
 
     expect(startsAfterWaiting).toBe(1);
-    expect(await readStates('a.service')).toEqual(['m1 bad-setting inactive']);
+    await waitForStates('a.service', 'm1 bad-setting inactive');
     expect(JSON.stringify(log.lines)).toContain('bad unit file setting');
   });
 
@@ -265,6 +280,7 @@ describe('Agent', () => {
       [],
     );
     expect(units.files.size).toBe(0);
+    expect(await cluster.claims.list()).toEqual([]);
   });
 
   it('stops a unit on close although the first attempt is interrupted', async () => {
@@ -333,15 +349,43 @@ describe('an agent that cannot reach the store', () => {
 
     connection.isCut = true;
     await cluster.advance(21_000);
-    const stoppedEarly = units.calls.includes('stop a.service');
+    const stoppedEarly = units.calls.includes('unload a.service');
     await cluster.advance(9_000);
 
     expect(stoppedEarly).toBe(false);
-    expect(units.calls).toContain('stop a.service');
-    expect(units.calls).not.toContain('stop g.service');
+    expect(units.calls).toContain('unload a.service');
+    expect(units.calls).not.toContain('unload g.service');
   });
 
-  it.each(['states', 'stop'] as const)('retries fencing soon if %s() fails', async (method) => {
+  it('stops a unit that systemd started, and lets nothing start it again', async () => {
+    await cluster.launch('db.service', { on: 'm1', state: 'loaded' });
+    const { units, connection } = await startMachine();
+    await units.start('db.service');
+    const unload = units.unload.bind(units);
+    // A timer fires between the stop and the reload.
+    units.unload = (unit) => unload(unit).then(() => units.start(unit));
+
+    connection.isCut = true;
+    await cluster.advance(28_000);
+
+    expect(await units.states(['db.service'])).toMatchObject([{ activeState: 'inactive' }]);
+    await expect(units.start('db.service')).rejects.toThrow('not found');
+  });
+
+  it('loads a failed unit again after reconnecting, but does not start it', async () => {
+    const { units, connection } = await startMachine();
+    units.set('a.service', { activeState: 'failed', subState: 'failed' });
+    connection.isCut = true;
+    await cluster.advance(31_000);
+    units.calls.length = 0;
+
+    connection.isCut = false;
+    await cluster.advance(11_000, connection);
+
+    expect(units.calls).toEqual(['load a.service', 'daemon-reload']);
+  });
+
+  it.each(['states', 'unload'] as const)('retries fencing soon if %s() fails', async (method) => {
     const { units, connection } = await startMachine();
     connection.isCut = true;
     const spy = vi.spyOn(units, method).mockRejectedValue(new Error('no response'));
@@ -350,7 +394,7 @@ describe('an agent that cannot reach the store', () => {
     spy.mockRestore();
     await cluster.advance(1_000);
 
-    expect(units.calls).toContain('stop a.service');
+    expect(units.calls).toContain('unload a.service');
   });
 
   it('fences adopted units unless their files say that they are global', async () => {
@@ -366,7 +410,10 @@ describe('an agent that cannot reach the store', () => {
     connection.isCut = true;
     await cluster.advance(30_000);
 
-    expect(units.calls.toSorted()).toEqual(['stop a.service', 'stop unreadable.service']);
+    expect(units.calls.filter((call) => call !== 'daemon-reload').toSorted()).toEqual([
+      'unload a.service',
+      'unload unreadable.service',
+    ]);
   });
 
   it('keeps units running for as long as probes show that the store has no quorum', async () => {
@@ -377,11 +424,11 @@ describe('an agent that cannot reach the store', () => {
     await cluster.advance(120_000);
     store.probeResults = ['refused', 'silent', 'silent'];
     await cluster.advance(25_000);
-    const stoppedEarly = units.calls.includes('stop a.service');
+    const stoppedEarly = units.calls.includes('unload a.service');
     await cluster.advance(5_000);
 
     expect(stoppedEarly).toBe(false);
-    expect(units.calls).toContain('stop a.service');
+    expect(units.calls).toContain('unload a.service');
   });
 
   it('does not take refused connections as proof of an outage if it has peers', async () => {
@@ -392,7 +439,7 @@ describe('an agent that cannot reach the store', () => {
     store.probeResults = ['refused', 'refused', 'refused'];
     await cluster.advance(30_000);
 
-    expect(units.calls).toContain('stop a.service');
+    expect(units.calls).toContain('unload a.service');
   });
 
   it('keeps units running for as long as most machines vote for an outage', async () => {
@@ -401,12 +448,12 @@ describe('an agent that cannot reach the store', () => {
     connection.isCut = true;
     peers.isOutage = true;
     await cluster.advance(90_000);
-    const stoppedEarly = units.calls.includes('stop a.service');
+    const stoppedEarly = units.calls.includes('unload a.service');
     peers.isOutage = false;
     await cluster.advance(28_000);
 
     expect(stoppedEarly).toBe(false);
-    expect(units.calls).toContain('stop a.service');
+    expect(units.calls).toContain('unload a.service');
   });
 
   it('stops its units in time while a reload waits for a request in flight', async () => {
@@ -421,7 +468,7 @@ describe('an agent that cannot reach the store', () => {
     failRequests();
     await abandoned;
 
-    expect(units.calls).toContain('stop a.service');
+    expect(units.calls).toContain('unload a.service');
   });
 
   it('stops its units anyway if the store lost its quorum only briefly', async () => {
@@ -432,7 +479,7 @@ describe('an agent that cannot reach the store', () => {
     store.probeResults = ['refused', 'refused', 'silent'];
     await cluster.advance(10_000);
 
-    expect(units.calls).toContain('stop a.service');
+    expect(units.calls).toContain('unload a.service');
   });
 
   it.each([
@@ -491,7 +538,7 @@ describe('oneshot units', () => {
       await cluster.registry.startUnit('a.service', 'start');
       await cluster.advanceUntil(() => expect(units.calls).toContain('start a.service'));
 
-      expect(callsAfterMove).toEqual(['load a.service', 'daemon-reload']);
+      expect(callsAfterMove).not.toContain('start a.service');
     },
   );
 

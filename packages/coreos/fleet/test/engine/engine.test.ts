@@ -2,6 +2,8 @@ import { silentLogger, systemClock } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { ClaimStore } from '../../src/registry/claim-store.js';
+import { HeartbeatHistory } from '../../src/registry/heartbeat-history.js';
 import { ClusterView } from '../../src/registry/cluster-view.js';
 import { Engine } from '../../src/engine/engine.js';
 import { LeaderElection } from '../../src/engine/leader-election.js';
@@ -72,6 +74,8 @@ function startEngine(
     movesInMinority: false,
     peers: { ruleOutOutage },
     leadership: new LeaderElection({ keys, clock, machineId, ttlMs: leaseMs }),
+    claims: new ClaimStore({ etcd, prefix }),
+    history: new HeartbeatHistory({ etcd, prefix, clock, timeoutMs: 200 }),
     placements: new Placements({ etcd, prefix }),
   });
   let closing: Promise<void> | undefined;
@@ -146,9 +150,9 @@ describe('the leading engine', () => {
   });
 
   it.each(['changed', 'destroyed'])(
-    'places a %s unit in a large cluster only after its machine has unloaded it',
+    'places a %s unit only after an agent that writes no claims has unloaded it',
     async (history) => {
-      for (let i = 1; i <= 9; i += 1) await cluster.addMachine(`m${i}`);
+      for (let i = 1; i <= 3; i += 1) await cluster.addMachine(`m${i}`);
       await cluster.run('a.service', 'm2');
       if (history === 'destroyed') await cluster.registry.destroyUnit('a.service');
       await cluster.submit('a.service', 'launched', `${sleepText}[X-Fleet]\nMachineID=m3\n`);
@@ -162,6 +166,30 @@ describe('the leading engine', () => {
       await waitFor(async () => expect((await readPlacements())['a.service']).toBe('m3'));
     },
   );
+
+  it('holds a unit and its peer while another machine claims it, even without a state key', async () => {
+    for (const id of ['m1', 'm2']) await cluster.addMachine(id);
+    await cluster.claims.write('m2', ['db.service']);
+    await cluster.submit('db.service', 'loaded', `${sleepText}[X-Fleet]\nMachineID=m1\n`);
+    await cluster.submit(
+      'app.service',
+      'launched',
+      `${sleepText}[X-Fleet]\nMachineOf=db.service\n`,
+    );
+    await cluster.submit('other.service', 'launched');
+
+    startEngine('m1', { leaseMs: 60_000 });
+    await waitFor(async () => expect((await readPlacements())['other.service']).toBeDefined());
+    expect(await readPlacements()).toMatchObject({
+      'app.service': undefined,
+      'db.service': undefined,
+    });
+
+    await cluster.claims.write('m2', []);
+    await waitFor(async () =>
+      expect(await readPlacements()).toMatchObject({ 'app.service': 'm1', 'db.service': 'm1' }),
+    );
+  });
 
   it('lets another engine take over when it is closed', async () => {
     const lease = { leaseMs: 60_000 };

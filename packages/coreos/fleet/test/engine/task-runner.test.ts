@@ -16,6 +16,7 @@ it('gives a unit back to its machine even if the first check of that machine fai
   const connection = new StoreConnection(client());
   const runner = new TaskRunner({
     placements: new Placements({ etcd: connection.etcd, prefix: cluster.prefix }),
+    claims: cluster.claims,
     view: { refresh: () => undefined },
     leadership: { isLeading: true },
     metrics: new EngineMetrics(),

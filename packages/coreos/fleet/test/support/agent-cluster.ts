@@ -4,6 +4,8 @@ import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { FakeUnits } from '@corral/units/testing';
 import { vi } from 'vitest';
 import { Agent } from '../../src/agent/agent.js';
+import { ClaimStore } from '../../src/registry/claim-store.js';
+import { Placements } from '../../src/registry/placements.js';
 import { ClusterView } from '../../src/registry/cluster-view.js';
 import { AgentRegistry } from '../../src/registry/agent-registry.js';
 import { Registry } from '../../src/registry/registry.js';
@@ -82,6 +84,8 @@ export class AgentCluster extends TestCluster {
         return text === undefined ? Promise.reject(new Error('ENOENT')) : Promise.resolve(text);
       },
       ttlMs: agentTtlMs,
+      claims: new ClaimStore(shared),
+      placements: new Placements(shared),
       storeMembers,
       peers,
       fenceStorage: { ageMs: () => undefined, keep: () => undefined },

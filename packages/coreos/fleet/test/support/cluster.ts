@@ -1,6 +1,7 @@
 // A registry that tests fill with machines and units, in the way that the engine and agents write them.
 import type { EtcdClient } from '@corral/etcd-client';
 import { RecordingLog } from '@corral/kit/testing';
+import { ClaimStore } from '../../src/registry/claim-store.js';
 import { Placements } from '../../src/registry/placements.js';
 import { AgentRegistry } from '../../src/registry/agent-registry.js';
 import { Registry } from '../../src/registry/registry.js';
@@ -15,6 +16,7 @@ export class TestCluster {
   readonly prefix: string;
   readonly log = new RecordingLog();
   readonly registry: Registry;
+  readonly claims: ClaimStore;
   readonly etcd: EtcdClient;
   readonly #placements: Placements;
 
@@ -23,6 +25,7 @@ export class TestCluster {
     this.prefix = `/cluster-${clusterCount}/`;
     this.etcd = etcd;
     this.registry = new Registry({ etcd, prefix: this.prefix, logger: this.log });
+    this.claims = new ClaimStore({ etcd, prefix: this.prefix });
     this.#placements = new Placements({ etcd, prefix: this.prefix });
   }
 

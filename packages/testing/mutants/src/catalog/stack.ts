@@ -55,8 +55,8 @@ export const stackBugs: readonly SuiteBug[] = [
     does: 'does not start its units again when etcd returns',
     story: 'fleet-links',
     file: 'coreos/fleet/src/agent/loaded-units.ts',
-    from: 'await Promise.all(names.map((name) => this.stop(name)));',
-    to: 'await Promise.all(names.map((name) => units.stop(name)));',
+    from: 'for (const name of names) this.#update(name, { isStarted: false });',
+    to: '',
   },
   {
     name: 'reboot-lock-without-compare',

@@ -1,0 +1,154 @@
+// Revokes the claim of a missing machine once its fence must have stopped its units. The expiry of the
+// machine's key does not prove that, because etcd's clock can jump. So the time since the machine's last
+// heartbeat is measured on the engine's monotonic clock.
+import { PeriodicTask } from '@corral/kit';
+import type { Clock, Logger } from '@corral/kit';
+import type { SchedulingState } from '../model/snapshot.js';
+import type { Claim, ClaimStore } from '../registry/claim-store.js';
+import { replayedEventsMax } from '../registry/directory-mirror.js';
+import type { HeartbeatHistory } from '../registry/heartbeat-history.js';
+import type { Placements } from '../registry/placements.js';
+import { IndexTimeline } from './index-timeline.js';
+import type { LeaderElection } from './leader-election.js';
+
+export type ClaimExpiryOptions = {
+  readonly claims: ClaimStore;
+  readonly history: HeartbeatHistory;
+  readonly placements: Pick<Placements, 'isRegistered'>;
+  readonly leadership: Pick<LeaderElection, 'isLeading'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly agentTtlMs: number;
+};
+
+type Absence = {
+  /** An index at which the machine was still registered. */
+  readonly presentIndex: number;
+  /** The latest time at which the machine can have sent a heartbeat. */
+  lastHeartbeatMs: number;
+  isLookedUp: boolean;
+  removalIndex?: number;
+};
+
+/**
+ * How often per TTL the leader samples the store's index. A heartbeat is dated up to one period late, so
+ * claims last one period less than the TTL. They thus end no later than a key that expires on time, and
+ * still after the fence, which acts two periods before the TTL.
+ */
+const samplesPerTtl = 24;
+
+export class ClaimExpiry {
+  readonly #options: ClaimExpiryOptions;
+  readonly #timeline: IndexTimeline;
+  readonly #sampleTask: PeriodicTask;
+  readonly #absences = new Map<string, Absence>();
+  #cluster: SchedulingState | undefined;
+  #observingSinceMs = Infinity;
+  #isSampling = false;
+
+  constructor(options: ClaimExpiryOptions) {
+    this.#options = options;
+    const { clock, logger, agentTtlMs, history, leadership } = options;
+    this.#timeline = new IndexTimeline(clock, agentTtlMs);
+    this.#sampleTask = new PeriodicTask({
+      clock,
+      periodMs: agentTtlMs / samplesPerTtl,
+      idleUntilMs: () => (this.#isSampling ? -Infinity : clock.now() + agentTtlMs),
+      gatherMs: 0,
+      round: async () => {
+        if (this.#isSampling && leadership.isLeading)
+          this.recordIndex(await history.readStoreIndex());
+      },
+      logger,
+      failure: 'cannot read the index of the store',
+    });
+  }
+
+  recordIndex(storeIndex: number): void {
+    this.#timeline.record(storeIndex);
+  }
+
+  /** Forgets all indexes, because the store may have been restored from a backup. */
+  recordOutage(): void {
+    this.#timeline.clear();
+  }
+
+  /** Call this for each update of the view, also while another engine leads. */
+  observe(cluster: SchedulingState): void {
+    const { clock, agentTtlMs, leadership } = this.#options;
+    const nowMs = clock.now();
+    const { machines, index: presentIndex } = this.#cluster ?? cluster;
+    this.#cluster = cluster;
+    this.#observingSinceMs = Math.min(this.#observingSinceMs, nowMs);
+    for (const id of machines.keys()) {
+      if (!cluster.machines.has(id))
+        this.#absences.set(id, { presentIndex, lastHeartbeatMs: nowMs, isLookedUp: false });
+    }
+    for (const [id, { lastHeartbeatMs }] of this.#absences) {
+      if (nowMs - lastHeartbeatMs > 2 * agentTtlMs) this.#absences.delete(id);
+    }
+    const wasSampling = this.#isSampling;
+    this.#isSampling =
+      leadership.isLeading && [...cluster.jobs.values()].some(({ target }) => target !== undefined);
+    if (this.#isSampling && !wasSampling) this.#sampleTask.wake();
+  }
+
+  /**
+   * Revokes the expired claims of these missing machines, and returns the machines whose claims remain. The
+   * caller must have ruled out an outage, in which machines keep their units without heartbeats.
+   */
+  async revokeExpired(machineIds: readonly string[]): Promise<ReadonlySet<string>> {
+    const { claims, placements } = this.#options;
+    const [allClaims, areBack] = await Promise.all([
+      claims.list(),
+      Promise.all(machineIds.map((id) => placements.isRegistered(id))),
+      Promise.all(machineIds.map((id) => this.#lookUpLastHeartbeat(id))),
+    ]);
+    const candidates = allClaims.filter(({ machineId }) => machineIds.includes(machineId));
+    const remaining = new Set<string>();
+    await Promise.all(
+      candidates.map(async (claim) => {
+        const isBack = areBack[machineIds.indexOf(claim.machineId)] === true;
+        const isRevoked = !isBack && this.#hasExpired(claim) && (await claims.revoke(claim));
+        if (!isRevoked) remaining.add(claim.machineId);
+      }),
+    );
+    return remaining;
+  }
+
+  close(): Promise<void> {
+    return this.#sampleTask.close();
+  }
+
+  #hasExpired({ machineId, index }: Claim): boolean {
+    const { clock, agentTtlMs } = this.#options;
+    if (this.#cluster?.machines.has(machineId) === true) return false;
+    const absence = this.#absences.get(machineId);
+    // A claim that is newer than the removal of the key stands for a heartbeat that the view has missed.
+    const claimedAtMs =
+      index > (absence?.removalIndex ?? 0) ? this.#timeline.findLatestMs(index) : -Infinity;
+    const lastHeartbeatMs = Math.max(
+      absence?.lastHeartbeatMs ?? this.#observingSinceMs,
+      claimedAtMs,
+    );
+    return clock.now() - lastHeartbeatMs >= agentTtlMs - agentTtlMs / samplesPerTtl;
+  }
+
+  /** If etcd's history lacks the heartbeat, the time at which the machine disappeared stands in for it. */
+  async #lookUpLastHeartbeat(machineId: string): Promise<void> {
+    const absence = this.#absences.get(machineId);
+    if (absence === undefined || absence.isLookedUp) return;
+    absence.isLookedUp = true;
+    const afterIndex = Math.max(
+      absence.presentIndex,
+      (this.#cluster?.index ?? 0) - replayedEventsMax,
+    );
+    const removal = await this.#options.history.findRemoval(machineId, afterIndex);
+    if (removal === undefined) return;
+    absence.removalIndex = removal.index;
+    absence.lastHeartbeatMs = Math.min(
+      absence.lastHeartbeatMs,
+      this.#timeline.findLatestMs(removal.lastHeartbeatIndex),
+    );
+  }
+}
