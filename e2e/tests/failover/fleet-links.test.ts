@@ -12,6 +12,7 @@ import {
   occupyMachines,
   readRuns,
   signalFleetd,
+  unitText,
   waitForAgents,
   waitForMachines,
   waitForMove,
@@ -63,6 +64,24 @@ fleetTest('links', { central: 3, workers: 2 })(
     });
 
     expectNoDoubleRun(await waitForAgents(cluster));
+  },
+);
+
+fleetTest('dependencies', { central: 1, workers: 2 })(
+  'a cut-off machine stops a loaded unit that another unit has started',
+  async ({ cluster }) => {
+    const fleet = cluster.fleet();
+    await waitForMachines(cluster);
+    await fleet.submit('db', unitText(['MachineMetadata=role=worker']));
+    // Stopping a submitted unit loads it.
+    await fleet.stop('db');
+    await fleet.start('app', `[Unit]\nRequires=db.service\n${unitText(['MachineOf=db.service'])}`);
+    const before = await waitForRuns(cluster, 'app and db to run', (runs) => runs.length === 2);
+    const hosts = listHosts(before, 'db.service');
+
+    await cluster.partition(hosts, listOthers('n2', 'n3', ...hosts));
+
+    expectNoDoubleRun(await waitForMove(cluster, before, hosts));
   },
 );
 

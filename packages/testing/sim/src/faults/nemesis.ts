@@ -9,7 +9,6 @@ import type { Operator } from './operator.js';
 /** The parts of the simulation that faults act on, in addition to the machines and the network. */
 interface NemesisContext extends SimContext {
   readonly operator: Operator;
-  stepClock(machine: Machine, deltaMs: number): void;
 }
 
 const linkFaultKinds: ReadonlySet<FaultKind> = new Set([

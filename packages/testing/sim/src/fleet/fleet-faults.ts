@@ -18,6 +18,8 @@ export type FleetFaultOptions = {
   /** The fault kinds to inject. If undefined, the seed picks some. */
   readonly kinds: readonly FleetFaultKind[] | undefined;
   readonly ttlMs: number;
+  /** Overrides a machine's zone for a while, which evicts the units that need that zone. */
+  readonly drain: (machine: FleetMachine, durationMs: number) => void;
   readonly onFault: (kind: FleetFaultKind, machine: FleetMachine) => void;
 };
 
@@ -30,7 +32,11 @@ export function startFleetFaults(nemesis: Nemesis, options: FleetFaultOptions): 
     const isPicked = kindPrng.next() < 0.4;
     if (!(kinds?.includes(kind) ?? isPicked)) continue;
     nemesis.repeat(kind, kindPrng, 3 * ttlMs, (faultPrng) => {
-      const machine = machines[faultPrng.below(machines.length)];
+      // Most machines of a large cluster are idle, and draining those would evict nothing.
+      const targets = machines.filter(
+        ({ running }) => kind !== 'machine drained' || running.size > 0,
+      );
+      const machine = targets[faultPrng.below(Math.max(1, targets.length))];
       const member = sim.machines[faultPrng.below(sim.machines.length)];
       if (machine === undefined || member === undefined) return;
       const durationMs = ttlMs * 3 * faultPrng.next() * faultPrng.next();
@@ -38,17 +44,15 @@ export function startFleetFaults(nemesis: Nemesis, options: FleetFaultOptions): 
       sim.log(`${description} for ${Math.round(durationMs)} ms`);
       sim.verdicts.count(kind);
       onFault(kind, machine);
-      inject(nemesis, { kind, sim, machines, machine, member, durationMs, prng: faultPrng });
+      inject(nemesis, { ...options, kind, machine, member, durationMs, prng: faultPrng });
     });
   }
 }
 
 function inject(
   nemesis: Nemesis,
-  fault: {
+  fault: FleetFaultOptions & {
     readonly kind: FleetFaultKind;
-    readonly sim: SimContext;
-    readonly machines: readonly FleetMachine[];
     readonly machine: FleetMachine;
     readonly member: Machine;
     readonly durationMs: number;
@@ -106,6 +110,27 @@ function inject(
         nemesis.schedule(durationMs, () => lostMember.start());
       }
       break;
+    case 'machine drained':
+      if (prng.next() < 0.7) cut(sim.machines);
+      fault.drain(machine, durationMs);
+      break;
+    case 'clock jump while cut off': {
+      cut(sim.machines);
+      const deltaMs = 2 * fault.ttlMs * prng.next();
+      nemesis.schedule(durationMs * prng.next() * prng.next(), () => {
+        sim.log(`the clocks of all members jump by ${Math.round(deltaMs)} ms`);
+        for (const target of sim.machines) sim.stepClock(target, deltaMs);
+      });
+      break;
+    }
+    case 'clock of a member ahead': {
+      const deltaMs = 2 * fault.ttlMs * prng.next();
+      sim.log(`the clock of ${member.host} is ahead by ${Math.round(deltaMs)} ms`);
+      cut(sim.machines);
+      sim.stepClock(member, deltaMs);
+      sim.schedule(durationMs + 2 * fault.ttlMs, () => sim.stepClock(member, -deltaMs));
+      break;
+    }
     default:
       kind satisfies never;
   }

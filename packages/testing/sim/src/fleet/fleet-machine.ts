@@ -51,6 +51,8 @@ export class FleetMachine {
   #fencedFromMs: number | undefined;
   #process: SimProcess | undefined;
   #fleetd: Fleetd | undefined;
+  /** As in systemd, a start that is requested during a stop follows that stop. */
+  #startRequestCount = 0;
 
   constructor(sim: ClientContext, options: FleetMachineOptions) {
     const { host, metadata, prng } = options;
@@ -85,6 +87,7 @@ export class FleetMachine {
   }
 
   startDaemon(): void {
+    this.#startRequestCount += 1;
     if (this.#process !== undefined || this.#units === undefined) return;
     const { host, metadata, ttlMs, engineIntervalMs, isFencing, prng, findDaemon } = this.#options;
     const process = this.#sim.spawn(this.#clock);
@@ -155,8 +158,11 @@ export class FleetMachine {
   /** Stops fleetd gracefully, as with SIGTERM. fleetd removes its units from the machine. */
   async stopDaemon(): Promise<void> {
     const process = this.#process;
+    const startRequestCount = this.#startRequestCount;
     await this.#fleetd?.close();
-    if (this.#process === process) this.killDaemon();
+    if (this.#process !== process) return;
+    this.killDaemon();
+    if (this.#startRequestCount > startRequestCount) this.startDaemon();
   }
 
   /** Powers the machine off, which stops all of its units. */
@@ -193,6 +199,8 @@ function bindUnitsToProcess(
     enable: (unit) => delayed(() => units.enable(unit)),
     command: (command, unit) =>
       delayed(async () => {
+        const dependency = /^Requires=(.+)$/m.exec(units.textOf(unit) ?? '')?.[1];
+        if (dependency !== undefined) await units.start(dependency);
         // `FakeUnits` only starts a unit that is stopped, so implement a restart as a stop and a start.
         if (command === 'restart') await units.stop(unit);
         return units.command(command === 'restart' ? 'start' : command, unit);

@@ -1,5 +1,5 @@
-// A simulated fleet user, who submits units, and stops and restarts some of them. Each request is
-// retried until it succeeds.
+// A simulated fleet user, who submits units, stops and restarts some of them, and drains machines.
+// Each request is retried until it succeeds.
 import { EtcdClient } from '@corral/etcd-client';
 import { Registry, parseUnitText } from '@corral/fleet';
 import type { TargetState } from '@corral/fleet';
@@ -9,6 +9,7 @@ import type { SimProcess } from '../time/process.js';
 import { SimClientTransport } from './client-transport.js';
 import type { ClientContext } from './client-transport.js';
 import { keyPrefix } from './fleet-machine.js';
+import type { FleetMachine } from './fleet-machine.js';
 
 export type DesiredUnit = {
   readonly isGlobal: boolean;
@@ -33,7 +34,7 @@ export class FleetUser {
   readonly #process: SimProcess;
   readonly #zones: readonly string[];
   readonly #pauseMs: number;
-  #isBusy = false;
+  #pendingCount = 0;
 
   constructor(
     sim: ClientContext,
@@ -55,11 +56,21 @@ export class FleetUser {
 
   /** Whether a change to the registry is in flight. */
   get isBusy(): boolean {
-    return this.#isBusy;
+    return this.#pendingCount > 0;
   }
 
   start(initialUnitCount: number): void {
     void this.#run(initialUnitCount);
+  }
+
+  /** Takes a machine out of its zone, for `durationMs` or until the faults end. */
+  async drain({ host, metadata }: FleetMachine, durationMs: number): Promise<void> {
+    const { loop, options } = this.#sim;
+    const setZone = (zone: string | undefined): Promise<void> =>
+      this.#retryUntilDone(() => this.#registry.setMachineMetadata(host, 'zone', zone));
+    await setZone(undefined);
+    await this.#process.sleep(Math.max(0, Math.min(durationMs, options.faultyMs - loop.now)));
+    await setZone(metadata.get('zone'));
   }
 
   async #run(initialUnitCount: number): Promise<void> {
@@ -86,7 +97,18 @@ export class FleetUser {
       ...(isGlobal ? ['Global=true'] : []),
       ...(zone === undefined ? [] : [`MachineMetadata=zone=${zone}`]),
     ];
-    const text = `[Service]\nExecStart=/bin/sleep 60\n[X-Fleet]\n${rules.join('\n')}\n`;
+    const service = '[Service]\nExecStart=/bin/sleep 60\n[X-Fleet]\n';
+    let text = `${service}${rules.join('\n')}\n`;
+    if (!isGlobal && (roll < 0.3 || roll > 0.9)) {
+      // The dependency is only loaded, so systemd starts it, and not fleet.
+      const dependency = {
+        name: `db-${name}`,
+        options: parseUnitText(text),
+        targetState: 'loaded',
+      } as const;
+      await this.#retryUntilDone(() => this.#registry.createUnit(dependency));
+      text = `[Unit]\nRequires=${dependency.name}\n${service}MachineOf=${dependency.name}\n`;
+    }
     const unit = { name, options: parseUnitText(text), targetState: 'launched' } as const;
     await this.#retryUntilDone(() => this.#registry.createUnit(unit));
     this.desiredUnits.set(name, { isGlobal, zone, targetState: 'launched' });
@@ -103,7 +125,7 @@ export class FleetUser {
   }
 
   async #retryUntilDone(operation: () => Promise<unknown>): Promise<void> {
-    this.#isBusy = true;
+    this.#pendingCount += 1;
     for (;;) {
       try {
         await operation();
@@ -112,6 +134,6 @@ export class FleetUser {
         await this.#process.sleep(retryMs);
       }
     }
-    this.#isBusy = false;
+    this.#pendingCount -= 1;
   }
 }

@@ -69,6 +69,7 @@ export class FleetWorkload {
       machines: this.#machines,
       ttlMs,
       kinds,
+      drain: (machine, durationMs) => void this.#user.drain(machine, durationMs),
       onFault: (kind, machine) => {
         this.#hasMachineFault ||= kind !== 'store without majority';
         if (kind === 'machine lost') this.#expectReschedule(machine);

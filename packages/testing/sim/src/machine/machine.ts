@@ -63,6 +63,7 @@ export interface SimContext {
   /** Returns a number that is unique within the simulation. */
   nextId(): number;
   log(text: string): void;
+  stepClock(machine: Machine, deltaMs: number): void;
 }
 
 /**

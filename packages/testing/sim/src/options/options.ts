@@ -46,6 +46,9 @@ export const fleetFaultKinds = [
   'connections refused',
   'machines partitioned',
   'store without majority',
+  'machine drained',
+  'clock jump while cut off',
+  'clock of a member ahead',
 ] as const;
 export type FleetFaultKind = (typeof fleetFaultKinds)[number];
 

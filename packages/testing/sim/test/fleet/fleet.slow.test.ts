@@ -66,6 +66,27 @@ it('never runs a unit twice while machines are firewalled or partitioned', async
   expect(faults.filter((kind) => !counts.has(kind))).toEqual([]);
 });
 
+it.each([
+  ['machine drained', 4, 3],
+  ['machine drained', 4, 5],
+  ['machine drained', 12, 7],
+  ['clock jump while cut off', 4, 6],
+] as const)(
+  'runs no unit or dependency twice with the fault "%s" among %i machines',
+  async (kind, machines, seed) => {
+    const { failure, counts } = await runSeed(seed, {
+      change: profile('fleet', {
+        ...noStoreFaults,
+        faultyMs: 90_000,
+        fleet: { ...fleet, machines, faults: [kind] },
+      }),
+    });
+
+    expect(failure).toBeUndefined();
+    expect(counts.get(kind)).toBeGreaterThan(0);
+  },
+);
+
 it("reschedules a lost machine's units within 5 seconds of its TTL expiring", async () => {
   const faults = ['machine lost'] as const;
   const { failure, counts } = await runSeed(15, {
