@@ -1,7 +1,6 @@
 // Tests what must hold for the descriptor of every kind of fault.
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { toFaultSpecs } from '../src/check/fault-schedule.js';
 import {
   allCheckFaultKinds,
   faultKinds,
@@ -10,6 +9,7 @@ import {
 } from '../src/faults.js';
 import type { Fault } from '../src/faults.js';
 import { parseFault } from '../src/parse-fault.js';
+import { toPlannedSpecs } from './support/planned-faults.js';
 
 it('the table in the docs lists every kind, and where it works', () => {
   const page = readFileSync(
@@ -59,7 +59,7 @@ it.each(allCheckFaultKinds)('a check chooses valid parameters for %s', (kind) =>
   const names = ['n1', 'n2', 'n3'];
   for (const degree of [0, 0.25, 0.5, 0.7, 0.999]) {
     const fault = { kind, victims: [0, 1], restMs: 0, holdMs: 0, degree };
-    for (const spec of toFaultSpecs(fault, names, names)) expect(parseFault(spec)).toEqual(spec);
+    for (const spec of toPlannedSpecs(fault, names, names)) expect(parseFault(spec)).toEqual(spec);
   }
 });
 

@@ -4,11 +4,11 @@ import {
   generateRandomFaults,
   planInitialFaults,
   checkLinkFaultKinds,
-  toFaultSpecs,
   checkFaultKinds,
   durationForAllKindsMs,
 } from '../../src/check/fault-schedule.js';
 import type { PlannedFault } from '../../src/check/fault-schedule.js';
+import { toPlannedSpecs } from '../support/planned-faults.js';
 
 function generate(
   seed: number,
@@ -56,7 +56,7 @@ describe('generateRandomFaults', () => {
     (kind) => {
       const names = ['n2', 'n1', 'n3'];
 
-      const [spec] = toFaultSpecs({ ...baseFault, kind, victims: [0, 1, 2] }, names, [
+      const [spec] = toPlannedSpecs({ ...baseFault, kind, victims: [0, 1, 2] }, names, [
         ...names,
         'w1',
       ]);
@@ -71,17 +71,17 @@ describe('generateRandomFaults', () => {
     const names = ['n2', 'n1', 'n3'];
     const allNames = ['n1', 'n2', 'n3', 'w1'];
 
-    expect(toFaultSpecs({ ...baseFault, victims: [0, 2] }, names, allNames)).toEqual([
+    expect(toPlannedSpecs({ ...baseFault, victims: [0, 2] }, names, allNames)).toEqual([
       { kind: 'kill', node: 'n2' },
       { kind: 'kill', node: 'n3' },
     ]);
-    expect(toFaultSpecs({ ...baseFault, kind: 'one-way' }, names, allNames)).toEqual([
+    expect(toPlannedSpecs({ ...baseFault, kind: 'one-way' }, names, allNames)).toEqual([
       { kind: 'cut', links: ['n1', 'n3', 'w1'].map((to) => ({ from: 'n2', to })) },
     ]);
-    expect(toFaultSpecs({ ...baseFault, kind: 'reset', victims: [1] }, names, names)).toMatchObject(
-      [{ kind: 'reset', links: { length: 4 } }],
-    );
-    expect(toFaultSpecs({ ...baseFault, kind: 'slow' }, names, allNames)).toMatchObject([
+    expect(
+      toPlannedSpecs({ ...baseFault, kind: 'reset', victims: [1] }, names, names),
+    ).toMatchObject([{ kind: 'reset', links: { length: 4 } }]);
+    expect(toPlannedSpecs({ ...baseFault, kind: 'slow' }, names, allNames)).toMatchObject([
       { kind: 'slow', delayMs: 80 },
     ]);
   });

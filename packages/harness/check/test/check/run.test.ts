@@ -4,8 +4,14 @@ import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { CheckedCluster } from '../../src/check/checked-cluster.js';
-import { runCheck, runClients } from '../../src/check/run.js';
+import { runCheck } from '../../src/check/released-plans.js';
+import { runClients } from '../../src/check/run.js';
 import type { Workload } from '../../src/workload/workload.js';
+import { toRound } from '../support/fake-service.js';
+import { createFakeTarget } from '../support/fake-target.js';
+
+const round = { ...toRound('kill w1'), restMs: 0, holdMs: 0 };
+const prepare = () => ({ target: createFakeTarget(), plan: { first: [round, round] } });
 
 function createBrokenCluster(workloadOverrides: Partial<Workload> = {}): {
   readonly waits: readonly string[];
@@ -58,24 +64,36 @@ it.each([
 
 it('after a violation, only makes the final reads, and does not claim that the cluster recovered', async () => {
   const { waits, cluster } = createBrokenCluster();
-  const plan = { first: [], nameOf: () => 'nemesis', strike: () => Promise.resolve('') };
   const clients = {
     workloads: [cluster.workload({})],
     apis: [undefined],
     violated: AbortSignal.abort(),
   };
 
-  const run = await runClients(cluster, { clients: 1, timeMs: 0 }, plan, clients);
+  const run = await runClients(cluster, { seed: 1, clients: 1, timeMs: 0 }, prepare, clients);
 
   expect(waits).toEqual(['stop within 10000']);
   expect(run).toMatchObject({ equalAfterMs: undefined, trouble: undefined });
 });
 
+it('names the round after which a member is found to have crashed, and runs no other', async () => {
+  const { cluster } = createBrokenCluster();
+  const options = { seed: 1, clients: 1, timeMs: 0, hasCrashed: () => Promise.resolve(true) };
+
+  const run = await runClients(
+    cluster,
+    options,
+    ({ hasAnomaly }) => ({ ...prepare(), target: createFakeTarget({ hasAnomaly }) }),
+    { workloads: [cluster.workload({})], apis: [] },
+  );
+
+  expect(run.failedRound).toMatch(/^round 1: kill w1/);
+  expect(run.faults).toEqual({ kill: 1 });
+});
+
 describe('after the last fault', () => {
   const error = new ClusterError('E_TIMEOUT', 'a step failed');
   const fail = (): Promise<never> => Promise.reject(error);
-  const fault = { kind: 'kill', victims: [0], restMs: 0, holdMs: 0, degree: 0 } as const;
-  const plan = { first: [fault, fault], nameOf: () => 'kill', strike: () => Promise.resolve('') };
 
   function run(failingStep?: 'heal' | 'progress' | 'v2' | 'v3' | 'stop' | 'finish') {
     const step = (name: string | undefined): Promise<never> =>
@@ -90,8 +108,8 @@ describe('after the last fault', () => {
         heal: () => step('heal'),
         waitFor: { converged: (options) => step(options?.api) },
       },
-      { clients: 1, timeMs: 0 },
-      plan,
+      { seed: 1, clients: 1, timeMs: 0 },
+      prepare,
       { workloads: [cluster.workload({})], apis: ['v2', 'v3'], finish: () => step('finish') },
     );
   }
@@ -99,6 +117,7 @@ describe('after the last fault', () => {
   it('reports the injected faults, and that the members converged', async () => {
     expect(await run()).toMatchObject({
       faults: { kill: 2 },
+      failedRound: undefined,
       equalAfterMs: expect.any(Number) as number,
       trouble: undefined,
     });

@@ -3,7 +3,7 @@
 import { ClusterError } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { BreakableCluster } from '../../src/check/checked-cluster.js';
-import { DefaultSchedule } from '../../src/check/default-schedule.js';
+import { listSequences, toNamedStep } from '../../src/check/default-schedule.js';
 import { readFromDeposedLeader } from '../../src/check/sequences/deposed-leader.js';
 import { writeToIsolatedLeader } from '../../src/check/sequences/isolated-leader.js';
 import { readFromLaggingFollower } from '../../src/check/sequences/lagging-follower.js';
@@ -13,6 +13,8 @@ import type {
   SequenceClient,
   SequenceCluster,
 } from '../../src/check/sequences/sequence.js';
+import { runRounds } from '../../src/engine/runner.js';
+import { createFakeTarget } from '../support/fake-target.js';
 
 /** How the fake store deviates from a correct one in which each situation arises. */
 type Script = {
@@ -123,42 +125,50 @@ describe.each<[string, Sequence, readonly (readonly [Script, RegExp])[]]>([
   });
 });
 
-describe('DefaultSchedule', () => {
-  async function runSequences(script: Script, timeMs = 12_000): Promise<DefaultSchedule> {
+describe('the sequences as steps of a schedule', () => {
+  async function runSequences(script: Script) {
     const options = {
       seed: 1,
-      timeMs,
+      timeMs: 0,
       faults: [],
       central: 3,
       faultyNodesMax: 1,
       canRunSequences: true,
       workers: [],
     };
-    const schedule = new DefaultSchedule(...createFakes(script), options);
-    for (const { run } of schedule.plan.steps ?? []) await run(new AbortController().signal);
-    return schedule;
+    const [cluster, client] = createFakes(script);
+    const violations: string[] = [];
+    const context = {
+      cluster,
+      client,
+      violated: new AbortController().signal,
+      onViolation: (reason: string) => void violations.push(reason),
+    };
+    const steps = Object.fromEntries(
+      listSequences(options).map(([name, sequence]) => [name, toNamedStep(sequence, context)]),
+    );
+    const expected = Object.keys(steps);
+    const first = expected.map((step) => ({ step, restMs: 0, holdMs: 0, faults: [] }));
+    return {
+      ...(await runRounds(createFakeTarget({ steps }), { first, expected }, options)),
+      violations,
+    };
   }
 
-  it('lists only the loss of quorum as not covered after all sequences have passed', async () => {
-    const { notCovered, violations } = await runSequences({});
-
-    expect({ notCovered, violations }).toEqual({ notCovered: ['loss of quorum'], violations: [] });
+  it('are all covered after they have passed', async () => {
+    expect(await runSequences({})).toMatchObject({ notCovered: [], violations: [] });
   });
 
-  it('lists the sequences whose situation did not arise, or for which there was no time', async () => {
-    const { notCovered } = await runSequences({ stepsDown: 'at once' }, 8_000);
+  it('are repeated and then listed if their situation does not arise', async () => {
+    const { notCovered, faults } = await runSequences({ stepsDown: 'at once' });
 
-    expect(notCovered).toEqual([
-      'deposed-leader (n1 stepped down before it could be paused)',
-      'isolated-leader (did not run)',
-      'loss of quorum',
-    ]);
+    expect(notCovered).toContain('deposed-leader (n1 stepped down before it could be paused)');
+    expect(faults).toMatchObject({ 'deposed-leader': 2, 'lagging-follower': 1 });
   });
 
-  it('reports a violation, and ends the check', async () => {
-    const { violations, signal } = await runSequences({ acknowledgesTryPut: true });
+  it('report a violation', async () => {
+    const { violations } = await runSequences({ acknowledgesTryPut: true });
 
     expect(violations).toEqual(['n1 acknowledged a write while it was isolated']);
-    expect(signal.aborted).toBe(true);
   });
 });

@@ -2,11 +2,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TimelineEvent } from '@corral/history-checker';
-import { ClusterError, isAlive, systemClock } from '@corral/kit';
+import { ClusterError, isAlive } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Nemesis } from '../../src/check/nemesis.js';
+import { runRounds } from '../../src/engine/runner.js';
 import { CommandNemesis } from '../../src/external/command-nemesis.js';
 import type { ClusterView } from '../../src/cluster-view.js';
+import { createFakeTarget } from '../support/fake-target.js';
 
 const members = ['a', 'b'].map((name) => ({ name, id: name, url: `http://${name}:2379` }));
 const view: ClusterView = {
@@ -37,7 +38,6 @@ async function injectWith(command: string, lostMember?: string) {
       healthy: () => (isHealthy() ? Promise.resolve(view) : Promise.reject(timeoutError)),
     },
     fetchStatus: () => Promise.resolve({ ...view, nodes }),
-    members,
     addEvent: (event: TimelineEvent) => void events.push(event),
   };
   const options = { seed: 7, timeMs: 1 };
@@ -47,12 +47,15 @@ async function injectWith(command: string, lostMember?: string) {
     cluster,
     options,
   );
-  const [first] = commandNemesis.plan.first;
-  const plan = { ...commandNemesis.plan, first: [{ ...first!, restMs: 0, holdMs: 1 }] };
-  const error = await new Nemesis(plan, {}).run(systemClock.now()).then(
-    () => undefined,
-    (thrown: unknown) => thrown,
-  );
+  const { signal } = new AbortController();
+  const target = createFakeTarget({
+    layout: { targets: ['a', 'b'], diskTargets: [], others: [], central: [] },
+    steps: { nemesis: commandNemesis.toStep(signal) },
+    findPrimary: () => Promise.resolve('b'),
+    waitUntilReady: () => commandNemesis.waitUntilHealthy(signal),
+  });
+  const first = [{ step: 'nemesis', nodes: ['primary'], restMs: 0, holdMs: 1, faults: [] }];
+  const { runError: error } = await runRounds(target, { first }, options);
   await commandNemesis.heal();
   const output = readFileSync(log, 'utf8').replace(/^# \S+ /gm, '# ');
   return { error, events, output };

@@ -1,10 +1,13 @@
 // Tests how a schedule is injected and healed, and when a service counts as recovered.
 import { ClusterError, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { FaultRunner } from '../../src/service/run-faults.js';
-import type { FaultRun, FaultRunOptions, FaultableService } from '../../src/service/run-faults.js';
+import { prepareFaults } from '../../src/service/run-faults.js';
+import type { FaultRun, FaultRunOptions } from '../../src/service/run-faults.js';
+import type { FaultableService } from '../../src/service/service-target.js';
+import { probe } from '../../src/workload/service-workload.js';
+import { Workload } from '../../src/workload/workload.js';
 import { installFakeClock } from '../support/fake-clock.js';
-import { createFakeService, layout, toRound } from '../support/fake-service.js';
+import { createBusyClient, createFakeService, layout, toRound } from '../support/fake-service.js';
 
 const schedule = {
   version: 1,
@@ -18,7 +21,9 @@ function run(
   progress = () => systemClock.sleep(500),
 ): Promise<FaultRun> {
   return installFakeClock().settle(
-    new FaultRunner(service, { seed: 1, forMs: 1, ...options }).run([{ progress }]),
+    prepareFaults(service, { seed: 1, forMs: 1, ...options })([
+      { ...createBusyClient(), progress, [probe]: { timeoutMs: 1_000 } },
+    ]),
   );
 }
 
@@ -52,7 +57,10 @@ it('overlaps the faults of a round, and waits for the recovery before the next r
 });
 
 it('shortens the last round to the time that is left, and does not count it as a long fault', async () => {
-  const { periods, notCovered } = await run(createFakeService(), { forMs: 40_000 });
+  const { periods, notCovered } = await run(createFakeService(), {
+    forMs: 40_000,
+    faults: ['partition'],
+  });
 
   expect(periods.at(-1)?.to).toBe(40_500);
   expect(notCovered.join()).toContain('a fault of 45 s on w1 or w2 or w3 (the run was too short)');
@@ -85,6 +93,29 @@ it('checks the units again if the workload recovers during their check', async (
   expect((await run(service)).runError?.message).toContain('after pause w1 + kill-unit w2');
 });
 
+it("does not take the writes of an etcd workload on the service's nodes for the service's own", async () => {
+  const cluster = createFakeService();
+  const progress = () => Promise.resolve();
+  const service = {
+    ...createBusyClient(() => ['w1']),
+    progress,
+    [probe]: { timeoutMs: 1_000, nodes: layout.targets },
+  };
+  // The clients of etcd move to other nodes after a fault.
+  const etcd = {
+    ...createBusyClient(() => (cluster.events.length === 0 ? layout.targets : ['n1'])),
+    progress,
+    [probe]: { timeoutMs: 1_000 },
+  };
+  Object.setPrototypeOf(etcd, Workload.prototype);
+
+  const { runError } = await installFakeClock().settle(
+    prepareFaults(cluster, { seed: 1, forMs: 1, schedule })([service, etcd]),
+  );
+
+  expect(runError).toBeUndefined();
+});
+
 it('reports a service that runs but makes no progress', async () => {
   const { runError } = await run(createFakeService(), { schedule }, timeOut);
 
@@ -98,7 +129,7 @@ it.for(['inject', 'heal'])(
     const { runError } = await run(createFakeService({ [method]: timeOut }));
 
     expect(runError?.code).toBe('E_FAILED');
-    expect(runError?.message).toContain(`cannot ${method} pause w1`);
+    expect(runError?.message).toContain(`cannot ${method} `);
   },
 );
 
@@ -114,7 +145,7 @@ function createServiceWithoutUnit(): ReturnType<typeof createFakeService> {
 }
 
 it('lists a generated fault that found nothing to hit as not covered', async () => {
-  const result = await run(createServiceWithoutUnit(), { forMs: 200_000 });
+  const result = await run(createServiceWithoutUnit(), { forMs: 300_000 });
 
   expect(result.runError).toBeUndefined();
   expect(result.notCovered[0]).toMatch(/^kill-unit w.* \(found no process\)$/);
@@ -131,8 +162,8 @@ it('fails a replay that cannot inject a fault, and heals the earlier fault', asy
 });
 
 it('fails a run that had no time for any fault', async () => {
-  expect((await run(createFakeService(), { forMs: 1_000 })).runError?.message).toBe(
-    'no fault was injected: the run was too short',
+  expect((await run(createFakeService(), { forMs: 100 })).runError?.message).toMatch(
+    /^no fault was injected: .*the run was too short/,
   );
 });
 
@@ -150,7 +181,7 @@ it.for<Partial<FaultRunOptions>>([{ faults: ['power-loss'] }, { corrupt: '/d/*' 
   (options) => {
     const service = createFakeService({ layout: { ...layout, diskTargets: [] } });
 
-    expect(() => new FaultRunner(service, { seed: 1, forMs: 1, ...options })).toThrow(
+    expect(() => prepareFaults(service, { seed: 1, forMs: 1, ...options })).toThrow(
       'no node of the service has a disk',
     );
   },

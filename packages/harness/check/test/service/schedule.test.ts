@@ -1,17 +1,16 @@
-// Tests how a service's schedule is generated, validated and summarized.
+// Tests how a service's schedule is generated and summarized.
 import { describe, expect, it } from 'vitest';
 import { listCoverageGaps } from '../../src/service/coverage.js';
-import { generateRounds } from '../../src/service/generate-schedule.js';
+import { generateRounds, listSituations } from '../../src/service/generate-schedule.js';
 import type { GeneratorOptions } from '../../src/service/generate-schedule.js';
-import { readSchedule, requireMatchingLayout } from '../../src/service/parse-schedule.js';
+import { readSchedule, requireMatchingLayout } from '../../src/engine/parse-schedule.js';
 import { createPartition, listShapes } from '../../src/service/partitions.js';
-import {
-  defaultServiceFaults,
-  describeScheduledFault,
-  serviceFaultKinds,
-  toFaultSpec,
-} from '../../src/service/schedule.js';
-import type { Round, Schedule, ServiceLayout } from '../../src/service/schedule.js';
+import { resolveRoles, toFaultSpecs } from '../../src/engine/layout.js';
+import { describeScheduledFault } from '../../src/engine/schedule.js';
+import type { Round } from '../../src/engine/schedule.js';
+import { parseFault } from '../../src/parse-fault.js';
+import { defaultServiceFaults, serviceFaultKinds } from '../../src/service/fault-kinds.js';
+import type { ServiceLayout } from '../../src/service/fault-kinds.js';
 import { layout, toRound } from '../support/fake-service.js';
 
 const seeds = [1, 2, 3, 4, 5];
@@ -37,44 +36,69 @@ describe('a generated schedule', () => {
   });
 
   it.for(seeds)(
-    'has every kind, a total power loss, a long fault and an overlap in six rounds (seed %i)',
+    'has every kind, an isolation of the primary and an overlap in six rounds (seed %i)',
     (seed) => {
       const rounds = generate(6, { seed });
 
       expect(new Set(rounds.flatMap(({ faults }) => faults.map(({ kind }) => kind)))).toEqual(
         new Set(defaultServiceFaults),
       );
-      expect(rounds[1]?.faults.map(describeScheduledFault)).toEqual(['power-loss w1,w2,w3']);
-      expect(rounds[2]).toMatchObject({ holdMs: 45_000, faults: [{ peers: { length: 3 } }] });
+      expect(rounds.map(({ name }) => name)).toContain('isolated-primary');
       expect(rounds.some(({ faults }) => faults.length === 2)).toBe(true);
     },
   );
-
-  it.for(seeds)('isolates every node once before it isolates any twice (seed %i)', (seed) => {
-    const longRounds = generate(14, { seed }).filter(({ holdMs }) => holdMs > 10_000);
-
-    expect(longRounds.flatMap(({ faults }) => faults[0]?.nodes ?? []).toSorted()).toEqual(
-      layout.targets,
-    );
-  });
 
   it.for([1, 2, 3, 5, 30])(
     'is valid, and in the end covers everything, with %i targets',
     (count) => {
       const nodes = withTargets(count);
-      const rounds = generate(200, {}, nodes);
+      const rounds = [
+        ...listSituations(nodes, defaultServiceFaults, true),
+        ...generate(200, {}, nodes),
+      ];
 
       requireMatchingLayout(readSchedule({ version: 1, rounds }), nodes);
-      expect(listCoverageGaps(rounds, nodes, defaultServiceFaults, 'too short')).toEqual([
-        'corrupt (not requested)',
+      expect(
+        listCoverageGaps(
+          { injected: rounds, tookTurns: false },
+          nodes,
+          defaultServiceFaults,
+          'too short',
+        ),
+      ).toEqual([
+        expect.stringMatching(/corrupt \(not requested\)$/),
+        ...(count === 1 ? ['failover (the service has one node)'] : []),
       ]);
     },
   );
 
   it.for(serviceFaultKinds)('uses only %s if that is the only kind', (kind) => {
-    const faults = generate(20, { kinds: [kind] }).flatMap((round) => round.faults);
+    const faults = [
+      ...listSituations(layout, [kind], true),
+      ...generate(20, { kinds: [kind] }),
+    ].flatMap((round) => round.faults);
 
     expect(new Set(faults.map((fault) => fault.kind))).toEqual(new Set([kind]));
+  });
+
+  it.for(serviceFaultKinds)('saves %s in a form that replays as valid faults', (kind) => {
+    const saved = JSON.parse(JSON.stringify(generate(20, { kinds: [kind] }))) as Round[];
+
+    const specs = readSchedule({ version: 1, rounds: saved })
+      .rounds.flatMap((round) => resolveRoles(round, layout, 'w2').faults)
+      .flatMap((fault) => toFaultSpecs(fault, layout));
+
+    expect(specs.map((spec) => parseFault(spec))).toEqual(specs);
+  });
+
+  it('aims no power loss at a role if some node has no disk', () => {
+    const faults = listSituations(
+      { ...layout, diskTargets: ['w2'] },
+      defaultServiceFaults,
+      true,
+    ).flatMap((round) => round.faults);
+
+    expect(faults.filter(({ kind }) => kind === 'power-loss')).toMatchObject([{ nodes: ['w2'] }]);
   });
 
   it('never hits a paused node with a second fault', () => {
@@ -99,7 +123,7 @@ describe('a generated schedule', () => {
     ).flatMap((round) => round.faults);
 
     expect(new Set(faults.flatMap(({ nodes }) => nodes)).size).toBe(minority);
-    expect(faults.map((fault) => toFaultSpec(fault, 'db'))).toMatchObject(
+    expect(faults.flatMap((fault) => toFaultSpecs(fault, layout))).toMatchObject(
       faults.map(() => ({ files: '/d/*' })),
     );
   });
@@ -126,7 +150,7 @@ it('has five shapes of partition for three targets', () => {
     'w1 -x- w2',
     'w1 -x- n1',
   ]);
-  expect(faults.map((fault) => toFaultSpec(fault, 'db'))).toMatchObject(
+  expect(faults.flatMap((fault) => toFaultSpecs(fault, layout))).toMatchObject(
     [6, 4, 2, 2, 2].map((length) => ({ links: { length } })),
   );
 });
@@ -136,7 +160,7 @@ it('lists what a run did not cover, with the reasons', () => {
 
   expect(
     listCoverageGaps(
-      rounds,
+      { injected: rounds, tookTurns: true },
       { ...layout, diskTargets: [] },
       ['power-loss', 'kill', 'pause'],
       'too short',
@@ -144,35 +168,6 @@ it('lists what a run did not cover, with the reasons', () => {
   ).toEqual([
     'power-loss (no node of the service has a disk)',
     'kill on 2 or 3 of 3 nodes, pause, a fault of 45 s on w1 or w3 (too short)',
-    'kill-unit, partition, corrupt (not requested)',
+    expect.stringMatching(/^kill-unit, partition, .*corrupt \(not requested\)$/),
   ]);
-});
-
-describe('a schedule from the user', () => {
-  const withFault = (fields: object) => ({
-    version: 1,
-    rounds: [
-      { restMs: 0, holdMs: 5, faults: [{ kind: 'kill', nodes: ['w1'], atMs: 0, ...fields }] },
-    ],
-  });
-
-  it.for<[unknown, string]>([
-    [null, 'the top level must be an object'],
-    [{ version: 2, rounds: [] }, '"version" in the top level must be 1'],
-    ['/nonexistent/schedule.json', 'in /nonexistent/schedule.json: ENOENT'],
-    [withFault({ kind: 'boom' }), '"kind" in fault 1 of round 1 must be "power-loss" or'],
-    [
-      withFault({ atMs: 6 }),
-      '"atMs" in fault 1 of round 1 must be a number of milliseconds from 0 to 5',
-    ],
-    [withFault({ kind: 'partition' }), '"peers" in fault 1'],
-    [withFault({ forMs: 1 }), 'has the unknown field "forMs"'],
-    [withFault({ nodes: ['n1'] }), 'n1 does not run db.service'],
-    [withFault({ kind: 'power-loss' }), 'w1 has no disk'],
-    [withFault({ kind: 'partition', peers: ['w9'] }), 'w9 does not exist'],
-  ])('is rejected in case %#', ([schedule, message]) => {
-    expect(() =>
-      requireMatchingLayout(readSchedule(schedule as Schedule), { ...layout, diskTargets: [] }),
-    ).toThrow(message);
-  });
 });

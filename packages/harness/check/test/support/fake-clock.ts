@@ -3,7 +3,7 @@ import { systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { onTestFinished, vi } from 'vitest';
 
-const timersMax = 2_000;
+const timersMax = 50_000;
 
 export type FakeClock = {
   readonly now: () => number;
@@ -22,6 +22,9 @@ export function installFakeClock(): FakeClock {
       dueTimes.push(clock.now() + delayMs);
       return clock.setTimer(delayMs, callback);
     }),
+    vi
+      .spyOn(systemClock, 'every')
+      .mockImplementation((periodMs, callback) => clock.every(periodMs, callback)),
   ];
   onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
   return {

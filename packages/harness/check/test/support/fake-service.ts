@@ -1,8 +1,10 @@
 // A service on three workers that records what a schedule does to it.
+import type { History, Operation } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
+import type { Round, ScheduledFault } from '../../src/engine/schedule.js';
 import type { Fault } from '../../src/faults.js';
-import type { FaultableService } from '../../src/service/run-faults.js';
-import type { Round, ScheduledFault, ServiceLayout } from '../../src/service/schedule.js';
+import type { ServiceLayout } from '../../src/service/fault-kinds.js';
+import type { FaultableService } from '../../src/service/service-target.js';
 import { describeFault } from '../../src/timeline.js';
 
 const workers = ['w1', 'w2', 'w3'];
@@ -22,6 +24,38 @@ export function toRound(...texts: readonly string[]): Round {
     return { kind, nodes: nodes.split(','), atMs: i * 1_000 } as ScheduledFault;
   });
   return { restMs: 1_000, holdMs: 5_000, faults };
+}
+
+/** Returns a write that ends now. */
+export function createWrite(
+  node: string,
+  key = '1',
+  kind: 'ok' | 'not-taken' | 'unknown' = 'ok',
+): Operation {
+  const now = systemClock.now();
+  return {
+    client: 0,
+    node,
+    key,
+    action: { kind: 'create', value: key },
+    invokedAt: now,
+    returnedAt: now,
+    outcome: kind === 'ok' ? { kind, node: undefined, previous: undefined } : { kind },
+  };
+}
+
+/** Returns a client that has always just had a write acknowledged by each node in `listWriters()`. */
+export function createBusyClient(listWriters: () => readonly string[] = () => workers): {
+  readonly history: History;
+} {
+  return {
+    history: {
+      marks: [],
+      get operations() {
+        return listWriters().map((node) => createWrite(node));
+      },
+    },
+  };
 }
 
 export function createFakeService(

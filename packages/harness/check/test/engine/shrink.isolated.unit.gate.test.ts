@@ -1,10 +1,10 @@
 // Tests the search for the smallest schedule, with reruns that take ten simulated seconds each.
 import { systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { findSmallestSchedule } from '../../src/service/reruns.js';
-import { describeRounds } from '../../src/service/schedule.js';
+import { findSmallestSchedule } from '../../src/engine/reruns.js';
+import { describeRounds } from '../../src/engine/schedule.js';
+import { createServiceRerun } from '../../src/service/reruns.js';
 import type {
-  Anomaly,
   CheckedService,
   ServiceCheckOptions,
   ServiceRun,
@@ -27,8 +27,9 @@ const failedRun = {
 
 /** `findAnomaly` gets the description of a rerun's schedule, and the number of the rerun. */
 async function shrink(
-  findAnomaly: (text: string, count: number) => Anomaly | false,
+  findAnomaly: (text: string, count: number) => string | false,
   budgetMs = 1_000_000,
+  overrides: Partial<ServiceRun> = {},
 ) {
   const tried: string[] = [];
   const cleanups: string[] = [];
@@ -53,10 +54,9 @@ async function shrink(
   };
   const result = await installFakeClock().settle(
     findSmallestSchedule(
-      { reset: clean('reset'), recreate: clean('recreate') },
-      failedRun,
+      createServiceRerun({ reset: clean('reset'), recreate: clean('recreate') }, options, runCheck),
+      { ...failedRun, ...overrides },
       options,
-      runCheck,
     ),
   );
   const { smallest } = result;
@@ -131,27 +131,40 @@ it('recreates the cluster once a reset has left data, and keeps its result after
   });
 });
 
+it('starts with the last round if the time of the anomaly is unknown', async () => {
+  const { tried } = await shrink(() => 'lost', undefined, { anomalyAt: undefined });
+
+  expect(tried[0]).toBe('pause w1');
+});
+
 it.for([
-  ['lost', true],
-  ['diverged', false],
-  ['not-recovered', false],
-] as const)("for the anomaly %s, skipping the nodes' copies is %s", async ([anomaly, expected]) => {
-  const clean = () => Promise.resolve({} as CheckedService);
-  const run = { ...failedRun, anomalies: [anomaly] } as unknown as ServiceRun;
-  const options = { budgetMs: 1_000, signal: new AbortController().signal };
-  const choices = new Set<boolean | undefined>();
+  ['pause primary + kill replica-1', 'situation'],
+  ['kill replica-1', undefined],
+] as const)(
+  "keeps roles, and a situation's name only with all its faults: %s",
+  async ([needed, name]) => {
+    const round = { ...toRound('pause primary', 'kill replica-1'), name: 'situation' };
 
-  await installFakeClock().settle(
-    findSmallestSchedule(
-      { reset: clean, recreate: clean },
-      run,
-      options as never,
-      (_, { skipsCopies }) => {
-        choices.add(skipsCopies);
-        return Promise.resolve(run);
-      },
-    ),
-  );
+    const { summary, smallest } = await shrink(
+      (text) => text.includes(needed) && 'lost',
+      undefined,
+      { schedule: { version: 1, rounds: [round] } },
+    );
 
-  expect([...choices]).toEqual([expected]);
+    expect(summary).toBe(`${needed}: 3 of 3`);
+    expect(smallest?.rounds[0]?.name).toBe(name);
+  },
+);
+
+it('reduces a schedule to a named step', async () => {
+  const schedule = {
+    version: 1,
+    rounds: [{ ...toRound(), step: 'compaction' }, ...rounds],
+  } as const;
+
+  const { summary } = await shrink((text) => text.includes('compaction') && 'lost', undefined, {
+    schedule,
+  });
+
+  expect(summary).toBe('compaction: 3 of 3');
 });

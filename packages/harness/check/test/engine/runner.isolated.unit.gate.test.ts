@@ -1,0 +1,200 @@
+// Tests the order of a round's steps, and which rounds count, on a target with scripted observations.
+import { systemClock } from '@corral/kit';
+import { describe, expect, it } from 'vitest';
+import { readSchedule } from '../../src/engine/parse-schedule.js';
+import { runRounds } from '../../src/engine/runner.js';
+import type { RoundPlan, RunnerOptions } from '../../src/engine/runner.js';
+import type { Round } from '../../src/engine/schedule.js';
+import {
+  crashAfterCatchUp,
+  crashDuringWrites,
+  isolatePrimary,
+} from '../../src/engine/situations.js';
+import type { Target } from '../../src/engine/target.js';
+import { installFakeClock } from '../support/fake-clock.js';
+import { createBusyClient, createWrite, layout, toRound } from '../support/fake-service.js';
+import { createFakeTarget } from '../support/fake-target.js';
+
+const isolation = isolatePrimary('partition', 1_000);
+const deny = () => Promise.resolve(false);
+
+function run(target: Target, plan: RoundPlan, options: Partial<RunnerOptions> = {}) {
+  return installFakeClock().settle(runRounds(target, plan, { seed: 1, timeMs: 0, ...options }));
+}
+
+it('starts a round only when the target is ready, if writes have stalled', async () => {
+  const target = createFakeTarget({ clients: [], waitUntilReady: () => systemClock.sleep(7_000) });
+
+  await run(target, { first: [toRound('kill primary')] });
+
+  expect(target.events[0]).toBe('8000 kill w2');
+});
+
+it('lets the nodes take turns without a primary, says so, and saves their names', async () => {
+  const target = createFakeTarget({ findPrimary: () => Promise.resolve(undefined) });
+
+  const { schedule, notCovered } = await run(target, { first: [isolation, isolation, isolation] });
+
+  expect(schedule.rounds.flatMap(({ faults }) => faults[0]?.nodes ?? []).toSorted()).toEqual(
+    layout.targets,
+  );
+  expect(notCovered).toEqual([
+    'faults aimed at the primary (no primary was known, so the nodes took turns)',
+  ]);
+});
+
+it('saves a valid schedule if the deadline cuts off the second fault of a round', async () => {
+  const { schedule } = await run(
+    createFakeTarget(),
+    { first: [], later: [toRound('kill w1', 'pause w2')] },
+    { timeMs: 1_500 },
+  );
+
+  expect(readSchedule(schedule).rounds).toEqual([{ ...toRound('kill w1'), holdMs: 500 }]);
+});
+
+describe('healing in order', () => {
+  const round: Round = {
+    restMs: 0,
+    holdMs: 2_000,
+    faults: [
+      { kind: 'kill', nodes: ['w1'], atMs: 0, healAtMs: 1_000 },
+      { kind: 'kill', nodes: ['w2'], atMs: 0 },
+    ],
+  };
+
+  it('keeps the other nodes down until the first one is up', async () => {
+    const target = createFakeTarget({}, { isUp: () => systemClock.sleep(4_000).then(() => true) });
+
+    await run(target, { first: [round] });
+
+    expect(target.events).toEqual(['0 kill w1', '0 kill w2', '1000 heal 1', '6000 heal 2']);
+  });
+
+  it('continues if the first node cannot get ready alone', async () => {
+    let onOtherHealed = (): void => undefined;
+    const otherHealed = new Promise<void>((resolve) => (onOtherHealed = resolve));
+    const target = createFakeTarget(
+      {},
+      {
+        isUp: deny,
+        heal: async ([fault]) => (fault?.id === 1 ? await otherHealed : onOtherHealed()),
+      },
+    );
+
+    expect(await run(target, { first: [round] })).toMatchObject({
+      runError: undefined,
+      faults: { kill: 2 },
+    });
+  });
+
+  it.for([100, 30_000])('repeats an early healing that fails after %i ms', async (delayMs) => {
+    const healed: number[] = [];
+    const target = createFakeTarget(
+      {},
+      {
+        async heal(faults) {
+          if (systemClock.now() > 1_000) return healed.push(...faults.map(({ id }) => id));
+          await systemClock.sleep(delayMs);
+          throw new Error('w1 is not ready');
+        },
+      },
+    );
+
+    expect((await run(target, { first: [round] })).runError).toBeUndefined();
+    expect(healed).toEqual([2, 1]);
+  });
+});
+
+describe('a situation', () => {
+  const crash = crashDuringWrites('power-loss', layout.targets, 1_000);
+  const catchUp = crashAfterCatchUp('kill', 1_000);
+
+  it.for([
+    [1, []],
+    [Infinity, ['power-loss-during-writes (the writes had stalled before the fault took effect)']],
+  ] as const)(
+    'is repeated once if %d power losses come long after the last write',
+    async ([lateCount, notCovered]) => {
+      const marks: { at: number; kind: 'fault'; text: string }[] = [];
+      let lastWrite: ReturnType<typeof createWrite> | undefined;
+      const history = {
+        marks,
+        get operations() {
+          return [lastWrite ?? createWrite('w2')];
+        },
+      };
+      const target = createFakeTarget(
+        { clients: [{ history }] },
+        {
+          async inject() {
+            lastWrite = createWrite('w2');
+            await systemClock.sleep(marks.length < lateCount ? 3_600 : 100);
+            marks.push({ at: systemClock.now(), kind: 'fault', text: '' });
+            return undefined;
+          },
+          heal: () => Promise.resolve((lastWrite = undefined)),
+        },
+      );
+
+      expect(await run(target, { first: [crash] })).toMatchObject({
+        faults: { 'power-loss': 2 },
+        notCovered,
+      });
+    },
+  );
+
+  it.for<[string, Round, number]>([
+    ['no write was acknowledged', crash, 0],
+    ['writes did not continue without w1', catchUp, 1],
+    ['w1 did not catch up', catchUp, 500],
+  ])('does not count if %s', async ([reason, round, writes]) => {
+    const clients = [createBusyClient(() => Array.from({ length: writes }, () => 'w2'))];
+    const target = createFakeTarget(
+      { clients },
+      { createCatchUpTest: () => Promise.resolve(deny) },
+    );
+
+    expect(await run(target, { first: [round] })).toMatchObject({
+      situations: [],
+      notCovered: [`${round.name} (${reason} within 45 s)`],
+      runError: undefined,
+    });
+  });
+
+  it('is healed at the deadline, does not count, and is saved whole', async () => {
+    const target = createFakeTarget({}, { isReplaced: deny });
+
+    const result = await run(
+      target,
+      { first: [], later: [isolation], expected: ['isolated-primary'] },
+      { timeMs: 9_000 },
+    );
+
+    expect(target.events.at(-1)).toBe('9000 heal 1');
+    expect(result).toMatchObject({
+      notCovered: ['isolated-primary (the run was too short)'],
+      schedule: { rounds: [isolation] },
+    });
+  });
+
+  it('is healed as soon as the run is aborted', async () => {
+    const aborted = new AbortController();
+    const isReplaced = () => {
+      systemClock.setTimer(5_000 - systemClock.now(), () => aborted.abort());
+      return deny();
+    };
+
+    const result = await run(
+      createFakeTarget({}, { isReplaced }),
+      { first: [isolation, crash], expected: ['isolated-primary'] },
+      { signal: aborted.signal },
+    );
+
+    expect(result).toMatchObject({
+      healedAt: 5_000,
+      injected: { length: 1 },
+      notCovered: ['isolated-primary (the run ended early)'],
+    });
+  });
+});

@@ -1,0 +1,288 @@
+// Tests whole checks of a simulated service: how their rounds are aimed, held, verified and counted.
+import { systemClock } from '@corral/kit';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { readSchedule } from '../../src/engine/parse-schedule.js';
+import { describeLastRound } from '../../src/engine/runner.js';
+import type { Round } from '../../src/engine/schedule.js';
+import { crashAfterCatchUp, isolatePrimary } from '../../src/engine/situations.js';
+import { ClientPool } from '../../src/service/client-pool.js';
+import { runServiceCheck } from '../../src/service/service-check.js';
+import type { ServiceCheckOptions } from '../../src/service/service-check.js';
+import { installFakeClock } from '../support/fake-clock.js';
+import { toRound } from '../support/fake-service.js';
+import { SimulatedService } from '../support/simulated-service.js';
+import type { SimulationOptions } from '../support/simulated-service.js';
+
+const isolation = isolatePrimary('partition', 1_000);
+const kill = toRound('kill w1');
+const situations = [
+  'crash-after-catch-up',
+  'isolated-primary',
+  'power-loss-during-writes',
+  'stale-node-first',
+];
+const namedBehindProxy = { hasProxy: true, features: ['repeatable-read', 'primary'] };
+const replay = (...rounds: readonly Round[]) => ({ schedule: { version: 1, rounds } }) as const;
+
+/** Without options, the check runs each situation and no random round. */
+async function check(simulation: SimulationOptions, options: Partial<ServiceCheckOptions> = {}) {
+  const service = new SimulatedService(simulation);
+  const send = vi
+    .spyOn(ClientPool.prototype, 'send')
+    .mockImplementation((request, context) => service.send(request, context));
+  onTestFinished(() => send.mockRestore());
+  const texts: unknown[] = [];
+  const run = await installFakeClock().settle(
+    runServiceCheck(service, {
+      client: { command: '', cwd: '', environment: {}, log: () => undefined },
+      workload: 'set',
+      seed: 1,
+      forMs: 1,
+      runsAllSituations: true,
+      clients: 3,
+      rate: 15,
+      onProgress: (step) => {
+        if ('text' in step) texts.push(step.text);
+      },
+      ...options,
+    }),
+  );
+  return { ...run, service, texts };
+}
+
+describe('a correct service', () => {
+  it.for<[string, SimulationOptions]>([
+    ['rejects writes on its replicas', { readsCopies: true }],
+    ['names its primary behind a proxy', namedBehindProxy],
+    [
+      'lets writes to its replicas time out',
+      {
+        intercept: (op, node, { primary }) =>
+          op === 'add' && node !== primary ? 'hang' : undefined,
+      },
+    ],
+  ])('passes every situation, and then random rounds, if it %s', async ([, simulation]) => {
+    const run = await check(simulation, { forMs: 120_000 });
+
+    expect(run).toMatchObject({
+      result: { verdict: 'passed' },
+      runError: undefined,
+      tookTurns: false,
+    });
+    expect(run.situations.toSorted()).toEqual(situations);
+    expect(run.injected.findIndex(({ name }) => name === undefined)).toBeGreaterThanOrEqual(
+      situations.length,
+    );
+  });
+
+  it.for(['slow', 'drop', 'disk'] as const)('gets %s faults on request', async (kind) => {
+    const { service } = await check({}, { faults: [kind], forMs: 10_000 });
+
+    expect(new Set(service.injected.map((fault) => fault.kind))).toEqual(new Set([kind]));
+  });
+});
+
+describe('readiness', () => {
+  it.for<[string, SimulationOptions]>([
+    ['w2 · primary w2', {}],
+    ['w1 w2 w3 · no primary is known', { hasProxy: true }],
+    ['w1 w2 w3 · primary w2', namedBehindProxy],
+  ])('the setup reports writes via %s', async ([text, simulation]) => {
+    expect((await check(simulation, replay())).texts[0]).toBe(
+      `db.service accepts writes via ${text}`,
+    );
+  });
+
+  it.for<[string, SimulationOptions]>([
+    ['its requests time out', {}],
+    ['its copy cannot be read', { readsCopies: true }],
+    ['it no longer acknowledges writes', { hasProxy: true }],
+  ])('a node that hangs has not recovered, because %s', async ([reason, simulation]) => {
+    const run = await check(
+      {
+        ...simulation,
+        intercept: (_, node, { injected }) =>
+          node === 'w3' && injected.length > 0 ? 'hang' : undefined,
+      },
+      { ...replay(kill, kill), recoveryMs: 20_000 },
+    );
+
+    expect(run).toMatchObject({
+      anomalies: ['not-recovered'],
+      isRecovered: false,
+      faults: { kill: 1 },
+    });
+    expect(run.runError?.message).toContain(`w3 is not ready: ${reason}`);
+  });
+
+  it('a node that hangs from the start is listed as not covered', async () => {
+    const { notCovered } = await check(
+      { intercept: (op, node) => (op === 'add' && node === 'w3' ? 'hang' : undefined) },
+      replay(kill),
+    );
+
+    expect(notCovered.join()).toContain('requests via w3 timed out even before the first fault');
+  });
+});
+
+describe('an isolation', () => {
+  it('follows the primary, and is saved by role', async () => {
+    const { injected, schedule } = await check({}, replay(isolation, isolation));
+
+    expect(injected.map(({ faults }) => faults[0]?.nodes)).toEqual([['w2'], ['w1']]);
+    expect(schedule.rounds).toEqual([isolation, isolation]);
+  });
+
+  it.for<[string, SimulationOptions]>([
+    ['rejects writes', {}],
+    ['keeps acknowledging writes', { bug: 'split-brain' }],
+    ['keeps acknowledging writes via every node', { ...namedBehindProxy, bug: 'split-brain' }],
+  ])('ends soon after the failover if the old primary %s', async ([, simulation]) => {
+    const { injected } = await check({ ...simulation, failoverMs: 12_000 }, replay(isolation));
+
+    expect(injected[0]?.holdMs).toBeGreaterThan(12_000);
+    expect(injected[0]?.holdMs).toBeLessThan(17_000);
+  });
+
+  it.for<[string, SimulationOptions]>([
+    ['no node takes over', { failoverMs: 600_000 }],
+    ['a proxy hides the primary', { hasProxy: true }],
+  ])('lasts 45 s, and does not count, if %s', async ([, simulation]) => {
+    const run = await check(simulation, replay(isolation));
+
+    expect(run).toMatchObject({
+      injected: [{ holdMs: 45_000 }],
+      situations: [],
+      runError: undefined,
+    });
+    expect(run.notCovered).toContain(
+      'isolated-primary (no other node was seen to take over within 45 s)',
+    );
+  });
+});
+
+describe('a crash after catching up', () => {
+  const options = replay(crashAfterCatchUp('kill', 1_000));
+
+  it("waits until the node's copy has the missed writes", async () => {
+    const { injected } = await check({ readsCopies: true, catchUpMs: 7_000 }, options);
+
+    const [first, second] = injected[0]?.faults ?? [];
+    expect(Number(second?.atMs) - Number(first?.healAtMs)).toBeCloseTo(7_000, -3);
+  });
+
+  it('is listed as inexact if the copy cannot be read', async () => {
+    expect((await check({}, options)).notCovered.join()).toContain(
+      'the very moment of catching up',
+    );
+  });
+});
+
+describe('verification', () => {
+  it.for([
+    ['split-brain', 'isolated-primary'],
+    ['no-sync', 'power-loss-during-writes'],
+    ['stale-node-wins', 'stale-node-first'],
+  ] as const)(
+    'ends the run for the bug %s with the round %s, which fails again alone',
+    async ([bug, name]) => {
+      const run = await check({ bug }, { forMs: 600_000 });
+      const rerun = await check({ bug }, replay(...readSchedule(run.schedule).rounds.slice(-1)));
+
+      expect(run).toMatchObject({ anomalies: ['lost'], hasAnomaly: true, anomalyAt: undefined });
+      expect(describeLastRound(run)).toContain(`(${name})`);
+      expect(run.notCovered.join()).toContain('(the run ended early)');
+      expect(rerun.anomalies).toEqual(['lost']);
+    },
+  );
+
+  it.for([{}, { features: [] }])(
+    'finds an ID that the client reads twice, with %j',
+    async (client) => {
+      expect((await check({ ...client, bug: 'replays-log' }, replay(kill))).anomalies).toEqual([
+        'duplicated',
+      ]);
+    },
+  );
+
+  it('reports lost writes without waiting for a node that never gets ready', async () => {
+    const run = await check(
+      {
+        bug: 'split-brain',
+        readsCopies: true,
+        intercept: (_, node, { primary }) =>
+          node === 'w2' && primary !== 'w2' ? 'hang' : undefined,
+      },
+      { ...replay(isolation), recoveryMs: 300_000 },
+    );
+
+    expect(run).toMatchObject({ anomalies: ['lost'], isRecovered: false, runError: undefined });
+    expect(systemClock.now()).toBeLessThan(60_000);
+  });
+
+  it('injects no further fault if it finds lost writes while it waits to start a round', async () => {
+    const intercept = (op: string) => {
+      if (systemClock.now() < 20_000) return undefined;
+      return op === 'read' ? ({ type: 'ok', value: [] } as const) : ({ type: 'fail' } as const);
+    };
+
+    const run = await check(
+      { intercept },
+      replay(kill, { ...toRound('pause w3'), restMs: 20_000 }),
+    );
+
+    expect(run.anomalies).toEqual(['lost']);
+    expect(describeLastRound(run)).toBe('round 1: kill w1 for 5 s');
+  });
+
+  it('counts a read that keeps failing as a failed recovery', async () => {
+    const run = await check(
+      {
+        intercept: (op, _, { injected }) =>
+          op === 'read' && injected.length > 0 ? { type: 'fail' } : undefined,
+      },
+      { ...replay(kill, kill), recoveryMs: 5_000 },
+    );
+
+    expect(run).toMatchObject({ anomalies: ['not-recovered'], faults: { kill: 1 } });
+  });
+
+  it.for([
+    [90_000, 300_000, []],
+    [30_000, 5_000, ['diverged']],
+  ] as const)(
+    'a copy that lags for %i ms, with a recovery time of %i ms, has the anomalies %j',
+    async ([catchUpMs, recoveryMs, anomalies]) => {
+      const run = await check({ readsCopies: true, catchUpMs }, { ...replay(kill), recoveryMs });
+
+      expect(run.anomalies).toEqual(anomalies);
+    },
+  );
+});
+
+describe('a client that declares no features', () => {
+  it('gets no request that a released client could crash on', async () => {
+    const { service } = await check({ features: [] });
+
+    expect(new Set(service.requests)).toEqual(new Set(['setup', 'read', 'read-copy', 'add']));
+  });
+
+  it('may drain a queue in its read', async () => {
+    const run = await check({ features: [], isQueue: true });
+
+    expect(run).toMatchObject({ result: { verdict: 'passed' }, runError: undefined });
+    expect(run.notCovered.join()).toContain('a read after each round');
+  });
+});
+
+it.for([
+  [{ type: 'ok', value: 'db-1' }, "the primary must be null or one of w1, w2, w3, not 'db-1'"],
+  [{ type: 'unsupported' }, 'the client lists "primary" in its features'],
+] as const)(
+  'gives an error instead of a verdict if the response to "primary" is %j',
+  async ([response, message]) => {
+    await expect(
+      check({ ...namedBehindProxy, intercept: (op) => (op === 'primary' ? response : undefined) }),
+    ).rejects.toThrow(message);
+  },
+);

@@ -1,0 +1,95 @@
+// Tests the verification of a set or a register whose clients are still running.
+import { systemClock } from '@corral/kit';
+import { expect, it } from 'vitest';
+import { IdSequence } from '../../src/workload/id-sequence.js';
+import { RegisterWorkload } from '../../src/workload/register-workload.js';
+import { probe } from '../../src/workload/service-workload.js';
+import { confirmSetAnomaly } from '../../src/workload/set-anomalies.js';
+import { SetWorkload } from '../../src/workload/set-workload.js';
+import { installFakeClock } from '../support/fake-clock.js';
+import { createWrite } from '../support/fake-service.js';
+
+const { signal } = new AbortController();
+
+/** The adds of a and b were acknowledged, that of r was rejected, and that of u has an unknown outcome. */
+function confirm(read: () => string | Promise<string>): Promise<boolean> {
+  const adds = [
+    createWrite('w1', 'a'),
+    createWrite('w1', 'b'),
+    createWrite('w1', 'r', 'not-taken'),
+    createWrite('w1', 'u', 'unknown'),
+  ];
+  return installFakeClock().settle(
+    confirmSetAnomaly(adds, async () => (await read()).split(' '), signal),
+  );
+}
+
+it.for(['a', 'a b b', 'a b r', 'a b u u'])(
+  'confirms an anomaly if every read returns "%s"',
+  async (ids) => {
+    expect(await confirm(() => ids)).toBe(true);
+  },
+);
+
+it.for(['a b', 'a b u', 'a b newer'])('accepts "%s" without waiting', async (ids) => {
+  expect(await confirm(() => ids)).toBe(false);
+  expect(systemClock.now()).toBe(0);
+});
+
+it.for([
+  ['the missing ID appears', 'a b'],
+  ['another ID is missing', 'b'],
+] as const)('confirms nothing if %s seconds later', async ([, ids]) => {
+  expect(await confirm(() => (systemClock.now() < 4_500 ? 'a' : ids))).toBe(false);
+});
+
+it('does not let slow reads use up the time for catching up', async () => {
+  const responses = ['a', 'a'];
+
+  expect(await confirm(() => systemClock.sleep(20_000).then(() => responses.pop() ?? 'a b'))).toBe(
+    false,
+  );
+});
+
+it('does not pass a set whose confirmed anomaly is missing from the final read', async () => {
+  const clock = installFakeClock();
+  const ids: number[] = [];
+  let isStale = true;
+  const workload = new SetWorkload(
+    {
+      add: (id) => Promise.resolve(ids.push(id)),
+      read: () => Promise.resolve(isStale ? [] : ids),
+      rate: 10,
+      isReadRepeatable: true,
+    },
+    { ids: new IdSequence() },
+  );
+  await clock.settle(workload.start());
+
+  expect(await clock.settle(workload[probe].hasAnomaly!(1_000, signal))).toBe(true);
+  isStale = false;
+
+  await expect(clock.settle(workload.stop())).rejects.toThrow('but the final read is right');
+});
+
+it('finds the loss of a register that the clients no longer use, also after an earlier verification', async () => {
+  const clock = installFakeClock();
+  const values = new Map<string, number>();
+  await using workload = new RegisterWorkload(
+    {
+      write: (key, value) => Promise.resolve(values.set(key, value)),
+      read: (key) => Promise.resolve(values.get(key) ?? null),
+      seed: 1,
+      clients: 1,
+      isReadRepeatable: true,
+    },
+    { ids: new IdSequence() },
+  );
+  const verify = () => clock.settle(workload[probe].hasAnomaly!(1_000, signal));
+  await clock.settle(workload.start().then(() => workload.progress(150)));
+
+  expect(await verify()).toBe(false);
+  values.delete([...values.keys()][0] ?? '');
+
+  expect(await verify()).toBe(true);
+});
