@@ -54,12 +54,8 @@ export function findCrashes(lines: readonly LogLine[]): readonly Crash[] {
     const exit = isUnrequestedCleanExit ? 'code=exited, status=0' : exitPattern.exec(text)?.[1];
     if (exit === undefined) return [];
     const earlierLines = lines.slice(0, index).filter((line) => line.node === node);
-    const startIndex = earlierLines.findLastIndex((line) => unitStatePattern.test(line.text));
-    const cause = earlierLines
-      .slice(startIndex + 1)
-      .slice(-causeLineCount)
-      .flatMap((line) => causePattern.exec(line.text)?.[0] ?? [])
-      .at(-1);
+    // SIGKILL comes from outside, so no logged error explains it.
+    const cause = exit.endsWith('/KILL') ? undefined : findCause(earlierLines);
     return {
       node,
       exit,
@@ -74,4 +70,13 @@ function isFollowedByStop(lines: readonly LogLine[], index: number): boolean {
     .slice(index + 1)
     .find(({ node, text }) => node === lines[index]?.node && unitStatePattern.test(text));
   return unitStatePattern.exec(next?.text ?? '')?.[1] === 'Stopped';
+}
+
+/** Returns the last error in a node's `lines`, but none of an earlier process. */
+function findCause(lines: readonly LogLine[]): string | undefined {
+  return lines
+    .slice(lines.findLastIndex(({ text }) => unitStatePattern.test(text)) + 1)
+    .slice(-causeLineCount)
+    .flatMap(({ text }) => causePattern.exec(text)?.[0] ?? [])
+    .at(-1);
 }
