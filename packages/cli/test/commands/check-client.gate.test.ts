@@ -104,6 +104,7 @@ it('never resets a named cluster, on which the library can replay the schedule',
   const load = cluster.workload({
     add: (id) => fetch(`${url}${id}`),
     read: async () => (await fetch(url)).json() as Promise<string[]>,
+    isReadRepeatable: true,
     rate: 50,
   });
 
@@ -121,7 +122,7 @@ it('never resets a named cluster, on which the library can replay the schedule',
   await expect(cluster.runFaults({ seed: 0.5 })).rejects.toThrow('a whole number');
   await load.start();
   await expect(cluster.runFaults({ unit: 'db' })).rejects.toThrow('your units: app.service');
-  await cluster.runFaults({ schedule: join(home, 'named/schedule.json') });
+  const report = await cluster.runFaults({ schedule: join(home, 'named/schedule.json') });
 
   expect(failed.stdout, failed.stderr).toMatch(/^FAIL .*\n smallest schedule +not searched/);
   expect(existsSync(join(home, 'named/smallest'))).toBe(false);
@@ -131,6 +132,7 @@ it('never resets a named cluster, on which the library can replay the schedule',
     faults: 'pause 1',
     copies: 'w1 matches',
   });
+  expect(report.failedRound).toBe('round 2: kill-unit w1');
   expect(evaluateHistory(await load.stop()).lost).not.toEqual([]);
 });
 

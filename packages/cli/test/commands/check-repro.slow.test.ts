@@ -1,10 +1,10 @@
-// Runs the repro.sh of a service's check, with a `corral` that only prints how it was called.
+// Runs the repro.sh of a check, with a `corral` that only prints how it was called.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, realpathSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findTool } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
-import { writeReproScript } from '../../src/commands/check/service-results.js';
+import { writeReproScript } from '../../src/commands/check/replay.js';
 import { createTempHome } from '../run-cli.js';
 
 it.each([

@@ -3,25 +3,15 @@ import { ClusterError } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { describeScope } from '../../src/commands/check/corral-target.js';
 import {
+  evaluateEtcdOutcome,
   reevaluateHistories,
-  saveHistories,
+  saveOutcome,
   toCheckMetadata,
 } from '../../src/commands/check/results.js';
-import type { CheckOutcome } from '../../src/commands/check/target.js';
+import type { EtcdOutcome } from '../../src/commands/check/target.js';
 import { createTempHome } from '../run-cli.js';
+import { emptyOutcome, writeAndRead } from './etcd-outcome.js';
 
-type History = CheckOutcome['histories'][number];
-
-const outcome: CheckOutcome = {
-  histories: [],
-  workload: ['watch', 'lock'],
-  faults: {},
-  skippedFaults: [],
-  tookMs: 1_000.4,
-  equalAfterMs: undefined,
-  trouble: undefined,
-  reproduceCommand: 'corral check run',
-};
 const metadata = {
   tested: 'etcd',
   workload: 'watch,lock',
@@ -31,22 +21,7 @@ const metadata = {
   repeat: 'corral check run',
 };
 
-function writeAndRead(valueRead: string): History {
-  const request = (invokedAt: number, value: string) => {
-    const node = { value, modifiedIndex: 0, createdIndex: 0 };
-    const response = { kind: 'ok', node, previous: undefined } as const;
-    return { client: 1, key: '/a', invokedAt, returnedAt: invokedAt + 1, outcome: response };
-  };
-  return {
-    operations: [
-      { ...request(0, 'x'), action: { kind: 'set', value: 'x' } },
-      { ...request(2, valueRead), action: { kind: 'get', quorum: true } },
-    ],
-    marks: [],
-  };
-}
-
-it.each<[string, Partial<CheckOutcome>, object]>([
+it.each<[string, Partial<EtcdOutcome>, object]>([
   ['no convergence, violation or service unless there was one', {}, {}],
   ['the time until the members converged', { equalAfterMs: 0 }, { equalAfterMs: 0 }],
   [
@@ -61,6 +36,13 @@ it.each<[string, Partial<CheckOutcome>, object]>([
   ],
   ['a single violation', { violations: ['n1 crashed'] }, { violation: 'n1 crashed' }],
   ['each violation once', { violations: ['a', 'b', 'a'] }, { violation: 'a; b' }],
+  ['the round that failed', { failedRound: 'round 2' }, { failedRound: 'round 2' }],
+  ['that the cluster existed before', { isExisting: true }, { cluster: 'existing' }],
+  [
+    'the situations of a default check',
+    { apis: ['v3'], rounds: { ...emptyOutcome.rounds, situations: ['compaction'] } },
+    { apis: 'v3', situations: 'compaction' },
+  ],
   ['what was not covered', { notCovered: ['power loss'] }, { notCovered: 'power loss' }],
   ['the APIs and the code', { apis: ['v2', 'v3'], code: 'abc' }, { apis: 'v2,v3', code: 'abc' }],
   [
@@ -72,7 +54,7 @@ it.each<[string, Partial<CheckOutcome>, object]>([
     },
   ],
 ])('records %s', (_name, changes, expected) => {
-  expect(toCheckMetadata({ ...outcome, ...changes }, 7)).toStrictEqual({
+  expect(toCheckMetadata({ ...emptyOutcome, ...changes }, 7)).toStrictEqual({
     ...metadata,
     ...expected,
   });
@@ -87,11 +69,10 @@ it.each([
   async (v2, v3, verdict, report) => {
     const dir = createTempHome(onTestFinished);
     const histories = [writeAndRead(v2), writeAndRead(v3)];
+    const outcome = evaluateEtcdOutcome({ ...emptyOutcome, histories, apis: ['v2', 'v3'] }, 7);
     const expected = { result: { verdict, acknowledged: 2 }, report };
 
-    expect(saveHistories(dir, { ...outcome, histories }, { apis: 'v2,v3' })).toMatchObject(
-      expected,
-    );
+    expect(saveOutcome(dir, outcome, dir)).toMatchObject(expected);
     expect(await reevaluateHistories(dir)).toMatchObject(expected);
   },
 );

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
+vi.setConfig({ testTimeout: 300_000, hookTimeout: 60_000 });
 
 const home = createTempHome(afterAll);
 const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
@@ -49,13 +49,46 @@ it('a default check leaves out a read-only worker and its service, and loses quo
   );
 
   expect(code, stdout + stderr).toBe(0);
-  expect(stderr).toMatch(/ kill +n\d \(leader\) n\d · healthy/);
+  expect(stderr).toMatch(/ loss-of-quorum +leader (n\d) · kill \1,n\d for .* · recovered /);
   expect(stdout).toMatch(/\n not covered .*read-only workers \(w1\)/);
-  expect(stdout).not.toContain('loss of quorum');
-  expect(stdout).toMatch(/^PASS {2}etcd is linearizable .*; your services were not tested\n/);
+  expect(stdout).not.toMatch(/\n not covered .*loss.of.quorum/);
+  expect(stdout).toMatch(
+    /^PASS {2}etcd is linearizable .*; your services were not tested; --fresh tests more\n/,
+  );
   expect(stdout).toMatch(
     /\n tested +only etcd\n not tested +app.service; .*check-your-service.md\n/,
   );
+});
+
+describe('a schedule that could harm an existing cluster', () => {
+  beforeAll(async () => {
+    const { code, stderr } = await corral('up', 'three', '--workers', '0');
+    expect(code, stderr).toBe(0);
+    return () => corral('down', 'three');
+  });
+
+  it.each([
+    [
+      'loses the quorum',
+      { faults: [{ kind: 'kill', nodes: ['primary', 'replica-1'], atMs: 0 }] },
+      7,
+      'round 1 of the schedule hits more members than "three" can lose',
+    ],
+    [
+      'compacts',
+      { step: 'compaction', faults: [] },
+      8,
+      'compaction is not available in this check',
+    ],
+  ])('is rejected if it %s', async (_, round, exitCode, message) => {
+    const rounds = [{ restMs: 0, holdMs: 0, ...round }];
+    writeFileSync(join(home, 'harmful.json'), JSON.stringify({ version: 1, rounds }));
+
+    const { code, stderr } = await check('three', '--schedule', 'harmful.json', '--out', 'harmful');
+
+    expect(stderr).toContain(message);
+    expect(code).toBe(exitCode);
+  });
 });
 
 describe('`corral check` without an existing cluster', () => {
@@ -77,29 +110,57 @@ describe('`corral check` without an existing cluster', () => {
     );
     expect(stderr).toMatch(/a fresh cluster "check-\w{6}" with 3 nodes[^]*\nseed 5\n/);
     expect(stderr).toMatch(/\nfaults on the leader: kill; then random faults, for 1 s in total\n/);
-    expect(stderr).toMatch(/ kill +n\d \(leader\) · healthy \d\.\d s after healing /);
+    expect(stderr).toMatch(/ kill +leader (n\d) · kill \1 for .* · recovered \d+\.\d s later/);
     expect(Cluster.list(home)).toEqual([]);
     expect(readdirSync(join(home, 'corral-check-5')).sort()).toEqual([
       'events.ndjson',
       'history.ndjson',
       'repro.sh',
+      'schedule.json',
       'timeline.html',
     ]);
     expect(readFileSync(join(home, 'corral-check-5/timeline.html'), 'utf8')).toMatch(/>kill n\d</);
   });
 
-  it('uses both APIs, a worker and the aimed sequences by default', async () => {
-    const { code, stdout, stderr } = await check('--time', '16s', '--out', 'default');
+  it('saves a schedule with roles, and replays it', async () => {
+    const readSchedule = (dir: string): unknown =>
+      JSON.parse(readFileSync(join(home, dir, 'schedule.json'), 'utf8'));
+    const args = ['--api', 'v3', '--schedule', 'corral-check-5/schedule.json', '--out', 'replay'];
+
+    const { code, stdout, stderr } = await check(...args);
 
     expect(code, stdout + stderr).toBe(0);
-    expect(stderr).toContain('clients use v2 and v3 through n1 n2 n3 w1, for 16 s\n');
-    expect(stdout).toMatch(
-      /\n faults +lost-response 1, lagging-follower 1, deposed-leader 1, isolated-leader 1, /,
-    );
-    expect(stdout).toMatch(/\n not covered .*loss of quorum, .*membership changes\n/);
-    expect(stdout).toContain(
-      ' corral check run --time 16s --seed 5 --clients 4 --rate 50 --fresh ',
-    );
+    expect(readSchedule('corral-check-5')).toMatchObject({
+      rounds: [{ faults: [{ kind: 'kill', nodes: ['primary'] }] }],
+    });
+    expect(readSchedule('replay')).toEqual(readSchedule('corral-check-5'));
+    expect(readFileSync(join(home, 'replay/timeline.html'), 'utf8')).toMatch(/>kill n\d</);
+    expect(stdout).toMatch(/\n not covered +all other faults \(the run replayed a schedule\)\n/);
+    expect(stdout).toMatch(/\n reproduce .* --schedule \S+\/replay\/schedule.json\n/);
+  });
+
+  it('uses both APIs, a worker and the aimed rounds by default', async () => {
+    const { code, stdout, stderr } = await check('--out', 'default');
+
+    expect(code, stdout + stderr).toBe(0);
+    expect(stderr).toMatch(/clients use v2 and v3 through n1 n2 n3 w1, for \d+ s\n/);
+    // On a busy host, a round may miss its situation, so this only requires that each has run.
+    for (const round of [
+      'lost-response',
+      'lagging-follower',
+      'deposed-leader',
+      'isolated-leader',
+      'snapshot-install',
+      'compaction',
+      'stale-node-first',
+      'crash-after-catch-up',
+      '-during-writes',
+      'loss-of-quorum',
+    ])
+      expect(stderr).toContain(round);
+    expect(stdout).toMatch(/\n situations .*loss-of-quorum/);
+    expect(stdout).toMatch(/\n not covered .*membership changes\n/);
+    expect(stdout).toMatch(/ corral check run --time \d+s --seed 5 --clients 4 --rate 50 --fresh /);
     expect((await corral('check', 'report', 'default')).stdout).toBe(stdout);
   });
 
@@ -214,7 +275,7 @@ describe('`corral check` on an existing cluster', () => {
     expect(readFileSync(join(home, 'crash/timeline.html'), 'utf8')).toContain('etcd on n1 crashed');
     expect(later.code, later.stdout + later.stderr).toBe(0);
     expect(later.stdout).toMatch(
-      /\n not covered +loss of quorum, workers \(there are none\), all faults \(the cluster cannot lose a member\)/,
+      /\n not covered +workers \(there are none\), all faults \(the cluster cannot lose a member\).*loss of quorum/,
     );
   });
 

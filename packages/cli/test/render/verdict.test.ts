@@ -43,3 +43,18 @@ it.each([
 
   expect(renderVerdict(passedResult, metadata, 'page', colorContext)).toContain(coloredLabel);
 });
+
+it('names the round of a failure in the headline', () => {
+  const metadata = { violation: 'n1 crashed', failedRound: 'round 2: kill n2 for 1 s' };
+
+  expect(renderVerdict(passedResult, metadata, 'page', context).split('\n')[0]).toBe(
+    'FAIL  n1 crashed; found in round 2: kill n2 for 1 s',
+  );
+});
+
+it('suggests --fresh only after a pass on an existing cluster', () => {
+  expect(renderVerdict(passedResult, { cluster: 'existing' }, 'page', context)).toMatch(
+    /^PASS .*; --fresh tests more\n/,
+  );
+  expect(renderVerdict(passedResult, {}, 'page', context)).not.toContain('--fresh');
+});
