@@ -26,6 +26,7 @@ async function startOrders(cluster: Cluster, fsync: 'on' | 'off') {
   const load = cluster.workload({
     add: (id) => request(cluster, 'POST', `/orders?id=${id}&fsync=${fsync}`),
     read: async () => (await request(cluster, 'GET', '/orders')).split('\n'),
+    isReadRepeatable: true,
   });
   await load.start();
   return load;

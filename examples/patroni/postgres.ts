@@ -5,12 +5,13 @@ import { vi } from 'vitest';
 
 export const workers = ['w1', 'w2'];
 
-/** The `add` and `read` of a workload. */
+/** The options of a workload. */
 export function orders(cluster: Cluster) {
   const onPrimary = async (sql: string) => query(cluster, await findRole(cluster, 'primary'), sql);
   return {
     add: (id: number) => onPrimary(`insert into orders values (${id})`),
     read: () => onPrimary('select id from orders'),
+    isReadRepeatable: true,
   };
 }
 
