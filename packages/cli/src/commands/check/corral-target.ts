@@ -121,7 +121,7 @@ export async function createCorralTarget(
         trouble,
         violations,
         code: testedCode,
-        isExisting: !isFresh,
+        isExisting: isDefault && !isFresh,
       },
       params.seed,
     );

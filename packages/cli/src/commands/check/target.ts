@@ -73,7 +73,7 @@ export type EtcdOutcome = Omit<EtcdRun, 'history' | 'directory'> & {
   readonly skippedFaults: readonly string[];
   /** Identifies the code under test. Unknown for an external cluster. */
   readonly code?: string;
-  /** Set for a Corral cluster that the check did not boot, and whose data it therefore spares. */
+  /** Set if the default check did not boot its cluster, and therefore spared its data. */
   readonly isExisting?: boolean;
 };
 
