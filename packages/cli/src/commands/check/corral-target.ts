@@ -72,8 +72,7 @@ export async function createCorralTarget(
   const { boot, ...opened } = await openOrBootCluster(params, flags, context, progress.on);
   const isFresh = boot !== undefined;
   let { cluster } = opened;
-  const isFull = isDefault && isFresh;
-  if (isFull && flags.time === undefined) params.timeMs = fullCheckMs;
+  if (isDefault && isFresh && flags.time === undefined) params.timeMs = fullCheckMs;
   const check = async (
     options: FaultCheckParams & Pick<CheckOptions, 'onProgress' | 'signal'>,
     announce: (text: string) => void,
