@@ -20,6 +20,7 @@ import {
   withSmallSnapshots,
 } from '@corral/cluster/internal/check';
 import type { DefaultCheckOptions } from '@corral/cluster/internal/check';
+import type { Schedule } from '@corral/check/internal/check';
 import { allCheckFaultKinds } from '@corral/check/internal/faults';
 import type { CheckFaultKind, CheckOptions } from '@corral/cluster/check';
 import { resolveSpec } from '@corral/cluster/internal';
@@ -81,7 +82,7 @@ export async function createCorralTarget(
     const code = await identifyCodeUnderTest(status);
     const startedAt = new Date(systemClock.wallTime()).toISOString();
     const expectsExits =
-      options.schedule?.rounds.some((round) => round.faults.some(({ kind }) => kind === 'disk')) ??
+      options.schedule?.rounds.some((round) => round.faults.some(failsDisk)) ??
       faults.includes('disk');
     const listCrashes = async (): Promise<readonly string[]> =>
       expectsExits ? [] : describeCrashes(cluster, environment, startedAt);
@@ -150,6 +151,10 @@ export async function createCorralTarget(
       if (isFresh) await cluster.down();
     },
   };
+}
+
+function failsDisk(fault: Schedule['rounds'][number]['faults'][number]): boolean {
+  return fault.kind === 'disk' && (fault.full === true || fault.error === true);
 }
 
 /**

@@ -78,6 +78,7 @@ export type EtcdOutcome = Omit<EtcdRun, 'history' | 'directory'> & {
 };
 
 export type CheckOutcome = EvaluatedRun & {
+  readonly result: CheckResult;
   /** The histories with their results, in the order of `metadata.apis`. */
   readonly parts: readonly {
     readonly history: CheckRun['history'];

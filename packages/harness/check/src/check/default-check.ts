@@ -1,7 +1,6 @@
 // The check that runs if no workload, API or fault is chosen. It uses every API, with registers,
 // watches and leases, through every member and worker.
 import type { History } from '@corral/history-checker';
-import { EtcdClient } from '@corral/etcd-client';
 import type { Layout } from '../engine/layout.js';
 import { requireMatchingLayout } from '../engine/parse-schedule.js';
 import { planReplay } from '../engine/runner.js';
@@ -15,9 +14,8 @@ import type { ScheduleOptions } from './default-schedule.js';
 import { createEtcdTarget } from './etcd-target.js';
 import type { EtcdCluster } from './etcd-target.js';
 import { joinHistories, shiftToZero } from './histories.js';
-import { checkExpiringKeys, writeExpiringKeys } from './key-expiry.js';
+import { FinalChecks } from './final-checks.js';
 import { monitorLeaders } from './leader-monitor.js';
-import { compareMemberState, writeLongLivedState } from './member-state.js';
 import type { CheckOptions } from './options.js';
 import { runClients } from './run.js';
 import type { EtcdRun, PrepareTarget } from './run.js';
@@ -29,6 +27,11 @@ export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
   ScheduleOptions & {
     readonly apis: readonly ApiName[];
     readonly layout: Layout;
+    /**
+     * Set if the workers run a real etcd's gateway. It avoids a failed member for up to a minute, so it has to
+     * serve its clients again only at the end of the check.
+     */
+    readonly hasGateways?: boolean;
     readonly members: readonly StoreAddress[];
   };
 
@@ -102,30 +105,17 @@ export async function runDefaultCheck(
     return { ...spec, workload };
   });
   // The clients of a lock may wait for each other for a long time, so they say nothing about their node.
-  const pinned = running.filter(({ keys }) => keys !== 'lock');
-  const ttlDirectory = `${client.directory}-ttl`;
-  const endpoints = members.map(({ url }) => url);
-  const v2 = apis.includes('v2') ? new EtcdClient({ endpoints }) : undefined;
-  const checkTtls = async (signal: AbortSignal): Promise<void> => {
-    const violation = v2 && (await checkExpiringKeys(v2, ttlDirectory, signal));
-    if (violation !== undefined) onViolation(violation);
-  };
-  const state = options.isDisposable === true && {
-    members,
-    apis,
-    directory: `${client.directory}-state`,
-  };
-  const stateGaps: string[] = [];
-  const compareState = async (withinMs: number, signal: AbortSignal): Promise<void> => {
-    if (state === false) return;
-    const result = await compareMemberState(state, cluster, withinMs, signal);
-    if (result.kind === 'violation') onViolation(result.reason);
-    if (result.kind === 'not-covered')
-      stateGaps.push(`the members' leases and expiration times (${result.reason})`);
-  };
+  const pinned = running.filter(
+    ({ keys, through }) =>
+      keys !== 'lock' && !(options.hasGateways === true && through === options.workers),
+  );
+  using finalChecks = new FinalChecks({
+    ...options,
+    directory: `${client.directory}-ttl`,
+    onViolation,
+  });
   try {
-    if (v2 !== undefined) await writeExpiringKeys(v2, ttlDirectory);
-    if (state !== false) await writeLongLivedState(state);
+    await finalChecks.start();
     using _ = monitorLeaders(members, onViolation);
     const run = await runClients(cluster, options, prepare, {
       workloads: running.map(({ workload }) => workload),
@@ -133,12 +123,12 @@ export async function runDefaultCheck(
       // Allow a long time for the first write. Taking a lock needs several writes within one TTL, which an
       // overloaded machine often misses.
       startTimeoutMs: recoveryTimeoutMs,
+      ...(options.hasGateways === true && { resumeTimeoutMs: 2 * recoveryTimeoutMs }),
       otherHistories: apis.map((api) => () => client.getSettledHistory(api)),
-      finish: (withinMs, signal) =>
+      finish: (withinMs, signal, isConverged) =>
         Promise.all([
           client.stop(withinMs, signal),
-          checkTtls(signal),
-          compareState(withinMs, signal),
+          finalChecks.finish(cluster, withinMs, signal, isConverged),
         ]),
       violated: violationFound.signal,
     });
@@ -152,10 +142,9 @@ export async function runDefaultCheck(
       ...run,
       histories: new Map(histories),
       violations: [...violations],
-      notCovered: [...run.rounds.notCovered, ...stateGaps],
+      notCovered: [...run.rounds.notCovered, ...finalChecks.notCovered],
     };
   } finally {
-    v2?.close();
     await client.halt();
   }
 }

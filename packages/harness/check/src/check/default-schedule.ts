@@ -45,10 +45,14 @@ export type ScheduleOptions = {
 const aimedRoundMs = 4_000;
 /** The mean election timeout. */
 const paceMs = 1_500;
+/** Long enough for writes to queue up, and too short to cause an election. */
+const syncDelayMs = 100;
+/** The writes that an isolated leader gets through each API. They outnumber those that its successor commits. */
+const uncommittedWrites = 150;
 /** The sequences that only a temporary cluster gets. They follow the rounds that test elections. */
 const storageSequences = new Map<string, Sequence>([
-  ['snapshot-install', installSnapshotUnderWatch],
   ['compaction', compactHistory],
+  ['snapshot-install', installSnapshotUnderWatch],
 ]);
 
 export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
@@ -66,7 +70,16 @@ export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
   }));
   const aimed: readonly Round[] = [
     ...steps.filter(({ step }) => !storageSequences.has(step)),
-    ...(canRunSequences && mayLoseAll ? [returnStaleNodeFirst(crash, central, paceMs)] : []),
+    ...(canRunSequences && mayLoseAll
+      ? [
+          returnStaleNodeFirst(
+            crash,
+            central,
+            paceMs,
+            crash === 'power-loss' ? syncDelayMs : undefined,
+          ),
+        ]
+      : []),
     ...steps.filter(({ step }) => storageSequences.has(step)),
     ...(canRunSequences ? [crashAfterCatchUp(crash, paceMs)] : []),
     ...(mayLoseAll ? [crashDuringWrites(crash, members.map(toRole), paceMs)] : []),
@@ -113,7 +126,16 @@ export function listSequences({
   const sequences: [string, Sequence][] = [
     ['lagging-follower', readFromLaggingFollower],
     ['deposed-leader', readFromDeposedLeader],
-    ['isolated-leader', writeToIsolatedLeader],
+    [
+      'isolated-leader',
+      (cluster, client) =>
+        writeToIsolatedLeader(
+          cluster,
+          client,
+          undefined,
+          isDisposable === true ? uncommittedWrites : 0,
+        ),
+    ],
   ];
   if (isDisposable === true) sequences.push(...storageSequences);
   // Run `lost-response` before any other fault, because after a fault the worker's proxy avoids the affected

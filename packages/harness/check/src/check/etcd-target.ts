@@ -55,7 +55,12 @@ export function createEtcdTarget(
         const { leader } = await fetchStatus();
         return leader !== null && !nodes.includes(leader) && listWriters(clients, since).length > 0;
       },
-      isUp: async (node, isHealed) => isHealed || (await fetchRaft(node)) !== undefined,
+      async isUp(node, isHealed) {
+        const { nodes, etcd } = await fetchStatus();
+        const { raft = null, slowToAnswer = false } = nodes.find(({ name }) => name === node) ?? {};
+        // Without a quorum, a real etcd accepts connections, but does not respond.
+        return isHealed || raft !== null || (etcd !== undefined && slowToAnswer);
+      },
       async createCatchUpTest() {
         const applied = Math.max(
           ...(await fetchStatus()).nodes.map(({ raft }) => raft?.applied ?? 0),

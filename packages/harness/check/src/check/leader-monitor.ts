@@ -48,7 +48,10 @@ export function monitorLeaders(
     while (!stopped.signal.aborted) {
       const reports = await Promise.all(members.map(fetchReport));
       const violation = invariants.add(reports.flat());
-      if (violation !== undefined) return onViolation(violation);
+      if (violation !== undefined) {
+        onViolation(violation);
+        return;
+      }
       await hold(intervalMs, stopped.signal);
     }
   };

@@ -70,13 +70,19 @@ export type CheckClients = {
   readonly apis: readonly (ApiName | undefined)[];
   /** How long each workload may take for its first write. Default: 10 s. */
   readonly startTimeoutMs?: number;
+  /** How long each workload may take to write again after the last round. Default: 60 s. */
+  readonly resumeTimeoutMs?: number;
   /**
    * Functions that return the histories of clients outside `workloads`, cut off before any request in flight.
    * These histories are also searched for violations while the check runs.
    */
   readonly otherHistories?: readonly (() => History)[];
   /** Sends the final requests of the clients outside `workloads`. It runs during the workloads' final reads. */
-  readonly finish?: (withinMs: number, signal: AbortSignal) => Promise<unknown>;
+  readonly finish?: (
+    withinMs: number,
+    signal: AbortSignal,
+    isConverged: boolean,
+  ) => Promise<unknown>;
   /** A signal that the caller aborts when it has found a violation itself. */
   readonly violated?: AbortSignal;
 };
@@ -118,11 +124,8 @@ export async function runClients(
   { workloads: running, apis, startTimeoutMs, otherHistories, finish, ...others }: CheckClients,
 ): Promise<Omit<EtcdRun, 'history' | 'directory'>> {
   const { clients, hasCrashed } = options;
-  const forEachWorkload = async (
-    action: (workload: Workload) => Promise<unknown>,
-  ): Promise<void> => {
-    await Promise.all(running.map(action));
-  };
+  const forEachWorkload = async (action: (workload: Workload) => Promise<unknown>) =>
+    void (await Promise.all(running.map(action)));
   await using _ = { [Symbol.asyncDispose]: () => forEachWorkload((workload) => workload.halt()) };
   await forEachWorkload((workload) => workload.start(startTimeoutMs));
   await using monitor = new ViolationMonitor({ workloads: running, otherHistories, hasCrashed });
@@ -141,10 +144,7 @@ export async function runClients(
     if (!violated.aborted) recordFailure(error);
   };
   const startedAt = systemClock.now();
-  const hasAnomaly = async (): Promise<boolean> => {
-    await monitor.verify();
-    return violated.aborted;
-  };
+  const hasAnomaly = () => monitor.verify().then(() => violated.aborted);
   const { target, plan } = prepare({ violated, clients: running, hasAnomaly });
   const signal = AbortSignal.any([violated, options.signal ?? []].flat());
   const rounds = await runRounds(target, plan, { ...options, onProgress, signal });
@@ -162,7 +162,7 @@ export async function runClients(
   if (failure === undefined && !violated.aborted) {
     onProgress({ kind: 'step', name: 'recovery', state: 'started' });
     await forEachWorkload((workload) =>
-      workload.progress(clients, recoveryTimeoutMs, violated),
+      workload.progress(clients, others.resumeTimeoutMs ?? recoveryTimeoutMs, violated),
     ).catch(recordFailedWait);
   }
   await forEachWorkload((workload) => workload.halt());
@@ -187,7 +187,7 @@ export async function runClients(
     forEachWorkload((workload) =>
       workload.stop(withinMs, finalReadsSignal).catch(recordFailedWait),
     ),
-    finish?.(withinMs, finalReadsSignal).catch(recordFailedWait),
+    finish?.(withinMs, finalReadsSignal, !isBroken).catch(recordFailedWait),
   ]);
   // If the monitor ended the check early for a violation that it cannot confirm, the check is incomplete and
   // must not pass.

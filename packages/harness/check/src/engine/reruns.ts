@@ -1,5 +1,4 @@
 // Reruns parts of a failed check for the search in shrink.ts, and decides whether each fails in the same way.
-import type { CheckResult } from '../check/verdict.js';
 import { startStep } from './progress.js';
 import type { RoundsRun, RunnerOptions } from './runner.js';
 import { describeRounds } from './schedule.js';
@@ -8,7 +7,7 @@ import { shrinkSchedule } from './shrink.js';
 import type { ShrinkResult } from './shrink.js';
 
 export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'periods' | 'runError'> & {
-  readonly result: CheckResult;
+  readonly result: { readonly verdict: string };
   /** The kinds of failure that the run has proved, the one in the verdict's headline first. */
   readonly anomalies: readonly string[];
   /** When the first of `anomalies` occurred, in the time of `periods`. If undefined, the last round is suspected. */

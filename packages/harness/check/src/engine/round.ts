@@ -85,6 +85,8 @@ export class RoundExecution {
       return;
     }
     this.miss = this.#lateStart;
+    if (this.#round.name !== undefined && this.injected.size < faults.length)
+      this.miss ??= { reason: 'a fault found nothing to hit', isRepeatable: true };
     this.isComplete = this.injected.size === faults.length;
   }
 

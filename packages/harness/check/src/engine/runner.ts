@@ -182,7 +182,10 @@ class Runner {
       for (const round of this.#plan.later ?? []) {
         if (this.#isOver()) return;
         const remainingMs = Math.round(this.#deadline - systemClock.now() - round.restMs);
-        if (remainingMs < holdMsMin) return await hold(remainingMs + round.restMs, signal);
+        if (remainingMs < holdMsMin) {
+          await hold(remainingMs + round.restMs, signal);
+          return;
+        }
         // The length of a situation is not known in advance, so the deadline has to interrupt it.
         if (round.name !== undefined) await this.#runRound(round, untilTimeUp);
         else
@@ -210,7 +213,10 @@ class Runner {
     }
     const isAimed = usesRoles(plan, layout);
     const primary = isAimed ? await target.findPrimary() : undefined;
-    if (isCanceled()) return finishStep('skipped, because the run has ended');
+    if (isCanceled()) {
+      finishStep('skipped, because the run has ended');
+      return;
+    }
     const round = isAimed ? resolveRoles(plan, layout, primary ?? this.#takeTurn(situation)) : plan;
     const period = { from: systemClock.now(), to: Infinity };
     const record = { saved: primary === undefined ? round : plan, injected: round, period };

@@ -29,14 +29,28 @@ export function crashDuringWrites(
   };
 }
 
-/** The node with the oldest data gets the best chance to become the primary, and the former primary the worst. */
-export function returnStaleNodeFirst(kind: Crash, nodeCount: number, paceMs: number): Round {
+/**
+ * The node with the oldest data gets the best chance to become the primary, and the former primary the worst.
+ * `syncDelayMs` slows the other replicas' disks, so that a power loss finds them with writes that are not synced.
+ */
+export function returnStaleNodeFirst(
+  kind: Crash,
+  nodeCount: number,
+  paceMs: number,
+  syncDelayMs?: number,
+): Round {
   const otherReplicas = Array.from({ length: nodeCount - 2 }, (_, i) => toRole(i + 2));
   const atMs = paceMs / 2;
   // The stale node returns as soon as the others are down.
   const healAtMs = atMs + 1;
   const faults: readonly ScheduledFault[] = [
     { kind, nodes: [toRole(1)], atMs: 0, until: 'behind', healAtMs },
+    {
+      kind: 'disk',
+      nodes: syncDelayMs === undefined ? [] : otherReplicas,
+      atMs: 0,
+      delayMs: syncDelayMs,
+    },
     { kind, nodes: otherReplicas, atMs, healAtMs: atMs + paceMs },
     { kind, nodes: [toRole(0)], atMs },
   ];

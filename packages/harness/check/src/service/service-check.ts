@@ -45,6 +45,7 @@ export type ServiceRun = FaultRun &
   EvaluatedRun & {
     /** Its times are relative to the first request or event. */
     readonly history: History;
+    readonly result: CheckResult;
     /** The nodes through which no request has succeeded since the last fault. They may be replicas, or down. */
     readonly silentNodes: readonly string[];
     readonly tookMs: number;

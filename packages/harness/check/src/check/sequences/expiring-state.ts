@@ -53,8 +53,12 @@ export async function readState(
   const responses = await Promise.all(
     leases.map(({ id }) => etcd3.call('leaseTimeToLive', { id, keys: true })),
   );
-  for (const { id, grantedTtl, keys } of responses)
-    state[formatLease(id)] = describeLease(grantedTtl, keys);
+  for (const { id, grantedTtl, keys, ttl: remaining } of responses) {
+    // The remaining times differ, but none of a long lease can have run out.
+    const isOver = grantedTtl >= ttl && remaining <= 0;
+    state[formatLease(id)] =
+      `${describeLease(grantedTtl, keys)}${isOver ? ' with no time left' : ''}`;
+  }
   return state;
 }
 

@@ -22,12 +22,13 @@ const stepDownElections = 5;
 /**
  * Isolates the leader, and sends it a write of `key`. The other members elect a second leader and commit a
  * write. The old leader then rejoins and the second leader is isolated, so that a third leader has to repair
- * the old leader's log.
+ * the old leader's log. With `extraWrites`, that log is longer than the new leaders' even if other clients write.
  */
 export async function writeToIsolatedLeader(
   cluster: SequenceCluster,
   client: SequenceClient,
   key = uniqueKey('uncommitted'),
+  extraWrites = 0,
 ): Promise<SequenceResult> {
   const committedKey = uniqueKey('committed');
   const { leader } = await cluster.waitFor.roles(sequenceWait);
@@ -40,7 +41,10 @@ export async function writeToIsolatedLeader(
   // Send a read after the write. If the old leader responds to the read, it has also received the write.
   const hasResponded = (await oldLeader.tryLocalGet(committedKey)).length > 0;
   const role = findRaftRole(await cluster.status({ units: false }), leader);
-  if (await write)
+  const extras = Array.from({ length: extraWrites }, (_, i) =>
+    oldLeader.tryPut(`${key}-${i}`, 'uncommitted'),
+  );
+  if ((await Promise.all([write, ...extras])).includes(true))
     return { kind: 'violation', reason: `${leader} acknowledged a write while it was isolated` };
   if (!hasResponded || role !== 'leader')
     return { kind: 'not-covered', reason: `${leader} stepped down before it received the write` };

@@ -27,8 +27,8 @@ type Watch = {
 const savedMetric = 'etcd_debugging_snap_save_total_duration_seconds_count';
 const installedMetric = 'etcd_network_snapshot_receive_success';
 const batchSize = 100;
-/** How many entries a real etcd retains after a snapshot. */
-const etcdRetainedEntries = 5_000;
+/** How many entries a member retains after a snapshot. */
+const retainedEntriesByStore = { corral: 1_000, etcd: 5_000 };
 /** How many batches of entries the leader gets to take its snapshots. */
 const snapshotBatchesMax = 30;
 
@@ -73,7 +73,11 @@ export async function installSnapshotUnderWatch(
     const installedBefore = await readCounter(follower, installedMetric);
     const expected = await changeState();
     for (const value of ['first', undefined, 'second']) await write(value);
-    await discardLog(leader, `${directory}/absent`, isRealEtcd ? etcdRetainedEntries : batchSize);
+    await discardLog(
+      leader,
+      `${directory}/absent`,
+      retainedEntriesByStore[isRealEtcd ? 'etcd' : 'corral'],
+    );
     await reconnect();
     await waitForCatchUp(cluster, follower, directory);
     const isInstalled = (await readCounter(follower, installedMetric)) > installedBefore;

@@ -75,6 +75,7 @@ export async function runDefaultCheck(
     ...scope,
     leaseTtlSeconds,
     toleratesSnapshotBugs,
+    hasGateways: status.etcd !== undefined,
   });
   const hasInjected = (kind: CheckFaultKind): boolean => run.faults[kind] !== undefined;
   const gapsByCondition: readonly (readonly [boolean, string])[] = [

@@ -4,7 +4,8 @@ import type { ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { toFlagEntries } from '../../model/store-settings/requested-settings.js';
 
 /**
- * Adds the settings for a snapshot every 100 entries, after which 10 entries are retained. The spec's own
+ * Adds the settings for a snapshot every 100 entries, after which 1,000 entries are retained. With fewer, a
+ * snapshot would replace a conflicting log after every fault, and no leader would have to repair one. The spec's own
  * settings take precedence. A real etcd retains its 5,000 entries, because 3.4 has no flag for that number,
  * and 3.5 only an undocumented one.
  */
@@ -16,6 +17,6 @@ export function withSmallSnapshots<Spec extends Pick<ClusterSpec, 'set' | 'store
     name.endsWith('snapshot-catchup-entries'),
   );
   const retention =
-    spec.store === 'etcd' || setsRetention ? {} : { 'snapshot-catchup-entries': 10 };
+    spec.store === 'etcd' || setsRetention ? {} : { 'snapshot-catchup-entries': 1_000 };
   return { ...spec, set: { 'snapshot-count': 100, ...retention, ...spec.set } };
 }
