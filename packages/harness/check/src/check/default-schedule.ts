@@ -49,11 +49,6 @@ const paceMs = 1_500;
 const syncDelayMs = 100;
 /** The writes that an isolated leader gets through each API. They outnumber those that its successor commits. */
 const uncommittedWrites = 150;
-/** The sequences that only a temporary cluster gets. They follow the rounds that test elections. */
-const storageSequences = new Map<string, Sequence>([
-  ['compaction', compactHistory],
-  ['snapshot-install', installSnapshotUnderWatch],
-]);
 
 export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
   const { timeMs, faults, central, faultyNodesMax, canRunSequences } = options;
@@ -69,7 +64,8 @@ export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
     faults: [],
   }));
   const aimed: readonly Round[] = [
-    ...steps.filter(({ step }) => !storageSequences.has(step)),
+    // The first sequence needs a cluster that has had no fault. The hardest test of elections follows it.
+    ...steps.slice(0, 1),
     ...(canRunSequences && mayLoseAll
       ? [
           returnStaleNodeFirst(
@@ -80,7 +76,7 @@ export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
           ),
         ]
       : []),
-    ...steps.filter(({ step }) => storageSequences.has(step)),
+    ...steps.slice(1),
     ...(canRunSequences ? [crashAfterCatchUp(crash, paceMs)] : []),
     ...(mayLoseAll ? [crashDuringWrites(crash, members.map(toRole), paceMs)] : []),
     // The sequences already pause and isolate the leader.
@@ -137,7 +133,8 @@ export function listSequences({
         ),
     ],
   ];
-  if (isDisposable === true) sequences.push(...storageSequences);
+  if (isDisposable === true)
+    sequences.push(['compaction', compactHistory], ['snapshot-install', installSnapshotUnderWatch]);
   // Run `lost-response` before any other fault, because after a fault the worker's proxy avoids the affected
   // member for a while.
   if (worker !== undefined)
