@@ -124,8 +124,9 @@ export async function runClients(
   { workloads: running, apis, startTimeoutMs, otherHistories, finish, ...others }: CheckClients,
 ): Promise<Omit<EtcdRun, 'history' | 'directory'>> {
   const { clients, hasCrashed } = options;
-  const forEachWorkload = async (action: (workload: Workload) => Promise<unknown>) =>
-    void (await Promise.all(running.map(action)));
+  const forEachWorkload = async (act: (workload: Workload) => Promise<unknown>): Promise<void> => {
+    await Promise.all(running.map(act));
+  };
   await using _ = { [Symbol.asyncDispose]: () => forEachWorkload((workload) => workload.halt()) };
   await forEachWorkload((workload) => workload.start(startTimeoutMs));
   await using monitor = new ViolationMonitor({ workloads: running, otherHistories, hasCrashed });

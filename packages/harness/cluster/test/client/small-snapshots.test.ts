@@ -4,7 +4,7 @@ import { withSmallSnapshots } from '../../src/client/check/small-snapshots.js';
 describe('withSmallSnapshots', () => {
   it("sets the interval and the retention for Corral's etcd", () => {
     expect(withSmallSnapshots({})).toEqual({
-      set: { 'snapshot-count': 100, 'snapshot-catchup-entries': 10 },
+      set: { 'snapshot-count': 100, 'snapshot-catchup-entries': 1_000 },
     });
   });
 
