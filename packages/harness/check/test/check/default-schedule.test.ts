@@ -44,6 +44,22 @@ it('plans every situation within a minute on a temporary cluster', () => {
   );
 });
 
+it('slows the disks of the up-to-date replicas before they lose power, but not before a kill', () => {
+  const listFaults = (options: ScheduleOptions) =>
+    listRounds({ ...options, central: 5, faultyNodesMax: 5 }).find(
+      ({ name }) => name === 'stale-node-first',
+    )?.faults;
+  const nodes = ['replica-2', 'replica-3', 'replica-4'];
+
+  expect(listFaults(temporary)).toMatchObject([
+    { kind: 'power-loss', nodes: ['replica-1'] },
+    { kind: 'disk', nodes, atMs: 0, delayMs: 100 },
+    { kind: 'power-loss', nodes, atMs: 750 },
+    { kind: 'power-loss', nodes: ['primary'] },
+  ]);
+  expect(listFaults(existing)?.map(({ kind }) => kind)).toEqual(['kill', 'kill', 'kill']);
+});
+
 it('keeps the quorum of an existing cluster, and uses only the allowed faults', () => {
   expect(new Set(listNames(existing))).toEqual(new Set(safeRounds));
   for (const { faults } of listRounds(existing)) {

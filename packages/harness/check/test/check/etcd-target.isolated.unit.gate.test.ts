@@ -53,6 +53,26 @@ it('counts a member as up once it reports its state, even without a leader', asy
 });
 
 it.for([
+  [
+    'a real etcd that does not respond',
+    true,
+    { etcd: { version: '3.5.30' } },
+    { slowToAnswer: true },
+  ],
+  ['a real etcd that refuses connections', false, { etcd: { version: '3.5.30' } }, {}],
+  ["Corral's store that does not respond", false, {}, { slowToAnswer: true }],
+] as const)(
+  'without a quorum, whether a member of %s is up is %s',
+  async ([, expected, clusterFields, nodeFields]) => {
+    const view = createView(null, [null, null, null]);
+    const nodes = view.nodes.map((node) => ({ ...node, ...nodeFields }));
+    const { control } = setUp(createFakeEtcdCluster(() => ({ ...view, ...clusterFields, nodes })));
+
+    expect(await control.isUp('n1', false)).toBe(expected);
+  },
+);
+
+it.for([
   [null, false],
   [8, false],
   [9, true],

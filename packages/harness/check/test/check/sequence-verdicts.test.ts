@@ -23,6 +23,8 @@ type Script = {
   readonly get?: 'previous';
   readonly tryLocalGet?: 'latest' | 'nothing';
   readonly acknowledgesTryPut?: true;
+  /** Acknowledges only the `tryPut` with this number, counted from 1. */
+  readonly acknowledgedTryPut?: number;
   readonly stepsDown?: 'at once' | 'never';
 };
 
@@ -34,10 +36,13 @@ function createFakes(script: Script): [SequenceCluster & BreakableCluster, Seque
     const [latest = '', previous = latest] = valuesByKey.get(key) ?? [];
     return { latest: [latest], previous: [previous], nothing: [] }[age];
   };
+  let tryPuts = 0;
   const session = {
     put,
     tryPut(key: string, value: string) {
-      return put(key, value).then(() => script.acknowledgesTryPut === true);
+      tryPuts += 1;
+      const isAcknowledged = script.acknowledgesTryPut ?? tryPuts === script.acknowledgedTryPut;
+      return put(key, value).then(() => isAcknowledged);
     },
     get: (key: string) => Promise.resolve(read(key, script.get ?? 'latest')[0]),
     tryGet: (key: string) => Promise.resolve(read(key, script.tryGet ?? 'latest')),
@@ -126,16 +131,17 @@ describe.each<[string, Sequence, readonly (readonly [Script, RegExp])[]]>([
 });
 
 describe('the sequences as steps of a schedule', () => {
+  const options = {
+    seed: 1,
+    timeMs: 0,
+    faults: [],
+    central: 3,
+    faultyNodesMax: 1,
+    canRunSequences: true,
+    workers: [],
+  };
+
   async function runSequences(script: Script) {
-    const options = {
-      seed: 1,
-      timeMs: 0,
-      faults: [],
-      central: 3,
-      faultyNodesMax: 1,
-      canRunSequences: true,
-      workers: [],
-    };
     const [cluster, client] = createFakes(script);
     const violations: string[] = [];
     const context = {
@@ -164,6 +170,15 @@ describe('the sequences as steps of a schedule', () => {
 
     expect(notCovered).toContain('deposed-leader (n1 stepped down before it could be paused)');
     expect(faults).toMatchObject({ 'deposed-leader': 2, 'lagging-follower': 1 });
+  });
+
+  it.for([
+    ['send an isolated leader extra writes, and check their responses', true, 151, 'violation'],
+    ['send no extra write to the isolated leader of an existing cluster', false, 2, 'passed'],
+  ] as const)('%s', async ([, isDisposable, acknowledgedTryPut, kind]) => {
+    const sequence = new Map(listSequences({ ...options, isDisposable })).get('isolated-leader');
+
+    expect(await sequence?.(...createFakes({ acknowledgedTryPut }))).toMatchObject({ kind });
   });
 
   it('report a violation', async () => {

@@ -2,7 +2,7 @@
 import { systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { readSchedule } from '../../src/engine/parse-schedule.js';
-import { runRounds } from '../../src/engine/runner.js';
+import { planReplay, runRounds } from '../../src/engine/runner.js';
 import type { RoundPlan, RunnerOptions } from '../../src/engine/runner.js';
 import type { Round } from '../../src/engine/schedule.js';
 import {
@@ -88,6 +88,15 @@ describe('healing in order', () => {
     });
   });
 
+  it('does not count the round if the first node is not seen to start', async () => {
+    const target = createFakeTarget({}, { isUp: deny });
+
+    expect(await run(target, { first: [{ ...round, name: 'w1-first' }] })).toMatchObject({
+      situations: [],
+      notCovered: ['w1-first (w1 was not seen to start within 30 s while other nodes were down)'],
+    });
+  });
+
   it.for([100, 30_000])('repeats an early healing that fails after %i ms', async (delayMs) => {
     const healed: number[] = [];
     const target = createFakeTarget(
@@ -159,6 +168,20 @@ describe('a situation', () => {
       situations: [],
       notCovered: [`${round.name} (${reason} within 45 s)`],
       runError: undefined,
+    });
+  });
+
+  it('ends a replay with an error if its remaining faults would be left out', async () => {
+    const target = createFakeTarget(
+      { clients: [createBusyClient(() => Array.from({ length: 500 }, () => 'w2'))] },
+      { createCatchUpTest: () => Promise.resolve(deny) },
+    );
+
+    const { runError } = await run(target, planReplay({ version: 1, rounds: [catchUp] }));
+
+    expect(runError).toMatchObject({
+      code: 'E_FAILED',
+      message: 'cannot replay the rest of the round: w1 did not catch up within 45 s',
     });
   });
 

@@ -115,6 +115,26 @@ describe('readiness', () => {
     expect(run.runError?.message).toContain(`w3 is not ready: ${reason}`);
   });
 
+  it.for([
+    [10, ['not-recovered']],
+    [500, []],
+  ] as const)(
+    'a replica whose errors slow down from %i ms to a second has the anomalies %j',
+    async ([baselineMs, anomalies]) => {
+      const run = await check(
+        {
+          getLatencyMs(node, { injected }) {
+            if (node !== 'w3') return 0;
+            return injected.length === 0 ? baselineMs : 1_000;
+          },
+        },
+        { ...replay(kill), recoveryMs: 20_000 },
+      );
+
+      expect(run.anomalies).toEqual(anomalies);
+    },
+  );
+
   it('a node that hangs from the start is listed as not covered', async () => {
     const { notCovered } = await check(
       { intercept: (op, node) => (op === 'add' && node === 'w3' ? 'hang' : undefined) },
@@ -265,6 +285,19 @@ describe('a client that declares no features', () => {
     const { service } = await check({ features: [] });
 
     expect(new Set(service.requests)).toEqual(new Set(['setup', 'read', 'read-copy', 'add']));
+  });
+
+  it('gets no request for a copy between the first write and the last', async () => {
+    const {
+      service: { requests },
+    } = await check(
+      { features: [], readsCopies: true },
+      replay(crashAfterCatchUp('kill', 1_000), kill),
+    );
+
+    const lastWrite = requests.lastIndexOf('add');
+    expect(new Set(requests.slice(requests.indexOf('add'), lastWrite))).toEqual(new Set(['add']));
+    expect(requests.slice(lastWrite)).toContain('read-copy');
   });
 
   it('may drain a queue in its read', async () => {

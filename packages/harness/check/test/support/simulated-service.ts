@@ -1,5 +1,6 @@
 // A replicated set with a primary and two replicas, together with its client program. It runs on the fake clock.
 import { systemClock } from '@corral/kit';
+import { hold } from '../../src/engine/waits.js';
 import type { Fault, FaultRecord, FaultSpec } from '../../src/faults.js';
 import type { ClientResponse } from '../../src/service/client-process.js';
 import type { CheckedService } from '../../src/service/service-check.js';
@@ -24,6 +25,8 @@ export type SimulationOptions = {
   /** Makes `read` remove the IDs that it returns. */
   readonly isQueue?: boolean;
   readonly readsCopies?: boolean;
+  /** Returns how long a response of `node` takes. Default: no time. */
+  readonly getLatencyMs?: (node: string, service: SimulatedService) => number;
   /** Replaces the response to a request, unless it returns undefined. */
   readonly intercept?: (
     op: string,
@@ -94,9 +97,11 @@ export class SimulatedService implements CheckedService {
     const { op, value } = request as { readonly op: string; readonly value?: number };
     this.requests.push(op);
     const response = this.#options.intercept?.(op, node, this) ?? this.#respond(op, node, value);
-    return response === 'hang'
-      ? new Promise(() => undefined)
-      : Promise.resolve({ id: 0, ...response });
+    if (response === 'hang') return new Promise(() => undefined);
+    return hold(this.#options.getLatencyMs?.(node, this) ?? 0, undefined).then(() => ({
+      id: 0,
+      ...response,
+    }));
   }
 
   #respond(op: string, node: string, id: number | undefined): Response {

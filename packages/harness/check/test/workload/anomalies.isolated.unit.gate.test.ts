@@ -24,6 +24,26 @@ function confirm(read: () => string | Promise<string>): Promise<boolean> {
   );
 }
 
+/** Verifies a running set on three nodes. `read` gets the IDs that have been added when it is called. */
+async function verifySet(
+  read: (ids: readonly number[], node: string) => Promise<readonly number[]>,
+): Promise<boolean> {
+  const clock = installFakeClock();
+  const ids: number[] = [];
+  await using workload = new SetWorkload(
+    {
+      add: (id) => Promise.resolve(ids.push(id)),
+      read: ({ node }) => read([...ids], node),
+      nodes: ['w1', 'w2', 'w3'],
+      rate: 10,
+      isReadRepeatable: true,
+    },
+    { ids: new IdSequence() },
+  );
+  await clock.settle(workload.start());
+  return await clock.settle(workload[probe].hasAnomaly!(10_000, signal));
+}
+
 it.for(['a', 'a b b', 'a b r', 'a b u u'])(
   'confirms an anomaly if every read returns "%s"',
   async (ids) => {
@@ -49,6 +69,26 @@ it('does not let slow reads use up the time for catching up', async () => {
   expect(await confirm(() => systemClock.sleep(20_000).then(() => responses.pop() ?? 'a b'))).toBe(
     false,
   );
+});
+
+it.for(['w1', 'w2', 'w3'])(
+  'confirms nothing if only the reads via %s are stale',
+  async (staleNode) => {
+    expect(await verifySet((ids, node) => Promise.resolve(node === staleNode ? [] : ids))).toBe(
+      false,
+    );
+  },
+);
+
+it('does not suspect the IDs that are added during a read', async () => {
+  let reads = 0;
+
+  const hasAnomaly = await verifySet((ids) => {
+    reads += 1;
+    return systemClock.sleep(900).then(() => ids);
+  });
+
+  expect({ hasAnomaly, reads }).toEqual({ hasAnomaly: false, reads: 1 });
 });
 
 it('does not pass a set whose confirmed anomaly is missing from the final read', async () => {
