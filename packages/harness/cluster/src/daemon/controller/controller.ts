@@ -241,18 +241,18 @@ export class Controller implements ControllerParts {
   }
 
   /**
-   * Stops the workers and etcd's clients on the members, then the followers, then the leader. Clients such as
-   * fleet send final requests while they stop, which would time out once the quorum is gone.
+   * Stops the workers, then etcd's clients on the members, then the followers, then the leader. Units send
+   * final requests while they stop, to etcd or to other services on the members.
    */
   async #stopAll(warn: Warn): Promise<void> {
     const { nodes, leader } = await this.nodes.status({ units: false });
     const [workers = [], ...memberGroups] = groupLeaderLast(nodes, leader).map((group) =>
       group.map(({ name }) => this.nodes.getHandle(name)),
     );
-    await Promise.all([
-      ...workers.map((handle) => this.lifecycle.stop(handle, warn)),
-      ...memberGroups.flat().map((handle) => this.lifecycle.stopStoreClients(handle, warn)),
-    ]);
+    await Promise.all(workers.map((handle) => this.lifecycle.stop(handle, warn)));
+    await Promise.all(
+      memberGroups.flat().map((handle) => this.lifecycle.stopStoreClients(handle, warn)),
+    );
     for (const group of memberGroups)
       await Promise.all(group.map((handle) => this.lifecycle.stop(handle, warn)));
   }

@@ -233,7 +233,7 @@ describe('Controller', () => {
   it("stops no member before etcd's clients have stopped on all members", async () => {
     const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
-    let finishClients = (): void => undefined;
+    let finishClients: (() => void) | undefined;
     runtime.nodes.get('n2')!.stopStoreClients = () =>
       new Promise((resolve) => {
         finishClients = () => resolve({ killedUnits: ['db.service'], isKilled: false });
@@ -243,13 +243,31 @@ describe('Controller', () => {
     const shutdown = controller.shutdown({ orderly: true, remove: false }, (text) =>
       messages.push(text),
     );
-    await expect.poll(() => runtime.nodes.get('w1')!.state).not.toBe('running');
+    await expect.poll(() => finishClients).toBeDefined();
+    await new Promise((resolve) => setImmediate(resolve));
     const states = [...runtime.nodes.values()].map(({ state }) => state);
-    finishClients();
+    finishClients?.();
     await shutdown;
 
     expect(states).toEqual(['running', 'running', 'running', 'stopped']);
     expect(messages).toEqual([expect.stringMatching(/^db\.service on n2 .*was killed/)]);
+  });
+
+  it("keeps the members' services running until the workers have stopped", async () => {
+    const { controller, runtime } = createFixture();
+    for (const node of runtime.nodes.values()) await node.start();
+    const worker = runtime.nodes.get('w1')!;
+    const stop = worker.stop.bind(worker);
+    worker.stop = () => new Promise((resolve) => setImmediate(resolve)).then(stop);
+    let workerState: string | undefined;
+    runtime.nodes.get('n2')!.stopStoreClients = () => {
+      workerState = worker.state;
+      return Promise.resolve({ killedUnits: [], isKilled: false });
+    };
+
+    await controller.shutdown({ orderly: true, remove: false });
+
+    expect(workerState).toBe('stopped');
   });
 
   it('shuts down even if a member cannot stop its clients first', async () => {
