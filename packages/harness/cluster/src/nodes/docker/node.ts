@@ -756,7 +756,7 @@ function containerGoneError(node: NodePlan, plan: ClusterPlan): ClusterError {
       details: { node: name },
       remedies: [
         `${replaceNodeCommand(node, plan.name)}  # replaces it with a new node`,
-        `${formatUpCommand(planToSpec(plan), '--recreate')}  # recreates the cluster`,
+        `${formatUpCommand(planToSpec(plan), '--recreate')}  # deletes the data of all nodes`,
       ],
     },
   );
