@@ -1,8 +1,9 @@
 // Watches source directories for changes. Changes in quick succession are coalesced into one run,
 // and changes during a run trigger the next one.
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { watch } from 'chokidar';
+import { tryOrUndefined } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 import { findPackages } from '@corral/kit/internal';
 
@@ -13,16 +14,17 @@ export function listSourceDirs(tree: string): readonly string[] {
 }
 
 /**
- * Calls `onChange` with the path of each source file under `dirs` that is written, created or removed after
- * `ready` has resolved. That includes renames, which editors use to save, and directories that are added or
- * replaced. `onError` is called if a directory cannot be watched. By default, that is an uncaught error.
+ * Calls `onChange` with the path of each source file under `dirs` that is written, created or removed. That
+ * includes renames, which editors use to save, and directories that are added or replaced. Changes during the
+ * initial scan are reported when `ready` resolves. `onError` is called if a directory cannot be watched.
  */
 export function watchSources(
   dirs: readonly string[],
   onChange: (path: string) => void,
-  onError?: (error: unknown) => void,
+  onError: (error: unknown) => void = () => undefined,
 ): { readonly ready: Promise<void>; readonly close: () => void } {
   const sourceDirs = dirs.map((dir) => resolve(dir));
+  const initialVersions = readSourceVersions(sourceDirs);
   // Watch the ancestors too, because only a directory's parent sees it being replaced.
   const watcher = watch(dirname(findCommonDir(sourceDirs)), {
     ignoreInitial: true,
@@ -31,11 +33,29 @@ export function watchSources(
   watcher.on('all', (_event, path) => {
     if (isSource(basename(path))) onChange(path);
   });
-  if (onError !== undefined) watcher.on('error', onError);
+  watcher.on('error', onError);
+  watcher.once('ready', () => {
+    const versions = readSourceVersions(sourceDirs);
+    for (const path of new Set([...initialVersions.keys(), ...versions.keys()]))
+      if (versions.get(path) !== initialVersions.get(path)) onChange(path);
+  });
   return {
     ready: new Promise((onReady) => watcher.once('ready', onReady)),
     close: () => void watcher.close(),
   };
+}
+
+/** Maps the path of each source file to a string that changes when the file is written. */
+function readSourceVersions(dirs: readonly string[]): ReadonlyMap<string, string> {
+  const versions = new Map<string, string>();
+  for (const dir of dirs) {
+    const files = tryOrUndefined(() => readdirSync(dir, { recursive: true, encoding: 'utf8' }));
+    for (const file of files?.filter((path) => isSource(basename(path))) ?? []) {
+      const stats = tryOrUndefined(() => statSync(join(dir, file)));
+      if (stats !== undefined) versions.set(join(dir, file), `${stats.ctimeMs} ${stats.size}`);
+    }
+  }
+  return versions;
 }
 
 function findCommonDir(dirs: readonly string[]): string {

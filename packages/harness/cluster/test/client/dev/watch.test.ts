@@ -62,6 +62,15 @@ describe('watching sources', () => {
     );
   });
 
+  it('reports a file that is written during the initial scan', async () => {
+    const { dir, write } = createTestTree();
+
+    const changes = recordChanges(listSourceDirs(dir));
+    write('packages/kit/src/early.ts', '');
+
+    expect((await changes).paths).toEqual([join(dir, 'packages/kit/src/early.ts')]);
+  });
+
   it('reports changes in directories that are created later', async () => {
     const { dir, write } = createTestTree();
     const changes = await recordChanges(listSourceDirs(dir));
