@@ -25,9 +25,10 @@ const recoveryTimeoutMs = 180_000;
 const rateTolerance = 1.25;
 /**
  * Requests per second. In each TTL, a machine sends six heartbeats, two lease reads and two watches, and a
- * unit's three keys are refreshed up to 2.4 times. The leading and standby engines add a constant.
+ * unit's three keys are refreshed up to 2.4 times. The leading engine reads the store's index 24 times.
+ * The rounds of the leading and standby engines add a constant.
  */
-const idleRateMax = (12 * (workers + 3) + 7.5 * units.length) / ttlSeconds + 5;
+const idleRateMax = (12 * (workers + 3) + 7.5 * units.length + 24) / ttlSeconds + 5;
 
 const test = sharedTest
   .extend('unitNames', { scope: 'file' }, () => units)

@@ -26,16 +26,21 @@ type Absence = {
   readonly presentIndex: number;
   /** The latest time at which the machine can have sent a heartbeat. */
   lastHeartbeatMs: number;
-  isLookedUp: boolean;
+  lookupCount: number;
   removalIndex?: number;
 };
 
 /**
  * How often per TTL the leader samples the store's index. A heartbeat is dated up to one period late, so
- * claims last one period less than the TTL. They thus end no later than a key that expires on time, and
- * still after the fence, which acts two periods before the TTL.
+ * claims last one period less than the TTL. Unless a sample is slow or fails, they thus end with the machine's
+ * key. They always end after the fence, which acts two periods before the TTL.
  */
 const samplesPerTtl = 24;
+/**
+ * A lookup times out both if the member is slow and if the history lacks the event. So it is retried, but
+ * only a few times, because each timeout delays a scheduling round.
+ */
+const lookupsMax = 3;
 
 export class ClaimExpiry {
   readonly #options: ClaimExpiryOptions;
@@ -82,7 +87,7 @@ export class ClaimExpiry {
     this.#observingSinceMs = Math.min(this.#observingSinceMs, nowMs);
     for (const id of machines.keys()) {
       if (!cluster.machines.has(id))
-        this.#absences.set(id, { presentIndex, lastHeartbeatMs: nowMs, isLookedUp: false });
+        this.#absences.set(id, { presentIndex, lastHeartbeatMs: nowMs, lookupCount: 0 });
     }
     for (const [id, { lastHeartbeatMs }] of this.#absences) {
       if (nowMs - lastHeartbeatMs > 2 * agentTtlMs) this.#absences.delete(id);
@@ -137,8 +142,9 @@ export class ClaimExpiry {
   /** If etcd's history lacks the heartbeat, the time at which the machine disappeared stands in for it. */
   async #lookUpLastHeartbeat(machineId: string): Promise<void> {
     const absence = this.#absences.get(machineId);
-    if (absence === undefined || absence.isLookedUp) return;
-    absence.isLookedUp = true;
+    if (absence === undefined || absence.removalIndex !== undefined) return;
+    if (absence.lookupCount >= lookupsMax) return;
+    absence.lookupCount += 1;
     const afterIndex = Math.max(
       absence.presentIndex,
       (this.#cluster?.index ?? 0) - replayedEventsMax,

@@ -161,11 +161,12 @@ export class Engine {
     const { view, clock, intervalMs, movesInMinority } = this.#options;
     const options = { ...this.#getLivenessOptions(), movesInMinority };
     const mayHaveOutageVote = !(await this.#confirmLosses(cluster, options));
+    const missingIds = listMissingHosts(cluster, options);
     const unexpired = mayHaveOutageVote
       ? new Set<string>()
-      : await this.#claimExpiry.revokeExpired(listMissingHosts(cluster, options));
+      : await this.#claimExpiry.revokeExpired(missingIds);
     const decision = planScheduling(cluster, { ...options, mayHaveOutageVote, unexpired });
-    this.#logDecision(decision);
+    this.#logDecision(decision, missingIds);
     const isWaiting = decision.holdReason !== undefined;
     // Reread the registry periodically while waiting for missing machines. The watch may be hanging, and
     // would then miss the change that ends the wait.
@@ -227,10 +228,13 @@ export class Engine {
       this.#liveness = updateLiveness(view.latest, this.#getLivenessOptions());
   }
 
-  #logDecision({ holdReason, unplaced }: SchedulingDecision): void {
+  #logDecision({ holdReason, unplaced }: SchedulingDecision, missingIds: readonly string[]): void {
     const { logger } = this.#options;
     if (holdReason !== undefined && holdReason !== this.#holdReason) {
-      logger.warn('units stay placed on machines that are gone', { why: holdReason });
+      logger.warn('units stay placed on machines that are gone', {
+        why: holdReason,
+        machineIds: missingIds.toSorted(),
+      });
     }
     this.#holdReason = holdReason;
     for (const [unit, reason] of unplaced) {

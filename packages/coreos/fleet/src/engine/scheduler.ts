@@ -63,7 +63,9 @@ export function planScheduling(
     if (machineId === undefined || machineId === target) return [];
     return [{ kind: 'place', unit: name, machineId }];
   });
-  const isHolding = [...targets.values()].some((id) => !cluster.machines.has(id));
+  const isHolding = [...targets.values(), ...(options.claimants ?? [])].some(
+    (id) => !cluster.machines.has(id),
+  );
   return {
     tasks: [...removals, ...additions],
     unplaced: new Map(

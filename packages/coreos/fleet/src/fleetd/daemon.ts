@@ -203,9 +203,12 @@ export class Fleetd {
   async #shutDown(shutdowns: readonly Promise<void>[]): Promise<void> {
     for (const result of await Promise.allSettled(shutdowns)) {
       if (result.status === 'fulfilled') continue;
-      this.#logger.warn('could not remove all entries from the registry; they will expire', {
-        ...errorFields(result.reason),
-      });
+      this.#logger.warn(
+        'could not remove all entries from the registry; they will expire or be revoked',
+        {
+          ...errorFields(result.reason),
+        },
+      );
     }
     this.#peers.close();
     await this.#view.close();

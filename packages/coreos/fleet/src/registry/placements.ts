@@ -29,18 +29,15 @@ export class Placements {
     return decodeMachine(node?.value ?? '')?.id === machineId;
   }
 
-  /** Returns the IDs of the machines that publish a state of the unit, which they do while it is loaded. */
-  async listReporters(unit: string): Promise<readonly string[]> {
-    const { node } = await this.#keys.read(['states', unit]);
-    return node?.nodes.map(keyBasename) ?? [];
-  }
-
-  /** Like `listReporters`, by unit. For many units, one read of all states is quicker than a read for each. */
+  /**
+   * Returns the IDs of the machines that publish a state of each unit, which they do while it is loaded. For
+   * many units, one read of all states is quicker than a read for each.
+   */
   async readReporters(units: readonly string[]): Promise<ReadonlyMap<string, readonly string[]>> {
     if (units.length <= separateReadsMax) {
       return new Map(
         await Promise.all(
-          units.map(async (unit) => [unit, await this.listReporters(unit)] as const),
+          units.map(async (unit) => [unit, await this.#listReporters(unit)] as const),
         ),
       );
     }
@@ -51,5 +48,10 @@ export class Placements {
   /** Unassigns a unit from a machine. Returns false if it is not assigned to that machine. */
   remove(unit: string, machineId: string): Promise<boolean> {
     return this.#keys.remove(['job', unit, 'target'], { prevValue: machineId });
+  }
+
+  async #listReporters(unit: string): Promise<readonly string[]> {
+    const { node } = await this.#keys.read(['states', unit]);
+    return node?.nodes.map(keyBasename) ?? [];
   }
 }

@@ -1,6 +1,6 @@
 import { silentLogger } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClaimExpiry } from '../../src/engine/claim-expiry.js';
 import { HeartbeatHistory } from '../../src/registry/heartbeat-history.js';
 import { Placements } from '../../src/registry/placements.js';
@@ -12,6 +12,7 @@ const client = useStore();
 
 it.each([
   ['its last heartbeat, although its key vanished early', 'seen', 13_000],
+  ['its last heartbeat, although the first lookup failed', 'retried', 13_000],
   ['the start of an engine that never saw it', 'unseen', 23_000],
   ['a heartbeat whose key vanished before the engine saw it', 'recreated', 23_000],
 ])("revokes a machine's claim 23/24 of a TTL after %s", async (_, key, remainingMs) => {
@@ -19,6 +20,7 @@ it.each([
   const { etcd, prefix, claims, registry } = cluster;
   const clock = new ManualClock();
   const history = new HeartbeatHistory({ etcd, prefix, clock, timeoutMs: 1_000 });
+  if (key === 'retried') vi.spyOn(history, 'findRemoval').mockResolvedValueOnce(undefined);
   const expiry = new ClaimExpiry({
     claims,
     history,

@@ -191,6 +191,30 @@ describe('the leading engine', () => {
     );
   });
 
+  it('names the lost majority that claims a unit, and places the unit once the claims are deleted', async () => {
+    await cluster.addMachine('m1');
+    const machineIds = ['m2', 'm3'];
+    for (const id of machineIds) await cluster.claims.write(id, ['a.service']);
+    await cluster.submit('a.service', 'launched');
+    const [logger, clock] = [new RecordingLog(), new ManualClock()];
+    const { connection } = startEngine('m1', { logger, clock, leaseMs: 60_000, agentTtlMs: 1_000 });
+    const runRound = (): Promise<void> => clock.advance(50).then(() => connection.waitUntilIdle());
+
+    await waitFor(async () => {
+      await runRound();
+      expect(JSON.stringify(logger.lines)).toContain(
+        '"only 1 of 3 machines are up","machineIds":["m2","m3"]',
+      );
+    });
+    expect(await readPlacements()).toEqual({ 'a.service': undefined });
+
+    for (const id of machineIds) await client().keys.delete(`${cluster.prefix}claims/${id}`);
+    await waitFor(async () => {
+      await runRound();
+      expect(await readPlacements()).toEqual({ 'a.service': 'm1' });
+    });
+  });
+
   it('lets another engine take over when it is closed', async () => {
     const lease = { leaseMs: 60_000 };
     const first = startEngine('m1', lease);
