@@ -7,6 +7,7 @@ import {
   expectSameRuns,
   expectUndisturbed,
   fleetTest,
+  isRunning,
   listHosts,
   markerUnit,
   occupyMachines,
@@ -18,6 +19,7 @@ import {
   waitForMove,
   waitForRuns,
 } from './support/fleet.js';
+import { runScript } from './support/machines.js';
 
 const members = ['n1', 'n2', 'n3'];
 const machines = [...members, 'w1', 'w2'];
@@ -84,6 +86,46 @@ fleetTest('dependencies', { central: 1, workers: 2 })(
     expectNoDoubleRun(await waitForMove(cluster, before, hosts));
   },
 );
+
+fleetTest(
+  'sockets',
+  { central: 1, workers: 1 },
+  { needsContainers: true },
+)('a socket starts no fenced unit, and works again when the unit returns', async ({ cluster }) => {
+  const fleet = cluster.fleet();
+  const waitForOutput = (script: string, output: string): Promise<unknown> =>
+    pollNodes(
+      `"${script}" to print ${output}`,
+      async () => (await runScript(cluster, 'w1', script)).trim() === output || undefined,
+      5 * agentTtlMs,
+    );
+  // The unit never reads the message, so the socket triggers it again after each stop.
+  const sendMessage = 'echo >/run/db.fifo';
+  await waitForMachines(cluster);
+  await fleet.submit(
+    'db',
+    `[Unit]\nRefuseManualStop=yes\n${unitText(['MachineMetadata=role=worker'])}`,
+  );
+  await fleet.stop('db');
+  await waitForOutput('systemctl show -P LoadState db', 'loaded');
+  await runScript(
+    cluster,
+    'w1',
+    String.raw`printf '[Socket]\nListenFIFO=/run/db.fifo\n' >/etc/systemd/system/db.socket
+        systemctl daemon-reload && systemctl start db.socket && ${sendMessage}`,
+  );
+  await waitForRuns(cluster, 'db to run', (runs) => runs.length === 1);
+
+  await cluster.partition('w1', 'n1');
+  await waitForOutput('systemctl show -P LoadState db', 'not-found');
+  await waitForOutput('systemctl show -P ActiveState db.socket', 'failed');
+  expect((await readRuns(cluster)).map(isRunning)).toEqual([false]);
+
+  await cluster.heal();
+  await waitForOutput('systemctl show -P ActiveState db.socket', 'active');
+  await runScript(cluster, 'w1', sendMessage);
+  await waitForRuns(cluster, 'db to run again', (runs) => runs.some(isRunning));
+});
 
 fleetTest(
   'packet loss',

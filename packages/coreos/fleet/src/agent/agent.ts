@@ -193,19 +193,20 @@ export class Agent {
     for (const name of unwanted) void loaded.unload(name);
     const desired = this.#desiredUnits(cluster);
     const { aliveSinceMs } = this.#heartbeats;
-    const fenced = [...desired.values()].filter(({ name }) => loaded.isFenced(name));
+    const blocked = [...desired.values()].filter(({ name }) => loaded.isBlocked(name));
     const claimed = await this.#claimUnits([
-      ...new Set([...unitsToLoad(desired, byName), ...fenced]),
+      ...new Set([...unitsToLoad(desired, byName), ...blocked]),
     ]);
     const isRegistered = (): boolean =>
       aliveSinceMs !== undefined && this.#heartbeats.aliveSinceMs === aliveSinceMs;
     if (isRegistered()) await Promise.all(claimed.map((job) => loaded.load(job)));
     await loaded.reload();
     await Promise.all(unitsToStop(desired, byName).map(({ name }) => loaded.stop(name)));
+    if (isRegistered()) await loaded.recoverDependents();
     // Start no units if the machine's registration may have expired during the steps above.
     if (!isRegistered()) return;
     for (const start of unitsToStart(desired, byName)) {
-      if (!loaded.isFenced(start.job.name)) void loaded.start(start);
+      if (!loaded.isBlocked(start.job.name)) void loaded.start(start);
     }
     await this.#publishClaim([]);
     for (const { name, run } of desired.values()) {

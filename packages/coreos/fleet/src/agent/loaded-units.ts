@@ -6,6 +6,7 @@ import type { UnitManager } from '@corral/units';
 import { readRequirements } from '../model/requirements.js';
 import type { Job, Snapshot } from '../model/snapshot.js';
 import { parseUnitText } from '../model/unit-text.js';
+import { DependentUnits, listDefaultTriggers } from './dependent-units.js';
 import { isBatchJob, emptyUnitRecord } from './unit-records.js';
 import type { UnitRecord, StartAction } from './unit-records.js';
 
@@ -31,6 +32,10 @@ export class LoadedUnits {
   readonly #fenced = new Set<string>();
   /** Movable units whose files are gone. systemd can still start them until its next reload. */
   readonly #removed = new Set<string>();
+  /** Units whose unload may have begun. The unit manager may reject their starts until the next load. */
+  readonly #blocked = new Set<string>();
+  readonly #dependents: DependentUnits;
+  readonly #pendingLoads = new Set<string>();
   readonly #pendingStarts = new Set<StartAction>();
   #lastReload: Promise<void> = Promise.resolve();
   #adoption: Promise<void> | undefined;
@@ -38,6 +43,7 @@ export class LoadedUnits {
 
   constructor(options: LoadedUnitsOptions) {
     this.#options = options;
+    this.#dependents = new DependentUnits(options.units);
   }
 
   get byName(): ReadonlyMap<string, UnitRecord> {
@@ -49,8 +55,9 @@ export class LoadedUnits {
     return [...[...this.#byName.keys()].filter((name) => this.#isMovable(name)), ...this.#removed];
   }
 
-  isFenced(name: string): boolean {
-    return this.#fenced.has(name);
+  /** Whether the unit must be loaded again before it can start. */
+  isBlocked(name: string): boolean {
+    return this.#blocked.has(name);
   }
 
   /** Adopts the units left behind by an earlier agent, unless that is done. Running units keep running. */
@@ -83,8 +90,10 @@ export class LoadedUnits {
     const { name, file } = job;
     const previous = this.#byName.get(name);
     const isStarted = previous?.isStarted === true || hasCompletedRun(job);
+    if (!job.requirements.isGlobal) this.#pendingLoads.add(name);
     try {
       await this.#options.units.load(name, file.text);
+      this.#blocked.delete(name);
       this.#fenced.delete(name);
       this.#removed.delete(name);
       this.#needsReload = true;
@@ -97,6 +106,8 @@ export class LoadedUnits {
       });
     } catch (error) {
       this.#recordProblem(name, { job }, error);
+    } finally {
+      this.#pendingLoads.delete(name);
     }
   }
 
@@ -117,6 +128,7 @@ export class LoadedUnits {
     try {
       await this.#removeFile(name);
       this.#byName.delete(name);
+      this.#blocked.delete(name);
       this.#fenced.delete(name);
       this.#options.onChange(name);
       // Reconcile again, because conflicting units may be waiting for this unit to be unloaded.
@@ -157,12 +169,22 @@ export class LoadedUnits {
     const movable = [...this.#byName.keys()].filter(
       (name) => this.#isMovable(name) && !this.#fenced.has(name),
     );
+    const loading = [...this.#pendingLoads];
     const starting = new Set([...this.#pendingStarts].map(({ job }) => job.name));
-    const active = new Set(await this.#filterActive(movable));
+    const dependents = new Map(movable.map((name) => [name, this.#listPossibleDependents(name)]));
+    const active = new Set(
+      await this.#filterActive([...new Set([movable, ...dependents.values()].flat())]),
+    );
+    for (const [name, candidates] of dependents)
+      this.#dependents.record(
+        name,
+        candidates.filter((candidate) => active.has(candidate)),
+      );
     // Skip units that have already failed or finished. Marking them as stopped would make the agent
     // start them again later.
     const names = movable.filter(
-      (name) => this.#byName.has(name) && (active.has(name) || starting.has(name)),
+      (name) =>
+        this.#byName.get(name)?.isLeaving === false && (active.has(name) || starting.has(name)),
     );
     if (names.length > 0) {
       this.#options.logger.warn(
@@ -173,15 +195,35 @@ export class LoadedUnits {
       );
     }
     for (const name of names) this.#update(name, { isStarted: false });
-    const removals = movable.map((name) => this.#fence(name));
-    await Promise.allSettled(removals);
-    await Promise.all(removals);
+    // Reject at the first failure, so that a slow stop of one unit does not delay the retry of another.
+    await Promise.all([
+      ...movable.filter((name) => !loading.includes(name)).map((name) => this.#fence(name)),
+      ...loading.map((name) => Promise.reject(new Error(`${name} is still being loaded`))),
+    ]);
     await this.reload();
     if (
       this.#removed.size > 0 ||
       movable.some((name) => this.#byName.has(name) && !this.#fenced.has(name))
     )
       throw new Error('some units are still stopping');
+  }
+
+  /** Recovers the units that went down with a fenced unit that is loaded again. Call this before any start. */
+  async recoverDependents(): Promise<void> {
+    const { units, logger } = this.#options;
+    const isLoaded = (name: string): boolean => this.#byName.has(name) && !this.isBlocked(name);
+    for (const unit of await this.#dependents.takeStopped(isLoaded)) {
+      if (this.#byName.has(unit)) {
+        this.#update(unit, { isStarted: false });
+        continue;
+      }
+      await units.start(unit).catch((error: unknown) => {
+        logger.warn('cannot start a unit again after fencing', {
+          unit,
+          problem: errorMessage(error),
+        });
+      });
+    }
   }
 
   /** Starts or restarts a unit, and resolves when the unit manager has finished the job. */
@@ -225,8 +267,18 @@ export class LoadedUnits {
     return !(this.#byName.get(name)?.job?.requirements.isGlobal ?? this.#adoptedGlobals.has(name));
   }
 
+  /** Omits batch jobs, because a job that has finished looks like one that was stopped. */
+  #listPossibleDependents(unit: string): readonly string[] {
+    const globals = [...this.#byName].flatMap(([name, { job }]) =>
+      this.#isMovable(name) || (job !== undefined && isBatchJob(job)) ? [] : name,
+    );
+    return [...globals, ...listDefaultTriggers(unit).filter((name) => !this.#byName.has(name))];
+  }
+
   async #fence(name: string): Promise<void> {
-    if (this.#byName.get(name)?.isLeaving !== false) return;
+    const record = this.#byName.get(name);
+    if (record === undefined) return;
+    if (record.isLeaving) throw new Error(`${name} is still stopping`);
     // The agent skips a leaving unit, so it cannot start this one too early if the registry returns.
     this.#update(name, { isLeaving: true });
     try {
@@ -235,12 +287,13 @@ export class LoadedUnits {
       // Reload now, because other units may take long to stop.
       await this.reload();
     } finally {
-      this.#update(name, { isLeaving: false });
+      if (this.#byName.has(name)) this.#update(name, { isLeaving: false });
       this.#options.requestReconcile();
     }
   }
 
   async #removeFile(name: string): Promise<void> {
+    this.#blocked.add(name);
     await this.#options.units.unload(name);
     this.#needsReload = true;
     if (this.#isMovable(name)) this.#removed.add(name);
@@ -280,8 +333,11 @@ export class LoadedUnits {
     }
     // Record all units without awaiting in between. The first `#update` starts watching systemd for the
     // recorded units, so the list must be complete by the time that watch runs.
-    for (const { name, activeState } of adopted)
+    for (const { name, activeState } of adopted) {
       this.#update(name, { isStarted: activeState !== 'inactive' });
+      // The earlier agent may have died while it was unloading the unit.
+      if (activeState !== 'active') this.#blocked.add(name);
+    }
   }
 
   async #hasGlobalFile(name: string, path: string): Promise<boolean> {

@@ -372,6 +372,79 @@ describe('an agent that cannot reach the store', () => {
     await expect(units.start('db.service')).rejects.toThrow('not found');
   });
 
+  it('retries a failed stop while another unit is still stopping', async () => {
+    await cluster.launch('slow.service', { on: 'm1' });
+    const { units, connection } = await startMachine();
+    const unload = units.unload.bind(units);
+    let finishStop = (): void => undefined;
+    const slowStop = new Promise<void>((resolve) => (finishStop = resolve));
+    let attempts = 0;
+    units.unload = async (unit) => {
+      if (unit === 'slow.service') await slowStop;
+      else if (++attempts === 1) throw new Error('Job for a.service canceled.');
+      await unload(unit);
+    };
+
+    connection.isCut = true;
+    await cluster.advance(29_000);
+    const files = [...units.files.keys()];
+    finishStop();
+
+    expect(files).toEqual(['slow.service']);
+  });
+
+  it('fences a unit whose load ends after the deadline', async () => {
+    const { units, connection } = await startMachine();
+    const load = units.load.bind(units);
+    let finishLoad: (() => void) | undefined;
+    units.load = (unit, text) =>
+      new Promise<void>((resolve) => (finishLoad = resolve)).then(() => load(unit, text));
+    await cluster.launch('b.service', { on: 'm1' });
+    await cluster.advanceUntil(() => expect(finishLoad).toBeDefined());
+
+    connection.isCut = true;
+    await cluster.advance(28_000);
+    finishLoad?.();
+    await cluster.advance(1_000);
+
+    expect(units.calls).toContain('unload b.service');
+  });
+
+  it('starts the global units and triggers that went down with a fenced unit', async () => {
+    await cluster.launch('g.service', { text: '[X-Fleet]\nGlobal=true' });
+    await cluster.launch('failed.service', { text: '[X-Fleet]\nGlobal=true' });
+    const { units, connection } = await startMachine();
+    units.set('failed.service', { activeState: 'failed' });
+    units.set('a.socket', { activeState: 'active' });
+    connection.isCut = true;
+    await cluster.advance(31_000);
+    units.set('g.service', { activeState: 'inactive' });
+    units.set('a.socket', { activeState: 'failed' });
+    units.calls.length = 0;
+
+    connection.isCut = false;
+    await cluster.advanceUntil(() => expect(units.calls).toContain('start a.service'));
+
+    expect(units.calls.filter((call) => call.startsWith('start')).toSorted()).toEqual([
+      'start a.service',
+      'start a.socket',
+      'start g.service',
+    ]);
+  });
+
+  it('loads a unit again after a failed unload, which may have blocked its starts', async () => {
+    const { units, connection } = await startMachine();
+    units.unload = () => Promise.reject(new Error('no response'));
+    connection.isCut = true;
+    await cluster.advance(31_000);
+    units.calls.length = 0;
+
+    connection.isCut = false;
+    await cluster.advanceUntil(() => expect(units.calls).toContain('start a.service'));
+
+    expect(units.calls[0]).toBe('load a.service');
+  });
+
   it('loads a failed unit again after reconnecting, but does not start it', async () => {
     const { units, connection } = await startMachine();
     units.set('a.service', { activeState: 'failed', subState: 'failed' });

@@ -16,6 +16,11 @@ type Systemctl = (...args: readonly string[]) => Promise<ProgramResult>;
 /** Where `load` stores unit files. The original fleet uses the same directory. */
 export const fleetUnitDir = '/run/fleet/units/';
 export const runtimeLinkDir = '/run/systemd/system/';
+/**
+ * A drop-in lets a unit start only while it has a marker file here. `unload` removes the marker first. A
+ * socket, timer or dependency could otherwise restart the unit, which would then lose its ExecStop= with its file.
+ */
+const markerDir = '/run/fleet/startable/';
 
 export function systemctlUnitManager(
   run: ProgramRunner = runProgram,
@@ -40,27 +45,28 @@ export function systemctlUnitManager(
     },
 
     async load(unit, text) {
-      const path = unitFilePath(unit);
+      const { path, marker, dropIn } = resolveUnitPaths(unit);
       throwIfFailed(
-        await run('sh', ['-c', writeFileScript, 'sh', path], { input: text }),
+        await run('sh', ['-c', installScript, 'sh', path, marker, dropIn], { input: text }),
         'E_UNIT_FILE',
       );
       try {
         // Enabling by path links the unit even if it has no [Install] section.
         await units.enable(path, { runtime: true });
       } catch (error) {
-        await run('rm', ['-f', '--', path]);
+        await run('sh', ['-c', uninstallScript, 'sh', path, marker, dropIn]);
         throw error;
       }
     },
 
     async unload(unit) {
-      const path = unitFilePath(unit);
-      throwIfFailedUnlessMissing(await systemctl('stop', '--', unit));
+      const { path, marker, dropIn } = resolveUnitPaths(unit);
+      throwIfFailed(await run('rm', ['-f', '--', marker]));
+      throwIfFailedUnlessMissing(await forceStop(unit, run));
       throwIfFailedUnlessMissing(
         await systemctl('--no-reload', '--quiet', '--runtime', 'disable', '--', unit),
       );
-      throwIfFailed(await run('rm', ['-f', '--', path]));
+      throwIfFailed(await run('sh', ['-c', uninstallScript, 'sh', path, marker, dropIn]));
       throwIfFailedUnlessMissing(await systemctl('reset-failed', '--', unit));
     },
 
@@ -105,14 +111,33 @@ export async function listUnits(run: ProgramRunner): Promise<ReadonlyMap<string,
 }
 
 /**
- * A shell script that writes stdin to the file $1. It uses cat because Node passes stdin as a
- * socket, which cannot be opened as /dev/stdin.
+ * A shell script that writes stdin to the unit file $1, and creates the marker $2 and the drop-in $3. It uses
+ * cat because Node passes stdin as a socket, which cannot be opened as /dev/stdin.
  */
-const writeFileScript = 'umask 022 && mkdir -p "${1%/*}" && rm -f "$1" && cat >"$1"';
+const installScript =
+  'umask 022 && mkdir -p "${1%/*}" "${2%/*}" "${3%/*}" && : >"$2" && ' +
+  'printf "[Unit]\\nAssertPathExists=%s\\n" "$2" >"$3" && rm -f "$1" && cat >"$1"';
+/** Undoes `installScript`. The drop-in's directory stays if it has other files. */
+const uninstallScript = 'rm -f "$@" && { rmdir "${3%/*}" 2>/dev/null || :; }';
+const allowStopScript = 'mkdir -p "${1%/*}" && printf "[Unit]\\nRefuseManualStop=no\\n" >>"$1"';
 
-function unitFilePath(unit: string): string {
+function resolveUnitPaths(unit: string): Readonly<Record<'path' | 'marker' | 'dropIn', string>> {
   checkUnitName(unit);
-  return `${fleetUnitDir}${unit}`;
+  return {
+    path: `${fleetUnitDir}${unit}`,
+    marker: `${markerDir}${unit}`,
+    // The name sorts last, so that other drop-ins do not override this one.
+    dropIn: `${runtimeLinkDir}${unit}.d/zz-fleet.conf`,
+  };
+}
+
+/** Stops a unit even if it has RefuseManualStop=, because another machine may be about to start it. */
+async function forceStop(unit: string, run: ProgramRunner): Promise<ProgramResult> {
+  const result = await run('systemctl', ['stop', '--', unit]);
+  if (!result.output.includes('may be requested by dependency only')) return result;
+  throwIfFailed(await run('sh', ['-c', allowStopScript, 'sh', resolveUnitPaths(unit).dropIn]));
+  throwIfFailed(await run('systemctl', ['daemon-reload']));
+  return run('systemctl', ['stop', '--', unit]);
 }
 
 /** For a unit from `load`, systemd reports the link, but fleet recognizes its units by their files. */

@@ -33,7 +33,8 @@ export interface UnitManager extends UnitSetup {
   load(unit: string, text: string): Promise<void>;
   /**
    * Stops the unit, waits up to TimeoutStopSec= for it to exit, and removes its links, file and
-   * failed state. Does nothing if the unit does not exist. Call `daemonReload` afterward.
+   * failed state. Does nothing if the unit does not exist. Call `daemonReload` afterward. Even if the call
+   * fails, the unit may be unable to start until it is loaded again.
    */
   unload(unit: string): Promise<void>;
   /**

@@ -93,7 +93,7 @@ describe('the systemctl unit manager', () => {
         ? Promise.resolve({ code: 0, output: '' })
         : runProgram(
             program,
-            args.map((arg) => arg.replace('/run/fleet', dir)),
+            args.map((arg) => arg.replace(/^\/run/, dir)),
             options,
           ),
     );
@@ -101,7 +101,7 @@ describe('the systemctl unit manager', () => {
     await units.load('a.service', '[Service]\nExecStart=/bin/true\n');
     await units.load('a.service', '[Service]\nExecStart=/bin/false\n');
 
-    const file = join(dir, 'units/a.service');
+    const file = join(dir, 'fleet/units/a.service');
     expect(readFileSync(file, 'utf8')).toBe('[Service]\nExecStart=/bin/false\n');
     expect(statSync(file).mode & 0o777).toBe(0o644);
   });
@@ -123,6 +123,9 @@ describe('the systemctl unit manager', () => {
       message: 'Job for a.service canceled.',
     });
 
-    expect(commands).toEqual(['systemctl stop -- a.service']);
+    expect(commands).toEqual([
+      'rm -f -- /run/fleet/startable/a.service',
+      'systemctl stop -- a.service',
+    ]);
   });
 });

@@ -51,14 +51,13 @@ describe('systemctl on a node', () => {
     'passes the UnitManager contract through systemctlUnitManager: $name',
     async ({ check }) => {
       await using node = withPrograms(createTestNode(), systemClock);
-      // `systemctlUnitManager` also runs sh and rm to write and remove unit files, so emulate those.
-      const run: ProgramRunner = async (program, args, { input = '' } = {}) => {
-        const hostPath = join(node.path, args.at(-1) ?? '');
-        if (program === 'rm') rmSync(hostPath, { force: true });
-        if (program === 'sh') {
+      // `systemctlUnitManager` also runs scripts to write and remove unit files, so emulate those.
+      const run: ProgramRunner = async (program, args, { input } = {}) => {
+        const hostPath = join(node.path, args[3] ?? '');
+        if (input !== undefined) {
           mkdirSync(dirname(hostPath), { recursive: true });
           writeFileSync(hostPath, input);
-        }
+        } else if (program === 'sh') rmSync(hostPath, { force: true });
         if (program !== 'systemctl') return { code: 0, output: '' };
         const output = { out: '', err: '' };
         const code = await runSystemctl(args, node.createContext(output));
