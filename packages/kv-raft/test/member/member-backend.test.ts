@@ -56,7 +56,7 @@ async function createFixture(overrides: FixtureOptions = {}) {
       ...overrides.options,
     },
     applier,
-    core: { role: 'follower', term: 3, commit: 4, leader: 'b2', ...overrides.core },
+    core: { role: 'follower', term: 3, commit: 4, lastIndex: 5, leader: 'b2', ...overrides.core },
     proposals: {
       add: stub('propose', overrides.outcome ?? { ok: true, answer: undefined }),
       size: 7,
@@ -256,7 +256,7 @@ describe('MemberBackend status', () => {
         term: 3,
         appliedIndex: 2,
         commitIndex: 4,
-        lastIndex: 4,
+        lastIndex: 5,
         leaderId: leader,
         leaderlessMs,
         role: reportedRole,

@@ -12,6 +12,7 @@ const families = {
   etcd_debugging_snap_save_total_duration_seconds: slowBounds,
   etcd_snap_fsync_duration_seconds: slowBounds,
   etcd_debugging_snap_save_marshalling_duration_seconds: slowBounds,
+  etcd_network_snapshot_receive_success: undefined,
   etcd_server_proposal_durations_seconds: slowBounds,
   etcd_server_proposal_failed_total: '0',
   etcd_server_proposals_failed_total: '0',
