@@ -43,11 +43,16 @@ export const testGroups = [
   },
   // An imitated Mac cannot see which ports other tests use on the host. The newcomer's build causes
   // elections in other clusters, and a starved database would replace its leader before a test's fault.
-  // The single container needs the host's port 2379, which tests of `corral try` may open.
+  // The single container needs the host's port 2379, which tests of `corral try` may open. The kernel
+  // flushes all disks if other tests write a lot, and a power loss then finds no unsynced data to count.
   {
     name: 'exclusive',
     files: [
-      ...e2e('install/macos/', 'install/{newcomer,single-container}', 'harness/docker-restart'),
+      ...e2e(
+        'install/macos/',
+        'install/{newcomer,single-container}',
+        'harness/{docker-restart,disk-reports}',
+      ),
       'examples/{nats,patroni}/*.test.ts',
     ],
     ...alone,
