@@ -65,7 +65,7 @@ export class RoundExecution {
       ])
       .filter(({ atMs }) => atMs <= holdMs)
       .sort((a, b) => a.atMs - b.atMs);
-    const { signal } = this.#context;
+    const { signal, isReplay } = this.#context;
     let scheduledMs = 0;
     for (const { atMs, run } of [...events, { atMs: holdMs, run: undefined }]) {
       const startedAt = systemClock.now();
@@ -75,16 +75,16 @@ export class RoundExecution {
       scheduledMs = atMs;
       if (isAborted) return;
       await run?.();
-      if (this.miss === undefined) continue;
       // A replay that leaves out faults must not pass as if the bug were fixed.
-      if (this.#context.isReplay && !this.miss.isRepeatable && this.injected.size < faults.length)
+      if (this.miss === undefined || (isReplay && this.miss.isRepeatable)) continue;
+      if (isReplay && this.injected.size < faults.length)
         throw new ClusterError(
           'E_FAILED',
           `cannot replay the rest of the round: ${this.miss.reason}`,
         );
       return;
     }
-    this.miss = this.#lateStart;
+    this.miss ??= this.#lateStart;
     if (this.#round.name !== undefined && this.injected.size < faults.length)
       this.miss ??= { reason: 'a fault found nothing to hit', isRepeatable: true };
     this.isComplete = this.injected.size === faults.length;

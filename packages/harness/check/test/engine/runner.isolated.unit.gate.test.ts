@@ -30,6 +30,26 @@ it('starts a round only when the target is ready, if writes have stalled', async
   expect(target.events[0]).toBe('8000 kill w2');
 });
 
+it('replays all faults of a round whose first fault came after the writes had stalled', async () => {
+  const history = {
+    marks: [{ at: Infinity, kind: 'fault', text: '' } as const],
+    get operations() {
+      return [createWrite('w2')];
+    },
+  };
+  const faults = [
+    { kind: 'kill', nodes: ['w1'], atMs: 0, when: 'writing' },
+    { kind: 'pause', nodes: ['w3'], atMs: 1 },
+  ] as const;
+
+  const result = await run(createFakeTarget({ clients: [{ history }] }), {
+    first: [{ restMs: 0, holdMs: 1, faults }],
+    isReplay: true,
+  });
+
+  expect(result.faults).toEqual({ kill: 2, pause: 2 });
+});
+
 it('lets the nodes take turns without a primary, says so, and saves their names', async () => {
   const target = createFakeTarget({ findPrimary: () => Promise.resolve(undefined) });
 
