@@ -6,6 +6,7 @@ import type { Round } from '../engine/schedule.js';
 import {
   crashAfterCatchUp,
   crashDuringWrites,
+  crashIsolatedPrimary,
   returnStaleNodeFirst,
 } from '../engine/situations.js';
 import type { NamedStep } from '../engine/target.js';
@@ -80,7 +81,9 @@ export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
     ...(canRunSequences ? [crashAfterCatchUp(crash, paceMs)] : []),
     ...(mayLoseAll ? [crashDuringWrites(crash, members.map(toRole), paceMs)] : []),
     // The sequences already pause and isolate the leader.
-    ...planInitialFaults(canRunSequences ? ['kill'] : faults, Infinity).map(toRound),
+    ...(canRunSequences && options.isDisposable === true
+      ? [crashIsolatedPrimary(paceMs)]
+      : planInitialFaults(canRunSequences ? ['kill'] : faults, Infinity).map(toRound)),
   ];
   // To lose quorum, target the smallest number of nodes that leaves the others without a majority.
   const victims = members.slice(0, Math.ceil(central / 2));

@@ -75,3 +75,18 @@ export function crashAfterCatchUp(kind: Crash, paceMs: number): Round {
     ],
   };
 }
+
+/** The primary restarts with writes that only it has, and must give them up although they are on its disk. */
+export function crashIsolatedPrimary(paceMs: number): Round {
+  const nodes = [toRole(0)];
+  const atMs = paceMs / 3;
+  return {
+    name: 'isolated-primary-crash',
+    restMs: paceMs / 2,
+    holdMs: atMs,
+    faults: [
+      { kind: 'partition', nodes, atMs: 0, when: 'writing' },
+      { kind: 'kill', nodes, atMs, until: 'replaced' },
+    ],
+  };
+}

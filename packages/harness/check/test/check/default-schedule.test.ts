@@ -38,6 +38,7 @@ it('plans every situation within a minute on a temporary cluster', () => {
       'snapshot-install',
       'compaction',
       'stale-node-first',
+      'isolated-primary-crash',
       'power-loss-during-writes',
       'loss-of-quorum',
     ]),
