@@ -19,7 +19,7 @@ test('NATS loses acknowledged writes in a power loss', async ({ skip, signal }) 
   skip(spawnSync('python3', ['--version']).status !== 0, "NATS's client needs python3");
   if (!hasImage(image)) execFileSync('docker', ['build', '--tag', image, cwd]);
   const out = mkdtempSync(join(tmpdir(), 'corral-nats-'));
-  const args = ['--client', './client.py', '--seed', '1', '--shrink-time', '2m', '--out', out];
+  const args = ['--client', './client.py', '--seed', '1', '--shrink-time', '3m', '--out', out];
 
   const [stdout, stderr] = await new Promise<string[]>((resolve) => {
     execFile(

@@ -137,11 +137,16 @@ function addServiceOptions(run: Command): Command {
     .option('--client <command>', 'check your own service, with this program as its client')
     .option('--unit <name>', "with --client: the service's unit (default: your only running unit)")
     .option('--config <file>', 'with --client: cluster file to boot (default: ./corral.yaml)')
+    .option('--keep-ports', 'with --client: keep the fixed host ports of the cluster file')
     .option(
       '--corrupt <pattern>',
       'with --client: also corrupt files that match, on a minority of the nodes',
     )
     .option('--schedule <file>', 'replay the schedule.json of an earlier check')
+    .option(
+      '--repeat <number>',
+      'run up to this many times, and stop at the first run that does not pass',
+    )
     .option(
       '--recovery-time <duration>',
       'with --client: how long the service may take to start or recover (default: 60s)',

@@ -62,6 +62,9 @@ export type CheckMetadata = {
   readonly clientCrashes?: number;
   /** The result of the search for the smallest schedule of faults that reproduces the failure. */
   readonly smallest?: string;
+  /** With `--repeat`: how many runs were made, and how many of them passed. */
+  readonly runs?: number;
+  readonly passedRuns?: number;
   /** The error of the test that saved the history. A test can fail although its history is correct. */
   readonly testFailure?: string;
   /** The command line that reproduces the check. */
@@ -139,6 +142,10 @@ export function renderVerdict(
   const isService = metadata.recovered !== undefined;
   const rows: readonly Row[] = [
     ['smallest schedule', metadata.smallest],
+    [
+      'runs',
+      metadata.runs === undefined ? undefined : `${metadata.passedRuns} of ${metadata.runs} passed`,
+    ],
     ...listCheckRows(result, headline),
     ['longest time without a write', gap && `${Math.round(gap.milliseconds)} ms${faultNote}`],
     ['indeterminate writes', `${unknown}; requests that failed with no effect: ${notTaken}`],

@@ -80,6 +80,10 @@ it('reduces a loss to one fault, keeps the evidence, and removes its cluster', a
     'lost',
   );
 
+  const kept = await check('--config', 'fixed.yaml', '--keep-ports');
+
+  expect(kept.stderr).toMatch(new RegExp(`error.*${port}`, 'i'));
+  expect(stderr).toContain(`drops the fixed host ports of w1=${port}:8000`);
   expect(code, stdout + stderr).toBe(9);
   expect(stdout).toMatch(/^FAIL {2}\d+ of \d+ acknowledged writes were lost/);
   expect(stdout).toMatch(/\n smallest schedule +kill-unit w1, which failed in 3 of 3 reruns\n/);
@@ -89,9 +93,7 @@ it('reduces a loss to one fault, keeps the evidence, and removes its cluster', a
     version: 1,
     rounds: rounds.slice(1),
   });
-  expect(read('lost/repro.sh')).toMatch(
-    /=\$PWD\/smallest\/schedule.json\ncd \.\.\n.*\nexec \$launcher corral check run --client 'node client.mjs' /,
-  );
+  expect(read('lost/repro.sh')).toMatch(/\nexec "\$corral" check run --client 'node client.mjs' /);
   expect(read('lost/logs/w1.log')).toContain('listening');
   expect(await runInProcess(['check', 'report', 'lost'], { home })).toMatchObject({ code, stdout });
   expect(Cluster.list(home)).toEqual([]);

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Schedule } from '@corral/cluster';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { describeSearch } from '../../src/commands/check/reduction.js';
 import { evaluateEtcdOutcome } from '../../src/commands/check/results.js';
 import type { CheckFlags, CheckOutcome, CheckTarget } from '../../src/commands/check/target.js';
 import { createTempHome, runInProcess } from '../run-cli.js';
@@ -14,9 +15,12 @@ const rounds = (['pause', 'kill', 'stop'] as const).map((kind) => ({
   faults: [{ kind, nodes: ['primary'], atMs: 0 }],
 }));
 
+/** How many of the rounds the next runs inject. By default, they inject all. */
+let roundCounts: number[] = [];
+
 vi.mock('../../src/commands/check/corral-target.js', () => ({
   createCorralTarget: (_params: unknown, { fresh }: CheckFlags): CheckTarget => ({
-    run: () => runSchedule({ version: 1, rounds }),
+    run: () => runSchedule({ version: 1, rounds: rounds.slice(0, roundCounts.shift()) }),
     rerun: fresh === true ? runSchedule : undefined,
   }),
 }));
@@ -47,13 +51,13 @@ it('saves the smallest schedule beside the whole run, and points repro.sh at it'
   expect(stdout).toMatch(/\n report +out\/v3\/timeline.html\n reproduce +out\/repro.sh\n/);
   expect(JSON.parse(read('schedule.json'))).toEqual({ version: 1, rounds });
   expect(JSON.parse(read('smallest/schedule.json'))).toEqual({ version: 1, rounds: [rounds[1]] });
-  expect(read('repro.sh')).toContain('=$PWD/smallest/schedule.json\n');
+  expect(read('repro.sh')).toContain(' --repeat 3 --schedule "$results/smallest/schedule.json"');
   expect(await corral('check report out')).toMatchObject({ code, stdout });
 });
 
 it.each([
   ['--fresh', 'to search, run repro.sh with --shrink-time'],
-  ['--shrink-time 10m', 'a check resets only a cluster that it has booted'],
+  ['--shrink-time 10m', 'a check replaces only a cluster that it has booted'],
 ])('does not search with only %s, and says why', async (flags, reason) => {
   const home = createTempHome(onTestFinished);
 
@@ -62,4 +66,31 @@ it.each([
   expect(code).toBe(9);
   expect(stdout).toContain(`not searched: ${reason}`);
   expect(existsSync(join(home, 'out/smallest'))).toBe(false);
+  expect(readFileSync(join(home, 'out/repro.sh'), 'utf8')).toContain(' --repeat 8 ');
+});
+
+it.each([
+  [[1, 3], 9, '1 of 2 passed'],
+  [[1, 1, 1], 0, '3 of 3 passed'],
+])('repeats a check until it fails or the runs are used up: %j', async (counts, code, runs) => {
+  const home = createTempHome(onTestFinished);
+  roundCounts = [...counts];
+
+  const result = await runInProcess('check run --repeat 3 --out out'.split(' '), { home });
+
+  expect(result.code, result.stderr).toBe(code);
+  expect(result.stdout).toMatch(new RegExp(`\n runs +${runs}\n`));
+  expect(existsSync(join(home, 'out/run-1/history.ndjson'))).toBe(true);
+});
+
+it.each([
+  [{ isOutOfTime: true }, 'increase --shrink-time'],
+  [{ undecided: 1 }, 'the reruns of 1 candidate were undecided'],
+  [{ error: new Error('no space') }, 'no space'],
+])('says why a search is unfinished: %o', (cause, reason) => {
+  const search = { smallest: undefined, reruns: 2, undecided: 0, isOutOfTime: false, ...cause };
+
+  expect(describeSearch(search)).toBe(
+    `none found in 2 reruns; the search is unfinished: ${reason}`,
+  );
 });

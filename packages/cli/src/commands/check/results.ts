@@ -9,7 +9,8 @@ import type { CheckResult } from '@corral/cluster/check';
 import { exitCodes, shellQuote } from '@corral/kit';
 import { verdictExitCode } from '../../render/verdict.js';
 import type { CheckMetadata } from '../../render/verdict.js';
-import { writeReproScript } from './replay.js';
+import { writeReproScript } from './repro-script.js';
+import type { Replay } from './repro-script.js';
 import { joinWithAnd } from './target.js';
 import type { CheckOutcome, EtcdOutcome } from './target.js';
 
@@ -81,14 +82,16 @@ export function toCheckMetadata(outcome: EtcdOutcome, seed: number): CheckMetada
   };
 }
 
-/** Writes a results directory, whose `repro.sh` replays the schedule in its subdirectory `replayedDir`. */
+/** Writes a results directory. By default, its `repro.sh` replays the outcome's own schedule. */
 export function saveOutcome(
   dir: string,
-  { parts, schedule, replayCommand, ...outcome }: CheckOutcome,
+  { parts, schedule, replayCommand, clusterFile, ...outcome }: CheckOutcome,
   workingDir: string,
-  replayedDir = '',
+  {
+    schedulePath = 'schedule.json',
+    reliability = outcome.anomalies.length > 0 ? { failures: 0, reruns: 0 } : undefined,
+  }: Partial<Pick<Replay, 'schedulePath' | 'reliability'>> = {},
 ): Evaluation & { readonly metadata: CheckMetadata } {
-  const schedulePath = join(replayedDir, 'schedule.json');
   const { repeat = `${replayCommand} --schedule ${shellQuote(join(dir, schedulePath))}` } =
     outcome.metadata;
   const metadata = { ...outcome.metadata, repeat };
@@ -100,7 +103,13 @@ export function saveOutcome(
     return { result, subdir };
   });
   writeFileSync(join(dir, 'schedule.json'), `${JSON.stringify(schedule, undefined, 2)}\n`);
-  writeReproScript(dir, workingDir, replayCommand, schedulePath);
+  writeReproScript(dir, {
+    workingDir,
+    clusterFile,
+    command: replayCommand,
+    schedulePath,
+    reliability,
+  });
   return { ...mergeEvaluations(saved), metadata };
 }
 

@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { findSmallestSchedule, readSchedule } from '@corral/check/internal/check';
+import { readSchedule } from '@corral/check/internal/check';
 import { apiNames } from '@corral/cluster';
 import { assertEmptyDir, v3Workloads, workloadNames } from '@corral/cluster/check';
 import type { Context } from '../../context/context.js';
@@ -11,12 +11,7 @@ import { printErr, printOut } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
 import type { ProgressReporter } from '../../render/progress.js';
-import {
-  verdictExitCode,
-  verdictReason,
-  renderVerdict,
-  toVerdictJson,
-} from '../../render/verdict.js';
+import { verdictExitCode, renderVerdict, toVerdictJson } from '../../render/verdict.js';
 import type { CheckMetadata } from '../../render/verdict.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
@@ -24,12 +19,12 @@ import { readDuration, readChoice, createProgress, readInteger } from '../../opt
 import { withClusterName } from '../../options/select-cluster.js';
 import { createExternalTarget } from './external-target.js';
 import { createCorralTarget } from './corral-target.js';
-import { describeSearch } from './replay.js';
+import { readShrinkTime, reduceFailure } from './reduction.js';
 import { reevaluateHistories, saveOutcome } from './results.js';
 import type { Evaluation } from './results.js';
 import { readServiceParams, rejectOptions, rejectServiceOptions } from './service-options.js';
 import { createServiceTarget } from './service-target.js';
-import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
+import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
 export async function runCheckRun(
   argument: string | undefined,
@@ -46,12 +41,9 @@ export async function runCheckRun(
       ['faults', 'corrupt'],
       'cannot be used with --schedule, whose file lists the faults',
     );
-  // A check of etcd is part of a quick edit cycle, so it searches only on request.
-  const searchesByDefault = flags.client !== undefined && flags.schedule === undefined;
-  const budgetMs = readDuration(
-    '--shrink-time',
-    flags.shrinkTime ?? (searchesByDefault ? '5m' : '0s'),
-  );
+  const budgetMs = readShrinkTime(flags);
+  const runsMax = readInteger('--repeat', flags.repeat ?? '1');
+  if (runsMax < 1) throw new UsageError('--repeat must be at least 1');
   const params = {
     schedule:
       flags.schedule === undefined
@@ -64,57 +56,53 @@ export async function runCheckRun(
   };
   const dir = resolve(context.folder, flags.out ?? findUnusedName(`corral-check-${seed}`, context));
   assertEmptyDir(dir);
-  const progress = createProgress(flags, context, 'corral check run');
   const { folder: cwd, signal } = context;
-  let target: CheckTarget | undefined;
-  try {
-    target = await createTarget(params, flags, context, { progress, dir });
-    const outcome = await target.run();
-    // Close the progress display before printing the verdict, because closing it reports a recovery
-    // that never finished.
-    progress.close();
-    // Save the run and the logs now, because the search for the smallest schedule destroys the cluster's state.
-    let saved = saveOutcome(dir, outcome, cwd);
-    const { result, metadata, anomalies } = outcome;
-    const exitCode = verdictExitCode(result, metadata);
-    if (exitCode !== 0) await target.writeLogs?.(dir);
-    const saveSearch = (smallest: string, replayedDir?: string): void => {
-      saved = saveOutcome(
-        dir,
-        { ...outcome, metadata: { ...metadata, smallest } },
-        cwd,
-        replayedDir,
+  for (let run = 1; ; run += 1) {
+    if (runsMax > 1 && flags.quiet !== true)
+      printErr(context, `run ${run} of at most ${runsMax}\n`);
+    const progress = createProgress(flags, context, 'corral check run');
+    let target: CheckTarget | undefined;
+    try {
+      target = await createTarget(params, flags, context, { progress, dir });
+      let outcome = await target.run();
+      // Close the progress display before printing the verdict, because closing it reports a recovery
+      // that never finished.
+      progress.close();
+      const exitCode = verdictExitCode(outcome.result, outcome.metadata);
+      const isLast = exitCode !== 0 || run === runsMax || signal.aborted;
+      const runDir = isLast ? dir : join(dir, `run-${run}`);
+      if (runsMax > 1)
+        outcome = withMetadata(outcome, { runs: run, passedRuns: exitCode === 0 ? run : run - 1 });
+      // Save the run and the logs now, because the search for the smallest schedule destroys the cluster's state.
+      let saved = saveOutcome(runDir, outcome, cwd);
+      if (exitCode !== 0) await target.writeLogs?.(runDir);
+      if (!isLast) continue;
+      const reduction = await reduceFailure(
+        outcome,
+        target,
+        { flags, progress, budgetMs },
+        context,
       );
-    };
-    if (anomalies.length > 0 && metadata.faults !== 'none' && !signal.aborted) {
-      if (target.rerun === undefined) {
-        if (budgetMs > 0)
-          saveSearch('not searched: a check resets only a cluster that it has booted');
-      } else if (budgetMs > 0) {
-        if (flags.quiet !== true)
-          printErr(
-            context,
-            `found: ${verdictReason(result, metadata)}\nsearching for the smallest schedule for up to ${budgetMs / 1_000} s; Ctrl-C keeps the result so far\n`,
-          );
-        const search = await findSmallestSchedule(target.rerun, outcome, {
-          budgetMs,
-          signal,
-          onProgress: progress.on,
-        });
-        progress.close();
-        if (search.smallest !== undefined)
-          saveOutcome(join(dir, 'smallest'), search.smallest.evidence, cwd);
-        saveSearch(describeSearch(search), search.smallest && 'smallest');
-      } else if ((flags.shrinkTime ?? flags.schedule) === undefined)
-        saveSearch('not searched: to search, run repro.sh with --shrink-time 3m');
+      if (reduction !== undefined) {
+        const { smallest: reliability, text } = reduction;
+        if (reliability !== undefined)
+          saveOutcome(join(dir, 'smallest'), reliability.evidence, cwd, { reliability });
+        const replay = reliability && { reliability, schedulePath: 'smallest/schedule.json' };
+        saved = saveOutcome(dir, withMetadata(outcome, { smallest: text }), cwd, replay);
+      }
+      const shownDir = relative(cwd, dir).startsWith('..') ? dir : relative(cwd, dir) || '.';
+      await printVerdict(saved, shownDir, format, context);
+      exit(signal.aborted && exitCode !== 9 ? 130 : exitCode);
+      return;
+    } finally {
+      progress.close();
+      await target?.close?.();
     }
-    const shownDir = relative(cwd, dir).startsWith('..') ? dir : relative(cwd, dir) || '.';
-    await printVerdict(saved, shownDir, format, context);
-    exit(signal.aborted && exitCode !== 9 ? 130 : exitCode);
-  } finally {
-    progress.close();
-    await target?.close?.();
   }
+}
+
+function withMetadata(outcome: CheckOutcome, metadata: CheckMetadata): CheckOutcome {
+  return { ...outcome, metadata: { ...outcome.metadata, ...metadata } };
 }
 
 function createTarget(

@@ -1,11 +1,10 @@
 // The cluster of `corral check run --client`: either one that the command line names, or a temporary one
-// that the check boots from a cluster file. Only a temporary cluster is ever reset or removed.
+// that the check boots from a cluster file. Only a temporary cluster is ever replaced or removed.
 import { randomBytes } from 'node:crypto';
-import type { CheckedService, DisposableService } from '@corral/check/internal/service';
+import { relative, resolve } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import type { Progress } from '@corral/cluster';
 import { explainSource, resolveSpec } from '@corral/cluster/internal';
-import { openService } from '@corral/cluster/internal/check';
 import {
   parseOptions,
   pickOptions,
@@ -24,11 +23,10 @@ export interface ServiceHost extends AsyncDisposable {
   readonly cluster: Cluster;
   /** The options that select the same cluster, or boot an equal one. */
   readonly arguments: readonly string[];
-  /** Undefined for a cluster that the check did not boot. */
-  readonly toDisposable?: (
-    layout: CheckedService['layout'],
-    recoveryMs: number | undefined,
-  ) => DisposableService;
+  /** The value of `--config` in `arguments`. */
+  readonly clusterFile?: string | undefined;
+  /** Replaces `cluster` with a new one. Undefined for a cluster that the check did not boot. */
+  readonly recreate?: (signal: AbortSignal) => Promise<void>;
 }
 
 export async function openServiceHost(
@@ -40,6 +38,7 @@ export async function openServiceHost(
   const bootOptions = [
     ...Object.keys(pickOptions(flags)),
     ...(flags.config === undefined ? [] : ['config']),
+    ...(flags.keepPorts === undefined ? [] : ['keep-ports']),
   ];
   const bootOption = bootOptions.find((flag) => flag !== 'name');
   if (bootOption !== undefined)
@@ -75,9 +74,8 @@ async function bootHost(
     ...parseOptions(pickOptions(flags)),
   };
   const resolved = await resolveSpec({ caller: 'check', request, file, environment });
-  // Drop the fixed host ports of the cluster file, because the project's own cluster may be using them. The
-  // client does not need fixed ports, since it is given the addresses.
-  const publish = resolved.spec.publish?.map(withoutHostPort);
+  const publish =
+    flags.keepPorts === true ? undefined : dropHostPorts(resolved.spec.publish, context);
   const spec = { ...resolved.spec, ...(publish && { publish }) };
   const { name, runtime, central, workers } = spec;
   if (flags.quiet !== true)
@@ -95,26 +93,37 @@ async function bootHost(
     undoing: `Saving the results, then removing "${name}"`,
     hint: 'the cluster removes itself; to check on it: corral ls',
   });
+  // A relative path also works in another checkout.
+  const clusterFile =
+    flags.config && relative(context.folder, resolve(context.folder, flags.config));
   return {
+    clusterFile,
     get cluster() {
       return cluster;
     },
     arguments: [
-      ...(flags.config === undefined ? [] : [`--config ${shellQuote(flags.config)}`]),
+      ...(clusterFile === undefined ? [] : [`--config ${shellQuote(clusterFile)}`]),
+      ...(flags.keepPorts === true ? ['--keep-ports'] : []),
       ...toArguments(pickOptions({ ...flags, name: undefined, runtime })),
     ],
-    toDisposable: ({ unit, targets, diskTargets }, recoveryMs) => ({
-      async reset(signal) {
-        if (diskTargets.length < targets.length) return undefined;
-        await cluster.reset();
-        return openService(cluster, { unit, recoveryMs, signal });
-      },
-      async recreate(signal) {
-        await cluster.down();
-        cluster = await Cluster.up({ ...bootOptions, signal });
-        return openService(cluster, { unit, recoveryMs, signal });
-      },
-    }),
+    async recreate(signal) {
+      await cluster.down();
+      cluster = await Cluster.up({ ...bootOptions, signal });
+    },
     [Symbol.asyncDispose]: () => cluster.down(),
   };
+}
+
+/** The project's own cluster may be using the fixed ports, and the client is given the addresses. */
+function dropHostPorts(
+  rules: readonly string[] | undefined,
+  context: Context,
+): readonly string[] | undefined {
+  const fixed = (rules ?? []).filter((rule) => withoutHostPort(rule) !== rule);
+  if (fixed.length > 0)
+    printErr(
+      context,
+      `warning: the temporary cluster drops the fixed host ports of ${fixed.join(', ')}, so the client must use the "addresses" of each request; to keep them, add --keep-ports\n`,
+    );
+  return rules?.map(withoutHostPort);
 }

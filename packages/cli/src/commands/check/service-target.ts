@@ -1,10 +1,6 @@
 // Checks the user's own service, with their `--client` program.
 import { join } from 'node:path';
-import {
-  createServiceRerun,
-  requireStartableClient,
-  runServiceCheck,
-} from '@corral/check/internal/service';
+import { requireStartableClient, runServiceCheck } from '@corral/check/internal/service';
 import type { CheckedService, ServiceRun } from '@corral/check/internal/service';
 import { openService, writeUnitLogs } from '@corral/cluster/internal/check';
 import { ClusterError, errorMessage } from '@corral/kit';
@@ -47,6 +43,7 @@ export async function createServiceTarget(
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
     ...run,
     parts: [run],
+    clusterFile: host.clusterFile,
     metadata: toServiceMetadata(run, { ...options, unit }),
     replayCommand: [
       'corral check run',
@@ -54,8 +51,7 @@ export async function createServiceTarget(
       ...host.arguments,
     ].join(' '),
   });
-  const disposable = host.toDisposable?.(service.layout, params.recoveryMs);
-  const rerun = disposable && createServiceRerun(disposable, options);
+  const { recreate } = host;
   return {
     async run() {
       requireAddresses(service);
@@ -67,7 +63,20 @@ export async function createServiceTarget(
         throw error;
       });
     },
-    rerun: rerun && ((...args) => rerun(...args).then(toOutcome)),
+    rerun:
+      recreate &&
+      (async (schedule, rerunSignal) => {
+        await recreate(rerunSignal);
+        const rerunOptions = {
+          ...options,
+          schedule,
+          needsEmptyService: true,
+          onProgress: undefined,
+          signal: rerunSignal,
+        };
+        const emptyService = await openService(host.cluster, { ...rerunOptions, unit });
+        return toOutcome(await runServiceCheck(emptyService, rerunOptions));
+      }),
     writeLogs,
     close,
   };

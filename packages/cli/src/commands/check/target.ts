@@ -24,8 +24,10 @@ export type CheckFlags = CommonOptions & {
   readonly client?: string;
   readonly unit?: string;
   readonly config?: string;
+  readonly keepPorts?: boolean;
   readonly corrupt?: string;
   readonly schedule?: string;
+  readonly repeat?: string;
   readonly recoveryTime?: string;
   readonly shrinkTime?: string;
   readonly endpoints?: string;
@@ -87,6 +89,8 @@ export type CheckOutcome = EvaluatedRun & {
   readonly metadata: CheckMetadata;
   /** The command line that replays a schedule, once `--schedule FILE` is appended. */
   readonly replayCommand: string;
+  /** The value of `--config` in that command. */
+  readonly clusterFile?: string | undefined;
 };
 
 export interface CheckTarget {

@@ -4,7 +4,7 @@ import type { RoundsRun, RunnerOptions } from './runner.js';
 import { describeRounds } from './schedule.js';
 import type { Round, Schedule } from './schedule.js';
 import { shrinkSchedule } from './shrink.js';
-import type { ShrinkResult } from './shrink.js';
+import type { RerunResult, ShrinkResult } from './shrink.js';
 
 export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'periods' | 'runError'> & {
   readonly result: { readonly verdict: string };
@@ -14,7 +14,7 @@ export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'periods' | 'runError'> 
   readonly anomalyAt: number | undefined;
 };
 
-/** Replays a schedule on a target without data. */
+/** Replays a schedule on a new cluster. A reset is not enough, because files outside the disks survive it. */
 export type Rerun<Run> = (schedule: Schedule, signal: AbortSignal) => Promise<Run>;
 
 /** `failedRun` must have an anomaly. */
@@ -31,8 +31,7 @@ export function findSmallestSchedule<Run extends EvaluatedRun>(
   const rerun = async (
     rounds: readonly Round[],
     signal: AbortSignal,
-    isRetry = false,
-  ): Promise<Run | undefined> => {
+  ): Promise<RerunResult<Run>> => {
     rerunCount += 1;
     const finishStep = startStep(`rerun ${rerunCount}`, options);
     const run = await replay({ version: 1, rounds }, signal);
@@ -41,10 +40,10 @@ export function findSmallestSchedule<Run extends EvaluatedRun>(
     finishStep(
       `${isReproduced ? 'reproduced' : describeOtherResult(run)}: ${describeRounds(rounds)}`,
     );
-    // A rerun whose fault could not be injected says nothing about its schedule, so it gets a second attempt.
-    if (run.anomalies.length === 0 && run.runError !== undefined && !isRetry)
-      return rerun(rounds, signal, true);
-    return isReproduced ? run : undefined;
+    if (isReproduced) return { evidence: run };
+    return run.runError === undefined && run.result.verdict !== 'undecided'
+      ? 'absent'
+      : 'undecided';
   };
   return shrinkSchedule({ ...options, ...failedRun, rounds: failedRun.schedule.rounds, rerun });
 }

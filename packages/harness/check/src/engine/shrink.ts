@@ -1,9 +1,12 @@
 // Searches for the smallest part of a failing schedule that fails in the same way. A rerun takes about a
-// minute, so the search tries the likeliest candidates first, and keeps time for confirming its result.
+// minute, so the search tries the likeliest candidates first. It confirms each result before it reduces
+// further, and never trades reliability for size.
 import { systemClock } from '@corral/kit';
 import type { Period } from './runner.js';
-import { hitsNodes } from './schedule.js';
 import type { Round } from './schedule.js';
+
+/** An undecided rerun shows neither that its rounds cause the anomaly, nor that they do not. */
+export type RerunResult<Evidence> = { readonly evidence: Evidence } | 'absent' | 'undecided';
 
 export type ShrinkOptions<Evidence> = {
   readonly rounds: readonly Round[];
@@ -12,34 +15,42 @@ export type ShrinkOptions<Evidence> = {
   /** When the anomaly occurred, if that is known. */
   readonly anomalyAt: number | undefined;
   readonly budgetMs: number;
-  /**
-   * Runs the rounds on a clean target. Returns the evidence if the anomaly occurred again, and undefined if
-   * it did not. Rejecting ends the search. `signal` aborts when the budget is spent.
-   */
-  readonly rerun: (rounds: readonly Round[], signal: AbortSignal) => Promise<Evidence | undefined>;
+  /** Runs the rounds on a new target. Rejecting ends the search. `signal` aborts when the budget is spent. */
+  readonly rerun: (rounds: readonly Round[], signal: AbortSignal) => Promise<RerunResult<Evidence>>;
   readonly signal: AbortSignal;
 };
 
 export type Reproduction<Evidence> = {
   readonly rounds: readonly Round[];
   readonly evidence: Evidence;
-  /** How often these rounds were rerun, and how many of those reruns showed the anomaly. */
-  reruns: number;
-  failures: number;
+  /** How many reruns of these rounds were decided, and how many of those showed the anomaly. */
+  readonly reruns: number;
+  readonly failures: number;
 };
 
 export type ShrinkResult<Evidence> = {
   /** Undefined if no rerun showed the anomaly. */
   readonly smallest: Reproduction<Evidence> | undefined;
-  /** The number of completed reruns of all candidates. */
+  /** The number of decided reruns of all candidates. */
   readonly reruns: number;
+  /** The number of candidates that could be the result, but whose reruns were undecided. */
+  readonly undecided: number;
   /** Whether the budget kept a candidate from being tried or confirmed. */
   readonly isOutOfTime: boolean;
   /** The error or the interruption that ended the search. */
   readonly error?: unknown;
 };
 
+type Candidate<Evidence> = {
+  readonly rounds: readonly Round[];
+  evidence?: Evidence;
+  reruns: number;
+  failures: number;
+  undecidedReruns: number;
+};
+
 const rerunsPerResult = 3;
+const undecidedRerunsMax = 2;
 
 export async function shrinkSchedule<Evidence>(
   options: ShrinkOptions<Evidence>,
@@ -52,9 +63,10 @@ export async function shrinkSchedule<Evidence>(
   });
   try {
     await search.run();
-    return search.result;
+    return { ...search.result, isOutOfTime: false };
   } catch (error) {
-    return { ...search.result, ...(budget.signal.aborted ? { isOutOfTime: true } : { error }) };
+    const isOutOfTime = budget.signal.aborted;
+    return { ...search.result, isOutOfTime, ...(!isOutOfTime && { error }) };
   } finally {
     timer.cancel();
   }
@@ -62,92 +74,95 @@ export async function shrinkSchedule<Evidence>(
 
 class Search<Evidence> {
   readonly #options: ShrinkOptions<Evidence>;
-  readonly #deadline: number;
-  /** How often each candidate was rerun without the anomaly before it first showed it, by its JSON. */
-  readonly #passes = new Map<string, number>();
-  #smallest: Reproduction<Evidence> | undefined;
-  /** The duration of the last rerun that showed the anomaly. */
-  #rerunMs = 0;
+  /** By the JSON of their rounds. */
+  readonly #candidates = new Map<string, Candidate<Evidence>>();
+  readonly #undecided = new Set<Candidate<Evidence>>();
+  #best: Candidate<Evidence> | undefined;
   #reruns = 0;
-  #isOutOfTime = false;
 
   constructor(options: ShrinkOptions<Evidence>) {
     this.#options = options;
-    this.#deadline = systemClock.now() + options.budgetMs;
   }
 
-  get result(): ShrinkResult<Evidence> {
-    return { smallest: this.#smallest, reruns: this.#reruns, isOutOfTime: this.#isOutOfTime };
+  get result(): Omit<ShrinkResult<Evidence>, 'isOutOfTime'> {
+    const best = this.#best;
+    const smallest =
+      best?.evidence === undefined ? undefined : { ...best, evidence: best.evidence };
+    return { smallest, reruns: this.#reruns, undecided: this.#undecided.size };
   }
 
   async run(): Promise<void> {
     const ranking = rankRounds(this.#options);
-    for (const rounds of listSuspects(this.#options.rounds, ranking)) {
-      this.#smallest = await this.#reproduce(rounds);
-      if (this.#smallest !== undefined) break;
+    for (const [i, rounds] of listSuspects(this.#options.rounds, ranking).entries()) {
+      // The nearest round gets two attempts, because a failure may depend on timing.
+      await this.#try(rounds, (this.#best?.failures ?? 0) + 1, i === 0 ? 2 : 1);
+      if (this.#best?.failures === rerunsPerResult) break;
     }
-    if (this.#smallest === undefined) return;
-    await this.#reduce(
-      (rounds) => listWithFewerFaults(rounds, ranking),
-      () => true,
-    );
-    await this.#confirm(this.#smallest);
-    // Accept a schedule with fewer nodes only if it reproduces the anomaly at least as often. It is hardly
-    // simpler, so it is not worth a less reliable result.
-    await this.#reduce(listWithFewerNodes, async (candidate, current) => {
-      await this.#confirm(candidate);
-      return candidate.failures >= current.failures;
-    });
+    while (this.#best !== undefined && (await this.#reduce(this.#best, ranking)));
   }
 
+  /** Returns whether a smaller schedule fails as reliably. */
   async #reduce(
-    listCandidates: (rounds: readonly Round[]) => readonly (readonly Round[])[],
-    isBetter: (
-      candidate: Reproduction<Evidence>,
-      current: Reproduction<Evidence>,
-    ) => boolean | Promise<boolean>,
-  ): Promise<void> {
-    const current = this.#smallest;
-    if (current === undefined) return;
-    for (const rounds of listCandidates(current.rounds)) {
-      if (this.#passes.has(JSON.stringify(rounds))) continue;
-      if (systemClock.now() + rerunsPerResult * this.#rerunMs > this.#deadline) {
-        this.#isOutOfTime = true;
-        return;
-      }
-      const candidate = await this.#reproduce(rounds);
-      if (candidate === undefined || !(await isBetter(candidate, current))) continue;
-      this.#smallest = candidate;
-      return this.#reduce(listCandidates, isBetter);
-    }
+    { rounds, failures }: Candidate<Evidence>,
+    ranking: readonly Round[],
+  ): Promise<boolean> {
+    this.#undecided.clear();
+    for (const smaller of [...listWithFewerFaults(rounds, ranking), ...listWithFewerNodes(rounds)])
+      if (await this.#try(smaller, failures, 1)) return true;
+    return false;
   }
 
-  async #reproduce(rounds: readonly Round[]): Promise<Reproduction<Evidence> | undefined> {
+  /**
+   * Makes `rounds` the result if they fail `failuresMin` times. Gives up as soon as that is impossible, or after
+   * `attempts` reruns without any failure.
+   */
+  async #try(rounds: readonly Round[], failuresMin: number, attempts: number): Promise<boolean> {
     const key = JSON.stringify(rounds);
-    const reruns = (this.#passes.get(key) ?? 0) + 1;
-    const evidence = await this.#rerun(rounds);
-    if (evidence !== undefined) return { rounds, evidence, reruns, failures: 1 };
-    this.#passes.set(key, reruns);
-    return undefined;
-  }
-
-  async #confirm(reproduction: Reproduction<Evidence>): Promise<void> {
-    while (reproduction.reruns < rerunsPerResult) {
-      if ((await this.#rerun(reproduction.rounds)) !== undefined) reproduction.failures += 1;
-      reproduction.reruns += 1;
+    const candidate = this.#candidates.get(key) ?? {
+      rounds,
+      reruns: 0,
+      failures: 0,
+      undecidedReruns: 0,
+    };
+    this.#candidates.set(key, candidate);
+    while (
+      candidate.reruns < (candidate.failures === 0 ? attempts : rerunsPerResult) &&
+      candidate.failures + rerunsPerResult - candidate.reruns >= failuresMin
+    ) {
+      if (candidate.undecidedReruns === undecidedRerunsMax) {
+        this.#undecided.add(candidate);
+        return false;
+      }
+      await this.#rerun(candidate);
+      // The time may run out before the confirmation, and any reproduction is better than none.
+      if (candidate.failures > 0) this.#best ??= candidate;
     }
+    // Compare the rates too, because the current result may have fewer decided reruns.
+    const { failures, reruns } = this.#best ?? candidate;
+    if (
+      candidate.failures < failuresMin ||
+      candidate.failures * reruns < failures * candidate.reruns
+    )
+      return false;
+    this.#best = candidate;
+    return true;
   }
 
-  async #rerun(rounds: readonly Round[]): Promise<Evidence | undefined> {
+  async #rerun(candidate: Candidate<Evidence>): Promise<void> {
     const { rerun, signal } = this.#options;
-    const startedAt = systemClock.now();
     signal.throwIfAborted();
-    const evidence = await rerun(rounds, signal);
+    const result = await rerun(candidate.rounds, signal);
     // Discard the result after an abort, because a rerun that was cut short proves nothing.
     signal.throwIfAborted();
+    if (result === 'undecided') {
+      candidate.undecidedReruns += 1;
+      return;
+    }
     this.#reruns += 1;
-    if (evidence !== undefined) this.#rerunMs = systemClock.now() - startedAt;
-    return evidence;
+    candidate.reruns += 1;
+    if (result === 'absent') return;
+    candidate.failures += 1;
+    candidate.evidence ??= result.evidence;
   }
 }
 
@@ -159,12 +174,12 @@ function rankRounds({ rounds, periods, anomalyAt }: ShrinkOptions<unknown>): rea
   return rounds.toSorted((a, b) => distance(a) - distance(b));
 }
 
-/** The nearest round gets two attempts, because a failure may depend on which node leads the service. */
+/** Returns the nearest round, the nearest two, the nearest four and so on. */
 function listSuspects(
   rounds: readonly Round[],
   ranking: readonly Round[],
 ): readonly (readonly Round[])[] {
-  const suspects = [ranking.slice(0, 1), ranking.slice(0, 1)];
+  const suspects = [ranking.slice(0, 1)];
   for (let count = 2; count < 2 * rounds.length; count *= 2)
     suspects.push(rounds.filter((round) => ranking.indexOf(round) < count));
   return suspects;
@@ -188,14 +203,15 @@ function listWithFewerFaults(
   ];
 }
 
-/** Spares the last node of one fault. Sparing another one would rarely differ, because roles change between runs. */
+/** Spares one node of one fault. */
 function listWithFewerNodes(rounds: readonly Round[]): readonly (readonly Round[])[] {
   return rounds.flatMap((round, i) =>
-    round.faults.flatMap((fault, j) => {
-      if (!hitsNodes(fault.kind) || fault.nodes.length === 1) return [];
-      const faults = round.faults.with(j, { ...fault, nodes: fault.nodes.slice(0, -1) });
-      return [rounds.with(i, withFaults(round, faults))];
-    }),
+    round.faults.flatMap((fault, j) =>
+      (fault.nodes.length > 1 ? fault.nodes.toReversed() : []).map((spared) => {
+        const nodes = fault.nodes.filter((node) => node !== spared);
+        return rounds.with(i, withFaults(round, round.faults.with(j, { ...fault, nodes })));
+      }),
+    ),
   );
 }
 

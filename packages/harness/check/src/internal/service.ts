@@ -10,5 +10,3 @@ export type { ServiceLayout } from '../service/fault-kinds.js';
 export type { RunningWorkload } from '../service/node-readiness.js';
 export { runServiceCheck } from '../service/service-check.js';
 export type { CheckedService, ServiceCheckOptions, ServiceRun } from '../service/service-check.js';
-export { createServiceRerun } from '../service/reruns.js';
-export type { DisposableService } from '../service/reruns.js';

@@ -1,14 +1,9 @@
 // Tests the search for the smallest schedule, with reruns that take ten simulated seconds each.
-import { systemClock } from '@corral/kit';
+import { ClusterError, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { findSmallestSchedule } from '../../src/engine/reruns.js';
 import { describeRounds } from '../../src/engine/schedule.js';
-import { createServiceRerun } from '../../src/service/reruns.js';
-import type {
-  CheckedService,
-  ServiceCheckOptions,
-  ServiceRun,
-} from '../../src/service/service-check.js';
+import type { EvaluatedRun, Rerun } from '../../src/engine/reruns.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { toRound } from '../support/fake-service.js';
 
@@ -29,41 +24,29 @@ const failedRun = {
 async function shrink(
   findAnomaly: (text: string, count: number) => string | false,
   budgetMs = 1_000_000,
-  overrides: Partial<ServiceRun> = {},
+  overrides: Partial<EvaluatedRun> = {},
 ) {
   const tried: string[] = [];
-  const cleanups: string[] = [];
-  const clean = (name: string) => () => {
-    cleanups.push(name);
-    return Promise.resolve({} as CheckedService);
-  };
-  const options = {
-    ...({} as ServiceCheckOptions),
-    budgetMs,
-    signal: new AbortController().signal,
-  };
-  const runCheck = async (
-    _: unknown,
-    { schedule, signal, needsEmptyService }: ServiceCheckOptions,
-  ) => {
-    expect(needsEmptyService).toBe(true);
-    const text = describeRounds(schedule?.rounds ?? []).replaceAll(/ for \d s/g, '');
+  const rerun: Rerun<EvaluatedRun> = async (schedule, signal) => {
+    const text = describeRounds(schedule.rounds).replaceAll(/ for \d s/g, '');
     await systemClock.sleep(10_000, { signal }).catch(() => undefined);
     const anomaly = findAnomaly(text, tried.push(text));
-    return { anomalies: anomaly === false ? [] : [anomaly], result: {} } as unknown as ServiceRun;
+    return {
+      ...failedRun,
+      anomalies: anomaly === 'lost' || anomaly === 'diverged' ? [anomaly] : [],
+      result: { verdict: anomaly === 'undecided' ? anomaly : 'passed' },
+      runError: anomaly === 'error' ? new ClusterError('E_FAILED', 'cannot inject') : undefined,
+    };
   };
+  const options = { budgetMs, signal: new AbortController().signal };
   const result = await installFakeClock().settle(
-    findSmallestSchedule(
-      createServiceRerun({ reset: clean('reset'), recreate: clean('recreate') }, options, runCheck),
-      { ...failedRun, ...overrides },
-      options,
-    ),
+    findSmallestSchedule(rerun, { ...failedRun, ...overrides }, options),
   );
   const { smallest } = result;
   const summary =
     smallest &&
     `${describeRounds(smallest.rounds).replaceAll(/ for \d s/g, '')}: ${smallest.failures} of ${smallest.reruns}`;
-  return { ...result, summary, tried, cleanups };
+  return { ...result, summary, tried };
 }
 
 it('starts with the nearest round, and removes the faults and nodes that are not needed', async () => {
@@ -75,7 +58,6 @@ it('starts with the nearest round, and removes the faults and nodes that are not
     isOutOfTime: false,
     reruns: result.tried.length,
   });
-  expect(result.cleanups).toEqual(result.tried.map(() => 'reset'));
 });
 
 it('keeps distant rounds that fail only together, in their order', async () => {
@@ -99,13 +81,51 @@ it('counts the reruns that passed, also those before the first failure', async (
   expect(tried.filter((text) => text === tried[0])).toHaveLength(3);
 });
 
-it('keeps all nodes if a fault on fewer reproduces less often', async () => {
-  const result = await shrink(
-    (text, count) => (text.includes('w1,w2,w3') || count === 6) && 'lost',
+it.for(['power-loss w1,w2,w3', 'pause w3 + power-loss w1,w2'])(
+  'rejects "%s" if it fails less often',
+  async (smaller) => {
+    let reruns = 0;
+
+    const { summary } = await shrink(
+      (text) =>
+        (text === smaller ? (reruns += 1) !== 2 : text === 'pause w3 + power-loss w1,w2,w3') &&
+        'lost',
+    );
+
+    expect(reruns).toBe(2);
+    expect(summary).toBe('pause w3 + power-loss w1,w2,w3: 3 of 3');
+  },
+);
+
+it('prefers two rounds that always fail to one that sometimes does', async () => {
+  const { summary } = await shrink(
+    (text, count) => (count === 1 || text.startsWith('kill w1, then pause w3')) && 'lost',
   );
 
-  expect(result.tried[5]).toBe('power-loss w1,w2');
-  expect(result.summary).toBe('power-loss w1,w2,w3: 3 of 3');
+  expect(summary).toBe('kill w1, then pause w3: 3 of 3');
+});
+
+it('tries to spare each node', async () => {
+  const { summary } = await shrink((text) => /power-loss \S*w3/.test(text) && 'lost');
+
+  expect(summary).toBe('power-loss w3: 3 of 3');
+});
+
+it.for(['undecided', 'error'])(
+  'does not count a rerun with the result "%s" as a pass',
+  async (kind) => {
+    const result = await shrink((text, count) =>
+      text.includes('pause w3') && count !== 2 ? 'lost' : kind,
+    );
+
+    expect(result).toMatchObject({ summary: 'pause w3: 3 of 3', undecided: 1, reruns: 6 });
+  },
+);
+
+it('does not return a smaller schedule that it had no time to confirm', async () => {
+  expect((await shrink(() => 'lost', 55_000)).summary).toBe(
+    'pause w3 + power-loss w1,w2,w3: 3 of 3',
+  );
 });
 
 it('spends the last of its time on confirmation, and does not count a rerun that was cut short', async () => {
@@ -118,13 +138,12 @@ it('spends the last of its time on confirmation, and does not count a rerun that
   expect(systemClock.now()).toBe(25_000);
 });
 
-it('recreates the cluster once a reset has left data, and keeps its result after an error', async () => {
+it('keeps its result after an error', async () => {
   const result = await shrink((_, count) => {
-    if (count === 2) return 'lost';
+    if (count === 1) return 'lost';
     throw new Error('old data');
   });
 
-  expect(result.cleanups).toEqual(['reset', 'recreate', 'recreate']);
   expect(result).toMatchObject({
     summary: 'pause w3 + power-loss w1,w2,w3: 1 of 1',
     error: new Error('old data'),
