@@ -81,6 +81,22 @@ it.runIf(actionlint)('the workflows pass actionlint', () => {
   expect(result).toMatchObject({ status: 0, stdout: '' });
 });
 
+describe('the workflow in the CI guide', () => {
+  const guide = readFileSync(join(root, 'docs/guides/run-in-ci.md'), 'utf8');
+  const [, workflow = ''] = /```yaml\n(.*?)```/s.exec(guide) ?? [];
+
+  it("passes GitHub's workflow parser", async () => {
+    expect(workflow).toContain('corral check run');
+    expect(await validateWorkflow(workflow)).toEqual([]);
+  });
+
+  it.runIf(actionlint)('passes actionlint', () => {
+    const result = spawnSync(actionlint ?? '', ['-'], { input: workflow, encoding: 'utf8' });
+
+    expect(result).toMatchObject({ status: 0, stdout: '' });
+  });
+});
+
 describe('the workflows that run .ci/run', () => {
   type Job = {
     readonly strategy: { readonly matrix: { shard?: string[]; include?: { runtime: string }[] } };
