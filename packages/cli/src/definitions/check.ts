@@ -11,6 +11,7 @@ import {
   addVerbosityOptions,
   addSpecOptions,
   choiceOption,
+  collect,
 } from './options.js';
 
 const load = () => import('../commands/check/run.js');
@@ -135,7 +136,15 @@ function addFreshClusterOptions(run: Command): Command {
 function addServiceOptions(run: Command): Command {
   return run
     .option('--client <command>', 'check your own service, with this program as its client')
-    .option('--unit <name>', "with --client: the service's unit (default: your only running unit)")
+    .option(
+      '--unit <name>',
+      'with --client: a unit of the service; can be repeated (default: all your long-running units on a temporary cluster)',
+      collect,
+    )
+    .option(
+      '--recovery-command <command>',
+      'with --client: run this on the host if the service does not recover by itself',
+    )
     .option('--config <file>', 'with --client: cluster file to boot (default: ./corral.yaml)')
     .option('--keep-ports', 'with --client: keep the fixed host ports of the cluster file')
     .option(

@@ -10,7 +10,14 @@ import type { CheckFlags, CheckParams } from './target.js';
 
 export type ServiceParams = Omit<ServiceCheckOptions, 'client'>;
 
-const serviceOnlyOptions = ['unit', 'config', 'keepPorts', 'corrupt', 'recoveryTime'] as const;
+const serviceOnlyOptions = [
+  'unit',
+  'config',
+  'keepPorts',
+  'corrupt',
+  'recoveryTime',
+  'recoveryCommand',
+] as const;
 
 /** In requests per second. Without a limit, the clients would starve the service on a small machine. */
 const defaultRate = 200;

@@ -1,11 +1,24 @@
 // Checks the user's own service, with their `--client` program.
+import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { requireStartableClient, runServiceCheck } from '@corral/check/internal/service';
+import {
+  listUnitsOn,
+  requireStartableClient,
+  runServiceCheck,
+} from '@corral/check/internal/service';
 import type { CheckedService, ServiceRun } from '@corral/check/internal/service';
-import { openService, writeUnitLogs } from '@corral/cluster/internal/check';
-import { ClusterError, errorMessage } from '@corral/kit';
+import { openService, runRecoveryCommand, writeUnitLogs } from '@corral/cluster/internal/check';
+import {
+  ClusterError,
+  errorMessage,
+  escapeControls,
+  shellQuote,
+  tryOrUndefined,
+} from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
+import { UsageError } from '../../render/error.js';
+import { printNotice } from '../../render/progress.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { openServiceHost } from './service-cluster.js';
 import { formatServiceOptions } from './service-options.js';
@@ -21,33 +34,65 @@ export async function createServiceTarget(
 ): Promise<CheckTarget> {
   const { folder: cwd, environment, signal } = context;
   const announce = (text: string): void => {
-    if (flags.quiet !== true) printErr(context, `${text}\n`);
+    if (flags.quiet !== true) printNotice(context, text);
   };
+  const { recoveryCommand } = flags;
+  if (recoveryCommand?.trim() === '') throw new UsageError('--recovery-command must not be empty');
   const client = { command: flags.client, cwd, environment, log: openClientLog(dir) };
   await requireStartableClient({ ...client, log: () => undefined });
   const host = await openServiceHost(flags, context, progress.on);
   const close = async (): Promise<void> => host[Symbol.asyncDispose]();
-  const options = { ...params, client, signal, onProgress: progress.on };
-  const service = await progress
-    .during('service', openService(host.cluster, { ...options, unit: flags.unit }))
-    .catch(async (error: unknown) => {
-      await close();
-      throw error;
-    });
-  const { unit, targets } = service.layout;
+  const recover =
+    recoveryCommand === undefined
+      ? undefined
+      : (stop: AbortSignal): Promise<void> => {
+          announce('running the recovery command, because the service has not recovered by itself');
+          const log = (chunk: Buffer): void => appendToRecoveryLog(dir, chunk);
+          // A rerun may replace `host.cluster`.
+          return runRecoveryCommand(
+            host.cluster,
+            { command: recoveryCommand, cwd, environment, log },
+            stop,
+          );
+        };
+  const options = { ...params, client, recover, signal, onProgress: progress.on };
+  const opening = openService(host.cluster, {
+    ...options,
+    unit: flags.unit,
+    environment,
+    onUnitFailure: ({ unit, node, log }) =>
+      announce(
+        [`waiting for ${unit}, which has exited on ${node}:`, ...log]
+          .map((line) => escapeControls(line))
+          .join('\n  '),
+      ),
+  });
+  const service = await progress.during('service', opening).catch(async (error: unknown) => {
+    await close();
+    throw error;
+  });
+  const { unit, nodesByUnit } = service.layout;
   const writeLogs = (): Promise<void> =>
-    writeUnitLogs(dir, host.cluster, environment, { unit, nodes: targets }).catch(
-      (error: unknown) =>
-        printErr(context, `warning: cannot save the logs of ${unit}: ${errorMessage(error)}\n`),
+    writeUnitLogs(dir, host.cluster, environment, (node) =>
+      listUnitsOn(service.layout, node),
+    ).catch((error: unknown) =>
+      printErr(context, `warning: cannot save the logs of ${unit}: ${errorMessage(error)}\n`),
     );
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
     ...run,
     parts: [run],
     clusterFile: host.clusterFile,
-    metadata: toServiceMetadata(run, { ...options, unit }),
+    metadata: {
+      ...toServiceMetadata(run, { ...options, unit }),
+      ...(run.unexpectedExits.length > 0 && { unexpectedExits: run.unexpectedExits.join('; ') }),
+      ...(run.manualRecoveries.length > 0 && { manualRecoveries: run.manualRecoveries.join('; ') }),
+    },
     replayCommand: [
       'corral check run',
-      ...formatServiceOptions(options, unit),
+      ...formatServiceOptions(options, Object.keys(nodesByUnit).join(',')),
+      ...(recoveryCommand === undefined
+        ? []
+        : [`--recovery-command ${shellQuote(recoveryCommand)}`]),
       ...host.arguments,
     ].join(' '),
   });
@@ -56,12 +101,15 @@ export async function createServiceTarget(
     async run() {
       requireAddresses(service);
       announce(`seed ${params.seed}`);
-      return runServiceCheck(service, options).then(toOutcome, async (error: unknown) => {
+      const run = await runServiceCheck(service, options).catch(async (error: unknown) => {
         progress.close();
         await writeLogs();
         announce(`the logs of ${unit} are in ${join(dir, 'logs')}`);
         throw error;
       });
+      // The logs explain these events even if the check passes.
+      if (run.unexpectedExits.length + run.manualRecoveries.length > 0) await writeLogs();
+      return toOutcome(run);
     },
     rerun:
       recreate &&
@@ -69,6 +117,7 @@ export async function createServiceTarget(
         await recreate(rerunSignal);
         const rerunOptions = {
           ...options,
+          environment,
           schedule,
           needsEmptyService: true,
           onProgress: undefined,
@@ -80,6 +129,13 @@ export async function createServiceTarget(
     writeLogs,
     close,
   };
+}
+
+function appendToRecoveryLog(dir: string, chunk: Buffer): void {
+  tryOrUndefined(() => {
+    mkdirSync(dir, { recursive: true });
+    appendFileSync(join(dir, 'recovery.log'), chunk);
+  });
 }
 
 function requireAddresses({ addresses, layout }: CheckedService): void {

@@ -22,7 +22,8 @@ export type CheckFlags = CommonOptions & {
   readonly store?: string;
   readonly failover?: string;
   readonly client?: string;
-  readonly unit?: string;
+  readonly unit?: readonly string[];
+  readonly recoveryCommand?: string;
   readonly config?: string;
   readonly keepPorts?: boolean;
   readonly corrupt?: string;

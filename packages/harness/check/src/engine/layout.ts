@@ -11,8 +11,13 @@ import { hitsNodes, toRole } from './schedule.js';
 import type { Round, ScheduledFault, ScheduledKind } from './schedule.js';
 
 export type Layout = {
-  /** The unit of the user's service, such as `db.service`. Absent in a check of etcd. */
+  /**
+   * Names the user's service in messages, as in `db.service, proxy.service`. The option `unit` accepts this text.
+   * Absent in a check of etcd.
+   */
   readonly unit?: string;
+  /** The targets that run each unit of the service. */
+  readonly nodesByUnit?: Readonly<Record<string, readonly string[]>>;
   /** The nodes that run the service, or etcd's voting members. */
   readonly targets: readonly string[];
   /** The targets whose data a disk fault reaches. */
@@ -24,6 +29,10 @@ export type Layout = {
   /** Why a network fault would not reach the target, if it would not. */
   readonly partitionLimit?: string | undefined;
 };
+
+export function listUnitsOn({ nodesByUnit = {} }: Layout, node: string): readonly string[] {
+  return Object.entries(nodesByUnit).flatMap(([unit, nodes]) => (nodes.includes(node) ? unit : []));
+}
 
 export function needsDisk(kind: ScheduledKind): boolean {
   return needsMachineControl(kind) && kind !== 'clock';
@@ -76,7 +85,7 @@ export function resolveRoles(
 /** The fault's roles must have been resolved. `runSeed` decides what a power loss without a seed does to etcd. */
 export function toFaultSpecs(
   fault: ScheduledFault,
-  { unit, targets, others }: Layout,
+  { unit, nodesByUnit = {}, targets, others }: Layout,
   runSeed?: number,
 ): readonly Fault[] {
   const { kind, nodes, peers, oneWay = kind === 'one-way', incoming } = fault;
@@ -84,7 +93,17 @@ export function toFaultSpecs(
     isNodeKind(kind) || isLinkKind(kind)
       ? getParameterValues({ ...fault, node: '' } as NodeFault)
       : {};
-  if (kind === 'kill-unit') return [{ kind: 'kill', node: nodes.join(','), unit }];
+  if (kind === 'kill-unit') {
+    if (fault.unit !== undefined)
+      return [{ kind: 'kill', node: nodes.join(','), unit: fault.unit }];
+    return Object.entries(nodesByUnit)
+      .map(([name, hosts]) => ({
+        kind: 'kill' as const,
+        node: nodes.filter((node) => hosts.includes(node)).join(','),
+        unit: name,
+      }))
+      .filter(({ node }) => node !== '');
+  }
   if (hitsNodes(kind)) {
     // A check of etcd may meet an older daemon, which accepts one node for each fault. Every daemon that knows
     // disk, clock and power faults also accepts lists.

@@ -33,6 +33,10 @@ const label = [
   (value: unknown) => typeof value === 'string' && /^[\w-]+$/.test(value),
   'a name without spaces',
 ] as const;
+const unitName = [
+  (value: unknown) => typeof value === 'string' && value.endsWith('.service'),
+  'the full name of a unit, such as "db.service"',
+] as const;
 const flag = oneOf(true, false, undefined);
 
 /** `source` is a schedule, or the path of its JSON file. Throws `ClusterError` E_CONFIG. */
@@ -82,6 +86,18 @@ export function requireMatchingLayout(
         : findMisfit([...nodes, ...peers], [...targets, ...others], 'does not exist');
       reject(kind, misfit ?? explainUnavailable(kind, layout));
     }
+    for (const { kind, nodes, unit: killedUnit } of round.faults) {
+      if (killedUnit === undefined) continue;
+      const hosts = layout.nodesByUnit?.[killedUnit];
+      // The node that a role stands for is not known yet.
+      const namedNodes = nodes.filter((node) => targets.includes(node));
+      reject(
+        kind,
+        hosts === undefined
+          ? `${killedUnit} is not among the checked units`
+          : findMisfit(namedNodes, hosts, `does not run ${killedUnit}`),
+      );
+    }
   }
 }
 
@@ -126,6 +142,7 @@ function validateFault(
     when: oneOf(...preconditions, undefined),
     until: oneOf(...effects, undefined),
     ...(!hitsNodes(kind) && { peers: optional(names), oneWay: flag, incoming: flag }),
+    ...(kind === 'kill-unit' && { unit: optional(unitName) }),
     // `parseValues` validates these.
     ...Object.fromEntries(parameters.map(([name]) => [name, [() => true, ''] as const])),
   });

@@ -28,6 +28,8 @@ export const effects = ['replaced', 'behind'] as const;
 export type ScheduledFault = ParametersOf<ScheduledKind> & {
   /** Names or roles. The roles are `primary`, `replica-1`, `replica-2` and so on, as at the round's start. */
   readonly nodes: readonly string[];
+  /** Limits a `kill-unit` to one unit, such as `db.service`. Default: all of the service's units on `nodes`. */
+  readonly unit?: string;
   /** When the fault is injected, counted from the end of its round's rest, without the time that waits take. */
   readonly atMs: number;
   /** Heals the fault before the end of its round. It is counted like `atMs`. */
@@ -93,11 +95,12 @@ export function describeRounds(rounds: readonly Round[]): string {
 export function describeScheduledFault({
   kind,
   nodes,
+  unit,
   peers,
   oneWay,
   incoming,
 }: ScheduledFault): string {
-  const text = `${kind} ${nodes.join(',')}`;
+  const text = `${kind} ${unit === undefined ? '' : `${unit} on `}${nodes.join(',')}`;
   if (hitsNodes(kind)) return text;
   const arrow = oneWay !== true && kind !== 'one-way' ? '-x-' : incoming === true ? '<x-' : '-x>';
   return `${text} ${arrow} ${peers?.join(',') ?? 'the others'}`;

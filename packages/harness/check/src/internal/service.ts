@@ -1,4 +1,7 @@
 // Fault schedules and checks for the user's service, for Corral's other packages. They may change in any release.
+export { listUnitsOn } from '../engine/layout.js';
+export { unlessAborted } from '../engine/waits.js';
+export type { UnitExit } from '../service/unexpected-exits.js';
 export { recoveryTimeoutMs } from '../engine/target.js';
 export { requireStartableClient } from '../service/client-pool.js';
 export type { ClientCommand } from '../service/client-process.js';

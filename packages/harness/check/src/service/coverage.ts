@@ -67,6 +67,14 @@ function listMissingVariants(
     return missing.length === 0 ? [] : [`${missing.join(' or ')} partition`];
   }
   if (kind === 'corrupt' || !hitsNodes(kind)) return [];
+  const units = Object.entries(layout.nodesByUnit);
+  if (kind === 'kill-unit' && units.length > 1) {
+    const isKilled = (name: string, hosts: readonly string[]): boolean =>
+      faults.some(
+        ({ unit = name, nodes }) => unit === name && nodes.some((node) => hosts.includes(node)),
+      );
+    return units.flatMap(([name, hosts]) => (isKilled(name, hosts) ? [] : `${kind} of ${name}`));
+  }
   const { length: nodeCount } = layout.targets;
   const sizeMax = needsDisk(kind) ? layout.diskTargets.length : nodeCount;
   const missing = [...new Set(listGroupSizes(nodeCount))].filter(

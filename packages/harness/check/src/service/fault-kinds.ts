@@ -4,7 +4,7 @@ import type { Layout } from '../engine/layout.js';
 import { scheduledKinds } from '../engine/schedule.js';
 import type { ScheduledKind } from '../engine/schedule.js';
 
-export type ServiceLayout = Layout & { readonly unit: string };
+export type ServiceLayout = Layout & Required<Pick<Layout, 'unit' | 'nodesByUnit'>>;
 
 /** A `clock` fault does not reach the user's programs, and one-way cuts are among the shapes of `partition`. */
 export type ServiceFaultKind = Exclude<ScheduledKind, 'clock' | 'one-way'>;

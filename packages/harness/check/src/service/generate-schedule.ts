@@ -2,7 +2,7 @@
 // drawn without replacement: no kind, size, shape or node repeats before the others have had their turn.
 import { seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { needsDisk } from '../engine/layout.js';
+import { listUnitsOn, needsDisk } from '../engine/layout.js';
 import { hitsNodes } from '../engine/schedule.js';
 import type { Round, ScheduledFault } from '../engine/schedule.js';
 import {
@@ -114,7 +114,12 @@ function createFaultSource(
   const drawShape = createDeck(listShapes(layout), prng);
   const drawMode = createDeck(['flip', 'truncate'] as const, prng);
   // Corrupt the same minority of nodes for the whole run, because the damage may never be repaired.
-  const corruptible = shuffle(layout.diskTargets, prng).slice(0, sizes[0]);
+  // If the nodes run different units, a minority of all nodes could be a majority of those that hold the data.
+  const units = Object.entries(layout.nodesByUnit);
+  const isUniform = new Set(units.map(([, hosts]) => hosts.join())).size === 1;
+  const corruptible = shuffle(layout.diskTargets, prng).slice(0, isUniform ? sizes[0] : 1);
+  const drawUnit = createDeck(units, prng);
+  const sharesNodes = layout.targets.some((node) => listUnitsOn(layout, node).length > 1);
   return (kind) => {
     if (kind === 'corrupt')
       return {
@@ -126,6 +131,12 @@ function createFaultSource(
         seed: prng.below(1_000_000),
       };
     const order = shuffle(listCandidates(kind, layout), prng);
+    // Kill one unit and spare the others on its nodes, because `kill` already ends them all at once.
+    if (kind === 'kill-unit' && sharesNodes) {
+      const [unit, hosts] = drawUnit();
+      const nodes = order.filter((node) => hosts.includes(node)).slice(0, drawSize());
+      return { kind, nodes, unit, atMs: 0 };
+    }
     if (kind !== 'partition') {
       const values = kind === 'kill-unit' ? {} : getDescriptor(kind).chooseValues?.(prng.next());
       const nodes = order.slice(0, hitsNodes(kind) ? drawSize() : sizes[0]);

@@ -18,7 +18,8 @@ import type { ServiceFaultKind, ServiceLayout } from './fault-kinds.js';
 import { generateRounds, listSituations } from './generate-schedule.js';
 import type { RunningWorkload } from './node-readiness.js';
 import { ServiceTarget } from './service-target.js';
-import type { FaultableService } from './service-target.js';
+import type { FaultableService, RecoveryOptions } from './service-target.js';
+import { describeTime } from './unexpected-exits.js';
 
 export type FaultRunOptions = {
   /** The same seed gives the same faults in the same order. */
@@ -42,11 +43,18 @@ export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'notCovere
   readonly seed: number;
   /** The round after which a workload with `isReadRepeatable` showed an anomaly, which ended the run. */
   readonly failedRound?: string | undefined;
+  /** Describes the exits of the service's units that no fault caused. */
+  readonly unexpectedExits: readonly string[];
+  /** Says when the recovery command had to run. */
+  readonly manualRecoveries: readonly string[];
 };
 
-export type FaultRun = RoundsRun & Pick<ServiceTarget, 'isRecovered'>;
+export type FaultRun = RoundsRun &
+  Pick<ServiceTarget, 'isRecovered'> &
+  Pick<FaultReport, 'unexpectedExits' | 'manualRecoveries'>;
 
 export type PreparedOptions = FaultRunOptions & {
+  readonly recover?: RecoveryOptions['recover'];
   /** Runs every situation in full, even if that takes longer than `forMs`. */
   readonly runsAllSituations?: boolean;
   /** Called before the first round, with the nodes that acknowledge writes. */
@@ -101,10 +109,16 @@ export function prepareFaults(
       runError ??= asClusterError(`no fault was injected: ${run.notCovered[0] ?? tooShortReason}`);
     const endReason = runError === undefined && !run.hasAnomaly ? tooShortReason : endedEarlyReason;
     const gaps = schedule === undefined ? listCoverageGaps(run, layout, requested, endReason) : [];
+    const { exits } = target;
+    await Promise.all(layout.targets.map((node) => exits.update(node)));
     return {
       ...run,
+      unexpectedExits: exits.describe(run.periods),
+      manualRecoveries: target.manualRecoveries.map(
+        ({ at, after }) => `${describeTime(at, run.periods)} (${after})`,
+      ),
       isRecovered: target.isRecovered,
-      notCovered: [...run.notCovered, ...target.notCovered, ...gaps],
+      notCovered: [...run.notCovered, ...target.notCovered, ...exits.notCovered, ...gaps],
       runError,
     };
   };

@@ -5,26 +5,40 @@ import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
 import { isAcknowledgedWrite } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
-import { eventually, hold } from '../engine/waits.js';
+import { eventually, hold, unlessAborted } from '../engine/waits.js';
 import { probe } from '../workload/service-workload.js';
 import { Workload } from '../workload/workload.js';
 import type { ServiceLayout } from './fault-kinds.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from './node-readiness.js';
 import { ServiceRoles } from './service-roles.js';
+import { UnexpectedExits } from './unexpected-exits.js';
+import type { ExitSource } from './unexpected-exits.js';
 
 /** The part of a cluster that a schedule needs. */
-export interface FaultableService extends FaultInjector {
+export interface FaultableService extends FaultInjector, ExitSource {
   readonly layout: ServiceLayout;
-  /** Starts the unit if it is down, and waits until it stays up. Returns the unit's state if it does not. */
+  /** Starts the node's units if they are down, and waits until they stay up. Describes those that do not. */
   restoreUnit(node: string, withinMs: number, signal?: AbortSignal): Promise<string | undefined>;
 }
+
+export type RecoveryOptions = {
+  readonly recoveryMs?: number | undefined;
+  /** Runs the user's recovery command, if the service has not recovered by itself. */
+  readonly recover?: ((signal: AbortSignal) => unknown) | undefined;
+  readonly signal?: AbortSignal | undefined;
+};
 
 /** A single acknowledgment may be the late response to a write from before the fault. */
 const recoveryWrites = 10;
 const unitCheckMs = 5_000;
 /** A service that has lost data may never recover, so a slow recovery is verified at this interval. */
 const verifyIntervalMs = 10_000;
+/** A unit that has exited by itself has recovered once it has run for this long without another exit. */
+const stableMs = 15_000;
+const exitCheckMs = 2_000;
+/** A unit is in a crash loop only if it has exited this often since the healing. */
+const loopExitsMin = 3;
 
 export class ServiceTarget implements Target {
   readonly layout: ServiceLayout;
@@ -34,22 +48,24 @@ export class ServiceTarget implements Target {
   readonly notCovered = new Set<string>();
   /** False if the last wait for a recovery did not see it. */
   isRecovered = true;
+  readonly exits: UnexpectedExits;
+  /** When the recovery command was started, and after which faults. */
+  readonly manualRecoveries: { readonly at: number; readonly after: string }[] = [];
+  readonly #recover: RecoveryOptions['recover'];
   readonly #service: FaultableService;
   readonly #workloads: readonly RunningWorkload[];
   readonly #recoveryMs: number;
   readonly #signal: AbortSignal;
   readonly #roles: ServiceRoles;
   readonly #readiness: NodeReadiness;
+  #lastFaults = '';
   #verifiedSize = 0;
   #hasAnomaly = false;
 
   constructor(
     service: FaultableService,
     workloads: readonly RunningWorkload[],
-    options: {
-      readonly recoveryMs?: number | undefined;
-      readonly signal?: AbortSignal | undefined;
-    },
+    options: RecoveryOptions,
   ) {
     this.layout = service.layout;
     this.#workloads = workloads;
@@ -57,6 +73,8 @@ export class ServiceTarget implements Target {
     const serviceClients = workloads.filter((workload) => !(workload instanceof Workload));
     this.clients = serviceClients.length > 0 ? serviceClients : workloads;
     this.#service = service;
+    this.exits = new UnexpectedExits(service);
+    this.#recover = options.recover;
     this.#recoveryMs = options.recoveryMs ?? recoveryTimeoutMs;
     this.#signal = AbortSignal.any([options.signal ?? []].flat());
     setMaxListeners(0, this.#signal);
@@ -103,6 +121,7 @@ export class ServiceTarget implements Target {
   /** Also resolves if an anomaly is confirmed in the meantime. */
   async waitUntilReady(after: string): Promise<void> {
     this.isRecovered = false;
+    this.#lastFaults = after;
     const ended = new AbortController();
     const signal = AbortSignal.any([ended.signal, this.#signal]);
     setMaxListeners(0, signal);
@@ -112,9 +131,8 @@ export class ServiceTarget implements Target {
         if (this.#isVerificationDue) await this.#verify(signal).catch(describeTimeout);
       }
     };
-    await Promise.race([this.#waitForRecovery(after, signal), verifyRepeatedly()]).finally(() =>
-      ended.abort(),
-    );
+    const recovery = this.#withRecoveryCommand(() => this.#waitForRecovery(after, signal), signal);
+    await Promise.race([recovery, verifyRepeatedly()]).finally(() => ended.abort());
   }
 
   async hasAnomaly(): Promise<boolean> {
@@ -124,13 +142,15 @@ export class ServiceTarget implements Target {
       return false;
     }
     this.#verifiedSize = this.#size;
-    await this.#verify(this.#signal).catch((cause: unknown) => {
-      throw new ClusterError(
-        'E_TIMEOUT',
-        `the service did not recover: ${describeTimeout(cause)}`,
-        { cause },
-      );
-    });
+    const verify = () =>
+      this.#verify(this.#signal).catch((cause: unknown) => {
+        throw new ClusterError(
+          'E_TIMEOUT',
+          `the service did not recover: ${describeTimeout(cause)}`,
+          { cause },
+        );
+      });
+    await this.#withRecoveryCommand(verify, this.#signal);
     return this.#hasAnomaly;
   }
 
@@ -149,8 +169,35 @@ export class ServiceTarget implements Target {
     }
   }
 
+  /** If `wait` times out, runs the recovery command and repeats `wait` once. */
+  async #withRecoveryCommand(wait: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    const recover = this.#recover;
+    if (recover === undefined) return wait();
+    const problem = await wait().then(() => undefined, describeTimeout);
+    if (problem === undefined) return;
+    signal.throwIfAborted();
+    this.manualRecoveries.push({ at: systemClock.now(), after: this.#lastFaults });
+    const limitMs = Math.max(this.#recoveryMs, recoveryTimeoutMs);
+    const timeUp = new AbortController();
+    const timer = systemClock.setTimer(limitMs, () =>
+      timeUp.abort(new Error(`it did not finish within ${limitMs / 1_000} s`)),
+    );
+    const stop = AbortSignal.any([signal, timeUp.signal]);
+    try {
+      await unlessAborted(Promise.resolve(recover(stop)), stop);
+    } catch (cause) {
+      signal.throwIfAborted();
+      // A broken command says nothing about the service, so the code is not E_TIMEOUT.
+      const message = `the recovery command failed (${errorMessage(cause)}); it ran because ${problem}`;
+      throw new ClusterError('E_FAILED', message, { cause });
+    } finally {
+      timer.cancel();
+    }
+    return wait();
+  }
+
   async #waitForRecovery(after: string, signal: AbortSignal): Promise<void> {
-    const { unit, targets } = this.layout;
+    const { targets } = this.layout;
     const clientProblems = Promise.all([
       ...this.#workloads.map((workload) =>
         workload.progress(recoveryWrites, this.#recoveryMs, signal).then(() => [], describeTimeout),
@@ -162,19 +209,9 @@ export class ServiceTarget implements Target {
     void Promise.allSettled([clientProblems]).then(() => clientsSettled.abort());
     const downNodes: string[] = [];
     const unitProblems = targets.map(async (node) => {
-      // Keep checking the unit until the waits for the clients have ended. A unit may exit some time after
-      // the healing, for example when it notices that its lease has expired.
-      for (;;) {
-        signal.throwIfAborted();
-        const isLastCheck = clientsSettled.signal.aborted;
-        const state = await this.#service.restoreUnit(node, this.#recoveryMs, signal);
-        if (state !== undefined) {
-          downNodes.push(node);
-          return `${unit} never returned on ${node}: ${state}`;
-        }
-        if (isLastCheck) return [];
-        await hold(unitCheckMs, clientsSettled.signal);
-      }
+      const problem = await this.#watchUnits(node, clientsSettled.signal, signal);
+      if (problem !== undefined) downNodes.push(node);
+      return problem ?? [];
     });
     const problems = (await Promise.all([...unitProblems, clientProblems])).flat(2);
     if (problems.length > 0)
@@ -186,6 +223,35 @@ export class ServiceTarget implements Target {
     this.isRecovered = true;
     // A replaced primary discards its writes only when it steps down, so a read before that proves little.
     await this.#roles.findPrimary(signal);
+  }
+
+  /**
+   * Returns the problem of a node whose units do not stay up. It keeps checking them until `clientsSettled`, because a
+   * unit may exit some time after the healing, for example when it notices that its lease has expired.
+   */
+  async #watchUnits(
+    node: string,
+    clientsSettled: AbortSignal,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const since = systemClock.now();
+    for (;;) {
+      signal.throwIfAborted();
+      const haveClientsSettled = clientsSettled.aborted;
+      const problem = await this.#service.restoreUnit(node, this.#recoveryMs, signal);
+      if (problem !== undefined) return problem;
+      if (!haveClientsSettled) {
+        await hold(unitCheckMs, clientsSettled);
+        continue;
+      }
+      const exits = await this.exits.update(node);
+      const last = exits.at(-1);
+      if (last === undefined || systemClock.now() - last.at >= stableMs) return undefined;
+      const count = exits.filter(({ unit, at }) => unit === last.unit && at >= since).length;
+      if (last.at >= since + this.#recoveryMs && count >= loopExitsMin)
+        return `${last.unit} keeps exiting on ${node} (${count} times, last with ${last.status})`;
+      await hold(exitCheckMs, signal);
+    }
   }
 
   /** Returns the problem of a node that does not get ready. */

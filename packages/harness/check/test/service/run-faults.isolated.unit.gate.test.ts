@@ -2,7 +2,7 @@
 import { ClusterError, systemClock } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { prepareFaults } from '../../src/service/run-faults.js';
-import type { FaultRun, FaultRunOptions } from '../../src/service/run-faults.js';
+import type { FaultRun, FaultRunOptions, PreparedOptions } from '../../src/service/run-faults.js';
 import type { FaultableService } from '../../src/service/service-target.js';
 import { probe } from '../../src/workload/service-workload.js';
 import { Workload } from '../../src/workload/workload.js';
@@ -17,7 +17,7 @@ const timeOut = () => Promise.reject(new ClusterError('E_TIMEOUT', 'too slow'));
 
 function run(
   service: FaultableService,
-  options: Partial<FaultRunOptions> = { schedule },
+  options: Partial<PreparedOptions> = { schedule },
   progress = () => systemClock.sleep(500),
 ): Promise<FaultRun> {
   return installFakeClock().settle(
@@ -68,7 +68,8 @@ it('shortens the last round to the time that is left, and does not count it as a
 
 it('names a node whose unit does not return, and injects nothing more', async () => {
   const service = createFakeService({
-    restoreUnit: (node) => Promise.resolve(node === 'w2' ? 'failed' : undefined),
+    restoreUnit: (node) =>
+      Promise.resolve(node === 'w2' ? 'db.service never returned on w2: failed' : undefined),
   });
 
   const result = await run(service);
@@ -132,6 +133,77 @@ it.for(['inject', 'heal'])(
     expect(runError?.message).toContain(`cannot ${method} `);
   },
 );
+
+function createExitingService(times: number[]): FaultableService {
+  return createFakeService({
+    readExits(node) {
+      const count = times.filter((at) => node === 'w2' && at <= systemClock.now()).length;
+      return Promise.resolve(
+        times.splice(0, count).map((at) => ({ unit: 'db.service', node, at, status: 'status=1' })),
+      );
+    },
+  });
+}
+
+it('names the exits that no fault caused, and passes if they end', async () => {
+  expect(await run(createExitingService([500, 7_000, 9_000, 11_000]))).toMatchObject({
+    runError: undefined,
+    unexpectedExits: [
+      'db.service exited on w2 before the first round (status=1)',
+      'db.service exited on w2 in round 1 (status=1), 3 times',
+    ],
+  });
+});
+
+it('does not fail for one late exit, however short the recovery time is', async () => {
+  const { runError } = await run(createExitingService([5_000, 9_000]), {
+    schedule,
+    recoveryMs: 1_000,
+  });
+
+  expect(runError).toBeUndefined();
+});
+
+it('fails the recovery if the exits continue for all of its time', async () => {
+  const { runError } = await run(
+    createExitingService(Array.from({ length: 50 }, (_, i) => i * 10_000)),
+  );
+
+  expect(runError?.code).toBe('E_TIMEOUT');
+  expect(runError?.message).toContain('db.service keeps exiting on w2 (7 times');
+});
+
+it('reports that it could not look for exits', async () => {
+  const { notCovered } = await run(createFakeService({ readExits: timeOut }));
+
+  expect(notCovered).toContain('exits of the service on w1 (too slow)');
+});
+
+it('runs the recovery command only when the service does not return by itself', async () => {
+  let isBootstrapped = false;
+  const recover = () => (isBootstrapped = true);
+
+  const result = await run(createFakeService(), { schedule, recover }, () =>
+    isBootstrapped ? Promise.resolve() : timeOut(),
+  );
+
+  expect(result).toMatchObject({
+    schedule,
+    runError: undefined,
+    manualRecoveries: ['in round 1 (pause w1 + kill-unit w2 for 5 s)'],
+  });
+});
+
+it.for([
+  ['does not help', () => undefined, 'E_TIMEOUT', 'did not recover'],
+  ['fails', timeOut, 'E_FAILED', 'the recovery command failed (too slow)'],
+  ['hangs', () => new Promise(() => undefined), 'E_FAILED', 'did not finish within 60 s'],
+] as const)('ends the run if the recovery command %s', async ([, recover, code, message]) => {
+  const { runError } = await run(createFakeService(), { schedule, recover }, timeOut);
+
+  expect(runError?.code).toBe(code);
+  expect(runError?.message).toContain(message);
+});
 
 function createServiceWithoutUnit(): ReturnType<typeof createFakeService> {
   const service = createFakeService();

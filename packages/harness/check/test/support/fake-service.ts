@@ -11,6 +11,7 @@ const workers = ['w1', 'w2', 'w3'];
 
 export const layout: ServiceLayout = {
   unit: 'db.service',
+  nodesByUnit: { 'db.service': workers },
   targets: workers,
   diskTargets: workers,
   others: ['n1'],
@@ -75,6 +76,7 @@ export function createFakeService(
       }),
     heal: (faults) => Promise.resolve(record(`heal ${faults.map(({ id }) => id).join()}`)),
     restoreUnit: (node) => Promise.resolve(void record(`restore ${node}`)),
+    readExits: () => Promise.resolve([]),
     ...overrides,
   };
 }

@@ -85,6 +85,7 @@ export class SimulatedService implements CheckedService {
     return Promise.resolve();
   }
 
+  readonly readExits = (): Promise<[]> => Promise.resolve([]);
   readonly restoreUnit = (): Promise<undefined> => Promise.resolve(undefined);
   readonly findUnitFailure = (): Promise<undefined> => Promise.resolve(undefined);
   readonly syncDisks = (): Promise<void> => Promise.resolve();

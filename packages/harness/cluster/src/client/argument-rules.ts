@@ -88,6 +88,7 @@ const scheduledFaults: OptionKeys<RunFaultsOptions> = {
   corrupt: unlessReplayed,
   schedule: true,
   recoveryMs: true,
+  recoveryCommand: true,
   onProgress: true,
   signal: true,
 };

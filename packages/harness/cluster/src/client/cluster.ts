@@ -729,7 +729,7 @@ export class Cluster extends FaultShorthands {
     const running = this.#workloads.filter(
       ({ isHalted, counts }) => !isHalted && counts.acknowledged > 0,
     );
-    return runFaults(this, running, options);
+    return runFaults(this, running, options, this.#environment);
   }
 
   /**

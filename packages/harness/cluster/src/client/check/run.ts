@@ -268,20 +268,23 @@ const logLinesMax = 10_000;
 
 /** Writes the end of each node's etcd log to `logs/NODE.log` under `dir`, for debugging. */
 export function writeLogs(dir: string, cluster: Cluster, environment: Environment): Promise<void> {
-  return writeUnitLogs(dir, cluster, environment, { unit: storeUnit });
+  return writeUnitLogs(dir, cluster, environment, () => [storeUnit]);
 }
 
-/** Like `writeLogs`, for any unit. `nodes` defaults to all nodes. */
+/** Like `writeLogs`, for any units. A node with several units gets a `logs/NODE.UNIT.log` for each. */
 export async function writeUnitLogs(
   dir: string,
   cluster: Cluster,
   environment: Environment,
-  { unit, nodes }: { readonly unit: string; readonly nodes?: readonly string[] },
+  listUnits: (node: string) => readonly string[],
 ): Promise<void> {
   mkdirSync(join(dir, 'logs'), { recursive: true });
   for (const node of (await cluster.status({ units: false })).nodes) {
-    if (nodes?.includes(node.name) === false) continue;
-    const lines = await cluster.access(node, environment).lastLines(unit, logLinesMax);
-    writeFileSync(join(dir, 'logs', `${node.name}.log`), lines.map((line) => `${line}\n`).join(''));
+    const units = listUnits(node.name);
+    for (const unit of units) {
+      const lines = await cluster.access(node, environment).lastLines(unit, logLinesMax);
+      const name = units.length === 1 ? node.name : `${node.name}.${unit}`;
+      writeFileSync(join(dir, 'logs', `${name}.log`), lines.map((line) => `${line}\n`).join(''));
+    }
   }
 }

@@ -1,170 +1,145 @@
-// Wraps one of the user's units as a `CheckedService`, which is the target of a fault schedule.
-import type { Timeline } from '@corral/check';
+// Wraps the user's units as a `CheckedService`, which is the target of a fault schedule.
 import { recoveryTimeoutMs } from '@corral/check/internal/service';
 import type { CheckedService, ServiceLayout } from '@corral/check/internal/service';
-import { withUnitType } from '@corral/fleet/client';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { Environment } from '../../model/runtime/provider.js';
-import { isCentral } from '../../model/status/status.js';
-import type { ClusterStatus } from '../../model/status/status.js';
-import type { CommandResult } from './exec.js';
-import type { ServiceCluster } from './service-cluster.js';
-import type { ServiceWaiter } from './service-waiter.js';
 import { requirePublishedAddress } from './published-address.js';
-
-export type HostCluster = ServiceCluster &
-  Pick<CheckedService, 'inject' | 'heal' | 'workload'> & {
-    readonly timeline: Timeline;
-    readonly waitFor: Pick<ServiceWaiter, 'unit'>;
-    exec(node: string, command: readonly string[]): Promise<CommandResult>;
-  };
+import type { HostCluster } from './service-cluster.js';
+import { findLayout } from './service-layout.js';
+import { UnitExitReader } from './unit-exits.js';
+import { UnitRecovery } from './unit-recovery.js';
 
 export type ServiceSelection = {
-  /** The service's unit, such as `db` or `db.service`. Default: your only unit that keeps running. */
-  readonly unit?: string | undefined;
+  /**
+   * The service's units, such as `db`, `db,proxy` or `['db.service', 'proxy']`. Default: on a temporary cluster, all
+   * your units that keep running and that fleet cannot move, and on other clusters, your only unit that keeps running.
+   */
+  readonly unit?: string | readonly string[] | undefined;
   readonly recoveryMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
-/**
- * How often `restoreUnit` repeats the start of a unit. A unit without a restart policy may fail while its
- * peers are still down.
- */
-const startIntervalMs = 10_000;
+type OpenOptions = ServiceSelection & {
+  readonly environment?: Environment;
+  /** Called once for each unit that exits during the wait, but that systemd still restarts. */
+  readonly onUnitFailure?: (failure: UnitFailure) => void;
+};
+
+type UnitFailure = {
+  readonly unit: string;
+  readonly node: string;
+  readonly log: readonly string[];
+  readonly hasGivenUp: boolean;
+};
+
 const quotedLogLines = 20;
-/**
- * Starts the unit that is named in `$0`. `reset-failed` also lifts systemd's limit on starts, which repeated
- * kills can reach.
- */
-const startScript = 'systemctl reset-failed -- "$0"; systemctl start --no-block -- "$0"';
+const watchIntervalMs = 1_000;
+/** A unit counts as running only after some seconds, so a shorter wait could fail although the unit is healthy. */
+const startMsMin = 5_000;
 
 /**
- * Returns the selected unit as a `CheckedService`, once it runs on all its nodes. Throws ClusterError
+ * Returns the selected units as a `CheckedService`, once they run on all their nodes. Throws ClusterError
  * E_CONFIG or E_FAILED.
  */
 export async function openService(
   cluster: HostCluster,
-  selection: ServiceSelection,
+  options: OpenOptions,
 ): Promise<CheckedService> {
-  const layout = await findLayout(cluster, selection.unit);
-  const { unit, targets } = layout;
-  const { recoveryMs: within = recoveryTimeoutMs, signal } = selection;
-  await cluster.waitFor.unit(unit, { nodes: targets, within, signal }).catch((error: unknown) => {
-    if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-    throw new ClusterError(
-      'E_FAILED',
-      `the service does not run even without faults: ${errorMessage(error)}`,
-      { cause: error },
-    );
-  });
+  const layout = await waitForService(cluster, options);
   const { plan } = cluster;
   const addresses: Record<string, Record<number, string>> = {};
   for (const { node, port } of plan.publishedPorts ?? [])
     (addresses[node] ??= {})[port] = requirePublishedAddress(plan, node, port).address;
+  const recovery = new UnitRecovery(cluster, layout);
+  const exits = new UnitExitReader(cluster, layout, options.environment ?? {});
   return {
     layout,
     addresses,
-    findUnitFailure: (environment) => findUnitFailure(cluster, unit, environment),
+    async findUnitFailure(environment) {
+      const failure = await findUnitFailure(cluster, layout, environment);
+      return failure && toStartError(failure);
+    },
     syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),
-    inject: (spec, options) => cluster.inject(spec, options),
-    heal: (faults) => cluster.heal(faults),
-    workload: (options) => cluster.workload(options),
-    restoreUnit: (...args) => restoreUnit(cluster, unit, ...args),
+    inject: (spec, injectOptions) => exits.during(spec, () => recovery.inject(spec, injectOptions)),
+    heal: (faults) => recovery.heal(faults),
+    workload: (workloadOptions) => cluster.workload(workloadOptions),
+    restoreUnit: (...args) => recovery.restoreUnit(...args),
+    readExits: (node) => exits.read(node),
   };
 }
 
-async function findLayout(
+/** The default selection can change during the wait, as when a setup job completes and lets other units start. */
+async function waitForService(cluster: HostCluster, options: OpenOptions): Promise<ServiceLayout> {
+  const deadline = systemClock.now() + (options.recoveryMs ?? recoveryTimeoutMs);
+  let layout = await findLayout(cluster, options.unit);
+  for (;;) {
+    const ended = new AbortController();
+    const signal = AbortSignal.any([ended.signal, options.signal ?? []].flat());
+    const within = Math.max(startMsMin, Math.round(deadline - systemClock.now()));
+    const waits = Object.entries(layout.nodesByUnit).map(([unit, nodes]) =>
+      cluster.waitFor.unit(unit, { nodes, within, signal: AbortSignal.any([signal]) }),
+    );
+    const current = await Promise.race([
+      Promise.all(waits).then(() => findLayout(cluster, options.unit), rejectSlowStart),
+      watchUnits(cluster, layout, { ...options, signal }),
+    ]).finally(() => ended.abort());
+    if (current.unit === layout.unit || systemClock.now() > deadline) return current;
+    layout = current;
+  }
+}
+
+function rejectSlowStart(cause: unknown): never {
+  if (!hasErrorCode(cause, 'E_TIMEOUT')) throw cause;
+  const message = `the service does not run even without faults: ${errorMessage(cause)}`;
+  throw new ClusterError('E_FAILED', message, { cause });
+}
+
+/** Throws when systemd has given up on a unit, and returns the new layout when the selected units have changed. */
+async function watchUnits(
   cluster: HostCluster,
-  requestedUnit: string | undefined,
+  layout: ServiceLayout,
+  { unit, environment = {}, onUnitFailure, signal }: OpenOptions,
 ): Promise<ServiceLayout> {
-  const { plan } = cluster;
-  const nodes = (await cluster.status()).nodes.filter(({ removed }) => removed !== true);
-  const downNode = nodes.find(({ state }) => state !== 'running');
-  if (downNode !== undefined) {
-    throw new ClusterError(
-      'E_FAILED',
-      `cannot find the nodes of the service while ${downNode.name} is ${downNode.state}`,
-      {
-        remedies: ['start all nodes, and heal their faults first'],
-      },
-    );
+  const reported = new Set<string>();
+  for (;;) {
+    const failure = await findUnitFailure(cluster, layout, environment);
+    if (failure?.hasGivenUp === true) throw toStartError(failure);
+    if (failure !== undefined && !reported.has(failure.unit)) {
+      reported.add(failure.unit);
+      onUnitFailure?.(failure);
+    }
+    await systemClock.sleep(watchIntervalMs, { signal });
+    // A service that exits with 0 leaves nothing to select. The wait then times out with that unit's log.
+    const current = await findLayout(cluster, unit).catch(() => layout);
+    if (current.unit !== layout.unit) return current;
   }
-  const unit = selectUnit(nodes, requestedUnit);
-  const fleetUnit = await cluster
-    .fleet()
-    .unit(unit)
-    .catch(() => undefined);
-  if (fleetUnit?.places.length === 1) {
-    throw new ClusterError(
-      'E_CONFIG',
-      `a schedule needs fixed targets, but fleet may move ${unit} to another node`,
-      {
-        remedies: ['start the unit from a cloud-config'],
-      },
-    );
-  }
-  const otherNodes = nodes.filter(({ userUnits = [] }) =>
-    userUnits.every(({ name, state }) => name !== unit || state === 'skipped'),
-  );
-  const targets = nodes.filter((node) => !otherNodes.includes(node)).map(({ name }) => name);
-  const diskNodes = plan.nodes.filter((node) => selectRules(plan.disk, node).length > 0);
-  return {
-    unit,
-    targets,
-    diskTargets: diskNodes.map(({ name }) => name).filter((name) => targets.includes(name)),
-    others: otherNodes.map(({ name }) => name),
-    central: otherNodes.filter(isCentral).map(({ name }) => name),
-    partitionLimit:
-      plan.runtime === 'process'
-        ? 'only container nodes can cut the connections of your programs'
-        : undefined,
-  };
-}
-
-function selectUnit(nodes: ClusterStatus['nodes'], requestedUnit: string | undefined): string {
-  const units = nodes.flatMap(({ userUnits = [] }) => userUnits);
-  const matches = units.filter(({ name, state }) =>
-    requestedUnit === undefined
-      ? !['completed', 'skipped', 'stopped'].includes(state)
-      : name === withUnitType(requestedUnit) && state !== 'skipped',
-  );
-  const [unit, secondUnit] = new Set(matches.map(({ name }) => name));
-  if (unit !== undefined && secondUnit === undefined) return unit;
-  const problem =
-    requestedUnit === undefined
-      ? 'cannot tell which unit is the service'
-      : `no node has started the unit "${requestedUnit}"`;
-  const names = [...new Set(units.map(({ name }) => name))].join(', ');
-  throw new ClusterError('E_CONFIG', `${problem}; your units: ${names || 'none'}`, {
-    remedies: [
-      names === ''
-        ? 'start the service from a cloud-config'
-        : 'name one of them with --unit, or with the option "unit" in a test',
-    ],
-  });
 }
 
 async function findUnitFailure(
   cluster: HostCluster,
-  unit: string,
+  { nodesByUnit }: ServiceLayout,
   environment: Environment,
-): Promise<ClusterError | undefined> {
-  const node = (await cluster.status()).nodes.find(({ userUnits = [] }) =>
-    userUnits.some(
-      ({ name, problem }) => name === unit && (problem === 'failed' || problem === 'restart-loop'),
-    ),
-  );
-  if (node === undefined) return undefined;
+): Promise<UnitFailure | undefined> {
+  const { nodes } = await cluster.status({ units: true, fresh: true });
+  const units = nodes
+    .flatMap((node) => (node.userUnits ?? []).map((unit) => ({ ...unit, node })))
+    .filter(({ name }) => name in nodesByUnit);
+  const failing =
+    units.find(({ state }) => state === 'failed') ??
+    units.find(({ state, problem }) => state === 'restarting' || problem === 'restart-loop');
+  if (failing === undefined) return undefined;
+  const { name: unit, node, state } = failing;
   const log = await cluster.access(node, environment).lastLines(unit, quotedLogLines);
-  return new ClusterError(
-    'E_FAILED',
-    `cannot start the check: ${unit} does not stay up on ${node.name}`,
-    {
-      details: { node: node.name, log },
-      remedies: ["fix the cause that the unit's log shows"],
-    },
-  );
+  return { unit, node: node.name, log, hasGivenUp: state === 'failed' };
+}
+
+function toStartError({ unit, node, log, hasGivenUp }: UnitFailure): ClusterError {
+  const problem = hasGivenUp ? 'has failed' : 'does not stay up';
+  return new ClusterError('E_FAILED', `cannot start the check: ${unit} ${problem} on ${node}`, {
+    details: { node, log, ...(hasGivenUp && { hasGivenUp }) },
+    remedies: ["fix the cause that the unit's log shows"],
+  });
 }
 
 /** Names each disk, because a plain `sync` would also flush the disks of other clusters on this host. */
@@ -175,32 +150,4 @@ async function syncDisks(cluster: HostCluster, name: string): Promise<void> {
   const { code, stderr } = await cluster.exec(name, ['sync', '--file-system', ...paths]);
   if (code !== 0)
     throw new ClusterError('E_FAILED', `cannot sync the disks of ${name}: ${stderr.trim()}`);
-}
-
-async function restoreUnit(
-  cluster: HostCluster,
-  unit: string,
-  ...[node, withinMs, signal]: Parameters<CheckedService['restoreUnit']>
-): Promise<string | undefined> {
-  const deadline = systemClock.now() + withinMs;
-  for (;;) {
-    await cluster.exec(node, ['sh', '-c', startScript, unit]).catch((error: unknown) => {
-      throw new ClusterError(
-        'E_FAILED',
-        `cannot start ${unit} on ${node}: ${errorMessage(error)}`,
-        { cause: error },
-      );
-    });
-    try {
-      await cluster.waitFor.unit(unit, { nodes: node, within: startIntervalMs, signal });
-      cluster.timeline.note(systemClock.now(), `${unit} runs on ${node}`, 'note', [node]);
-      return undefined;
-    } catch (error) {
-      if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-      if (systemClock.now() < deadline) continue;
-      // Extract the unit's state from the timeout message, where it stands between the headline and the unit's log.
-      const message = errorMessage(error);
-      return message.split(`\n${unit} on ${node}: `)[1]?.split('\n')[0] ?? message;
-    }
-  }
 }

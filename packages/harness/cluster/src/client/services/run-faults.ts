@@ -5,19 +5,31 @@ import type { Schedule } from '@corral/check/internal/check';
 import { prepareFaults, recoveryTimeoutMs } from '@corral/check/internal/service';
 import type { FaultReport, FaultRunOptions, RunningWorkload } from '@corral/check/internal/service';
 import { ClusterError } from '@corral/kit';
+import type { Environment } from '../../model/runtime/provider.js';
 import { openService } from './checked-service.js';
-import type { HostCluster, ServiceSelection } from './checked-service.js';
+import type { ServiceSelection } from './checked-service.js';
+import { runRecoveryCommand } from './recovery-command.js';
+import type { HostCluster } from './service-cluster.js';
 
 export type RunFaultsOptions = ServiceSelection &
   Partial<Omit<FaultRunOptions, 'schedule'>> & {
     /** A schedule to replay instead of generating one, or the path of its JSON file. */
     readonly schedule?: Schedule | string | undefined;
+    /**
+     * An operator's step, which runs if the service has not recovered within `recoveryMs`: a function, or a
+     * command line for `sh` on the host. The service then gets `recoveryMs` again.
+     */
+    readonly recoveryCommand?: string | ((signal: AbortSignal) => unknown) | undefined;
   };
+
+/** The first acknowledgment after a sync may be for a write from before the sync. */
+const unsyncedWrites = { count: 2, withinMs: 10_000 };
 
 export async function runFaults(
   cluster: HostCluster,
   runningWorkloads: readonly RunningWorkload[],
   options: RunFaultsOptions,
+  environment: Environment,
 ): Promise<FaultReport> {
   const { seed = randomInt(1_000_000), forMs = 120_000, recoveryMs = recoveryTimeoutMs } = options;
   if (!Number.isSafeInteger(seed) || seed < 0)
@@ -32,27 +44,49 @@ export async function runFaults(
         `runFaults: ${name} must be a positive number, not ${JSON.stringify(value)}`,
       );
   }
+  const { recoveryCommand: command, signal } = options;
+  if (command === '' || !['undefined', 'string', 'function'].includes(typeof command))
+    throw new ClusterError(
+      'E_USAGE',
+      `runFaults: recoveryCommand must be a command line or a function, not ${JSON.stringify(command)}`,
+    );
   if (runningWorkloads.length === 0)
     throw new ClusterError(
       'E_USAGE',
       'runFaults needs a workload to tell when the service has recovered: start one first',
     );
   const schedule = options.schedule === undefined ? undefined : readSchedule(options.schedule);
-  const service = await openService(cluster, options);
-  const run = await prepareFaults(service, { ...options, seed, forMs, schedule })(runningWorkloads);
-  const { situations, notCovered, damage, runError } = run;
+  const recover =
+    typeof command === 'string'
+      ? (stop: AbortSignal) => runRecoveryCommand(cluster, { command, cwd: '.', environment }, stop)
+      : command;
+  const service = await openService(cluster, { ...options, environment });
+  const runRounds = prepareFaults(service, { ...options, seed, forMs, schedule, recover });
+  // Sync the disks once, so that a power loss cannot undo the installation. That also saves the writes so far, so
+  // wait for new ones that the first fault can lose. If the writes have stalled, the first round reports it.
+  await service.syncDisks();
+  const { count, withinMs } = unsyncedWrites;
+  await Promise.allSettled(runningWorkloads.map((load) => load.progress(count, withinMs, signal)));
+  const run = await runRounds(runningWorkloads);
+  const { situations, notCovered, damage, unexpectedExits, manualRecoveries, runError } = run;
   const report = {
     seed,
     schedule: run.schedule,
     situations,
     notCovered,
     damage,
+    unexpectedExits,
+    manualRecoveries,
     ...(run.hasAnomaly && { failedRound: describeLastRound(run) }),
   };
   if (runError === undefined) return report;
   const notes = [`seed ${seed}`, ...report.damage];
   throw new ClusterError(runError.code, [runError.message, ...notes].join('; '), {
     cause: runError,
+    remedies:
+      runError.code === 'E_TIMEOUT' && command === undefined
+        ? ['add the option "recoveryCommand" if the service needs a manual step to start again']
+        : [],
     details: { ...runError.details, ...report },
   });
 }

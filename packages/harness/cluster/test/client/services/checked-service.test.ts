@@ -3,11 +3,12 @@ import { Timeline } from '@corral/check';
 import { ClusterError } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { openService } from '../../../src/client/services/checked-service.js';
-import type { HostCluster } from '../../../src/client/services/checked-service.js';
+import type { HostCluster } from '../../../src/client/services/service-cluster.js';
 import { withoutHostPort } from '../../../src/model/plan/rule-syntax.js';
 
 /** The service runs on w1 and w2, and its condition skips it on w3. Only w1 and w3 have a disk. */
-function createCluster({ runtime = 'docker', code = 0 } = {}) {
+function createCluster({ runtime = 'docker', code = 0, isTemporary = true } = {}) {
+  const log: { readonly text: string; readonly time: string }[] = [];
   const commands: string[] = [];
   const nodes = ['n1', 'w1', 'w2', 'w3'].map((name) => ({
     name,
@@ -22,27 +23,144 @@ function createCluster({ runtime = 'docker', code = 0 } = {}) {
   }));
   const cluster = {
     plan: { runtime, nodes, disk: ['w1', 'w3'].map((target) => ({ target, path: '/srv/db' })) },
+    isTemporary,
+    resolve: () => Promise.resolve(),
+    inject: () => Promise.resolve(),
     timeline: new Timeline(),
     status: () => Promise.resolve({ nodes }),
-    fleet: () => ({ unit: () => Promise.reject(new Error('fleet does not run')) }),
-    access: () => ({ lastLines: () => Promise.resolve(['no such file']) }),
+    fleet: () => ({
+      unit: (name: string) =>
+        name === 'job.service'
+          ? Promise.resolve({ places: [{}] })
+          : Promise.reject(new Error('no such unit')),
+    }),
+    access: () => ({
+      lastLines: () => Promise.resolve(['no such file']),
+      log: () => ({ more: () => Promise.resolve(log), close: () => undefined }),
+    }),
     waitFor: { unit: () => Promise.resolve() },
     exec(node: string, command: readonly string[]) {
       commands.push(`${node}: ${command.join(' ')}`);
-      return Promise.resolve({ code, stderr: 'I/O error\n' });
+      return Promise.resolve({ code, stdout: 'activating\n', stderr: 'I/O error\n' });
     },
   } as unknown as HostCluster;
-  return { cluster, commands, nodes };
+  const addUnit = (name: string, state = 'running') => {
+    const unit = { name, state };
+    nodes[3]?.userUnits.push(unit);
+    return unit;
+  };
+  /** The lines are dated a little later than any fault that has been injected. */
+  const addLog = (...messages: readonly string[]): void => {
+    const time = new Date(Date.now() + 1).toISOString();
+    log.push(...messages.map((message) => ({ time, text: `${time} systemd[1]: ${message}` })));
+  };
+  return { cluster, commands, nodes, addUnit, addLog };
 }
+
+const never = () => new Promise<never>(() => undefined);
+const killUnit = [
+  { kind: 'kill', node: 'w1', unit: 'db.service' },
+  { forMs: 0, onReach: () => undefined },
+] as const;
 
 it('targets the nodes on which the only long-running unit runs', async () => {
   expect((await openService(createCluster().cluster, {})).layout).toEqual({
     unit: 'db.service',
+    nodesByUnit: { 'db.service': ['w1', 'w2'] },
     targets: ['w1', 'w2'],
     diskTargets: ['w1'],
     others: ['n1', 'w3'],
     central: ['n1'],
   });
+});
+
+it.for([{}, { unit: ['proxy', 'db', 'db.service'] }, { unit: 'db.service, proxy.service' }])(
+  'selects units on different nodes, but none that fleet can move, with %j',
+  async (selection) => {
+    const { cluster, addUnit } = createCluster();
+    addUnit('proxy.service');
+    addUnit('job.service');
+
+    const { layout } = await openService(cluster, selection);
+
+    expect(layout.nodesByUnit).toEqual({ 'db.service': ['w1', 'w2'], 'proxy.service': ['w3'] });
+    expect(layout.targets).toEqual(['w1', 'w2', 'w3']);
+  },
+);
+
+it.for([
+  [{}, 'cannot tell which units'],
+  [{ unit: [] }, 'cannot tell which units'],
+  [{ unit: ['bd', 'db'] }, 'no node has started the unit "bd"'],
+  [{ unit: ['job', 'db'] }, 'fleet may move job.service'],
+] as const)('rejects %j on a lasting cluster with several units', async ([selection, message]) => {
+  const { cluster, addUnit } = createCluster({ isTemporary: false });
+  addUnit('job.service');
+
+  await expect(openService(cluster, selection)).rejects.toThrow(message);
+});
+
+it('leaves out a setup job that completes during the wait', async () => {
+  const { cluster, addUnit } = createCluster();
+  const job = addUnit('schema.service', 'starting');
+  cluster.waitFor.unit = () => Promise.resolve(void (job.state = 'completed'));
+
+  expect((await openService(cluster, {})).layout.unit).toBe('db.service');
+});
+
+it("shows a unit's log while it waits, and stops when systemd has given up", async () => {
+  const { cluster, addUnit } = createCluster();
+  const proxy = addUnit('proxy.service', 'restarting');
+  const logs: unknown[] = [];
+  cluster.waitFor.unit = never;
+
+  const opening = openService(cluster, {
+    onUnitFailure({ log }) {
+      logs.push(log);
+      proxy.state = 'failed';
+    },
+  });
+
+  await expect(opening).rejects.toMatchObject({ details: { node: 'w3', hasGivenUp: true } });
+  expect(logs).toEqual([['no such file']]);
+});
+
+it('restarts a unit that remains active only once after its kill', async () => {
+  const { cluster, commands } = createCluster();
+  const service = await openService(cluster, {});
+
+  await service.inject(...killUnit);
+  for (const node of ['w2', 'w1', 'w1']) await service.restoreUnit(node, 0);
+
+  expect(commands.map((command) => command.includes('restart'))).toEqual([false, true, false]);
+});
+
+it('ends a healing when the unit is starting, although the boot still waits for it', async () => {
+  const { cluster, commands } = createCluster();
+  const service = await openService(cluster, {});
+  cluster.heal = (faults) => (faults.length === 0 ? Promise.resolve() : never());
+
+  await service.heal([{ id: 1, spec: { kind: 'kill', node: 'w1' }, since: '', until: null }]);
+
+  expect(commands).toEqual(['w1: systemctl is-active -- db.service']);
+});
+
+it('finds each exit once, except for a kill and a requested stop', async () => {
+  const { cluster, addLog } = createCluster();
+  const service = await openService(cluster, {});
+  const [exited, started] = ['db.service: Main process exited,', 'Started db.service.'];
+
+  await service.inject(...killUnit);
+  addLog(`${exited} code=killed, status=9/KILL`, started);
+  addLog(`${exited} code=exited, status=1/FAILURE`, started);
+  addLog('Stopping db.service...', `${exited} code=exited, status=143/n/a`, started);
+  addLog('db.service: Deactivated successfully.');
+
+  expect((await service.readExits('w1')).map(({ status }) => status)).toEqual([
+    'code=exited, status=1/FAILURE',
+    'code=exited, status=0',
+  ]);
+  expect(await service.readExits('w1')).toEqual([]);
 });
 
 it('rules out partitions on process nodes', async () => {
@@ -79,7 +197,7 @@ it('marks a unit as back on the timeline only if it stays up', async () => {
   expect(await service.restoreUnit('w1', 0)).toBeUndefined();
   cluster.waitFor.unit = () =>
     Promise.reject(new ClusterError('E_TIMEOUT', 'timed out\ndb.service on w2: failed\nits log'));
-  expect(await service.restoreUnit('w2', 0)).toBe('failed');
+  expect(await service.restoreUnit('w2', 0)).toBe('db.service never returned on w2: failed');
   expect(cluster.timeline.marks.map(({ text }) => text)).toEqual(['db.service runs on w1']);
 });
 

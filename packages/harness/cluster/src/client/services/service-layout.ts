@@ -1,0 +1,103 @@
+// Finds the units that make up the user's service, and the nodes that run them.
+import type { ServiceLayout } from '@corral/check/internal/service';
+import { withUnitType } from '@corral/fleet/client';
+import { ClusterError } from '@corral/kit';
+import { selectRules } from '../../model/plan/node-rules.js';
+import { isCentral } from '../../model/status/status.js';
+import type { NodeStatus, UserUnit } from '../../model/status/status.js';
+import type { HostCluster } from './service-cluster.js';
+
+/** Throws ClusterError E_CONFIG, or E_FAILED if a node is down. */
+export async function findLayout(
+  cluster: HostCluster,
+  requested: string | readonly string[] | undefined,
+): Promise<ServiceLayout> {
+  const { plan } = cluster;
+  const status = await cluster.status({ units: true, fresh: true });
+  const nodes = status.nodes.filter(({ removed }) => removed !== true);
+  const downNode = nodes.find(({ state }) => state !== 'running');
+  if (downNode !== undefined) {
+    throw new ClusterError(
+      'E_FAILED',
+      `cannot find the nodes of the service while ${downNode.name} is ${downNode.state}`,
+      { remedies: ['start all nodes, and heal their faults first'] },
+    );
+  }
+  const userUnits = nodes.flatMap((node) => node.userUnits ?? []);
+  const units = await selectUnits(cluster, userUnits, requested);
+  const listHosts = (unit: string) => listNames(nodes.filter((node) => hasUnit(node, unit)));
+  const otherNodes = nodes.filter((node) => !units.some((unit) => hasUnit(node, unit)));
+  const targets = listNames(nodes.filter((node) => !otherNodes.includes(node)));
+  const diskNodes = plan.nodes.filter((node) => selectRules(plan.disk, node).length > 0);
+  return {
+    unit: units.join(', '),
+    nodesByUnit: Object.fromEntries(units.map((unit) => [unit, listHosts(unit)])),
+    targets,
+    diskTargets: listNames(diskNodes).filter((name) => targets.includes(name)),
+    others: listNames(otherNodes),
+    central: listNames(otherNodes.filter(isCentral)),
+    partitionLimit:
+      plan.runtime === 'process'
+        ? 'only container nodes can cut the connections of your programs'
+        : undefined,
+  };
+}
+
+/** The result is sorted, so that the faults of a seed do not depend on the order of the options. */
+async function selectUnits(
+  cluster: HostCluster,
+  units: readonly UserUnit[],
+  requested: string | readonly string[] | undefined,
+): Promise<readonly string[]> {
+  const candidates =
+    requested === undefined
+      ? listNames(units.filter(({ state }) => !['completed', 'skipped', 'stopped'].includes(state)))
+      : resolveNames(requested, units);
+  const fleet = cluster.fleet();
+  const fleetUnits = await Promise.all(
+    candidates.map((unit) => fleet.unit(unit).catch(() => undefined)),
+  );
+  const movable = candidates.filter((_, i) => fleetUnits[i]?.places.length === 1);
+  const fixed = candidates.filter((unit) => !movable.includes(unit));
+  // A cluster that outlives the check may also run units that the user does not want to be hit.
+  const isAmbiguous = requested === undefined && !cluster.isTemporary && candidates.length > 1;
+  if (isAmbiguous || candidates.length === 0)
+    throw createSelectionError('cannot tell which units are the service', units);
+  if (movable.length > 0 && (requested !== undefined || fixed.length === 0)) {
+    throw new ClusterError(
+      'E_CONFIG',
+      `a schedule needs fixed targets, but fleet may move ${movable.join(' and ')} to another node`,
+      { remedies: ['start the unit from a cloud-config'] },
+    );
+  }
+  return fixed.toSorted();
+}
+
+function resolveNames(requested: unknown, units: readonly UserUnit[]): readonly string[] {
+  const names = [requested].flat().flatMap((list) => String(list).split(/, */));
+  const missing = names.find(
+    (unit) => !units.some(({ name, state }) => name === withUnitType(unit) && state !== 'skipped'),
+  );
+  if (missing !== undefined)
+    throw createSelectionError(`no node has started the unit "${missing}"`, units);
+  return [...new Set(names.map((name) => withUnitType(name)))];
+}
+
+function createSelectionError(problem: string, units: readonly UserUnit[]): ClusterError {
+  const names = listNames(units).join(', ');
+  return new ClusterError('E_CONFIG', `${problem}; your units: ${names || 'none'}`, {
+    remedies: [
+      names === ''
+        ? 'start the service from a cloud-config'
+        : 'name each unit of the service with --unit, or with the option "unit" in a test',
+    ],
+  });
+}
+
+function hasUnit({ userUnits = [] }: NodeStatus, unit: string): boolean {
+  return userUnits.some(({ name, state }) => name === unit && state !== 'skipped');
+}
+
+function listNames(items: readonly { readonly name: string }[]): readonly string[] {
+  return [...new Set(items.map(({ name }) => name))];
+}
