@@ -65,6 +65,20 @@ export class RaftNode {
     return this.#core.log.lastTerm;
   }
 
+  /** The term of the last committed entry, and the first index at which the log is known to have that term. */
+  get committedTerm(): { readonly term: Term; readonly firstIndex: Index } | undefined {
+    const { log, commit } = this.#core;
+    const term = log.term(commit);
+    if (term === undefined) return undefined;
+    let [low, high] = [log.firstIndex, commit];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (log.term(middle) === term) high = middle;
+      else low = middle + 1;
+    }
+    return { term, firstIndex: high };
+  }
+
   get role(): Role {
     return this.#core.role;
   }

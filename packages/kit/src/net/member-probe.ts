@@ -19,6 +19,8 @@ export type MemberProbe = {
   readonly applied: number;
   /** The index of the last entry in the member's log. Earlier releases do not report it. */
   readonly lastIndex?: number;
+  /** The entries from `firstIndex` to `commit` have this term. Earlier releases do not report it. */
+  readonly committedTerm?: { readonly term: number; readonly firstIndex: number } | undefined;
   readonly leader: string | null;
   /** Whether the member serves clients. False until it first reaches a quorum, while client requests wait. */
   readonly serves: boolean;

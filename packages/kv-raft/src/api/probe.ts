@@ -29,6 +29,7 @@ export function handleProbe(
     commit: commitIndex,
     applied: appliedIndex,
     lastIndex,
+    committedTerm: backend.committedTerm,
     leader: leaderId ?? null,
     serves,
     learners: backend.members().flatMap(({ id, isLearner }) => (isLearner === true ? [id] : [])),

@@ -76,6 +76,10 @@ export class MemberBackend implements Backend {
     return { server, cluster: this.#components.applier.members.clusterVersion };
   }
 
+  get committedTerm(): Backend['committedTerm'] {
+    return this.#components.core.committedTerm;
+  }
+
   get raft(): RaftSummary {
     const { role } = this.#components.core;
     const { leaderlessSince } = this.#components.leadership;

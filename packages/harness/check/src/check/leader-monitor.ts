@@ -1,11 +1,14 @@
-// Checks two of Raft's guarantees on what the members report (Raft thesis, figure 3.2). A cluster that breaks
+// Checks three of Raft's guarantees on what the members report (Raft thesis, figure 3.2). A cluster that breaks
 // them may stop serving its clients, so that no history could show the violation.
 import { memberProbePath, parseMemberProbe } from '@corral/kit';
 import type { MemberProbe } from '@corral/kit';
 import { hold } from '../engine/waits.js';
 import type { StoreAddress } from '../workload/options.js';
 
-export type MemberReport = Pick<MemberProbe, 'role' | 'term' | 'commit' | 'lastIndex'> & {
+export type MemberReport = Pick<
+  MemberProbe,
+  'role' | 'term' | 'commit' | 'lastIndex' | 'committedTerm'
+> & {
   readonly name: string;
 };
 
@@ -16,6 +19,8 @@ export class LeaderInvariants {
   readonly #leaders = new Map<number, string>();
   /** The highest commit index that a member has reported in each term. */
   readonly #commits = new Map<number, number>();
+  /** The indexes at which each member has committed entries of each term. */
+  readonly #ranges = new Map<string, { name: string; term: number; first: number; last: number }>();
 
   /** Returns the violation in `reports`, which must all have been requested after the previous call. */
   add(reports: readonly MemberReport[]): string | undefined {
@@ -33,6 +38,21 @@ export class LeaderInvariants {
     }
     for (const { term, commit } of reports)
       this.#commits.set(term, Math.max(commit, this.#commits.get(term) ?? 0));
+    return reports.map((report) => this.#addRange(report)).find(Boolean);
+  }
+
+  /** A snapshot may later repair a member that has committed the wrong entries, so its final data can be correct. */
+  #addRange({ name, commit, committedTerm }: MemberReport): string | undefined {
+    if (committedTerm === undefined) return undefined;
+    const { term, firstIndex } = committedTerm;
+    const known = this.#ranges.get(`${name} ${term}`);
+    const first = Math.min(firstIndex, known?.first ?? Infinity);
+    const last = Math.max(commit, known?.last ?? 0);
+    this.#ranges.set(`${name} ${term}`, { name, term, first, last });
+    for (const other of this.#ranges.values()) {
+      if (other.term !== term && other.first <= last && first <= other.last)
+        return `${name} committed an entry of term ${term} at index ${Math.max(first, other.first)}, where ${other.name} had committed one of term ${other.term}`;
+    }
     return undefined;
   }
 }

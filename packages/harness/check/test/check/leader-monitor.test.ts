@@ -45,6 +45,26 @@ it.each<[string, MemberReport[][]]>([
   expect(findViolations(...polls)).toEqual([]);
 });
 
+it.each([
+  [100, []],
+  [101, ['n3 committed an entry of term 5 at index 101, where n1 had committed one of term 6']],
+])(
+  'compares the entries of an old term up to index %i with those of the next',
+  (commit, violations) => {
+    const report = (name: string, term: number, firstIndex: number, last: number) => [
+      { ...follower(6, last), name, committedTerm: { term, firstIndex } },
+    ];
+
+    expect(
+      findViolations(
+        report('n1', 6, 101, 150),
+        report('n1', 6, 140, 200),
+        report('n3', 5, 80, commit),
+      ),
+    ).toEqual(violations);
+  },
+);
+
 it('reports two leaders of one term, although another member does not respond', async () => {
   const server = createServer(({ url }, response) => {
     if (url === '/debug/member')

@@ -128,6 +128,8 @@ export interface Backend {
   readonly failover: FailoverMode;
   readonly versions: { readonly server: string; readonly cluster: string | undefined };
   readonly raft: RaftSummary;
+  /** It takes a search of the log, so it is not part of `raft`, which every response reads. */
+  readonly committedTerm?: { readonly term: number; readonly firstIndex: number } | undefined;
   readonly isLearner: boolean;
   /**
    * Whether this member has applied the log that it recovered at startup. Also true if the
