@@ -275,3 +275,16 @@ it('throws on an invalid config', () => {
 
   expect(start).toThrow(expect.objectContaining({ code: 'E_RAFT_CONFIG' }) as RaftError);
 });
+
+it.each([
+  [1, { term: 1, firstIndex: 1 }],
+  [2, { term: 2, firstIndex: 2 }],
+  [5, { term: 2, firstIndex: 2 }],
+  [6, { term: 3, firstIndex: 6 }],
+])('reports where the term of commit index %i starts', (commit, expected) => {
+  const harness = new Harness({ log: [1, 2, 2, 2, 2, 3, 3] });
+
+  harness.step(heartbeat('b', 3, commit));
+
+  expect(harness.raft.committedTerm).toEqual(expected);
+});
