@@ -4,3 +4,4 @@ export { isWatched } from './checkers/watch.js';
 export { checkDurability } from './checkers/durability.js';
 export { checkSet } from './checkers/set.js';
 export type { SetVerdict } from './checkers/set.js';
+export { findLargestLoss } from './history/losses.js';

@@ -2,6 +2,7 @@
 // exactly once, and no ID that was never added. An indeterminate add may be present or absent.
 // Each node's own copy, if it was requested, must equal the final read.
 import type { History, NodeCopy, Operation, TimelineEvent } from '../history/history.js';
+import { respondedAt } from '../history/losses.js';
 
 const listedIdsMax = 5;
 const idLengthMax = 40;
@@ -88,10 +89,6 @@ export function checkSet({ operations, marks, set }: History): SetVerdict {
 
 function undecided(reason: string): SetVerdict {
   return { kind: 'unknown', reason, lost: [] };
-}
-
-function respondedAt({ invokedAt, returnedAt = invokedAt }: Operation): number {
-  return returnedAt;
 }
 
 function describeInvented(ids: readonly string[]): string {

@@ -1,16 +1,19 @@
-// Renders the timeline section of a report: the whole run, a close-up of the first anomaly, and a
-// table with the full text of each event.
+// Renders the timeline section of a report: the whole run, close-ups of the first violation and of the
+// largest loss, and a table with the full text of each event.
 import type { History, TimelineEvent } from '../history/history.js';
+import { findLargestLoss, respondedAt } from '../history/losses.js';
 import { isNodeEvent, listNodeActivity } from '../history/node-activity.js';
 import { describeRecovery, drawTimeline, formatSeconds } from './draw-timeline.js';
 import type { Anomaly, Chart, TimeRange } from './draw-timeline.js';
 import { escapeHtml } from './escape.js';
 
 /**
- * How much time the close-up shows before and after the first anomaly. Both sides matter, because the fault
+ * How much time a close-up shows before and after its anomaly. Both sides matter, because the fault
  * that loses a write may come before the write (a partition) or after it (a power loss).
  */
-const closeUpMarginMs = 20_000;
+const closeUpMarginMs = 10_000;
+/** A close-up of more than this share of the run would only repeat the whole timeline. */
+const closeUpShareMax = 2 / 3;
 
 /**
  * Renders the timeline section as HTML. Returns '' if the history spans no time. Times are relative to the
@@ -31,7 +34,7 @@ export function renderTimeline(history: History, anomalies: readonly Anomaly[]):
     '<h2>Timeline of the whole run</h2>',
     renderLegend(chart),
     drawTimeline(chart),
-    ...renderCloseUp(chart),
+    ...renderCloseUps(chart, history),
     ...renderEventTable(marks, chart),
   ].join('\n');
 }
@@ -79,20 +82,33 @@ function renderLegend({ range, anomalies, nodes }: Chart): string {
   return `<p class="timeline-legend">${items.join('')}</p>`;
 }
 
-function renderCloseUp(chart: Chart): readonly string[] {
+function renderCloseUps(chart: Chart, history: History): readonly string[] {
   const { range, anomalies } = chart;
-  const [anomaly] = anomalies;
-  if (anomaly === undefined || range.to - range.from < 4 * closeUpMarginMs) return [];
-  const time = anomaly.operations.reduce(
-    (min, { invokedAt, returnedAt = invokedAt }) => Math.min(min, returnedAt),
-    Infinity,
-  );
-  const from = Math.max(range.from, time - closeUpMarginMs);
-  const to = Math.min(range.to, time + closeUpMarginMs);
-  return [
-    `<h2>Around the first ${anomaly.name === 'lost' ? 'lost write' : 'violation'}</h2>`,
-    drawTimeline({ ...chart, range: { from, to } }),
-  ];
+  return anomalies.flatMap((anomaly) => {
+    const focus = findFocus(anomaly, history);
+    if (focus === undefined) return [];
+    const from = Math.max(range.from, focus.from - closeUpMarginMs);
+    const to = Math.min(range.to, focus.to + closeUpMarginMs);
+    if (to - from > closeUpShareMax * (range.to - range.from)) return [];
+    return [`<h2>Around ${focus.title}</h2>`, drawTimeline({ ...chart, range: { from, to } })];
+  });
+}
+
+function findFocus(
+  { name, operations }: Anomaly,
+  history: History,
+): (TimeRange & { readonly title: string }) | undefined {
+  if (name === 'lost') {
+    const loss = findLargestLoss(history, operations);
+    return (
+      loss && {
+        ...loss,
+        title: `the largest loss (${loss.count} of ${operations.length} lost writes)`,
+      }
+    );
+  }
+  const time = Math.min(...operations.map(respondedAt));
+  return { from: time, to: time, title: 'the first violation' };
 }
 
 function renderEventTable(

@@ -12,7 +12,11 @@ const powerLoss: TimelineEvent = {
 };
 
 /** Spreads the adds over 96 s, so that a second is 10 pixels wide. They alternate between w1 and w2. */
-function createSet(count: number, marks: readonly TimelineEvent[], lostId?: string): History {
+function createSet(
+  count: number,
+  marks: readonly TimelineEvent[],
+  ...lostIds: readonly string[]
+): History {
   const operations = Array.from({ length: count }, (_, i): Operation => ({
     client: 0,
     node: `w${1 + (i % 2)}`,
@@ -22,7 +26,7 @@ function createSet(count: number, marks: readonly TimelineEvent[], lostId?: stri
     returnedAt: ((i + 1) * 96_000) / count,
     outcome: { kind: 'ok', node: undefined, previous: undefined },
   }));
-  const finalRead = operations.map(({ key }) => key).filter((id) => id !== lostId);
+  const finalRead = operations.map(({ key }) => key).filter((id) => !lostIds.includes(id));
   return { operations, marks, set: { finalRead } };
 }
 
@@ -52,12 +56,20 @@ it('draws a fault and the recovery from it only in the lanes of its nodes', () =
 it('marks one lost write among many at full height, on a page that does not grow with them', () => {
   const page = render(createSet(10_000, [powerLoss], '1001'));
 
-  for (const lanes of [page, page.split('Around the first lost write')[1] ?? ''].map(findLanes)) {
+  for (const lanes of [page, page.split('Around the largest loss')[1] ?? ''].map(findLanes)) {
     expect(lanes['lost']).toContain('>✗ 1 lost<');
     expect(lanes['w2']).toMatch(/"anomaly" d="M\d+ \d+v-22.0h4V\d+z"/);
     expect(lanes['w1']).toContain('"anomaly" d=""');
   }
   expect(page.length).toBeLessThan(40_000);
+});
+
+it('zooms in on the largest loss, although another came first', () => {
+  const page = render(createSet(96, [powerLoss], '10', '60', '61', '62'));
+
+  const lanes = findLanes(page.split('Around the largest loss (3 of 4 lost writes)')[1] ?? '');
+  expect(lanes['lost']).toContain('lost<');
+  expect(lanes['w2']).not.toContain('power-loss');
 });
 
 it.each([
