@@ -5,8 +5,9 @@ export type Duration = number | `${number}${'ms' | 's' | 'm' | 'h'}`;
 
 const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
-/** Returns milliseconds, or undefined if the text is not a duration. */
+/** Returns milliseconds, or undefined if the text is not a duration. Only 0 needs no unit. */
 export function parseDuration(text: string): number | undefined {
+  if (text === '0') return 0;
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text);
   const factor = msPerUnit[match?.[2] ?? ''];
   return match === null || factor === undefined ? undefined : Number(match[1]) * factor;
