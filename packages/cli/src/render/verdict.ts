@@ -10,6 +10,8 @@ import { getCheckStatuses } from '@corral/cluster/internal/check';
 import type { CheckStatus } from '@corral/cluster/internal/check';
 import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
+import { describeLostWrites } from './lost-writes.js';
+import { summarizeNotCovered } from './not-covered.js';
 import { pluralize } from './table.js';
 
 /** Information about a run other than its history. `corral check run` stores it in the history file. */
@@ -33,6 +35,8 @@ export type CheckMetadata = {
   readonly situations?: string;
   /** The round in which the failure was found, with its number and its faults. */
   readonly failedRound?: string;
+  /** The rounds that probably caused the anomaly or its largest loss, unless that is just `failedRound`. */
+  readonly suspectedRounds?: string;
   /** "existing" if the check left out what could harm the data of a cluster that it had not booted. */
   readonly cluster?: string;
   readonly tookMs?: number;
@@ -44,6 +48,8 @@ export type CheckMetadata = {
   readonly troubleId?: string;
   /** Violations that were detected outside the recorded histories, such as the crash of a member. */
   readonly violation?: string;
+  /** Why the run cannot pass even if its history is correct, and what to do about it. */
+  readonly missingEvidence?: string;
   /** The faults, members and guarantees that the check left out. */
   readonly notCovered?: string;
   /**
@@ -59,6 +65,10 @@ export type CheckMetadata = {
   readonly copies?: string;
   /** The files that were corrupted. */
   readonly damage?: string;
+  /** The exits of the service's units that no fault caused. */
+  readonly unexpectedExits?: string;
+  /** When the service needed `--recovery-command` to recover. */
+  readonly manualRecoveries?: string;
   readonly clientCrashes?: number;
   /** The result of the search for the smallest schedule of faults that reproduces the failure. */
   readonly smallest?: string;
@@ -79,11 +89,11 @@ export type CheckMetadata = {
  */
 export function verdictExitCode(
   { verdict }: CheckResult,
-  { trouble, troubleId, violation }: CheckMetadata,
+  { trouble, troubleId, violation, missingEvidence }: CheckMetadata,
 ): number {
   if (verdict === 'violation' || violation !== undefined) return exitCodes.E_DIVERGED;
   if (trouble !== undefined) return troubleExitCode(troubleId);
-  return verdict === 'passed' ? 0 : undecidedExitCode;
+  return verdict === 'passed' && missingEvidence === undefined ? 0 : undecidedExitCode;
 }
 
 const undecidedExitCode = 1;
@@ -104,7 +114,8 @@ export function toVerdictJson(
   const verdict = {
     schema: 1,
     verdict: verdictLabel(result, metadata).toLowerCase(),
-    reason: verdictReason(result, metadata) ?? null,
+    reason: describeFinding(result, metadata) ?? null,
+    headline: verdictReason(result, metadata) ?? describePass(result, metadata),
     linearizable: toJson(linearizability),
     ...(set && { set: toJson(set) }),
     ...(watches && { watch: toJson(watches) }),
@@ -131,32 +142,43 @@ export function renderVerdict(
   reportPath: string,
   context: Context,
   resultsDir = dirname(reportPath),
+  isVerbose = false,
 ): string {
   const { unknown, notTaken, gap } = result;
   const { green, red } = createColors(context, 'stdout');
   const label = verdictLabel(result, metadata);
   const headline = verdictReason(result, metadata) ?? describePass(result, metadata);
+  const finding = describeFinding(result, metadata);
   const faultNote = gap?.fault === undefined ? '' : `, during ${gap.fault.text}`;
-  const { tested, notTested, faults, tookMs, failedRound } = metadata;
+  const { tested, notTested, faults, tookMs, notCovered, missingEvidence, unexpectedExits } =
+    metadata;
   const durationNote = tookMs === undefined ? '' : `, in ${formatSeconds(tookMs)}`;
   const isService = metadata.recovered !== undefined;
   const rows: readonly Row[] = [
+    ['missing evidence', missingEvidence === finding ? undefined : missingEvidence],
+    ['unexpected exits', unexpectedExits && `${unexpectedExits}; see ${join(resultsDir, 'logs')}`],
+    ['manual recoveries', metadata.manualRecoveries],
     ['smallest schedule', metadata.smallest],
     [
       'runs',
       metadata.runs === undefined ? undefined : `${metadata.passedRuns} of ${metadata.runs} passed`,
     ],
-    ...listCheckRows(result, headline),
+    ['details', hasServiceLostWrites(result, metadata) ? finding : undefined],
+    ...listCheckRows(result, finding),
+    ['to check for lost writes', adviseRecoveryCommand(result, metadata)],
     ['longest time without a write', gap && `${Math.round(gap.milliseconds)} ms${faultNote}`],
     ['indeterminate writes', `${unknown}; requests that failed with no effect: ${notTaken}`],
     ['faults', faults && `${faults}${durationNote}`],
     ['situations', metadata.situations],
     ...(isService
-      ? listServiceRows(metadata, headline)
-      : [['members converged', describeConvergence(metadata, headline)] as const]),
+      ? listServiceRows(metadata, finding)
+      : [['members converged', describeConvergence(metadata, finding)] as const]),
     ['tested', tested && `only ${tested}`],
     ['not tested', notTested && `${notTested}; ${metadata.advice ?? ''}`],
-    ['not covered', metadata.notCovered],
+    [
+      'not covered',
+      isVerbose || typeof notCovered !== 'string' ? notCovered : summarizeNotCovered(notCovered),
+    ],
     ['its test failed with', metadata.testFailure],
     ['tested code', metadata.code],
     ['report', reportPath],
@@ -167,7 +189,7 @@ export function renderVerdict(
   ];
   const color = label === 'PASS' ? green : red;
   return [
-    `${color(label)}  ${headline}${label === 'FAIL' && failedRound !== undefined ? `; found in ${failedRound}` : ''}`,
+    `${color(label)}  ${headline}`,
     ...rows.flatMap(([name, text]) => (text === undefined ? [] : [` ${name.padEnd(30)}${text}`])),
     '',
   ].join('\n');
@@ -180,10 +202,8 @@ type Row = readonly [name: string, text: string | undefined];
  * Returns the headline of a check that passed. It states what was verified, and then what was not tested, so
  * that the reader does not assume too much.
  */
-function describePass(
-  result: CheckResult,
-  { tested, notTested, faults, silentNodes, notCovered, cluster }: CheckMetadata,
-): string {
+function describePass(result: CheckResult, metadata: CheckMetadata): string {
+  const { tested, notTested, faults, silentNodes, notCovered, cluster } = metadata;
   const { set, watches, locks } = getCheckStatuses(result);
   const registerClaim =
     tested === undefined
@@ -191,6 +211,8 @@ function describePass(
       : `${tested} is linearizable in this run, and lost no acknowledged write`;
   return [
     set === undefined ? registerClaim : 'the final read returned every acknowledged write',
+    ...(metadata.unexpectedExits === undefined ? [] : ['the service exited unexpectedly']),
+    ...(metadata.manualRecoveries === undefined ? [] : ['the service needed the recovery command']),
     ...(String(faults).startsWith('none') ? ['no fault was injected'] : []),
     ...(String(notCovered).includes(tooShortReason) ? ['some faults need a longer --time'] : []),
     ...(watches?.kind === 'skipped' ? ['watches were not checked'] : []),
@@ -203,7 +225,7 @@ function describePass(
   ].join('; ');
 }
 
-function listCheckRows(result: CheckResult, headline: string): readonly Row[] {
+function listCheckRows(result: CheckResult, headline: string | undefined): readonly Row[] {
   const { lost, acknowledged, unread, watch, locks } = result;
   const statuses = getCheckStatuses(result);
   const describe = (status: CheckStatus, finding: string): string => {
@@ -231,9 +253,20 @@ function listCheckRows(result: CheckResult, headline: string): readonly Row[] {
   ];
 }
 
+function adviseRecoveryCommand(
+  result: CheckResult,
+  { recovered, manualRecoveries, repeat }: CheckMetadata,
+): string | undefined {
+  const hasCommand =
+    manualRecoveries !== undefined || String(repeat).includes(' --recovery-command ');
+  if (recovered !== 'no' || hasCommand || getCheckStatuses(result).durability.kind !== 'skipped')
+    return undefined;
+  return 'if the service needs a manual step to start again, add --recovery-command COMMAND';
+}
+
 function listServiceRows(
   { damage, recovered, trouble, copies, clientCrashes, silentNodes }: CheckMetadata,
-  headline: string,
+  headline: string | undefined,
 ): readonly Row[] {
   return [
     ['corrupted', damage],
@@ -266,7 +299,7 @@ function describeLocks(locks: NonNullable<CheckResult['locks']>): string {
 
 function describeConvergence(
   { equalAfterMs, trouble, troubleId, tested }: CheckMetadata,
-  headline: string,
+  headline: string | undefined,
 ): string | undefined {
   if (equalAfterMs !== undefined) return `after ${equalAfterMs} ms`;
   // Report "not checked" if the run recorded neither convergence nor an error. A check that stops at a
@@ -276,17 +309,31 @@ function describeConvergence(
   return trouble === headline ? finding : `${finding}: ${trouble}`;
 }
 
+/** Returns the headline of a check that did not pass. */
+export function verdictReason(result: CheckResult, metadata: CheckMetadata): string | undefined {
+  if (hasServiceLostWrites(result, metadata)) return describeLostWrites(result, metadata);
+  const { failedRound, suspectedRounds } = metadata;
+  const finding = describeFinding(result, metadata);
+  if (verdictLabel(result, metadata) !== 'FAIL') return finding;
+  if (suspectedRounds !== undefined) return `${finding}; probably caused by ${suspectedRounds}`;
+  return failedRound === undefined ? finding : `${finding}; found in ${failedRound}`;
+}
+
+function hasServiceLostWrites({ lost }: CheckResult, { recovered }: CheckMetadata): boolean {
+  return recovered !== undefined && lost.length > 0;
+}
+
 /**
  * Returns the reason why a check did not pass. A violation is reported first. Otherwise a failed recovery
  * (`trouble`) takes precedence over the checker's reason, because it explains an inconclusive result.
  */
-export function verdictReason(
+function describeFinding(
   result: CheckResult,
-  { trouble, violation }: CheckMetadata,
+  { trouble, violation, missingEvidence }: CheckMetadata,
 ): string | undefined {
   if (violation !== undefined) return violation;
   const reason = explainFailure(result);
-  return result.verdict === 'violation' ? reason : (trouble ?? reason);
+  return result.verdict === 'violation' ? reason : (trouble ?? reason ?? missingEvidence);
 }
 
 function verdictLabel(result: CheckResult, metadata: CheckMetadata): 'PASS' | 'FAIL' | 'UNDECIDED' {

@@ -41,6 +41,7 @@ it('a default check leaves out a read-only worker and its service, and loses quo
   expect(up.code, up.stderr).toBe(0);
 
   const { code, stdout, stderr } = await check(
+    '--verbose',
     '--time',
     '1s',
     '--lose-quorum',
@@ -127,7 +128,7 @@ describe('`corral check` without an existing cluster', () => {
       JSON.parse(readFileSync(join(home, dir, 'schedule.json'), 'utf8'));
     const args = ['--api', 'v3', '--schedule', 'corral-check-5/schedule.json', '--out', 'replay'];
 
-    const { code, stdout, stderr } = await check(...args);
+    const { code, stdout, stderr } = await check(...args, '--verbose');
 
     expect(code, stdout + stderr).toBe(0);
     expect(readSchedule('corral-check-5')).toMatchObject({
@@ -140,7 +141,7 @@ describe('`corral check` without an existing cluster', () => {
   });
 
   it('uses both APIs, a worker and the aimed rounds by default', async () => {
-    const { code, stdout, stderr } = await check('--out', 'default');
+    const { code, stdout, stderr } = await check('--verbose', '--out', 'default');
 
     expect(code, stdout + stderr).toBe(0);
     expect(stderr).toMatch(/clients use v2 and v3 through n1 n2 n3 w1, for \d+ s\n/);
@@ -268,7 +269,7 @@ describe('`corral check` on an existing cluster', () => {
     const crashed = await running;
     // The check ends without waiting for the member to restart.
     await cluster.waitFor.healthy({ within: '60s' });
-    const later = await check('--time', '1s', '--out', 'later');
+    const later = await check('--verbose', '--time', '1s', '--out', 'later');
 
     expect(crashed.stdout).toMatch(/^FAIL {2}etcd on n1 crashed \(code=killed/);
     expect(crashed.code).toBe(9);
@@ -303,7 +304,7 @@ describe('`corral check` on an existing cluster', () => {
     const client = await Cluster.attach(home, 'one').client();
     const before = (await client.keys.get('')).node.nodes.map(({ key }) => key);
     const args = ['--endpoints', url, '--nemesis', 'echo', '--time', '1s', '--out', 'external'];
-    const first = await check(...args);
+    const first = await check(...args, '--verbose');
     const repeated = await corral(
       ...(/ reproduce +corral (.*)/.exec(first.stdout)?.[1] ?? '').split(' '),
     );

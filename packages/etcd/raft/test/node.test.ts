@@ -286,5 +286,5 @@ it.each([
 
   harness.step(heartbeat('b', 3, commit));
 
-  expect(harness.raft.committedTerm).toEqual(expected);
+  expect(harness.core.committedTerm).toEqual(expected);
 });

@@ -91,7 +91,7 @@ export async function runCheckRun(
         saved = saveOutcome(dir, withMetadata(outcome, { smallest: text }), cwd, replay);
       }
       const shownDir = relative(cwd, dir).startsWith('..') ? dir : relative(cwd, dir) || '.';
-      await printVerdict(saved, shownDir, format, context);
+      await printVerdict(saved, shownDir, format, context, flags);
       exit(signal.aborted && exitCode !== 9 ? 130 : exitCode);
       return;
     } finally {
@@ -137,7 +137,7 @@ export async function runCheckReport(
   const dirArg = path.replace(/\/?(history\.ndjson)?$/, '') || '.';
   const dir = resolve(context.folder, dirArg);
   const saved = await reevaluateHistories(dir);
-  await printVerdict(saved, dirArg, format, context);
+  await printVerdict(saved, dirArg, format, context, flags);
   exit(verdictExitCode(saved.result, saved.metadata));
 }
 
@@ -146,10 +146,11 @@ async function printVerdict(
   dir: string,
   format: ResultFormat,
   context: Context,
+  { verbose }: CommonOptions,
 ): Promise<void> {
   const reportPath = `${dir}/${report}`;
   if (format === 'table')
-    printOut(context, renderVerdict(result, metadata, reportPath, context, dir));
+    printOut(context, renderVerdict(result, metadata, reportPath, context, dir, verbose));
   else await printObject(context, format, toVerdictJson(result, metadata, reportPath));
 }
 

@@ -2,9 +2,11 @@
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeLastRound } from '@corral/check/internal/check';
+import { describeSuspectedRounds } from '@corral/check/internal/service';
 import type { ServiceRun } from '@corral/check/internal/service';
 import { tryOrUndefined } from '@corral/kit';
 import type { CheckMetadata } from '../../render/verdict.js';
+import { describeMissingEvidence } from './missing-evidence.js';
 import { describeFaultCounts } from './results.js';
 
 const clientLogBytesMax = 16 * 1024 ** 2;
@@ -20,6 +22,8 @@ export function toServiceMetadata(
   const { faults, situations, tookMs, runError, notCovered, damage } = run;
   const { anomalies, clientCrashes, history, silentNodes, hasAnomaly } = run;
   const failedRound = hasAnomaly ? describeLastRound(run) : undefined;
+  const suspectedRounds = describeSuspectedRounds(run);
+  const missingEvidence = describeMissingEvidence(run);
   const copies = history.set?.copies?.map((copy) => {
     if ('failure' in copy) return `${copy.node} unreadable`;
     return `${copy.node} ${copy.missing.length + copy.extra.length === 0 ? 'matches' : 'differs'}`;
@@ -31,6 +35,8 @@ export function toServiceMetadata(
     faults: describeFaultCounts(faults),
     ...(situations.length > 0 && { situations: situations.join(', ') }),
     ...(failedRound !== undefined && { failedRound }),
+    ...(suspectedRounds !== undefined && { suspectedRounds }),
+    ...(missingEvidence !== undefined && { missingEvidence }),
     tookMs: Math.round(tookMs),
     recovered:
       runError === undefined && run.isRecovered

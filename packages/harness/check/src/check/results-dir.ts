@@ -102,13 +102,14 @@ export function writeResults(
 /**
  * Writes the HTML report to `dir`, and returns its path. In the metadata, `violation` describes a violation
  * that the history does not show, such as a crash. `trouble` is the error that kept the cluster from
- * recovering, and `testFailure` is the error of the test that saved the history.
+ * recovering, and `testFailure` is the error of the test that saved the history. `missingEvidence` says why
+ * the run cannot pass even if its history is correct.
  */
 export function writeReport(
   dir: string,
   result: CheckResult,
   history: History,
-  { violation, trouble, testFailure }: HistoryMetadata = {},
+  { violation, trouble, testFailure, missingEvidence }: HistoryMetadata = {},
 ): string {
   const path = join(dir, reportFileName);
   const { set, linearizability, durability, watches, locks } = getCheckStatuses(result);
@@ -122,7 +123,10 @@ export function writeReport(
   const violations = [headline, ...listReasons('violated'), violation, trouble].filter(
     (reason) => typeof reason === 'string',
   );
-  const page = renderHistory(result.linearizable, history, violations, listReasons('skipped'));
+  const gaps = [missingEvidence, ...listReasons('skipped')].filter(
+    (reason) => typeof reason === 'string',
+  );
+  const page = renderHistory(result.linearizable, history, violations, gaps);
   writeFileSync(path, page);
   return path;
 }

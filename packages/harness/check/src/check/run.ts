@@ -184,10 +184,9 @@ export async function runClients(
   const ms = Math.round(systemClock.now() - healedAt);
   const withinMs = isBroken ? finalReadsTimeoutMs : recoveryTimeoutMs;
   const finalReadsSignal = delayAbort(violated, finalReadsAfterViolationMs);
+  const stopSignal = isBroken ? abortBeforeTimeout(finalReadsSignal) : finalReadsSignal;
   await Promise.all([
-    forEachWorkload((workload) =>
-      workload.stop(withinMs, finalReadsSignal).catch(recordFailedWait),
-    ),
+    forEachWorkload((workload) => workload.stop(withinMs, stopSignal).catch(recordFailedWait)),
     finish?.(withinMs, finalReadsSignal, !isBroken).catch(recordFailedWait),
   ]);
   // If the monitor ended the check early for a violation that it cannot confirm, the check is incomplete and
@@ -211,4 +210,14 @@ export async function runClients(
     equalAfterMs,
     trouble: failure,
   };
+}
+
+/**
+ * A watcher may wait in vain for a member that has not recovered. The returned signal aborts that wait before it
+ * times out, because a timeout would blame the watcher for missing the remaining changes.
+ */
+function abortBeforeTimeout(signal: AbortSignal): AbortSignal {
+  const limited = AbortSignal.any([signal, delayAbort(AbortSignal.abort(), finalReadsTimeoutMs)]);
+  setMaxListeners(0, limited);
+  return limited;
 }

@@ -13,3 +13,4 @@ export type { ServiceLayout } from '../service/fault-kinds.js';
 export type { RunningWorkload } from '../service/node-readiness.js';
 export { runServiceCheck } from '../service/service-check.js';
 export type { CheckedService, ServiceCheckOptions, ServiceRun } from '../service/service-check.js';
+export { describeSuspectedRounds } from '../service/suspected-rounds.js';

@@ -37,8 +37,7 @@ export function listSituations(
 ): readonly Round[] {
   const { targets, diskTargets } = layout;
   const crash = (['power-loss', 'kill', 'kill-unit'] as const).find((kind) => kinds.includes(kind));
-  const crashes =
-    crash === undefined ? [] : [crashDuringWrites(crash, listCandidates(crash, layout), paceMs)];
+  const crashes = crash === undefined ? [] : [crashAllNodes(crash, layout, kinds)];
   // A role may fall on any node, so a power loss needs a disk on each.
   const nodeCrash =
     crash === 'power-loss' && diskTargets.length === targets.length ? crash : 'kill';
@@ -55,6 +54,21 @@ export function listSituations(
     ...(isPrimaryKnown ? [...isolations, ...crashes] : [...crashes, ...isolations]),
     ...restarts,
   ];
+}
+
+/** The nodes stay down for a while, because a write that is acknowledged then reveals a client that bypasses them. */
+function crashAllNodes(
+  kind: 'power-loss' | 'kill' | 'kill-unit',
+  layout: ServiceLayout,
+  kinds: readonly ServiceFaultKind[],
+): Round {
+  const candidates = listCandidates(kind, layout);
+  const round = crashDuringWrites(kind, candidates, paceMs);
+  if (kind === 'kill-unit') return round;
+  const nodes = layout.targets.filter((node) => !candidates.includes(node));
+  const kills =
+    nodes.length > 0 && kinds.includes('kill') ? [{ kind: 'kill', nodes, atMs: 0 } as const] : [];
+  return { ...round, holdMs: paceMs, faults: [...round.faults, ...kills] };
 }
 
 function listIsolations(

@@ -20,6 +20,8 @@ import type { RunningWorkload } from './node-readiness.js';
 import { ServiceTarget } from './service-target.js';
 import type { FaultableService, RecoveryOptions } from './service-target.js';
 import { describeTime } from './unexpected-exits.js';
+import { listTrafficGaps } from './traffic-gaps.js';
+import type { TrafficGap } from './traffic-gaps.js';
 
 export type FaultRunOptions = {
   /** The same seed gives the same faults in the same order. */
@@ -50,8 +52,11 @@ export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'notCovere
 };
 
 export type FaultRun = RoundsRun &
-  Pick<ServiceTarget, 'isRecovered'> &
-  Pick<FaultReport, 'unexpectedExits' | 'manualRecoveries'>;
+  Pick<ServiceTarget, 'isRecovered'> & Pick<FaultReport, 'unexpectedExits' | 'manualRecoveries'> & {
+    /** Describes the writes that were acknowledged while all of the user's nodes were down. */
+    readonly bypass: string | undefined;
+    readonly trafficGaps: readonly TrafficGap[];
+  };
 
 export type PreparedOptions = FaultRunOptions & {
   readonly recover?: RecoveryOptions['recover'];
@@ -109,6 +114,13 @@ export function prepareFaults(
       runError ??= asClusterError(`no fault was injected: ${run.notCovered[0] ?? tooShortReason}`);
     const endReason = runError === undefined && !run.hasAnomaly ? tooShortReason : endedEarlyReason;
     const gaps = schedule === undefined ? listCoverageGaps(run, layout, requested, endReason) : [];
+    const { finding: bypass, hasSeenOutage } = target.bypassDetector;
+    if (isGenerated && !hasSeenOutage && endReason === tooShortReason)
+      target.notCovered.add(
+        'a client that bypasses the service (the nodes with your units were never all down)',
+      );
+    const trafficGaps = listTrafficGaps(target.clients, run.injected);
+    for (const { subject, reason } of trafficGaps) target.notCovered.add(`${subject} (${reason})`);
     const { exits } = target;
     await Promise.all(layout.targets.map((node) => exits.update(node)));
     return {
@@ -117,6 +129,8 @@ export function prepareFaults(
       manualRecoveries: target.manualRecoveries.map(
         ({ at, after }) => `${describeTime(at, run.periods)} (${after})`,
       ),
+      bypass,
+      trafficGaps,
       isRecovered: target.isRecovered,
       notCovered: [...run.notCovered, ...target.notCovered, ...exits.notCovered, ...gaps],
       runError,

@@ -45,6 +45,8 @@ export type ServiceRun = FaultRun &
   EvaluatedRun & {
     /** Its times are relative to the first request or event. */
     readonly history: History;
+    /** The time 0 of `history`, in the time of `periods`. */
+    readonly historyOrigin: number;
     readonly result: CheckResult;
     /** The nodes through which no request has succeeded since the last fault. They may be replicas, or down. */
     readonly silentNodes: readonly string[];
@@ -185,7 +187,7 @@ function listSilentNodes(
 function evaluate(
   recorded: History,
   runError: ClusterError | undefined,
-): Pick<ServiceRun, 'history' | 'result' | 'anomalies' | 'anomalyAt'> {
+): Pick<ServiceRun, 'history' | 'historyOrigin' | 'result' | 'anomalies' | 'anomalyAt'> {
   const history = shiftToZero(recorded);
   const result = evaluateHistory(history);
   const { set, lost, linearizable } = result;
@@ -197,7 +199,9 @@ function evaluate(
   const evidence = findNearestOperation(history, result);
   const anomalyAt =
     evidence && recorded.operations[history.operations.indexOf(evidence)]?.invokedAt;
-  return { history, result, anomalies, anomalyAt };
+  const historyOrigin =
+    (recorded.operations[0]?.invokedAt ?? 0) - (history.operations[0]?.invokedAt ?? 0);
+  return { history, historyOrigin, result, anomalies, anomalyAt };
 }
 
 /** A fault can lose writes from long before it, but none from after it, so the last lost write is the nearest. */

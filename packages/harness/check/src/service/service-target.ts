@@ -8,6 +8,7 @@ import { isVerificationDue } from '../engine/verification-budget.js';
 import { eventually, hold, unlessAborted } from '../engine/waits.js';
 import { probe } from '../workload/service-workload.js';
 import { Workload } from '../workload/workload.js';
+import { BypassDetector } from './bypass-detector.js';
 import type { ServiceLayout } from './fault-kinds.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from './node-readiness.js';
@@ -18,6 +19,8 @@ import type { ExitSource } from './unexpected-exits.js';
 /** The part of a cluster that a schedule needs. */
 export interface FaultableService extends FaultInjector, ExitSource {
   readonly layout: ServiceLayout;
+  /** The nodes that may run any unit of the user, selected or not. Default: the layout's targets. */
+  readonly userNodes?: readonly string[];
   /** Starts the node's units if they are down, and waits until they stay up. Describes those that do not. */
   restoreUnit(node: string, withinMs: number, signal?: AbortSignal): Promise<string | undefined>;
 }
@@ -44,6 +47,7 @@ export class ServiceTarget implements Target {
   readonly layout: ServiceLayout;
   readonly clients: readonly RunningWorkload[];
   readonly control: NodeControl;
+  readonly bypassDetector: BypassDetector;
   /** What the clients could not show, with the reasons. */
   readonly notCovered = new Set<string>();
   /** False if the last wait for a recovery did not see it. */
@@ -80,11 +84,13 @@ export class ServiceTarget implements Target {
     setMaxListeners(0, this.#signal);
     this.#roles = new ServiceRoles(this.clients, service.layout.targets, this.#signal);
     this.#readiness = new NodeReadiness(this.clients, this.#recoveryMs);
+    const { userNodes = service.layout.targets } = service;
+    this.bypassDetector = new BypassDetector(service, userNodes, serviceClients);
     this.control = {
-      inject: (spec, injectOptions) => service.inject(spec, injectOptions),
+      inject: (spec, injectOptions) => this.bypassDetector.inject(spec, injectOptions),
       // Replace the error's code, so that a timeout of Corral's own does not count against the service.
       heal: (faults) =>
-        service.heal(faults).catch((cause: unknown) => {
+        this.bypassDetector.heal(faults).catch((cause: unknown) => {
           throw new ClusterError('E_FAILED', `cannot heal the faults: ${errorMessage(cause)}`, {
             cause,
           });

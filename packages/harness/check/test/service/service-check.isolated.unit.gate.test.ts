@@ -68,6 +68,8 @@ describe('a correct service', () => {
       result: { verdict: 'passed' },
       runError: undefined,
       tookTurns: false,
+      bypass: undefined,
+      trafficGaps: [],
     });
     expect(run.situations.toSorted()).toEqual(situations);
     expect(run.injected.findIndex(({ name }) => name === undefined)).toBeGreaterThanOrEqual(
@@ -80,6 +82,15 @@ describe('a correct service', () => {
 
     expect(new Set(service.injected.map((fault) => fault.kind))).toEqual(new Set([kind]));
   });
+});
+
+it('notices a client whose writes succeed while all nodes are down', async () => {
+  const { bypass } = await check({
+    features: [],
+    intercept: (op) => (op === 'add' ? { type: 'ok' } : undefined),
+  });
+
+  expect(bypass).toContain('while every node with one of your units (w1 w2 w3) was down');
 });
 
 describe('readiness', () => {

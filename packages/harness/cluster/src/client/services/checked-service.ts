@@ -9,6 +9,7 @@ import type { HostCluster } from './service-cluster.js';
 import { findLayout } from './service-layout.js';
 import { UnitExitReader } from './unit-exits.js';
 import { UnitRecovery } from './unit-recovery.js';
+import { listUserNodes } from './user-nodes.js';
 
 export type ServiceSelection = {
   /**
@@ -56,6 +57,7 @@ export async function openService(
   return {
     layout,
     addresses,
+    userNodes: await listUserNodes(cluster),
     async findUnitFailure(environment) {
       const failure = await findUnitFailure(cluster, layout, environment);
       return failure && toStartError(failure);

@@ -68,7 +68,12 @@ export async function runFaults(
   const { count, withinMs } = unsyncedWrites;
   await Promise.allSettled(runningWorkloads.map((load) => load.progress(count, withinMs, signal)));
   const run = await runRounds(runningWorkloads);
-  const { situations, notCovered, damage, unexpectedExits, manualRecoveries, runError } = run;
+  const { situations, damage, unexpectedExits, manualRecoveries, bypass } = run;
+  const notCovered =
+    bypass === undefined ? run.notCovered : [`the service itself (${bypass})`, ...run.notCovered];
+  const runError =
+    run.runError ??
+    (bypass === undefined || run.hasAnomaly ? undefined : new ClusterError('E_FAILED', bypass));
   const report = {
     seed,
     schedule: run.schedule,

@@ -1,0 +1,133 @@
+// Tests the headline and the rows that only a check of a service has.
+import { evaluateHistory } from '@corral/cluster/check';
+import type { CheckResult } from '@corral/cluster/check';
+import { expect, it } from 'vitest';
+import { describeMissingEvidence } from '../../src/commands/check/missing-evidence.js';
+import type { Context } from '../../src/context/context.js';
+import { renderVerdict, toVerdictJson } from '../../src/render/verdict.js';
+import type { CheckMetadata } from '../../src/render/verdict.js';
+import { nonInteractiveTerminal } from '../run-cli.js';
+
+const operations = ['w1', 'w2', 'w2', 'w3'].map(
+  (node, i) =>
+    ({
+      client: 0,
+      node,
+      key: String(i),
+      action: { kind: 'create', value: String(i) },
+      invokedAt: i,
+      returnedAt: i,
+      outcome: { kind: 'ok', node: undefined, previous: undefined },
+    }) as const,
+);
+const evaluate = (ids?: string): CheckResult =>
+  evaluateHistory({
+    operations,
+    marks: [],
+    set: ids === undefined ? {} : { finalRead: ids.split(' ') },
+  });
+const passed = evaluate('0 1 2 3');
+
+function report(result: CheckResult, details: CheckMetadata, isVerbose = false) {
+  const metadata = { recovered: 'yes', ...details };
+  const context = { terminal: nonInteractiveTerminal } as Context;
+  const [headline, ...rows] = renderVerdict(
+    result,
+    metadata,
+    'out/page',
+    context,
+    'out',
+    isVerbose,
+  ).split('\n');
+  return {
+    headline,
+    rows: Object.fromEntries(rows.map((row) => [row.slice(1, 31).trim(), row.slice(31)])),
+    json: toVerdictJson(result, metadata, 'out/page'),
+  };
+}
+
+it.for([
+  [
+    '0 3',
+    { failedRound: 'round 1' },
+    '2 of 4 acknowledged writes were lost in round 1; written via w2',
+  ],
+  [
+    '3',
+    { suspectedRounds: 'round 2' },
+    '3 of 4 acknowledged writes were lost, probably in round 2; written via w2 (2), w1 (1)',
+  ],
+  ['1 2 3 3', {}, '1 of 4 acknowledged writes was lost; written via w1; some IDs were duplicated'],
+] as const)(
+  'headlines the final read "%s" with %j, and keeps the IDs in the details',
+  ([ids, metadata, headline]) => {
+    const result = evaluate(ids);
+
+    expect(report(result, metadata)).toMatchObject({
+      headline: `FAIL  ${headline}`,
+      rows: { details: result.set?.reason },
+      json: { headline, reason: result.set?.reason },
+    });
+  },
+);
+
+it('is undecided without evidence, unless an anomaly was proved', () => {
+  const metadata = { missingEvidence: 'no traffic' };
+
+  expect(report(passed, metadata).headline).toBe('UNDECIDED  no traffic');
+  expect(report(evaluate('3'), metadata)).toMatchObject({
+    rows: { 'missing evidence': 'no traffic' },
+    json: { verdict: 'fail' },
+  });
+});
+
+it('reports a bypass even after a failure, but little traffic only without one', () => {
+  const trafficGaps = [{ kind: 'few-writes', subject: 'load', reason: 'few writes' }] as const;
+  const run = { bypass: undefined, trafficGaps, anomalies: [], runError: undefined };
+
+  expect(describeMissingEvidence(run)).toBe('few writes; increase --rate or --clients');
+  expect(describeMissingEvidence({ ...run, anomalies: ['lost'] })).toBeUndefined();
+  expect(describeMissingEvidence({ ...run, anomalies: ['lost'], bypass: 'bypassed' })).toMatch(
+    /^bypassed; .*--keep-ports/,
+  );
+});
+
+it('qualifies a pass with unexpected exits and manual recoveries', () => {
+  const metadata = { unexpectedExits: 'db on w1', manualRecoveries: 'after round 2' };
+
+  expect(report(passed, metadata)).toMatchObject({
+    headline:
+      'PASS  the final read returned every acknowledged write; the service exited unexpectedly; the service needed the recovery command',
+    rows: { 'unexpected exits': 'db on w1; see out/logs', 'manual recoveries': 'after round 2' },
+    json: metadata,
+  });
+});
+
+it.for<[string | undefined, CheckMetadata, boolean]>([
+  [undefined, { recovered: 'no' }, true],
+  [undefined, { recovered: 'unknown' }, false],
+  [undefined, { recovered: 'no', manualRecoveries: 'after round 1' }, false],
+  [undefined, { recovered: 'no', repeat: 'corral check run --recovery-command x' }, false],
+  ['0 1 2 3', { recovered: 'no' }, false],
+])(
+  'with the final read %j and %j, advises a recovery command: %s',
+  ([ids, metadata, isAdvised]) => {
+    expect(
+      JSON.stringify(report(evaluate(ids), metadata).rows).includes('--recovery-command COMMAND'),
+    ).toBe(isAdvised);
+  },
+);
+
+it('summarizes what was not covered, starting with the unusual entries', () => {
+  const notCovered =
+    'stale-node-first, crash-after-catch-up (the run ended early); stop, slow (not requested); kill-unit w1 (no process (a, b); none)';
+
+  expect(report(passed, { notCovered })).toMatchObject({
+    rows: {
+      'not covered':
+        'kill-unit w1, stale-node-first, crash-after-catch-up, stop and 1 more; --verbose has the details',
+    },
+    json: { notCovered },
+  });
+  expect(report(passed, { notCovered }, true).rows['not covered']).toBe(notCovered);
+});

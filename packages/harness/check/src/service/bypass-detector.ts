@@ -1,0 +1,78 @@
+// Detects clients that bypass the service: no write can be acknowledged while all of the user's nodes are down.
+// A node counts as down only from the end of a crash's injection to the start of its healing.
+import { pluralize, systemClock } from '@corral/kit';
+import type { FaultInjector } from '../engine/target.js';
+import { isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
+import type { Clients } from '../engine/traffic.js';
+import type { Fault, FaultRecord } from '../faults.js';
+
+const crashKinds: ReadonlySet<Fault['kind']> = new Set(['kill', 'power-loss', 'stop', 'corrupt']);
+
+export class BypassDetector implements FaultInjector {
+  /** Whether all nodes have been down at once. Otherwise, a bypass could not have shown. */
+  hasSeenOutage = false;
+  readonly #injector: FaultInjector;
+  readonly #nodes: readonly string[];
+  readonly #clients: Clients;
+  /** Since when each node is down, and the earliest time at which its fault can heal by itself. */
+  readonly #downtimes = new Map<string, { readonly from: number; readonly to: number }>();
+  /** The nodes of each healing in progress. */
+  readonly #healings = new Set<readonly string[]>();
+  #bypassingWrites = 0;
+
+  /** `nodes` must include every node on which a program of the user could acknowledge a write. */
+  constructor(injector: FaultInjector, nodes: readonly string[], clients: Clients) {
+    this.#injector = injector;
+    this.#nodes = nodes;
+    this.#clients = clients;
+  }
+
+  /** Describes the writes that bypassed the service, if there were any. */
+  get finding(): string | undefined {
+    if (this.#bypassingWrites === 0) return undefined;
+    return (
+      `${pluralize(this.#bypassingWrites, 'write was', 'writes were')} sent and acknowledged while every node with one of ` +
+      `your units (${this.#nodes.join(' ')}) was down, so the client reaches something else, or buffers its writes`
+    );
+  }
+
+  async inject(
+    ...[spec, options]: Parameters<FaultInjector['inject']>
+  ): Promise<FaultRecord | undefined> {
+    const to = systemClock.now() + options.forMs;
+    // A healing that overlaps the injection may start its nodes afterward.
+    const startingNodes = new Set([...this.#healings].flat());
+    const record = await this.#injector.inject(spec, options);
+    for (const node of record === undefined ? [] : listCrashedNodes(record)) {
+      if (!startingNodes.has(node) && !this.#downtimes.has(node))
+        this.#downtimes.set(node, { from: systemClock.now(), to });
+    }
+    return record;
+  }
+
+  heal(faults: readonly FaultRecord[]): Promise<unknown> {
+    const nodes = faults.flatMap(listCrashedNodes);
+    if (nodes.some((node) => this.#nodes.includes(node))) this.#countWritesInOutage();
+    for (const node of nodes) this.#downtimes.delete(node);
+    this.#healings.add(nodes);
+    return this.#injector.heal(faults).finally(() => this.#healings.delete(nodes));
+  }
+
+  #countWritesInOutage(): void {
+    const downtimes = this.#nodes.flatMap((node) => this.#downtimes.get(node) ?? []);
+    if (downtimes.length < this.#nodes.length) return;
+    this.hasSeenOutage = true;
+    const from = Math.max(...downtimes.map((downtime) => downtime.from));
+    const to = Math.min(systemClock.now(), ...downtimes.map((downtime) => downtime.to));
+    this.#bypassingWrites += listSentSince(this.#clients, from)
+      .filter(isAcknowledgedWrite)
+      .filter(({ invokedAt, returnedAt = Infinity }) => invokedAt > from && returnedAt < to).length;
+  }
+}
+
+/** The kill of a unit does not count, because its restart policy may start it again at any time. */
+function listCrashedNodes({ spec }: FaultRecord): readonly string[] {
+  return 'node' in spec && crashKinds.has(spec.kind) && !('unit' in spec)
+    ? spec.node.split(',')
+    : [];
+}

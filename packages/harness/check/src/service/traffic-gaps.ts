@@ -1,0 +1,58 @@
+// Finds what the clients' requests were too few, or too unsuccessful, to test.
+import type { Operation } from '@corral/history-checker';
+import { pluralize } from '@corral/kit';
+import type { Round } from '../engine/schedule.js';
+import { isAcknowledgedWrite } from '../engine/traffic.js';
+import type { Clients } from '../engine/traffic.js';
+
+/** Fewer requests of one kind may all fail by chance, for example because they were sent to replicas. */
+const failedRequestsMin = 10;
+/** A run needs this many acknowledged writes for each round. The total limit lets a longer run make up for a slow client. */
+const requiredWrites = { perRound: 20, max: 100 };
+const requestNames = { get: 'reads', set: 'plain writes', compareAndSwap: 'compare-and-swaps' };
+
+export type TrafficGap = {
+  readonly kind: 'failed-requests' | 'few-writes';
+  /** What was not tested. */
+  readonly subject: string;
+  readonly reason: string;
+};
+
+export function listTrafficGaps(
+  clients: Clients,
+  injected: readonly Round[],
+): readonly TrafficGap[] {
+  const operations = clients.flatMap(({ history }) => history.operations);
+  return [...findFailedRequests(operations), ...findFewWrites(operations, injected)];
+}
+
+function findFailedRequests(operations: readonly Operation[]): readonly TrafficGap[] {
+  return Object.entries(requestNames).flatMap(([kind, subject]) => {
+    const requests = operations.filter(({ action }) => action.kind === kind);
+    if (requests.length < failedRequestsMin || requests.some(hasSucceeded)) return [];
+    return {
+      kind: 'failed-requests',
+      subject,
+      reason: `none of ${requests.length} ${subject} succeeded`,
+    };
+  });
+}
+
+/** A read of a missing key is a success, but a compare-and-swap that does not swap is not. */
+function hasSucceeded({ action, outcome }: Operation): boolean {
+  return outcome.kind === 'ok' || (outcome.kind === 'refused' && action.kind === 'get');
+}
+
+function findFewWrites(
+  operations: readonly Operation[],
+  injected: readonly Round[],
+): readonly TrafficGap[] {
+  const rounds = injected.filter(({ faults }) => faults.length > 0).length;
+  const required = Math.min(requiredWrites.max, rounds * requiredWrites.perRound);
+  const writes = operations.filter(isAcknowledgedWrite).length;
+  if (writes >= required) return [];
+  const reason =
+    `too little traffic: ${pluralize(writes, 'write was', 'writes were')} acknowledged across ` +
+    `${pluralize(rounds, 'round')} of faults, but at least ${required} are needed`;
+  return [{ kind: 'few-writes', subject: 'faults under load', reason }];
+}
