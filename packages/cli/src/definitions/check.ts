@@ -161,6 +161,10 @@ function addServiceOptions(run: Command): Command {
       'with --client: how long the service may take to start or recover (default: 60s)',
     )
     .option(
+      '--request-timeout <duration>',
+      'with --client: time limit for each request; a new process also gets time to start (default: 3s)',
+    )
+    .option(
       '--shrink-time <duration>',
       'time limit for finding the smallest schedule on a fresh cluster (default: 5m with --client and no --schedule, otherwise 0s)',
     );

@@ -17,6 +17,8 @@ type GuardedOptions = {
   readonly env?: Readonly<Record<string, string | undefined>>;
   /** Called when one of Corral's servers reports that it is ready. The command then gets only the variables in `env`. */
   readonly onReady?: () => void;
+  /** The descriptors of the command's stdin, stdout and stderr. They take precedence over `output`. */
+  readonly stdio?: readonly number[] | undefined;
 };
 
 /**
@@ -26,7 +28,7 @@ type GuardedOptions = {
 export function spawnGuarded(
   args: readonly string[],
   output: 'inherit' | 'pipe' | number,
-  { cwd, env, onReady }: GuardedOptions = {},
+  { cwd, env, onReady, stdio }: GuardedOptions = {},
 ): ChildProcess {
   const input = output === 'pipe' ? 'pipe' : 'ignore';
   const child = requireSpawned(
@@ -34,7 +36,11 @@ export function spawnGuarded(
       cwd,
       env: onReady === undefined ? env : { ...env, [ownerPipeVariable]: String(ownerPipeFd) },
       detached: true,
-      stdio: [input, output, output, 'pipe', onReady === undefined ? 'ignore' : 'pipe'],
+      stdio: [
+        ...(stdio ?? ([input, output, output] as const)),
+        'pipe',
+        onReady === undefined ? 'ignore' : 'pipe',
+      ],
     }),
   );
   child.stdio[ownerPipeFd]?.on('data', () => onReady?.()).on('error', () => undefined);

@@ -19,6 +19,7 @@ import { readDuration, readChoice, createProgress, readInteger } from '../../opt
 import { withClusterName } from '../../options/select-cluster.js';
 import { createExternalTarget } from './external-target.js';
 import { createCorralTarget } from './corral-target.js';
+import { listIgnoredOptions } from './ignored-options.js';
 import { readShrinkTime, reduceFailure } from './reduction.js';
 import { reevaluateHistories, saveOutcome } from './results.js';
 import type { Evaluation } from './results.js';
@@ -64,6 +65,8 @@ export async function runCheckRun(
     let target: CheckTarget | undefined;
     try {
       target = await createTarget(params, flags, context, { progress, dir });
+      for (const text of run === 1 ? listIgnoredOptions(flags, target.rerun !== undefined) : [])
+        progress.on({ kind: 'warning', text });
       let outcome = await target.run();
       // Close the progress display before printing the verdict, because closing it reports a recovery
       // that never finished.
@@ -75,7 +78,9 @@ export async function runCheckRun(
         outcome = withMetadata(outcome, { runs: run, passedRuns: exitCode === 0 ? run : run - 1 });
       // Save the run and the logs now, because the search for the smallest schedule destroys the cluster's state.
       let saved = saveOutcome(runDir, outcome, cwd);
-      if (exitCode !== 0) await target.writeLogs?.(runDir);
+      const { unexpectedExits, manualRecoveries } = outcome.metadata;
+      if (exitCode !== 0 || (unexpectedExits ?? manualRecoveries) !== undefined)
+        await target.writeLogs?.(runDir);
       if (!isLast) continue;
       const reduction = await reduceFailure(
         outcome,

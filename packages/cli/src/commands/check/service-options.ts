@@ -17,6 +17,7 @@ const serviceOnlyOptions = [
   'corrupt',
   'recoveryTime',
   'recoveryCommand',
+  'requestTimeout',
 ] as const;
 
 /** In requests per second. Without a limit, the clients would starve the service on a small machine. */
@@ -40,11 +41,8 @@ export function readServiceParams(
     ['endpoints', 'api', 'loseQuorum', ...externalOnlyOptions],
     'applies only to a check of etcd, and cannot be used with --client',
   );
-  const { workload = 'set', faults, corrupt, recoveryTime } = flags;
+  const { workload = 'set', faults, corrupt } = flags;
   validateCheckOptions({ timeMs, rate, clients });
-  const recoveryMs =
-    recoveryTime === undefined ? undefined : readDuration('--recovery-time', recoveryTime);
-  if (recoveryMs === 0) throw new UsageError('--recovery-time must be longer than 0s');
   return {
     workload: readChoice('--workload', workload, serviceWorkloadNames),
     seed,
@@ -58,19 +56,28 @@ export function readServiceParams(
         : faults?.split(',').map((name) => readChoice('--faults', name, serviceFaultKinds)),
     corrupt,
     schedule,
-    recoveryMs,
+    recoveryMs: readTimeLimit('--recovery-time', flags.recoveryTime),
+    requestTimeoutMs: readTimeLimit('--request-timeout', flags.requestTimeout),
   };
+}
+
+function readTimeLimit(option: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const limitMs = readDuration(option, text);
+  if (limitMs === 0) throw new UsageError(`${option} must be longer than 0s`);
+  return limitMs;
 }
 
 /** Omits the options that choose the faults or the cluster. */
 export function formatServiceOptions(
-  { client, workload, seed, clients, rate, recoveryMs }: ServiceCheckOptions,
+  { client, workload, seed, clients, rate, recoveryMs, requestTimeoutMs }: ServiceCheckOptions,
   unit: string,
 ): readonly string[] {
   return [
     `--client ${shellQuote(client.command)} --unit ${shellQuote(unit)} --workload ${workload}`,
     `--seed ${seed} --clients ${clients} --rate ${rate}`,
     ...(recoveryMs === undefined ? [] : [`--recovery-time ${recoveryMs}ms`]),
+    ...(requestTimeoutMs === undefined ? [] : [`--request-timeout ${requestTimeoutMs}ms`]),
   ];
 }
 

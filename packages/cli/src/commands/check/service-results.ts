@@ -1,15 +1,10 @@
 // Saves the results of `corral check run --client`.
-import { appendFileSync, mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { describeLastRound } from '@corral/check/internal/check';
 import { describeSuspectedRounds } from '@corral/check/internal/service';
 import type { ServiceRun } from '@corral/check/internal/service';
-import { tryOrUndefined } from '@corral/kit';
 import type { CheckMetadata } from '../../render/verdict.js';
 import { describeMissingEvidence } from './missing-evidence.js';
 import { describeFaultCounts } from './results.js';
-
-const clientLogBytesMax = 16 * 1024 ** 2;
 
 export function toServiceMetadata(
   run: ServiceRun,
@@ -37,6 +32,8 @@ export function toServiceMetadata(
     ...(failedRound !== undefined && { failedRound }),
     ...(suspectedRounds !== undefined && { suspectedRounds }),
     ...(missingEvidence !== undefined && { missingEvidence }),
+    ...(run.unexpectedExits.length > 0 && { unexpectedExits: run.unexpectedExits.join('; ') }),
+    ...(run.manualRecoveries.length > 0 && { manualRecoveries: run.manualRecoveries.join('; ') }),
     tookMs: Math.round(tookMs),
     recovered:
       runError === undefined && run.isRecovered
@@ -51,21 +48,5 @@ export function toServiceMetadata(
     ...(damage.length > 0 && { damage: damage.join('; ') }),
     ...(clientCrashes > 0 && { clientCrashes }),
     ...(notCovered.length > 0 && { notCovered: notCovered.join('; ') }),
-  };
-}
-
-/** Returns a function that appends to `client.log` until that file reaches its limit. */
-export function openClientLog(dir: string): (chunk: Buffer) => void {
-  let bytes = 0;
-  return (chunk) => {
-    if (bytes > clientLogBytesMax) return;
-    bytes += chunk.length;
-    tryOrUndefined(() => {
-      mkdirSync(dir, { recursive: true });
-      appendFileSync(
-        join(dir, 'client.log'),
-        bytes > clientLogBytesMax ? '\n[the rest was omitted]\n' : chunk,
-      );
-    });
   };
 }

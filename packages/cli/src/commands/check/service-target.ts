@@ -1,12 +1,8 @@
 // Checks the user's own service, with their `--client` program.
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  listUnitsOn,
-  requireStartableClient,
-  runServiceCheck,
-} from '@corral/check/internal/service';
-import type { CheckedService, ServiceRun } from '@corral/check/internal/service';
+import { listUnitsOn, runServiceCheck, startClientTrial } from '@corral/check/internal/service';
+import type { CheckedService, ClientCommand, ServiceRun } from '@corral/check/internal/service';
 import { openService, runRecoveryCommand, writeUnitLogs } from '@corral/cluster/internal/check';
 import {
   ClusterError,
@@ -20,10 +16,13 @@ import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printNotice } from '../../render/progress.js';
 import type { ProgressReporter } from '../../render/progress.js';
+import { openClientLog } from './client-log.js';
+import { describeMissingEvidence } from './missing-evidence.js';
 import { openServiceHost } from './service-cluster.js';
+import type { ServiceHost } from './service-cluster.js';
 import { formatServiceOptions } from './service-options.js';
 import type { ServiceParams } from './service-options.js';
-import { openClientLog, toServiceMetadata } from './service-results.js';
+import { toServiceMetadata } from './service-results.js';
 import type { CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
 export async function createServiceTarget(
@@ -39,23 +38,19 @@ export async function createServiceTarget(
   const { recoveryCommand } = flags;
   if (recoveryCommand?.trim() === '') throw new UsageError('--recovery-command must not be empty');
   const client = { command: flags.client, cwd, environment, log: openClientLog(dir) };
-  await requireStartableClient({ ...client, log: () => undefined });
-  const host = await openServiceHost(flags, context, progress.on);
-  const close = async (): Promise<void> => host[Symbol.asyncDispose]();
+  const trial = await startClientTrial(client, signal);
+  const host = await openServiceHost(flags, context, progress.on).catch(async (error: unknown) => {
+    await trial[Symbol.asyncDispose]();
+    throw error;
+  });
+  const close = async (): Promise<void> => {
+    await Promise.all([trial[Symbol.asyncDispose](), host[Symbol.asyncDispose]()]);
+  };
   const recover =
     recoveryCommand === undefined
       ? undefined
-      : (stop: AbortSignal): Promise<void> => {
-          announce('running the recovery command, because the service has not recovered by itself');
-          const log = (chunk: Buffer): void => appendToRecoveryLog(dir, chunk);
-          // A rerun may replace `host.cluster`.
-          return runRecoveryCommand(
-            host.cluster,
-            { command: recoveryCommand, cwd, environment, log },
-            stop,
-          );
-        };
-  const options = { ...params, client, recover, signal, onProgress: progress.on };
+      : createRecovery(host, { ...client, command: recoveryCommand }, dir, announce);
+  const options = { ...params, client, trial, recover, signal, onProgress: progress.on };
   const opening = openService(host.cluster, {
     ...options,
     unit: flags.unit,
@@ -72,8 +67,8 @@ export async function createServiceTarget(
     throw error;
   });
   const { unit, nodesByUnit } = service.layout;
-  const writeLogs = (): Promise<void> =>
-    writeUnitLogs(dir, host.cluster, environment, (node) =>
+  const writeLogs = (runDir: string): Promise<void> =>
+    writeUnitLogs(runDir, host.cluster, environment, (node) =>
       listUnitsOn(service.layout, node),
     ).catch((error: unknown) =>
       printErr(context, `warning: cannot save the logs of ${unit}: ${errorMessage(error)}\n`),
@@ -81,12 +76,9 @@ export async function createServiceTarget(
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
     ...run,
     parts: [run],
+    lacksEvidence: describeMissingEvidence(run) !== undefined,
     clusterFile: host.clusterFile,
-    metadata: {
-      ...toServiceMetadata(run, { ...options, unit }),
-      ...(run.unexpectedExits.length > 0 && { unexpectedExits: run.unexpectedExits.join('; ') }),
-      ...(run.manualRecoveries.length > 0 && { manualRecoveries: run.manualRecoveries.join('; ') }),
-    },
+    metadata: toServiceMetadata(run, { ...options, unit }),
     replayCommand: [
       'corral check run',
       ...formatServiceOptions(options, Object.keys(nodesByUnit).join(',')),
@@ -103,12 +95,10 @@ export async function createServiceTarget(
       announce(`seed ${params.seed}`);
       const run = await runServiceCheck(service, options).catch(async (error: unknown) => {
         progress.close();
-        await writeLogs();
+        await writeLogs(dir);
         announce(`the logs of ${unit} are in ${join(dir, 'logs')}`);
         throw error;
       });
-      // The logs explain these events even if the check passes.
-      if (run.unexpectedExits.length + run.manualRecoveries.length > 0) await writeLogs();
       return toOutcome(run);
     },
     rerun:
@@ -131,11 +121,22 @@ export async function createServiceTarget(
   };
 }
 
-function appendToRecoveryLog(dir: string, chunk: Buffer): void {
-  tryOrUndefined(() => {
-    mkdirSync(dir, { recursive: true });
-    appendFileSync(join(dir, 'recovery.log'), chunk);
-  });
+function createRecovery(
+  host: ServiceHost,
+  command: ClientCommand,
+  dir: string,
+  announce: (text: string) => void,
+): (signal: AbortSignal) => Promise<void> {
+  const log = (chunk: Buffer): void =>
+    tryOrUndefined(() => {
+      mkdirSync(dir, { recursive: true });
+      appendFileSync(join(dir, 'recovery.log'), chunk);
+    });
+  return (signal) => {
+    announce('running the recovery command, because the service has not recovered by itself');
+    // A rerun replaces `host.cluster`.
+    return runRecoveryCommand(host.cluster, { ...command, log }, signal);
+  };
 }
 
 function requireAddresses({ addresses, layout }: CheckedService): void {

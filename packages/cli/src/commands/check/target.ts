@@ -30,6 +30,7 @@ export type CheckFlags = CommonOptions & {
   readonly schedule?: string;
   readonly repeat?: string;
   readonly recoveryTime?: string;
+  readonly requestTimeout?: string;
   readonly shrinkTime?: string;
   readonly endpoints?: string;
   readonly nemesis?: string;

@@ -8,6 +8,8 @@ import type { RerunResult, ShrinkResult } from './shrink.js';
 
 export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'periods' | 'runError'> & {
   readonly result: { readonly verdict: string };
+  /** Set if a correct history proves nothing, for example because it has too few writes. */
+  readonly lacksEvidence?: boolean;
   /** The kinds of failure that the run has proved, the one in the verdict's headline first. */
   readonly anomalies: readonly string[];
   /** When the first of `anomalies` occurred, in the time of `periods`. If undefined, the last round is suspected. */
@@ -41,15 +43,18 @@ export function findSmallestSchedule<Run extends EvaluatedRun>(
       `${isReproduced ? 'reproduced' : describeOtherResult(run)}: ${describeRounds(rounds)}`,
     );
     if (isReproduced) return { evidence: run };
-    return run.runError === undefined && run.result.verdict !== 'undecided'
-      ? 'absent'
-      : 'undecided';
+    return isUndecided(run) ? 'undecided' : 'absent';
   };
   return shrinkSchedule({ ...options, ...failedRun, rounds: failedRun.schedule.rounds, rerun });
 }
 
-function describeOtherResult({ anomalies, runError, result }: EvaluatedRun): string {
+function isUndecided({ runError, result, lacksEvidence = false }: EvaluatedRun): boolean {
+  return runError !== undefined || result.verdict === 'undecided' || lacksEvidence;
+}
+
+function describeOtherResult(run: EvaluatedRun): string {
+  const { anomalies, runError } = run;
   if (anomalies.length > 0) return `failed differently (${anomalies.join(', ')})`;
   if (runError !== undefined) return `undecided (${runError.message})`;
-  return result.verdict;
+  return isUndecided(run) ? 'undecided' : 'passed';
 }

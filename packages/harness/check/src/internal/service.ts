@@ -3,7 +3,7 @@ export { listUnitsOn } from '../engine/layout.js';
 export { unlessAborted } from '../engine/waits.js';
 export type { UnitExit } from '../service/unexpected-exits.js';
 export { recoveryTimeoutMs } from '../engine/target.js';
-export { requireStartableClient } from '../service/client-pool.js';
+export { startClientTrial } from '../service/client-trial.js';
 export type { ClientCommand } from '../service/client-process.js';
 export { serviceWorkloadNames } from '../service/client-workload.js';
 export { prepareFaults } from '../service/run-faults.js';

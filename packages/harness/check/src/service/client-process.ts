@@ -2,6 +2,8 @@
 import type { ChildProcess } from 'node:child_process';
 import { LineSplitter, errorMessage, spawnGuarded, tryOrUndefined } from '@corral/kit';
 import { ContractError } from '../workload/service-calls.js';
+import { createClientPipes } from './client-pipes.js';
+import { summarizeError } from './error-summary.js';
 
 export type ClientCommand = {
   /** A command line for `sh`. */
@@ -26,44 +28,60 @@ export type ClientResponse = {
 /** Fits the final read of a check with the maximum number of operations. */
 const lineBytesMax = 128 * 1024 ** 2;
 const quoteLengthMax = 200;
-const stderrLengthMax = 400;
+/** Fits the 1,024 stack frames that a JVM prints at most. */
+const stderrLengthMax = 256 * 1024;
 
 export class ClientProcess {
-  /** Resolves when the process has ended, to its exit status and the end of its stderr. */
+  /** Resolves when the process has ended, to its exit status and a summary of its stderr. */
   readonly exited: Promise<string>;
   readonly #child: ChildProcess;
-  readonly #onViolation: (error: ContractError) => void;
+  readonly #streams: Pick<ChildProcess, 'stdin' | 'stdout' | 'stderr'>;
+  readonly #broken = new AbortController();
   #pending: { resolve(response: ClientResponse): void; reject(error: Error): void } | undefined;
   #lastId = 0;
   #isKilled = false;
 
-  /** `onViolation` is called if the program prints anything but a response. */
-  constructor(
-    { command, cwd, environment: env, log }: ClientCommand,
-    onViolation: (error: ContractError) => void,
-  ) {
-    const child = spawnGuarded(['/bin/sh', '-c', command], 'pipe', { cwd, env });
+  constructor({ command, cwd, environment: env, log }: ClientCommand) {
+    using pipes = createClientPipes();
+    const child = spawnGuarded(['/bin/sh', '-c', command], 'pipe', {
+      cwd,
+      env,
+      stdio: pipes?.childFds,
+    });
     this.#child = child;
-    this.#onViolation = onViolation;
+    this.#streams = pipes ?? child;
+    const { stdin, stdout, stderr } = this.#streams;
     const lines = new LineSplitter(lineBytesMax);
-    let stderr = '';
+    let errorOutput = '';
     // Ignore write errors. They mean that the process has ended, which `exited` reports.
-    child.stdin?.on('error', () => undefined);
-    child.stdout?.on('data', (chunk: Buffer) => {
+    stdin?.on('error', () => undefined);
+    stdout?.on('data', (chunk: Buffer) => {
       for (const { text } of lines.push(chunk)) this.#receive(text.trim());
     });
-    child.stderr?.on('data', (chunk: Buffer) => {
-      stderr = (stderr + chunk.toString()).slice(-stderrLengthMax);
+    stderr?.on('data', (chunk: Buffer) => {
+      errorOutput += chunk.toString();
+      if (errorOutput.length > 2 * stderrLengthMax)
+        errorOutput = errorOutput.slice(-stderrLengthMax);
       log(chunk);
     });
-    this.exited = new Promise((resolve) => {
+    const ended = new Promise<string>((resolve) => {
       child.once('error', (error) => resolve(`cannot be started: ${errorMessage(error)}`));
-      child.once('close', (code, signal) => {
-        const output = stderr.trim().replaceAll(/\s*\n\s*/g, ' · ');
-        resolve(`exited with ${signal ?? `code ${code}`}${output && `: ${output}`}`);
-      });
+      child.once('close', (code, signal) => resolve(`exited with ${signal ?? `code ${code}`}`));
+    });
+    const drained = (pipes ? [pipes.stdout, pipes.stderr] : []).map(
+      (stream) => new Promise((resolve) => void stream.once('close', resolve)),
+    );
+    this.exited = Promise.all([ended, ...drained]).then(([status]) => {
+      stdin?.destroy();
+      const summary = summarizeError(errorOutput);
+      return `${status}${summary && `: ${summary}`}`;
     });
     void this.exited.then((status) => this.#pending?.reject(new Error(`the client ${status}`)));
+  }
+
+  /** Aborts with a `ContractError` if the program prints anything but a response. */
+  get broken(): AbortSignal {
+    return this.#broken.signal;
   }
 
   get isKilled(): boolean {
@@ -73,15 +91,20 @@ export class ClientProcess {
   /** The process must be running, and have no request in flight. Rejects if it ends without a response. */
   send(request: object): Promise<ClientResponse> {
     this.#lastId += 1;
-    this.#child.stdin?.write(`${JSON.stringify({ id: this.#lastId, ...request })}\n`);
+    this.#streams.stdin?.write(`${JSON.stringify({ id: this.#lastId, ...request })}\n`);
     return new Promise((resolve, reject) => (this.#pending = { resolve, reject }));
+  }
+
+  closeStdin(): void {
+    this.#streams.stdin?.destroy();
   }
 
   kill(): void {
     this.#isKilled = true;
     this.#child.kill('SIGKILL');
     // Close the pipes explicitly, because a daemon that the program has started may keep them open.
-    for (const stream of this.#child.stdio) stream?.destroy();
+    const { stdin, stdout, stderr } = this.#streams;
+    for (const stream of [stdin, stdout, stderr, ...this.#child.stdio]) stream?.destroy();
   }
 
   #receive(line: string): void {
@@ -104,7 +127,7 @@ export class ClientProcess {
         remedies: ['make the client print one line for each request, and anything else on stderr'],
       },
     );
-    this.#onViolation(error);
+    this.#broken.abort(error);
     pending?.reject(error);
     this.kill();
   }

@@ -4,6 +4,7 @@ import type { CallContext } from '../workload/service-calls.js';
 import type { RegisterWorkloadOptions, SetWorkloadOptions } from '../workload/service-options.js';
 import type { ClientPool } from './client-pool.js';
 import type { ClientResponse } from './client-process.js';
+import { summarizeError } from './error-summary.js';
 
 export const serviceWorkloadNames = ['set', 'register'] as const;
 
@@ -22,13 +23,14 @@ type PrepareOptions = {
   readonly seed: number;
   /** The limit for each of the first requests, including its retries. */
   readonly withinMs: number;
+  readonly timeoutMs: number;
+  readonly onFailure: (failure: string) => void;
   readonly signal?: AbortSignal | undefined;
 };
 
 type Pool = Pick<ClientPool, 'send'>;
 type Request = { readonly op: string; readonly [field: string]: unknown };
 
-const firstTimeoutMs = 3_000;
 /** Each run writes this register first, so a later run can tell whether the service has kept its data. */
 const markerKey = 'corral';
 
@@ -147,7 +149,13 @@ function retryFirst<T>(
   options: PrepareOptions,
 ): Promise<T> {
   const what = `the client's first "${op}" on ${options.nodes.join(' or ')}`;
-  return retryCall(attempt, { ...options, what, timeoutMs: firstTimeoutMs });
+  return retryCall(attempt, {
+    ...options,
+    what,
+    // The first attempt alone may use up the time, because it includes the client's start.
+    attemptsMin: options.nodes.length + 1,
+    onFailure: (failure) => options.onFailure(`"${op}": ${failure}`),
+  });
 }
 
 function unwrap({ op }: Request, { type, value, error = `"${type}"` }: ClientResponse): unknown {
@@ -168,6 +176,6 @@ function unwrap({ op }: Request, { type, value, error = `"${type}"` }: ClientRes
       },
     );
   }
-  const message = typeof error === 'string' ? error : JSON.stringify(error);
+  const message = typeof error === 'string' ? summarizeError(error) : JSON.stringify(error);
   throw type === 'fail' ? new NoEffectError(message) : new Error(message);
 }

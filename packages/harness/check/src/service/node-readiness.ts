@@ -3,10 +3,11 @@
 import { systemClock } from '@corral/kit';
 import type { Operation } from '@corral/history-checker';
 import { isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
-import { eventually, hold } from '../engine/waits.js';
+import { hold } from '../engine/waits.js';
 import { callService } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
+import { waitForNode } from './overtime.js';
 
 export type RunningWorkload = Pick<ServiceWorkload, 'progress' | 'history' | typeof probe>;
 
@@ -39,9 +40,18 @@ export class NodeReadiness {
     signal: AbortSignal | undefined,
   ): Promise<void> {
     const since = systemClock.now();
-    const listSilent = () => nodes.filter((node) => !this.#responds(node, since));
-    await eventually(() => listSilent().length === 0, firstResponseMs, signal);
-    this.unresponsive = listSilent();
+    await Promise.all(
+      nodes.map((node) =>
+        waitForNode(
+          this.#workloads,
+          node,
+          () => this.#responds(node, since),
+          firstResponseMs,
+          signal,
+        ),
+      ),
+    );
+    this.unresponsive = nodes.filter((node) => !this.#responds(node, since));
     this.#promptMsMax = listSentSince(this.#workloads, since).reduce(
       (max, request) =>
         hasSucceeded(request) ? max : Math.max(max, slowError.factor * getDuration(request)),

@@ -52,7 +52,8 @@ export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'notCovere
 };
 
 export type FaultRun = RoundsRun &
-  Pick<ServiceTarget, 'isRecovered'> & Pick<FaultReport, 'unexpectedExits' | 'manualRecoveries'> & {
+  Pick<ServiceTarget, 'isRecovered'> &
+  Pick<FaultReport, 'unexpectedExits' | 'manualRecoveries'> & {
     /** Describes the writes that were acknowledged while all of the user's nodes were down. */
     readonly bypass: string | undefined;
     readonly trafficGaps: readonly TrafficGap[];

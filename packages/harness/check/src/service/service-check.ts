@@ -11,16 +11,20 @@ import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import { shortHistoryMax } from '../engine/verification-budget.js';
 import { ContractError } from '../workload/service-calls.js';
+import { defaultTimeoutMs } from '../workload/service-options.js';
 import type { ClientOptions } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
 import { ClientPool } from './client-pool.js';
 import type { NodeAddresses } from './client-pool.js';
 import type { ClientCommand } from './client-process.js';
+import type { ClientTrial } from './client-trial.js';
 import { prepareWorkload } from './client-workload.js';
 import type { ClientWorkload, ServiceWorkloadName } from './client-workload.js';
+import { waitForWrites } from './overtime.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
 import type { FaultableService } from './service-target.js';
+import { monitorSetup } from './setup-monitor.js';
 
 export interface CheckedService extends FaultableService {
   readonly addresses: NodeAddresses;
@@ -34,6 +38,10 @@ export interface CheckedService extends FaultableService {
 export type ServiceCheckOptions = PreparedOptions &
   Required<Pick<ClientOptions, 'clients' | 'rate'>> & {
     readonly client: ClientCommand;
+    /** Provides the first process of `client`. */
+    readonly trial?: ClientTrial;
+    /** The limit for each request. A process's first request also gets time to start. Default: 3,000. */
+    readonly requestTimeoutMs?: number | undefined;
     readonly workload: ServiceWorkloadName;
     /** Makes the check throw if the service has data from an earlier run. */
     readonly needsEmptyService?: boolean;
@@ -55,17 +63,23 @@ export type ServiceRun = FaultRun &
   };
 
 /**
- * Throws if the workload cannot start, or if the client violates the protocol. Other errors are returned
- * in the result.
+ * Throws if the workload cannot start, or if the client violates the protocol before the first fault. Other
+ * errors are returned in the result.
  */
 export async function runServiceCheck(
   service: CheckedService,
   options: ServiceCheckOptions,
 ): Promise<ServiceRun> {
-  const { clients, rate, recoveryMs: withinMs = recoveryTimeoutMs } = options;
+  const { clients, trial, recoveryMs: withinMs = recoveryTimeoutMs } = options;
   const { unit, targets: nodes } = service.layout;
-  await using pool = new ClientPool(options.client, service.addresses);
+  await using pool = new ClientPool(options.client, service.addresses, {
+    clientsPerNode: Math.ceil(clients / nodes.length),
+    firstStartMs: withinMs / 2,
+    trial,
+  });
   const signal = AbortSignal.any([pool.broken, options.signal ?? []].flat());
+  // End the requests in flight at once, because their limits may be long.
+  signal.addEventListener('abort', () => void pool[Symbol.asyncDispose]());
   let startedAt = 0;
   const onReady = (writers: readonly string[], primary: string | undefined): void => {
     const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
@@ -77,25 +91,8 @@ export async function runServiceCheck(
   const runFaults = prepareFaults(service, { ...options, signal, onReady });
 
   const finishSetup = startStep('setup', options);
-  const rejectStart = async (error: unknown): Promise<never> => {
-    signal.throwIfAborted();
-    if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-    const failure = await service
-      .findUnitFailure(options.client.environment)
-      .catch(() => undefined);
-    throw failure ?? toStartError(error);
-  };
-  const prepared = await prepareWorkload(pool, { ...options, nodes, withinMs, signal }).catch(
-    rejectStart,
-  );
-  if (prepared.hasOldData && options.needsEmptyService === true)
-    throw new ClusterError('E_FAILED', 'the service still has the data of an earlier run');
-  // Sync the disks, so that an early power loss cannot undo the setup. A real service would have been
-  // installed long before a fault.
-  await service.syncDisks();
-  await using workload = service.workload({ ...prepared.calls, nodes, clients, rate });
-  signal.addEventListener('abort', () => void workload.halt());
-  await workload.start(withinMs).catch(rejectStart);
+  const started = await startWorkload(service, pool, { ...options, withinMs, signal });
+  await using workload = started.workload;
 
   const faultRun = await runFaults([workload]);
   const tookMs = systemClock.now() - startedAt;
@@ -106,16 +103,19 @@ export async function runServiceCheck(
   const readError = await workload
     .stop(withinMs, signal)
     .then(findUnreadableCopies, asClusterError);
-  pool.broken.throwIfAborted();
-  for (const error of [faultRun.runError, readError])
-    if (error instanceof ContractError) throw error;
+  const violation = [pool.broken.reason as unknown, faultRun.runError, readError].find(
+    (error) => error instanceof ContractError,
+  );
+  if (violation !== undefined && Object.keys(faultRun.faults).length === 0) throw violation;
   if (readError === undefined)
     finishRead?.(`after ${workload.counts.acknowledged} acknowledged writes`);
-  const runError = attributeError(faultRun.runError ?? asFailedRecovery(readError), signal, pool);
+  const runError = violation
+    ? toUndecided(violation)
+    : attributeError(faultRun.runError ?? asFailedRecovery(readError), signal, pool);
   return {
     ...faultRun,
     silentNodes:
-      faultRun.hasAnomaly && faultRun.isRecovered
+      violation !== undefined || (faultRun.hasAnomaly && faultRun.isRecovered)
         ? []
         : listSilentNodes(workload.history, nodes, faultRun.healedAt),
     ...evaluate(workload.history, runError),
@@ -123,10 +123,71 @@ export async function runServiceCheck(
     ...(faultRun.hasAnomaly &&
       workload.counts.operations <= shortHistoryMax && { anomalyAt: undefined }),
     runError,
-    notCovered: [...faultRun.notCovered, ...prepared.notCovered],
+    notCovered: [...faultRun.notCovered, ...started.notCovered],
     tookMs,
     clientCrashes: pool.crashes,
   };
+}
+
+/** Sets the service up, and resolves when the workload's first write has been acknowledged. */
+async function startWorkload(
+  service: CheckedService,
+  pool: ClientPool,
+  options: ServiceCheckOptions & { readonly withinMs: number; readonly signal: AbortSignal },
+): Promise<Pick<ClientWorkload, 'notCovered'> & { readonly workload: ServiceWorkload }> {
+  const { clients, rate, withinMs, requestTimeoutMs: timeoutMs = defaultTimeoutMs } = options;
+  const { targets: nodes } = service.layout;
+  const givenUp = new AbortController();
+  const signal = AbortSignal.any([options.signal, givenUp.signal]);
+  const findUnitFailure = () =>
+    service.findUnitFailure(options.client.environment).catch(() => undefined);
+  const rejectStart = async (error: unknown): Promise<never> => {
+    signal.throwIfAborted();
+    if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
+    throw (await findUnitFailure()) ?? toStartError(error);
+  };
+  let workload: ServiceWorkload | undefined;
+  let lastFailure: string | undefined;
+  const monitor = monitorSetup({
+    findUnitFailure,
+    // The rejections of replicas must not hide the primary's error.
+    getClientError: () =>
+      workload ? workload.failures.slice(-nodes.length).join('; ') || undefined : lastFailure,
+    onProgress: options.onProgress,
+    onGivenUp: (failure) => givenUp.abort(failure),
+  });
+  try {
+    const onFailure = (failure: string): void => void (lastFailure = failure);
+    const prepared = await prepareWorkload(pool, {
+      ...options,
+      nodes,
+      timeoutMs,
+      onFailure,
+      signal,
+    }).catch(rejectStart);
+    if (prepared.hasOldData && options.needsEmptyService === true)
+      throw new ClusterError('E_FAILED', 'the service still has the data of an earlier run');
+    // Sync the disks, so that an early power loss cannot undo the setup. A real service would have been
+    // installed long before a fault.
+    await service.syncDisks();
+    signal.throwIfAborted();
+    workload = service.workload({ ...prepared.calls, nodes, clients, rate, timeoutMs });
+    options.signal.addEventListener('abort', () => void workload?.halt());
+    // Ignore the wait in `start`, which has no overtime. The next wait reports the same errors.
+    workload.start(withinMs).catch(() => undefined);
+    await waitForWrites(workload, 1, withinMs, signal).catch(rejectStart);
+    return { workload, notCovered: prepared.notCovered };
+  } catch (error) {
+    await Promise.all([workload?.halt(), pool[Symbol.asyncDispose]()]);
+    throw error;
+  } finally {
+    monitor[Symbol.dispose]();
+  }
+}
+
+/** A mistake of the client is not a verdict on the service. */
+function toUndecided(cause: ContractError): ClusterError {
+  return new ClusterError('E_FAILED', [cause.message, ...cause.remedies].join('; '), { cause });
 }
 
 /** A timeout before the first fault is a mistake in the setup, and not a verdict on the service. */
@@ -136,7 +197,7 @@ function toStartError(error: unknown): ClusterError {
     remedies: [
       "read the service's logs for the reason",
       'check that the client flushes its stdout after each response, and that it can reach the service',
-      'increase --recovery-time if the service is slow to start',
+      'increase --recovery-time if the service or the client is slow to start, or --request-timeout if a request is slow',
     ],
   });
 }

@@ -5,13 +5,14 @@ import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
 import { isAcknowledgedWrite } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
-import { eventually, hold, unlessAborted } from '../engine/waits.js';
+import { hold, unlessAborted } from '../engine/waits.js';
 import { probe } from '../workload/service-workload.js';
 import { Workload } from '../workload/workload.js';
 import { BypassDetector } from './bypass-detector.js';
 import type { ServiceLayout } from './fault-kinds.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from './node-readiness.js';
+import { waitForNode, waitForWrites } from './overtime.js';
 import { ServiceRoles } from './service-roles.js';
 import { UnexpectedExits } from './unexpected-exits.js';
 import type { ExitSource } from './unexpected-exits.js';
@@ -206,7 +207,10 @@ export class ServiceTarget implements Target {
     const { targets } = this.layout;
     const clientProblems = Promise.all([
       ...this.#workloads.map((workload) =>
-        workload.progress(recoveryWrites, this.#recoveryMs, signal).then(() => [], describeTimeout),
+        waitForWrites(workload, recoveryWrites, this.#recoveryMs, signal).then(
+          () => [],
+          describeTimeout,
+        ),
       ),
       ...targets.map((node) => this.#waitForNode(node, signal)),
     ]);
@@ -270,7 +274,7 @@ export class ServiceTarget implements Target {
       problem = await this.#readiness.findProblem(node, since, readsCopy, signal);
       return problem === undefined;
     };
-    if (await eventually(isReady, this.#recoveryMs, signal)) return [];
+    if (await waitForNode(this.clients, node, isReady, this.#recoveryMs, signal)) return [];
     signal.throwIfAborted();
     return [`${node} is not ready: ${problem}`];
   }

@@ -47,7 +47,13 @@ export class RegisterWorkload extends ServiceWorkload {
 
   get [probe](): WorkloadProbe {
     const hasAnomaly = async (withinMs: number, signal: AbortSignal): Promise<boolean> => {
-      await this.#readKeys(new Set(this.#unreadKeys), withinMs, signal, 'a read');
+      await this.#readKeys(
+        new Set(this.#unreadKeys),
+        withinMs,
+        signal,
+        'a read',
+        this.#options.nodes?.length ?? 1,
+      );
       return checkHistory(this.settledHistory, quickSearch).kind === 'violation';
     };
     return {
@@ -97,6 +103,7 @@ export class RegisterWorkload extends ServiceWorkload {
     withinMs: number,
     signal: AbortSignal,
     what: string,
+    attemptsMin?: number,
   ): Promise<void> {
     const { timeoutMs } = this.#options;
     let { nodes } = this.#options;
@@ -105,7 +112,14 @@ export class RegisterWorkload extends ServiceWorkload {
         const request = { ...(nodes && { node: context.node }), invokedAt: systemClock.now() };
         return { ...request, outcome: await this.#read(key, context) };
       };
-      const read = await retryCall(attempt, { what, nodes, timeoutMs, withinMs, signal });
+      const read = await retryCall(attempt, {
+        what,
+        nodes,
+        timeoutMs,
+        withinMs,
+        attemptsMin,
+        signal,
+      });
       this.recordFinalRead({ ...read, key, action: readAction, returnedAt: systemClock.now() });
       keys.delete(key);
       // For the next key, try the node that has just responded first, so that a dead node costs only one

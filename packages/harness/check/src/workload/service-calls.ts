@@ -1,16 +1,12 @@
 // The boundary between a workload and the user's code: validates its results,
 // limits the duration of its calls, and describes its errors.
 import { inspect } from 'node:util';
-import {
-  ClusterError,
-  PollTimeoutError,
-  errorMessage,
-  poll,
-  systemClock,
-  systemErrorCode,
-} from '@corral/kit';
+import { ClusterError, backoff, errorMessage, systemClock, systemErrorCode } from '@corral/kit';
 
 const errorLengthMax = 1_000;
+const retryBackoff = { firstMs: 5, maxMs: 100 };
+/** The extra time of each call, in milliseconds. It is kept outside the context, which is public. */
+const extensions = new WeakMap<CallContext, number>();
 
 export type CallContext = {
   /** Aborts when the workload stops waiting for the call. */
@@ -41,14 +37,20 @@ export async function callService<T>(
 ): Promise<CallResult<T>> {
   const abandoned = new AbortController();
   const settled = new AbortController();
-  const timeout = { kind: 'timeout', failure: `no response within ${timeoutMs} ms` } as const;
+  const context = createContext(abandoned.signal, node);
   const endOfWait = signal ? AbortSignal.any([settled.signal, signal]) : settled.signal;
+  const timeOut = async (): Promise<CallResult<T>> => {
+    let limitMs = 0;
+    for (let waitMs = timeoutMs; waitMs > 0; waitMs = extensions.get(context) ?? 0) {
+      extensions.delete(context);
+      limitMs += waitMs;
+      await systemClock.sleep(waitMs, { signal: endOfWait }).catch(() => undefined);
+    }
+    return { kind: 'timeout', failure: `no response within ${limitMs} ms` };
+  };
   const result = await Promise.race<CallResult<T>>([
-    systemClock.sleep(timeoutMs, { signal: endOfWait }).then(
-      () => timeout,
-      () => timeout,
-    ),
-    new Promise<T>((resolve) => resolve(call(createContext(abandoned.signal, node)))).then(
+    timeOut(),
+    new Promise<T>((resolve) => resolve(call(context))).then(
       (value) => ({ kind: 'ok', value }),
       (error: unknown) => {
         if (error instanceof ContractError) throw error;
@@ -57,8 +59,13 @@ export async function callService<T>(
       },
     ),
   ]).finally(() => settled.abort());
-  if (result === timeout) abandoned.abort();
+  if (result.kind === 'timeout') abandoned.abort();
   return result;
+}
+
+/** Adds time that is not the service's, such as the start of a client, to the timeout of a running call. */
+export function extendTimeout(context: CallContext, extraMs: number): void {
+  extensions.set(context, (extensions.get(context) ?? 0) + Math.ceil(extraMs));
 }
 
 function createContext(signal: AbortSignal, node: string | undefined): CallContext {
@@ -75,40 +82,57 @@ type RetryOptions = {
   readonly what?: string;
   /** The attempts go to these nodes in turn. */
   readonly nodes?: readonly string[] | undefined;
-  /** The timeout of the first attempt. It doubles whenever an attempt times out. */
+  /** The timeout of the first attempt on each node. After those, it doubles whenever an attempt times out. */
   readonly timeoutMs: number;
   readonly withinMs: number;
+  /** This many attempts run to their end even after `withinMs`. Default: one for each of `nodes`. */
+  readonly attemptsMin?: number | undefined;
+  /** Called after each failed attempt, with the distinct errors that the nodes last returned. */
+  readonly onFailure?: ((failure: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
 /** Repeats `call` until it succeeds. Rejects with `ClusterError` E_TIMEOUT after `withinMs`. */
 export async function retryCall<T>(
   call: (context: CallContext) => Promise<T>,
-  { what = 'the final read', nodes, timeoutMs, withinMs, signal }: RetryOptions,
+  options: RetryOptions,
 ): Promise<T> {
+  const { what = 'the final read', nodes, withinMs, signal } = options;
+  const { attemptsMin = nodes?.length ?? 0 } = options;
+  const timeUp = new AbortController();
+  const timer = systemClock.setTimer(withinMs, () => timeUp.abort());
+  const untilTimeUp = AbortSignal.any([timeUp.signal, signal ?? []].flat());
+  const delays = backoff(retryBackoff);
+  let { timeoutMs } = options;
+  const failures = new Map<string | undefined, string>();
   let lastFailure = 'no response';
-  let attempts = 0;
-  const attempt = async (): Promise<{ readonly value: T } | undefined> => {
-    const node = nodes?.[attempts % nodes.length];
-    attempts += 1;
-    const result = await callService(call, timeoutMs, signal, node);
-    if (result.kind === 'ok') return result;
-    // A timeout may mean a dead connection, which needs a retry, or a read of many IDs, which needs more
-    // time. Retrying with twice the timeout handles both.
-    if (result.kind === 'timeout') timeoutMs *= 2;
-    lastFailure = result.failure;
-    return undefined;
-  };
   try {
-    return (await poll(attempt, { clock: systemClock, what, timeoutMs: withinMs, signal })).value;
-  } catch (error) {
-    if (!(error instanceof PollTimeoutError)) throw error;
-    throw new ClusterError(
-      'E_TIMEOUT',
-      `${what} did not succeed within ${withinMs} ms; last error: ${lastFailure}`,
-      { remedies: ['heal the cluster first, or pass a longer time limit to stop()'] },
-    );
+    for (let i = 0; i < attemptsMin || !untilTimeUp.aborted; i += 1) {
+      signal?.throwIfAborted();
+      const node = nodes?.[i % nodes.length];
+      const endOfWait = i < attemptsMin ? signal : untilTimeUp;
+      const result = await callService(call, timeoutMs, endOfWait, node);
+      if (result.kind === 'ok') return result.value;
+      if (endOfWait?.aborted === true) break;
+      // A timeout may mean a dead connection, which needs a retry, or a read of many IDs, which needs more
+      // time. Retrying with twice the timeout handles both. Every node gets its turn first, so that nodes
+      // that hang cannot use up the time.
+      if (result.kind === 'timeout' && i + 1 >= (nodes?.length ?? 0)) timeoutMs *= 2;
+      // The rejection of a replica must not hide the primary's error.
+      failures.set(node, result.failure);
+      lastFailure = [...new Set(failures.values())].join('; ');
+      options.onFailure?.(lastFailure);
+      await systemClock.sleep(delays.next(), { signal: untilTimeUp }).catch(() => undefined);
+    }
+  } finally {
+    timer.cancel();
   }
+  signal?.throwIfAborted();
+  throw new ClusterError(
+    'E_TIMEOUT',
+    `${what} did not succeed within ${withinMs} ms; last error: ${lastFailure}`,
+    { remedies: ['heal the cluster first, or pass a longer time limit to stop()'] },
+  );
 }
 
 /**

@@ -2,6 +2,7 @@
 import { reject } from './service-calls.js';
 import type { CallContext } from './service-calls.js';
 
+export const defaultTimeoutMs = 3_000;
 const clientsMax = 1_000;
 
 export type ClientOptions = {
@@ -99,7 +100,7 @@ function resolveClientOptions(options: ClientOptions, optionsRule: string): Reso
   const {
     nodes,
     clients = 4,
-    timeoutMs = 3_000,
+    timeoutMs = defaultTimeoutMs,
     rate,
     isReadRepeatable,
     findPrimary,

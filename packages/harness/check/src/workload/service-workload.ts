@@ -39,6 +39,10 @@ export type ServiceRequest = Pick<Operation, 'key' | 'action'> & {
 
 /** What a schedule of faults can find out through a running workload, beyond its history. */
 export type WorkloadProbe = Pick<ResolvedClientOptions, 'nodes' | 'timeoutMs' | 'findPrimary'> & {
+  /** The number of clients. It is set only if they keep sending writes, whatever the responses are. */
+  readonly clients?: number;
+  /** The time between one client's requests, in a workload without `clients`. */
+  readonly requestIntervalMs?: number;
   readonly readCopy?: ((context: CallContext) => Promise<readonly string[]>) | undefined;
   /**
    * Checks the writes that have been acknowledged so far, and returns true for a confirmed anomaly. Rejects with

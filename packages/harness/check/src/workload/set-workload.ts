@@ -41,6 +41,7 @@ export class SetWorkload extends ServiceWorkload {
           ...options,
           nodes,
           what: 'a read',
+          attemptsMin: nodes?.length ?? 1,
           withinMs,
           signal,
         });

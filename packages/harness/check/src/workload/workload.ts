@@ -76,7 +76,8 @@ export class Workload {
 
   /** A workload of etcd shows nothing about the nodes of the user's service. */
   get [probe](): WorkloadProbe {
-    return { timeoutMs: readTimeoutMs };
+    const { clients = 4, rate = Infinity } = this.#options;
+    return { timeoutMs: readTimeoutMs, requestIntervalMs: (1_000 * clients) / rate };
   }
 
   get counts(): OperationCounts {

@@ -35,6 +35,7 @@ async function shrink(
       ...failedRun,
       anomalies: anomaly === 'lost' || anomaly === 'diverged' ? [anomaly] : [],
       result: { verdict: anomaly === 'undecided' ? anomaly : 'passed' },
+      lacksEvidence: anomaly === 'few writes',
       runError: anomaly === 'error' ? new ClusterError('E_FAILED', 'cannot inject') : undefined,
     };
   };
@@ -111,7 +112,7 @@ it('tries to spare each node', async () => {
   expect(summary).toBe('power-loss w3: 3 of 3');
 });
 
-it.for(['undecided', 'error'])(
+it.for(['undecided', 'error', 'few writes'])(
   'does not count a rerun with the result "%s" as a pass',
   async (kind) => {
     const result = await shrink((text, count) =>

@@ -5,11 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterError } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
-import { ClientPool, requireStartableClient } from '../../src/service/client-pool.js';
+import { ClientPool } from '../../src/service/client-pool.js';
 import type { ClientCommand } from '../../src/service/client-process.js';
+import { startClientTrial } from '../../src/service/client-trial.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
 import type { ServiceCheckOptions, ServiceRun } from '../../src/service/service-check.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
+import { callService } from '../../src/workload/service-calls.js';
 import type { SetWorkloadOptions } from '../../src/workload/service-options.js';
 import { SetWorkload } from '../../src/workload/set-workload.js';
 import { installFakeClock } from '../support/fake-clock.js';
@@ -98,7 +100,10 @@ it('finds a write that took effect although the client reported "fail"', async (
 });
 
 it('never passes a client that falls silent', async () => {
-  const run = await check(createClient('*:healed) ;;'), { recoveryMs: 4_000 });
+  const run = await check(createClient('*:healed) ;;'), {
+    recoveryMs: 4_000,
+    requestTimeoutMs: 500,
+  });
 
   expect(run).toMatchObject({ result: { verdict: 'undecided' }, anomalies: ['not-recovered'] });
 });
@@ -142,15 +147,31 @@ it('names a node whose unit runs but whose copy cannot be read', async () => {
 });
 
 it.for([
-  ['add:*:healed) echo hello ;;', "the client printed 'hello', but the response must be"],
+  ['add:*) echo hello ;;', "the client printed 'hello', but the response must be"],
   ['add:*) respond ok; respond ok ;;', 'the client printed \'{"id":'],
   ['add:*) respond done ;;', 'one of these as its "type"'],
   [`add:*) echo '{"id":0,"type":"ok"}' ;;`, 'must be a JSON object with "id"'],
-  ['add:*:healed) respond unsupported ;;', 'the client does not support "add"'],
-  ['read:*:healed) respond ok null ;;', 'each ID from read must be a number'],
+  ['add:*) respond unsupported ;;', 'the client does not support "add"'],
+  ['read:*) respond ok null ;;', 'each ID from read must be a number'],
 ] as const)('gives an error instead of a verdict for: %s', async ([cases, message]) => {
   await expect(check(createClient(cases))).rejects.toThrow(message);
 });
+
+it.for([
+  ['add:*:healed) echo hello ;;', "the client printed 'hello'"],
+  ['add:*:healed) respond unsupported ;;', 'the client does not support "add"'],
+  ['read:*:healed) respond ok null ;;', 'each ID from read must be a number'],
+] as const)(
+  'keeps the history and the schedule after a fault for: %s',
+  async ([cases, message]) => {
+    const run = await check(createClient(cases));
+
+    expect(run).toMatchObject({ runError: { code: 'E_FAILED' }, anomalies: [] });
+    expect(run.runError?.message).toContain(message);
+    expect(run.schedule.rounds).toHaveLength(1);
+    expect(run.result.acknowledged).toBeGreaterThan(0);
+  },
+);
 
 it('ignores the data of an earlier run, unless it needs an empty service', async () => {
   const client = createClient('');
@@ -202,12 +223,51 @@ it('kills a process that stays silent after its timeout', async () => {
   expect(pool.crashes).toBe(0);
 });
 
+it('replaces the process that timed out first, instead of adding a third for one client', async () => {
+  installFakeClock();
+  await using pool = new ClientPool(createClient('*) ;;'), {});
+
+  const [first] = [1, 2, 3].map(() => {
+    const timeout = new AbortController();
+    const outcome = pool.send({ op: 'add' }, { node: 'w1', signal: timeout.signal }).catch(String);
+    timeout.abort();
+    return outcome;
+  });
+
+  expect(await first).toContain('SIGKILL');
+});
+
+it('gives only the first request of a process a longer limit', async () => {
+  const clock = installFakeClock();
+  await using pool = new ClientPool(createClient('add:*) ;;'), {});
+  const send = (op: string) =>
+    callService((context) => pool.send({ op }, context), 100, undefined, 'w1');
+  await send('read');
+
+  expect(await clock.settle(send('add'))).toMatchObject({ failure: 'no response within 100 ms' });
+  expect(await clock.settle(send('add'))).toMatchObject({ failure: 'no response within 5100 ms' });
+});
+
+it("lets the trial's process finish its build, and sends it the first request", async () => {
+  const client = createClient('');
+  const command = `until [ -e built ]; do sleep 0.01; done; ${client.command}`;
+  await using trial = await startClientTrial({ ...client, command }, undefined, 1);
+  await using pool = new ClientPool({ ...client, command: 'false' }, {}, { trial });
+
+  writeFileSync(join(client.cwd, 'built'), '');
+
+  expect(
+    await pool.send({ op: 'add' }, { node: 'w1', signal: new AbortController().signal }),
+  ).toMatchObject({ type: 'ok' });
+});
+
 it.for([
+  ['echo oops </dev/stdin >/dev/stdout >/dev/stderr', /exited with code 0: oops$/],
   ['./missing', /exited with code 127: .*missing/],
   ['true', /exited with code 0/],
   ['echo hello; cat', /printed 'hello', but it had no request/],
 ] as const)('rejects the command "%s" before any request', async ([command, message]) => {
-  await expect(requireStartableClient({ ...createClient(''), command }, 60_000)).rejects.toThrow(
-    message,
-  );
+  await expect(
+    startClientTrial({ ...createClient(''), command }, undefined, 60_000),
+  ).rejects.toThrow(message);
 });
