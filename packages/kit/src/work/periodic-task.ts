@@ -44,6 +44,8 @@ export class PeriodicTask {
   #interrupt: (() => void) | undefined;
   /** Whether `wake` was called since the last round started. */
   #isWoken = false;
+  /** Whether `skipDelay` was called since the last round started. */
+  #skipsDelay = false;
   #isClosed = false;
   #isFailing = false;
 
@@ -59,6 +61,12 @@ export class PeriodicTask {
     this.#interrupt?.();
   }
 
+  /** Lets the next round follow its `wake` without the debounce delay and the cooldown. */
+  skipDelay(): void {
+    this.#skipsDelay = true;
+    if (this.#isWoken) this.#interrupt?.();
+  }
+
   /** Stops scheduling rounds, and resolves when the current one has finished. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -70,6 +78,7 @@ export class PeriodicTask {
     const { clock, gatherMs: debounceMs, rest: cooldownFactor = 0, round } = this.#options;
     while (!this.#isClosed) {
       this.#isWoken = false;
+      this.#skipsDelay = false;
       const startMs = clock.now();
       await round().then(
         () => (this.#isFailing = false),
@@ -80,8 +89,12 @@ export class PeriodicTask {
         ? 0
         : Math.min(cooldownFactor * (endMs - startMs), cooldownMaxMs);
       if ((await this.#waitForWork()) === 'woken')
-        await this.#sleep(Math.max(debounceMs, endMs + cooldownMs - clock.now()));
+        await this.#delayRound(Math.max(debounceMs, endMs + cooldownMs - clock.now()));
     }
+  }
+
+  #delayRound(ms: number): Promise<void> {
+    return this.#sleep(this.#skipsDelay ? 0 : ms);
   }
 
   async #waitForWork(): Promise<'woken' | 'due'> {

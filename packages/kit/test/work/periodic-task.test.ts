@@ -92,6 +92,7 @@ describe('with a cooldown', () => {
     readonly durationMs: number;
     readonly wakeAtMs: readonly number[];
     readonly isFailing?: boolean;
+    readonly skipAtMs?: number;
   }): Promise<readonly number[]> => {
     const startTimes: number[] = [];
     const round = async (roundClock: ManualClock): Promise<void> => {
@@ -100,6 +101,7 @@ describe('with a cooldown', () => {
       if (options.isFailing === true) throw new Error('no');
     };
     const { task, clock } = startTask(round, { rest: 9, periodMs: 30_000 });
+    if (options.skipAtMs !== undefined) clock.setTimer(options.skipAtMs, () => task.skipDelay());
     for (const ms of options.wakeAtMs) {
       await clock.advance(ms - clock.now());
       task.wake();
@@ -113,6 +115,18 @@ describe('with a cooldown', () => {
 
   it('delays a wake() until the cooldown ends', async () => {
     expect(await recordStartTimes({ durationMs: 100, wakeAtMs: [50] })).toEqual([0, 1_000]);
+  });
+
+  it.each([
+    ['the round', 60, 100],
+    ['the debounce delay', 120, 120],
+    ['the cooldown', 400, 400],
+  ])('skips one delay on a request during %s', async (_, skipAtMs, startMs) => {
+    expect(await recordStartTimes({ durationMs: 100, wakeAtMs: [50, 600], skipAtMs })).toEqual([
+      0,
+      startMs,
+      startMs + 1_000,
+    ]);
   });
 
   it('handles a wake() promptly after the cooldown has ended', async () => {
