@@ -5,20 +5,28 @@ import { PeriodicTask } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { SchedulingState } from '../model/snapshot.js';
 import type { Claim, ClaimStore } from '../registry/claim-store.js';
+import type { ClusterView } from '../registry/cluster-view.js';
 import { replayedEventsMax } from '../registry/directory-mirror.js';
-import type { HeartbeatHistory } from '../registry/heartbeat-history.js';
+import type { HeartbeatHistory, KeyRemoval } from '../registry/heartbeat-history.js';
 import type { Placements } from '../registry/placements.js';
 import { IndexTimeline } from './index-timeline.js';
 import type { LeaderElection } from './leader-election.js';
 
 export type ClaimExpiryOptions = {
   readonly claims: ClaimStore;
+  readonly view: Pick<ClusterView, 'findRemoval'>;
   readonly history: HeartbeatHistory;
   readonly placements: Pick<Placements, 'isRegistered'>;
   readonly leadership: Pick<LeaderElection, 'isLeading'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly agentTtlMs: number;
+};
+
+export type Revocation = {
+  readonly revoked: readonly Claim[];
+  /** The machines whose claims remain. */
+  readonly unexpired: ReadonlySet<string>;
 };
 
 type Absence = {
@@ -80,14 +88,16 @@ export class ClaimExpiry {
 
   /** Call this for each update of the view, also while another engine leads. */
   observe(cluster: SchedulingState): void {
-    const { clock, agentTtlMs, leadership } = this.#options;
+    const { clock, agentTtlMs, leadership, view } = this.#options;
     const nowMs = clock.now();
     const { machines, index: presentIndex } = this.#cluster ?? cluster;
     this.#cluster = cluster;
     this.#observingSinceMs = Math.min(this.#observingSinceMs, nowMs);
     for (const id of machines.keys()) {
-      if (!cluster.machines.has(id))
-        this.#absences.set(id, { presentIndex, lastHeartbeatMs: nowMs, lookupCount: 0 });
+      if (cluster.machines.has(id)) continue;
+      const absence = { presentIndex, lastHeartbeatMs: nowMs, lookupCount: 0 };
+      this.#absences.set(id, absence);
+      this.#recordRemoval(absence, view.findRemoval(id));
     }
     for (const [id, { lastHeartbeatMs }] of this.#absences) {
       if (nowMs - lastHeartbeatMs > 2 * agentTtlMs) this.#absences.delete(id);
@@ -99,26 +109,42 @@ export class ClaimExpiry {
   }
 
   /**
-   * Revokes the expired claims of these missing machines, and returns the machines whose claims remain. The
-   * caller must have ruled out an outage, in which machines keep their units without heartbeats.
+   * Searches etcd's history for the removals that the view's watch has missed. If the history lacks one too, the
+   * time at which the machine disappeared stands in for its last heartbeat.
    */
-  async revokeExpired(machineIds: readonly string[]): Promise<ReadonlySet<string>> {
+  async lookUpHeartbeats(machineIds: readonly string[]): Promise<void> {
+    await Promise.all(machineIds.map((id) => this.#lookUpLastHeartbeat(id)));
+  }
+
+  /** Whether the last known heartbeat of a missing machine is so old that its fence must have acted. */
+  isOverdue(machineId: string): boolean {
+    return this.#hasOutlastedFence(
+      this.#absences.get(machineId)?.lastHeartbeatMs ?? this.#observingSinceMs,
+    );
+  }
+
+  /**
+   * Revokes the expired claims of these missing machines. The caller must have ruled out an outage, in which
+   * machines keep their units without heartbeats.
+   */
+  async revokeExpired(machineIds: readonly string[]): Promise<Revocation> {
     const { claims, placements } = this.#options;
     const [allClaims, areBack] = await Promise.all([
       claims.list(),
       Promise.all(machineIds.map((id) => placements.isRegistered(id))),
-      Promise.all(machineIds.map((id) => this.#lookUpLastHeartbeat(id))),
     ]);
     const candidates = allClaims.filter(({ machineId }) => machineIds.includes(machineId));
-    const remaining = new Set<string>();
+    const revoked: Claim[] = [];
+    const unexpired = new Set<string>();
     await Promise.all(
       candidates.map(async (claim) => {
         const isBack = areBack[machineIds.indexOf(claim.machineId)] === true;
         const isRevoked = !isBack && this.#hasExpired(claim) && (await claims.revoke(claim));
-        if (!isRevoked) remaining.add(claim.machineId);
+        if (isRevoked) revoked.push(claim);
+        else unexpired.add(claim.machineId);
       }),
     );
-    return remaining;
+    return { revoked, unexpired };
   }
 
   close(): Promise<void> {
@@ -126,20 +152,19 @@ export class ClaimExpiry {
   }
 
   #hasExpired({ machineId, index }: Claim): boolean {
-    const { clock, agentTtlMs } = this.#options;
     if (this.#cluster?.machines.has(machineId) === true) return false;
     const absence = this.#absences.get(machineId);
     // A claim that is newer than the removal of the key stands for a heartbeat that the view has missed.
     const claimedAtMs =
       index > (absence?.removalIndex ?? 0) ? this.#timeline.findLatestMs(index) : -Infinity;
-    const lastHeartbeatMs = Math.max(
-      absence?.lastHeartbeatMs ?? this.#observingSinceMs,
-      claimedAtMs,
-    );
+    return this.isOverdue(machineId) && this.#hasOutlastedFence(claimedAtMs);
+  }
+
+  #hasOutlastedFence(lastHeartbeatMs: number): boolean {
+    const { clock, agentTtlMs } = this.#options;
     return clock.now() - lastHeartbeatMs >= agentTtlMs - agentTtlMs / samplesPerTtl;
   }
 
-  /** If etcd's history lacks the heartbeat, the time at which the machine disappeared stands in for it. */
   async #lookUpLastHeartbeat(machineId: string): Promise<void> {
     const absence = this.#absences.get(machineId);
     if (absence === undefined || absence.removalIndex !== undefined) return;
@@ -149,7 +174,10 @@ export class ClaimExpiry {
       absence.presentIndex,
       (this.#cluster?.index ?? 0) - replayedEventsMax,
     );
-    const removal = await this.#options.history.findRemoval(machineId, afterIndex);
+    this.#recordRemoval(absence, await this.#options.history.findRemoval(machineId, afterIndex));
+  }
+
+  #recordRemoval(absence: Absence, removal: KeyRemoval | undefined): void {
     if (removal === undefined) return;
     absence.removalIndex = removal.index;
     absence.lastHeartbeatMs = Math.min(

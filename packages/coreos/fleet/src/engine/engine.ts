@@ -10,6 +10,7 @@ import type { PeerQuorum } from '../peers/peer-quorum.js';
 import type { ClaimStore } from '../registry/claim-store.js';
 import type { HeartbeatHistory } from '../registry/heartbeat-history.js';
 import { ClaimExpiry } from './claim-expiry.js';
+import type { Revocation } from './claim-expiry.js';
 import { planScheduling } from './scheduler.js';
 import type { SchedulingDecision, SchedulingOptions } from './scheduler.js';
 import type { LeaderElection } from './leader-election.js';
@@ -46,6 +47,7 @@ const standbyCount = 2;
 /** While units wait for a claim, the next round follows after this fraction of the wait so far. */
 const recheckFraction = 1 / 4;
 const recheckMinMs = 100;
+const noRevocation: Revocation = { revoked: [], unexpired: new Set() };
 
 export class Engine {
   readonly metrics = new EngineMetrics();
@@ -129,8 +131,7 @@ export class Engine {
     this.#isStandby = preferred.length < standbyCount;
   }
 
-  /** Returns the time since which this engine has been the leader. */
-  #updateRole(): number | undefined {
+  #updateRole(): void {
     const { leadership, logger, view, clock } = this.#options;
     const { isLeading } = leadership;
     this.#updateStandby();
@@ -140,38 +141,71 @@ export class Engine {
       this.metrics.setLeaderSince(isLeading ? clock.wallTime() : undefined);
       logger.info(isLeading ? 'this engine is the leader' : 'this engine is no longer the leader');
     }
-    return this.#leadingSinceMs;
   }
 
   async #reconcile(): Promise<void> {
-    const { leadership, view, clock } = this.#options;
+    const renewal = this.#renewLease();
+    if (this.#canStartFailover()) this.#updateLiveness();
+    else await renewal;
+    await waitForBoth([renewal, this.#scheduleIfChanged(renewal)]);
+  }
+
+  async #renewLease(): Promise<void> {
+    const { leadership, view } = this.#options;
     await leadership.acquireOrRenew(leadership.isLeading ? view.digest : undefined);
     this.#recordStoreResponse();
-    const leadingSinceMs = this.#updateRole();
+    this.#updateRole();
+  }
+
+  /**
+   * Whether to start moving the units of missing machines while the lease is being renewed. After a long silence
+   * of the store, the renewal must first record the outage, which may be why those machines are missing.
+   */
+  #canStartFailover(): boolean {
+    const { leadership, view, agentTtlMs } = this.#options;
+    return (
+      leadership.isLeading &&
+      !isLongOutage(this.#measureSilenceMs(), agentTtlMs) &&
+      view.latest !== undefined &&
+      listMissingHosts(view.latest, this.#getLivenessOptions()).length > 0
+    );
+  }
+
+  async #scheduleIfChanged(renewal: Promise<void>): Promise<void> {
+    const { leadership, view, clock } = this.#options;
+    const leadingSinceMs = this.#leadingSinceMs;
     // Schedule only as the leader, and only from a view that was read since becoming the leader. An older
     // view may be based on watch events from a lagging etcd member.
     if (leadingSinceMs === undefined || view.readAtMs < leadingSinceMs) return;
     view.refreshIfBehind(leadership.leaseIndex ?? 0);
     const cluster = view.latest;
     if (cluster === undefined || cluster === this.#scheduledCluster) return;
-    await this.metrics.measureRound(clock, () => this.#schedule(cluster));
+    await this.metrics.measureRound(clock, () => this.#schedule(cluster, renewal));
   }
 
-  async #schedule(cluster: SchedulingState): Promise<void> {
+  async #schedule(cluster: SchedulingState, renewal: Promise<void>): Promise<void> {
     const { view, clock, intervalMs, movesInMinority } = this.#options;
     const options = { ...this.#getLivenessOptions(), movesInMinority };
     const mayHaveOutageVote = !(await this.#confirmLosses(cluster, options));
     const missingIds = listMissingHosts(cluster, options);
-    const unexpired = mayHaveOutageVote
-      ? new Set<string>()
-      : await this.#claimExpiry.revokeExpired(missingIds);
+    const revocation = mayHaveOutageVote
+      ? Promise.resolve(noRevocation)
+      : this.#claimExpiry.revokeExpired(missingIds);
+    // Remove the units of overdue machines during the revocation. If a claim remains, it still prevents the placement.
+    const areOverdue = missingIds.every((id) => this.#claimExpiry.isOverdue(id));
+    const { unexpired } = areOverdue ? noRevocation : await revocation;
     const decision = planScheduling(cluster, { ...options, mayHaveOutageVote, unexpired });
     this.#logDecision(decision, missingIds);
     const isWaiting = decision.holdReason !== undefined;
     // Reread the registry periodically while waiting for missing machines. The watch may be hanging, and
     // would then miss the change that ends the wait.
     if (isWaiting && clock.now() - view.readAtMs >= intervalMs) view.refresh();
-    const isDone = await this.#taskRunner.run(decision.tasks, cluster);
+    // Placements also wait for the renewal, because a jump of etcd's clock can end the lease early.
+    const revokedClaims = waitForBoth([revocation, renewal]).then(([{ revoked }]) => revoked);
+    const [isDone] = await waitForBoth([
+      this.#taskRunner.run(decision.tasks, cluster, revokedClaims),
+      revokedClaims,
+    ]);
     // Keep scheduling while units are left on missing machines. The wait for those machines can end
     // without any change to the cluster state.
     this.#scheduledCluster = isDone && !isWaiting ? cluster : undefined;
@@ -200,23 +234,27 @@ export class Engine {
     const { peers, view } = this.#options;
     const missing = listMissingHosts(cluster, options);
     if (missing.length === 0 || findHoldReason(cluster, options) !== undefined) return false;
-    const isConfirmed = await peers.ruleOutOutage({
+    const poll = peers.ruleOutOutage({
       present: [...cluster.machines.values()],
       knownCount: options.liveness.lastSeenMs.size,
       trustsSilence: hasOutlastedVoters(cluster, options),
     });
+    const [isConfirmed] = await waitForBoth([poll, this.#claimExpiry.lookUpHeartbeats(missing)]);
     // Check again that the machines are missing, because one may have returned during the poll.
     return isConfirmed && !missing.some((id) => view.latest?.machines.has(id) === true);
   }
 
+  #measureSilenceMs(): number {
+    const { clock } = this.#options;
+    const { nowMs, wallMs } = this.#lastResponse;
+    return Math.max(clock.now() - nowMs, clock.wallTime() - wallMs);
+  }
+
   #recordStoreResponse(): void {
     const { clock, agentTtlMs, view } = this.#options;
-    const [nowMs, wallMs] = [clock.now(), clock.wallTime()];
-    const silenceMs = Math.max(
-      nowMs - this.#lastResponse.nowMs,
-      wallMs - this.#lastResponse.wallMs,
-    );
-    this.#lastResponse = { nowMs, wallMs };
+    const nowMs = clock.now();
+    const silenceMs = this.#measureSilenceMs();
+    this.#lastResponse = { nowMs, wallMs: clock.wallTime() };
     if (isLongOutage(silenceMs, agentTtlMs)) {
       this.#liveness = { ...this.#liveness, storeAvailableSinceMs: nowMs };
       this.#claimExpiry.recordOutage();
@@ -224,6 +262,11 @@ export class Engine {
       // heartbeats, and with a slow store every heartbeat can look like the end of an outage.
       if (this.#isStandby || this.#leadingSinceMs !== undefined) view.refresh();
     }
+    this.#updateLiveness();
+  }
+
+  #updateLiveness(): void {
+    const { view } = this.#options;
     if (view.latest !== undefined)
       this.#liveness = updateLiveness(view.latest, this.#getLivenessOptions());
   }
@@ -242,4 +285,12 @@ export class Engine {
     }
     this.#unplaced = unplaced;
   }
+}
+
+/** Like `Promise.all`, but rejects only after both have settled, so that no request outlives a failed round. */
+async function waitForBoth<A, B>(
+  promises: readonly [Promise<A>, Promise<B>],
+): Promise<readonly [A, B]> {
+  await Promise.allSettled(promises);
+  return Promise.all(promises);
 }

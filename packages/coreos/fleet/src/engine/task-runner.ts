@@ -9,7 +9,7 @@ import type { Placements } from '../registry/placements.js';
 import type { LeaderElection } from './leader-election.js';
 import type { EngineMetrics } from './metrics.js';
 import type { SchedulingTask } from './scheduler.js';
-import type { ClaimStore } from '../registry/claim-store.js';
+import type { Claim, ClaimStore } from '../registry/claim-store.js';
 
 export type TaskRunnerOptions = {
   readonly view: Pick<ClusterView, 'refresh'>;
@@ -38,10 +38,14 @@ export class TaskRunner {
     return [...this.#waiting.values()].flat();
   }
 
-  /** Returns false if the lease ended first, or a unit has to wait. */
+  /**
+   * Returns false if the lease ended first, or a unit has to wait. Removals start at once, but no unit is placed
+   * before `revokedClaims` resolves.
+   */
   async run(
     tasks: readonly SchedulingTask[],
     { machines, jobs }: SchedulingState,
+    revokedClaims: Promise<readonly Claim[]>,
   ): Promise<boolean> {
     const removals = tasks.filter(({ kind }) => kind === 'remove');
     for (const { unit, machineId } of removals) {
@@ -52,7 +56,7 @@ export class TaskRunner {
     const [reversals, reported] = await Promise.all([
       this.#findReversals(additions),
       this.#listReportedElsewhere(additions, machines),
-      this.#updateWaiting(additions),
+      this.#updateWaiting(additions, revokedClaims),
     ]);
     // If a lost machine has returned, only give it its units back, because the other placements are now
     // outdated. Refreshing the view starts another scheduling round.
@@ -72,8 +76,14 @@ export class TaskRunner {
     return isDone && waiting.size === 0;
   }
 
-  async #updateWaiting(additions: readonly SchedulingTask[]): Promise<void> {
-    const claims = additions.length === 0 ? [] : await this.#options.claims.list();
+  async #updateWaiting(
+    additions: readonly SchedulingTask[],
+    revokedClaims: Promise<readonly Claim[]>,
+  ): Promise<void> {
+    const listed = additions.length === 0 ? [] : await this.#options.claims.list();
+    // The list may be older than a revocation. Compare indexes, because the machine may have written a new claim.
+    const revokedIndexes = new Set((await revokedClaims).map(({ index }) => index));
+    const claims = listed.filter(({ index }) => !revokedIndexes.has(index));
     const waiting = new Map<string, readonly string[]>();
     for (const { unit, machineId } of additions) {
       const machineIds = claims.flatMap((claim) =>
@@ -96,7 +106,8 @@ export class TaskRunner {
     machines: SchedulingState['machines'],
   ): Promise<readonly string[]> {
     const reporters = await this.#options.placements.readReporters(
-      additions.map(({ unit }) => unit),
+      // A unit from a lost machine has passed this check before it was placed there.
+      additions.flatMap(({ unit }) => (this.#uncheckedRemovals.has(unit) ? [] : unit)),
     );
     return additions.flatMap(({ unit, machineId }) =>
       reporters.get(unit)?.some((id) => id !== machineId && machines.has(id)) === true ? unit : [],

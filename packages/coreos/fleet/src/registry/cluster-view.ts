@@ -12,6 +12,7 @@ import { digestOf } from './digest.js';
 import { findChild, keyBasename } from './directories.js';
 import { DirectoryMirror, replayedEventsMax } from './directory-mirror.js';
 import { EngineLeaseStore } from './engine-lease-store.js';
+import type { KeyRemoval } from './heartbeat-history.js';
 import { RegistryKeys } from './keys.js';
 import { RegistryDecoder } from './registry-decoder.js';
 import { UnitFileStore } from './unit-file-store.js';
@@ -38,6 +39,11 @@ const retryIntervalMs = 1_000;
  * pause, a stream of changes would keep every machine busy reading.
  */
 const readPauseFactor = 9;
+/**
+ * After the loss of a machine, the leader starts this many updates without a delay, because units are down
+ * meanwhile. That is enough to read the removals and the new placements.
+ */
+const failoverUpdateCount = 4;
 /** The events of one ordinary change: a unit's start, or a machine's arrival. */
 const burstEventCounts = { job: 6, machines: 1 };
 const [burstPollMs, heartbeatCheckMs] = [1_000, 500];
@@ -53,6 +59,10 @@ export class ClusterView {
   readonly #lease: EngineLeaseStore;
   readonly #decoder: RegistryDecoder;
   readonly #updateTask: PeriodicTask;
+  readonly #keys: RegistryKeys;
+  /** The removals under `machines` that the watch has reported and no update has shown yet, by key. */
+  readonly #removals = new Map<string, KeyRemoval>();
+  #updatesSinceLoss = Infinity;
   #latest: SchedulingState | undefined;
   #digest: string | undefined;
   #readAtMs = -Infinity;
@@ -67,7 +77,8 @@ export class ClusterView {
     this.#options = options;
     const { etcd, prefix, machineId, clock, logger, verifyIntervalMs } = options;
     this.#lease = new EngineLeaseStore(options);
-    this.#decoder = new RegistryDecoder(new UnitFileStore(new RegistryKeys(etcd, prefix)), logger);
+    this.#keys = new RegistryKeys(etcd, prefix);
+    this.#decoder = new RegistryDecoder(new UnitFileStore(this.#keys), logger);
     this.#mirrors = [
       this.#createMirror('job', (node, job) =>
         [node, findChild(job, 'target')].some((key) => key?.value === machineId),
@@ -112,6 +123,11 @@ export class ClusterView {
     return () => void this.#listeners.delete(listener);
   }
 
+  /** Returns the removal of a machine's key, if the watch has just reported it. Call this from an update listener. */
+  findRemoval(machineId: string): KeyRemoval | undefined {
+    return this.#removals.get(this.#keys.path(['machines', machineId, 'object']));
+  }
+
   /** Schedules a quorum read, for example after an outage. */
   refresh(): void {
     for (const mirror of this.#mirrors) mirror.invalidate();
@@ -148,6 +164,11 @@ export class ClusterView {
       burstEventCount: burstEventCounts[name],
       getPollMs: (lastReadMs) => this.#getPollMs(name, lastReadMs),
       needsRead: (node, entry) => this.#isLeading || isLocal(node, entry),
+      onRemoval: ({ key, modifiedIndex }, index) => {
+        if (name !== 'machines') return;
+        this.#removals.set(key, { index, lastHeartbeatIndex: modifiedIndex });
+        if (this.#isLeading) this.#updateTask.skipDelay();
+      },
       onChange: () => this.#updateTask.wake(),
       onWatchLost: () => {
         this.#isWatchLost = true;
@@ -219,14 +240,22 @@ export class ClusterView {
 
   async #publish(): Promise<void> {
     const [jobs, machines] = this.#mirrors;
-    const { node } = machines.content;
+    const { node, index } = machines.content;
     const cluster = await this.#decoder.decodeAssignments(jobs.content, machines.content);
+    const hasLoss = [...(this.#latest?.machines.keys() ?? [])].some(
+      (id) => !cluster.machines.has(id),
+    );
+    this.#updatesSinceLoss = hasLoss ? 0 : this.#updatesSinceLoss + 1;
+    if (this.#isLeading && this.#updatesSinceLoss < failoverUpdateCount)
+      this.#updateTask.skipDelay();
     this.#latest = cluster;
     this.#digest = undefined;
     this.#isFailing = false;
     this.#readAtMs = Math.min(jobs.readAtMs, machines.readAtMs);
     this.#publishedMachines = node;
     for (const listener of this.#listeners) listener(cluster);
+    for (const [key, removal] of this.#removals)
+      if (removal.index <= index) this.#removals.delete(key);
   }
 
   /** Whether the leading engine has the same view. Engines of other versions publish no digest. */

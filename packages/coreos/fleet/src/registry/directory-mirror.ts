@@ -21,6 +21,8 @@ export type DirectoryMirrorOptions = {
   readonly getPollMs: (lastReadMs: number) => number;
   /** Whether a change needs a quorum read. `entry` is the child directory that contains it, before the change. */
   readonly needsRead: (node: EtcdNode, entry: EtcdNode) => boolean;
+  /** Called when the watch reports a removal, with the key as it was and the index of the removal. */
+  readonly onRemoval: (prevNode: EtcdNode, index: number) => void;
   /** Called when the content has changed or become stale. */
   readonly onChange: () => void;
   /** Called when the watch ends because the store no longer has its index. It may have missed nothing. */
@@ -185,9 +187,10 @@ export class DirectoryMirror {
 
   /** Returns how to continue. */
   #apply({ action, node, prevNode }: KeyResponse, isBacklog: boolean): 'follow' | 'read' | 'poll' {
-    const { needsRead, onChange, getPollMs } = this.#options;
+    const { needsRead, onChange, onRemoval, getPollMs } = this.#options;
     const root = this.#content.node;
     const isRemoval = removalActions.has(action);
+    if (isRemoval && prevNode !== undefined) onRemoval(prevNode, node.modifiedIndex);
     // Reread the directory if the event cannot be applied to the local copy. For example, an event for a
     // directory omits its children.
     if (root === undefined || !node.key.startsWith(`${root.key}/`) || (node.dir && !isRemoval))

@@ -24,6 +24,7 @@ it.each([
   const expiry = new ClaimExpiry({
     claims,
     history,
+    view: { findRemoval: () => undefined },
     clock,
     placements: new Placements(cluster),
     leadership: { isLeading: false },
@@ -49,8 +50,10 @@ it.each([
   expiry.observe(await registry.assignments());
 
   await clock.advance(remainingMs - 1);
-  expect(await expiry.revokeExpired(['m1'])).toEqual(new Set(['m1']));
+  await expiry.lookUpHeartbeats(['m1']);
+  expect((await expiry.revokeExpired(['m1'])).unexpired).toEqual(new Set(['m1']));
   await clock.advance(1);
-  expect(await expiry.revokeExpired(['m1'])).toEqual(new Set());
+  await expiry.lookUpHeartbeats(['m1']);
+  expect((await expiry.revokeExpired(['m1'])).unexpired).toEqual(new Set());
   expect(await claims.list()).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { silentLogger, systemClock } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClaimStore } from '../../src/registry/claim-store.js';
 import { HeartbeatHistory } from '../../src/registry/heartbeat-history.js';
 import { ClusterView } from '../../src/registry/cluster-view.js';
@@ -214,6 +214,42 @@ describe('the leading engine', () => {
       expect(await readPlacements()).toEqual({ 'a.service': 'm1' });
     });
   });
+
+  it.each([
+    ['the renewal of its lease', /\/lease\//],
+    ["the revocation of the machine's claim", /\/claims\/m2/],
+  ])(
+    "removes a lost machine's unit without etcd's history, but places it only after %s",
+    async (_, cutKeys) => {
+      const lookup = vi
+        .spyOn(HeartbeatHistory.prototype, 'findRemoval')
+        .mockResolvedValue(undefined);
+      onTestFinished(() => lookup.mockRestore());
+      for (const id of ['m1', 'm2']) await cluster.addMachine(id);
+      await cluster.run('a.service', 'm2');
+      await cluster.claims.write('m2', ['a.service']);
+      const clock = new ManualClock();
+      const { connection } = startEngine('m1', { clock, intervalMs: 1_000, leaseMs: 60_000 });
+      const advance = (ms: number): Promise<void> =>
+        clock.advance(ms).then(() => connection.waitUntilIdle());
+      for (let second = 0; second < 40; second += 1) await advance(1_000);
+
+      connection.cutKeys = cutKeys;
+      await cluster.agent('m2').leave();
+      await waitFor(async () => {
+        await advance(50);
+        expect(await readPlacements()).toEqual({ 'a.service': undefined });
+      });
+      await advance(1_000);
+      expect(await readPlacements()).toEqual({ 'a.service': undefined });
+
+      connection.cutKeys = undefined;
+      await waitFor(async () => {
+        await advance(100);
+        expect(await readPlacements()).toEqual({ 'a.service': 'm1' });
+      });
+    },
+  );
 
   it('lets another engine take over when it is closed', async () => {
     const lease = { leaseMs: 60_000 };
