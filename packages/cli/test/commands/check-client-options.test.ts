@@ -32,7 +32,7 @@ it.for([
 it('keeps the start and the end of a long client.log', () => {
   const dir = mkdtempSync(join(tmpdir(), 'corral-log-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
-  const append = openClientLog(dir, 400);
+  const append = openClientLog(join(dir, 'client.log'), 400);
 
   for (let i = 1; i <= 200; i += 1) append(Buffer.from(`line ${i}\n`));
 

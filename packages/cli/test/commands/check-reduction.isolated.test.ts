@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Schedule } from '@corral/cluster';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { describeSearch } from '../../src/commands/check/reduction.js';
+import { summarizeRuns } from '../../src/commands/check/repetition.js';
 import { evaluateEtcdOutcome } from '../../src/commands/check/results.js';
 import type { CheckFlags, CheckOutcome, CheckTarget } from '../../src/commands/check/target.js';
 import { createTempHome, runInProcess } from '../run-cli.js';
@@ -93,4 +94,13 @@ it.each([
   expect(describeSearch(search)).toBe(
     `none found in 2 reruns; the search is unfinished: ${reason}`,
   );
+});
+
+it('reports the exits and manual recoveries of earlier runs', () => {
+  const runs = [{ unexpectedExits: 'a' }, { manualRecoveries: 'b' }, { unexpectedExits: 'c' }];
+
+  expect(summarizeRuns(runs, true)).toMatchObject({
+    unexpectedExits: 'a (saved in run-1); c',
+    manualRecoveries: 'b (saved in run-2)',
+  });
 });

@@ -52,7 +52,7 @@ function run(dir: string, cwd = '') {
   return { ...result, lines: result.stdout.trim().split('\n') };
 }
 
-it("repeats the schedule in a renamed project, and prefers that project's corral", () => {
+it("replays the schedule in a renamed project, and prefers that project's corral", () => {
   const project = "it's $renamed";
   install('bin');
   install('ci/node_modules/.bin');
@@ -65,7 +65,7 @@ it("repeats the schedule in a renamed project, and prefers that project's corral
   expect(lines).toEqual([
     at(`${project}/db`),
     at(`${project}/node_modules/.bin/corral`),
-    ...'check,run,--client,node a.js,--repeat,5,--schedule'.split(','),
+    ...'check,run,--client,node a.js,--schedule'.split(','),
     at(`${project}/db/out/schedule.json`),
     '--quiet',
   ]);
@@ -104,7 +104,7 @@ it("uses neither npx nor a corral in npx's cache", () => {
 
 it.each([
   [3, 3, 3],
-  [1, 1, 5],
+  [2, 3, 5],
   [1, 3, 8],
   [0, 0, 8],
 ])('after %i failures in %i reruns, makes %i runs', (failures, reruns, runs) => {

@@ -12,7 +12,7 @@ export function listIgnoredOptions(flags: CheckFlags, canRerun: boolean): readon
   if (readDuration('--shrink-time', flags.shrinkTime) > 0) {
     if (!canRerun)
       warnings.push(
-        '--shrink-time is ignored, because a check resets only a cluster that it has booted',
+        '--shrink-time is ignored, because a check replaces only a cluster that it has booted',
       );
     else if (hasNoFaults) warnings.push('--shrink-time is ignored with --faults none');
   }

@@ -3,7 +3,7 @@ import type { ServiceRun } from '@corral/check/internal/service';
 
 const remedies = {
   bypass:
-    'connect to the "addresses" in each request, or add --keep-ports if the client needs fixed ports',
+    'connect to the "addresses" in each request, and report "ok" only after the service has responded; a temporary cluster has fixed ports only with --keep-ports',
   'failed-requests': "see client.log for the client's errors",
   'few-writes': 'increase --rate or --clients',
 };

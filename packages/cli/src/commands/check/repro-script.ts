@@ -31,7 +31,6 @@ esac`;
 
 export function writeReproScript(dir: string, replay: Replay): void {
   const { command, schedulePath, reliability } = replay;
-  const repeat = reliability === undefined ? '' : ` --repeat ${countRuns(reliability)}`;
   const lines = [
     '#!/bin/sh',
     'set -e',
@@ -44,7 +43,7 @@ export function writeReproScript(dir: string, replay: Replay): void {
       : [
           `echo 'when it was saved, this schedule failed in ${reliability.failures} of ${pluralize(reliability.reruns, 'rerun')}' >&2`,
         ]),
-    `exec "$corral"${command.slice('corral'.length)}${repeat} --schedule "$results/${schedulePath}" "$@"`,
+    `exec "$corral"${command.slice('corral'.length)} --schedule "$results/${schedulePath}" "$@"`,
   ];
   writeFileSync(join(dir, 'repro.sh'), `${lines.join('\n')}\n`, { mode: 0o755 });
 }

@@ -9,7 +9,7 @@ import type { CheckResult } from '@corral/cluster/check';
 import { exitCodes, shellQuote } from '@corral/kit';
 import { verdictExitCode } from '../../render/verdict.js';
 import type { CheckMetadata } from '../../render/verdict.js';
-import { writeReproScript } from './repro-script.js';
+import { countRuns, writeReproScript } from './repro-script.js';
 import type { Replay } from './repro-script.js';
 import { joinWithAnd } from './target.js';
 import type { CheckOutcome, EtcdOutcome } from './target.js';
@@ -92,7 +92,8 @@ export function saveOutcome(
     reliability = outcome.anomalies.length > 0 ? { failures: 0, reruns: 0 } : undefined,
   }: Partial<Pick<Replay, 'schedulePath' | 'reliability'>> = {},
 ): Evaluation & { readonly metadata: CheckMetadata } {
-  const { repeat = `${replayCommand} --schedule ${shellQuote(join(dir, schedulePath))}` } =
+  const command = `${replayCommand}${reliability === undefined ? '' : ` --repeat ${countRuns(reliability)}`}`;
+  const { repeat = `${command} --schedule ${shellQuote(join(dir, schedulePath))}` } =
     outcome.metadata;
   const metadata = { ...outcome.metadata, repeat };
   const subdirs = listSubdirs(metadata);
@@ -106,7 +107,7 @@ export function saveOutcome(
   writeReproScript(dir, {
     workingDir,
     clusterFile,
-    command: replayCommand,
+    command,
     schedulePath,
     reliability,
   });

@@ -21,6 +21,7 @@ import { createExternalTarget } from './external-target.js';
 import { createCorralTarget } from './corral-target.js';
 import { listIgnoredOptions } from './ignored-options.js';
 import { readShrinkTime, reduceFailure } from './reduction.js';
+import { moveProgramLogs, summarizeRuns, toRunDirName } from './repetition.js';
 import { reevaluateHistories, saveOutcome } from './results.js';
 import type { Evaluation } from './results.js';
 import { readServiceParams, rejectOptions, rejectServiceOptions } from './service-options.js';
@@ -58,6 +59,7 @@ export async function runCheckRun(
   const dir = resolve(context.folder, flags.out ?? findUnusedName(`corral-check-${seed}`, context));
   assertEmptyDir(dir);
   const { folder: cwd, signal } = context;
+  const runs: CheckMetadata[] = [];
   for (let run = 1; ; run += 1) {
     if (runsMax > 1 && flags.quiet !== true)
       printErr(context, `run ${run} of at most ${runsMax}\n`);
@@ -73,15 +75,19 @@ export async function runCheckRun(
       progress.close();
       const exitCode = verdictExitCode(outcome.result, outcome.metadata);
       const isLast = exitCode !== 0 || run === runsMax || signal.aborted;
-      const runDir = isLast ? dir : join(dir, `run-${run}`);
-      if (runsMax > 1)
-        outcome = withMetadata(outcome, { runs: run, passedRuns: exitCode === 0 ? run : run - 1 });
+      const runDir = isLast ? dir : join(dir, toRunDirName(run));
+      runs.push(outcome.metadata);
+      if (isLast && runsMax > 1)
+        outcome = withMetadata(outcome, summarizeRuns(runs, exitCode === 0));
       // Save the run and the logs now, because the search for the smallest schedule destroys the cluster's state.
       let saved = saveOutcome(runDir, outcome, cwd);
       const { unexpectedExits, manualRecoveries } = outcome.metadata;
       if (exitCode !== 0 || (unexpectedExits ?? manualRecoveries) !== undefined)
         await target.writeLogs?.(runDir);
-      if (!isLast) continue;
+      if (!isLast) {
+        moveProgramLogs(dir, runDir);
+        continue;
+      }
       const reduction = await reduceFailure(
         outcome,
         target,

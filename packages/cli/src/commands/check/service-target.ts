@@ -1,16 +1,9 @@
 // Checks the user's own service, with their `--client` program.
-import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { listUnitsOn, runServiceCheck, startClientTrial } from '@corral/check/internal/service';
 import type { CheckedService, ClientCommand, ServiceRun } from '@corral/check/internal/service';
 import { openService, runRecoveryCommand, writeUnitLogs } from '@corral/cluster/internal/check';
-import {
-  ClusterError,
-  errorMessage,
-  escapeControls,
-  shellQuote,
-  tryOrUndefined,
-} from '@corral/kit';
+import { ClusterError, errorMessage, escapeControls, shellQuote } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
@@ -37,7 +30,12 @@ export async function createServiceTarget(
   };
   const { recoveryCommand } = flags;
   if (recoveryCommand?.trim() === '') throw new UsageError('--recovery-command must not be empty');
-  const client = { command: flags.client, cwd, environment, log: openClientLog(dir) };
+  const client = {
+    command: flags.client,
+    cwd,
+    environment,
+    log: openClientLog(join(dir, 'client.log')),
+  };
   const trial = await startClientTrial(client, signal);
   const host = await openServiceHost(flags, context, progress.on).catch(async (error: unknown) => {
     await trial[Symbol.asyncDispose]();
@@ -89,6 +87,7 @@ export async function createServiceTarget(
     ].join(' '),
   });
   const { recreate } = host;
+  const rerunClient = { ...client, log: openClientLog(join(dir, 'reruns.log')) };
   return {
     async run() {
       requireAddresses(service);
@@ -107,6 +106,7 @@ export async function createServiceTarget(
         await recreate(rerunSignal);
         const rerunOptions = {
           ...options,
+          client: rerunClient,
           environment,
           schedule,
           needsEmptyService: true,
@@ -127,11 +127,7 @@ function createRecovery(
   dir: string,
   announce: (text: string) => void,
 ): (signal: AbortSignal) => Promise<void> {
-  const log = (chunk: Buffer): void =>
-    tryOrUndefined(() => {
-      mkdirSync(dir, { recursive: true });
-      appendFileSync(join(dir, 'recovery.log'), chunk);
-    });
+  const log = openClientLog(join(dir, 'recovery.log'));
   return (signal) => {
     announce('running the recovery command, because the service has not recovered by itself');
     // A rerun replaces `host.cluster`.

@@ -202,8 +202,12 @@ export class RoundExecution {
       autoHealMarginMs[layout.unit === undefined ? 'etcd' : 'service'];
     const records: FaultRecord[] = [];
     this.#active.set(index, records);
-    try {
-      for (const spec of toFaultSpecs(fault, layout, seed)) {
+    const toError = (cause: unknown) =>
+      new ClusterError('E_FAILED', `cannot inject ${text}: ${errorMessage(cause)}`, { cause });
+    const specs = toFaultSpecs(fault, layout, seed);
+    const misses: unknown[] = [];
+    for (const spec of specs) {
+      try {
         const record = await control.inject(spec, {
           forMs: isInstant(fault) ? 0 : forMs,
           onReach: ({ missed }) =>
@@ -211,22 +215,22 @@ export class RoundExecution {
         });
         this.damage.push(...(record?.damage ?? []).map(describeDamage));
         if (record !== undefined) records.push(record);
+      } catch (cause) {
+        // Skip a fault that finds no process to kill or no file to corrupt. The unit may have exited because of
+        // an overlapping fault or with another unit, and its files may not exist yet.
+        const hasNoTarget =
+          (fault.kind === 'kill-unit' && errorMessage(cause).includes('found no process')) ||
+          (fault.kind === 'corrupt' && hasErrorCode(cause, 'E_FAULT_UNAVAILABLE'));
+        if (!hasNoTarget) throw toError(cause);
+        misses.push(cause);
       }
-      return true;
-    } catch (cause) {
-      // Skip a fault that finds no process to kill or no file to corrupt. The unit may have exited because of
-      // an overlapping fault, and its files may not exist yet.
-      const hasNoTarget =
-        (fault.kind === 'kill-unit' && errorMessage(cause).includes('found no process')) ||
-        (fault.kind === 'corrupt' && hasErrorCode(cause, 'E_FAULT_UNAVAILABLE'));
-      // Never skip a fault in a replay, because the run could then pass as if the bug were fixed.
-      if (!hasNoTarget || isReplay)
-        throw new ClusterError('E_FAILED', `cannot inject ${text}: ${errorMessage(cause)}`, {
-          cause,
-        });
-      this.gaps.push(`${text} (${errorMessage(cause)})`);
-      return false;
     }
+    const isInjected = misses.length < specs.length;
+    // Never skip a fault in a replay, because the run could then pass as if the bug were fixed.
+    if (!isInjected && isReplay) throw toError(misses[0]);
+    for (const miss of misses)
+      this.gaps.push(`${isInjected ? 'part of ' : ''}${text} (${errorMessage(miss)})`);
+    return isInjected;
   }
 }
 

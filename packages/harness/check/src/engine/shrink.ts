@@ -106,7 +106,8 @@ class Search<Evidence> {
     { rounds, failures }: Candidate<Evidence>,
     ranking: readonly Round[],
   ): Promise<boolean> {
-    this.#undecided.clear();
+    for (const candidate of this.#undecided)
+      if (candidate !== this.#best) this.#undecided.delete(candidate);
     for (const smaller of [...listWithFewerFaults(rounds, ranking), ...listWithFewerNodes(rounds)])
       if (await this.#try(smaller, failures, 1)) return true;
     return false;

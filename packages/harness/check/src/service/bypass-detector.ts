@@ -2,15 +2,13 @@
 // A node counts as down only from the end of a crash's injection to the start of its healing.
 import { pluralize, systemClock } from '@corral/kit';
 import type { FaultInjector } from '../engine/target.js';
-import { isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
+import { isAcknowledgedWrite, listEndedSince, listSentSince } from '../engine/traffic.js';
 import type { Clients } from '../engine/traffic.js';
 import type { Fault, FaultRecord } from '../faults.js';
 
 const crashKinds: ReadonlySet<Fault['kind']> = new Set(['kill', 'power-loss', 'stop', 'corrupt']);
 
 export class BypassDetector implements FaultInjector {
-  /** Whether all nodes have been down at once. Otherwise, a bypass could not have shown. */
-  hasSeenOutage = false;
   readonly #injector: FaultInjector;
   readonly #nodes: readonly string[];
   readonly #clients: Clients;
@@ -18,6 +16,7 @@ export class BypassDetector implements FaultInjector {
   readonly #downtimes = new Map<string, { readonly from: number; readonly to: number }>();
   /** The nodes of each healing in progress. */
   readonly #healings = new Set<readonly string[]>();
+  readonly #outages: { readonly from: number; readonly to: number }[] = [];
   #bypassingWrites = 0;
 
   /** `nodes` must include every node on which a program of the user could acknowledge a write. */
@@ -25,6 +24,13 @@ export class BypassDetector implements FaultInjector {
     this.#injector = injector;
     this.#nodes = nodes;
     this.#clients = clients;
+  }
+
+  /** Whether a request was in flight while all nodes were down. Otherwise, a bypass could not have shown. */
+  get hasSeenOutage(): boolean {
+    return this.#outages.some(({ from, to }) =>
+      listEndedSince(this.#clients, from).some(({ invokedAt }) => invokedAt < to),
+    );
   }
 
   /** Describes the writes that bypassed the service, if there were any. */
@@ -61,9 +67,9 @@ export class BypassDetector implements FaultInjector {
   #countWritesInOutage(): void {
     const downtimes = this.#nodes.flatMap((node) => this.#downtimes.get(node) ?? []);
     if (downtimes.length < this.#nodes.length) return;
-    this.hasSeenOutage = true;
     const from = Math.max(...downtimes.map((downtime) => downtime.from));
     const to = Math.min(systemClock.now(), ...downtimes.map((downtime) => downtime.to));
+    this.#outages.push({ from, to });
     this.#bypassingWrites += listSentSince(this.#clients, from)
       .filter(isAcknowledgedWrite)
       .filter(({ invokedAt, returnedAt = Infinity }) => invokedAt > from && returnedAt < to).length;

@@ -69,6 +69,8 @@ async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWo
     ),
   );
   const readsCopies = !supportByNode.includes(false);
+  const lacking = options.nodes.filter((_, i) => supportByNode[i] === false);
+  const where = supportByNode.includes(true) ? ` on ${lacking.join(' ')}` : '';
   const readWith = (op: string) => async (context: CallContext) =>
     parseIds(await call(pool, { op }, context)).filter((id) => !oldIds.has(id));
   const calls: SetWorkloadOptions = {
@@ -82,7 +84,7 @@ async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWo
   return {
     calls,
     hasOldData: oldIds.size > 0,
-    notCovered: readsCopies ? [] : ["each node's copy (the client has no read-copy)"],
+    notCovered: readsCopies ? [] : [`each node's copy (the client has no read-copy${where})`],
   };
 }
 

@@ -118,7 +118,7 @@ export function prepareFaults(
     const { finding: bypass, hasSeenOutage } = target.bypassDetector;
     if (isGenerated && !hasSeenOutage && endReason === tooShortReason)
       target.notCovered.add(
-        'a client that bypasses the service (the nodes with your units were never all down)',
+        'a client that bypasses the service (no request met an outage of all nodes with your units)',
       );
     const trafficGaps = listTrafficGaps(target.clients, run.injected);
     for (const { subject, reason } of trafficGaps) target.notCovered.add(`${subject} (${reason})`);

@@ -22,6 +22,8 @@ export interface FaultableService extends FaultInjector, ExitSource {
   readonly layout: ServiceLayout;
   /** The nodes that may run any unit of the user, selected or not. Default: the layout's targets. */
   readonly userNodes?: readonly string[];
+  /** All units of the user, selected or not. */
+  readonly userUnits?: readonly string[];
   /** Starts the node's units if they are down, and waits until they stay up. Describes those that do not. */
   restoreUnit(node: string, withinMs: number, signal?: AbortSignal): Promise<string | undefined>;
 }
@@ -105,7 +107,10 @@ export class ServiceTarget implements Target {
 
   /** Learns how the service behaves without faults, and returns the nodes that acknowledge writes. */
   async observeBaseline(): Promise<readonly string[]> {
-    const { targets } = this.layout;
+    const { targets, nodesByUnit } = this.layout;
+    const omitted = (this.#service.userUnits ?? []).filter((unit) => !(unit in nodesByUnit));
+    if (omitted.length > 0)
+      this.notCovered.add(`${omitted.join(' and ')} (not among the checked units)`);
     await this.#readiness.waitForFirstResponses(targets, this.#signal);
     const writers = await this.#roles.observeWriters();
     const { unresponsive } = this.#readiness;
@@ -205,6 +210,7 @@ export class ServiceTarget implements Target {
 
   async #waitForRecovery(after: string, signal: AbortSignal): Promise<void> {
     const { targets } = this.layout;
+    const deadline = systemClock.now() + this.#recoveryMs;
     const clientProblems = Promise.all([
       ...this.#workloads.map((workload) =>
         waitForWrites(workload, recoveryWrites, this.#recoveryMs, signal).then(
@@ -216,7 +222,10 @@ export class ServiceTarget implements Target {
     ]);
     const clientsSettled = new AbortController();
     setMaxListeners(0, clientsSettled.signal);
-    void Promise.allSettled([clientProblems]).then(() => clientsSettled.abort());
+    const settledAt = Promise.allSettled([clientProblems]).then(() => {
+      clientsSettled.abort();
+      return systemClock.now();
+    });
     const downNodes: string[] = [];
     const unitProblems = targets.map(async (node) => {
       const problem = await this.#watchUnits(node, clientsSettled.signal, signal);
@@ -231,6 +240,10 @@ export class ServiceTarget implements Target {
         { details: downNodes.length === 0 ? {} : { downNodes } },
       );
     this.isRecovered = true;
+    if ((await settledAt) > deadline)
+      this.notCovered.add(
+        `a recovery within ${this.#recoveryMs / 1_000} s (the clients saw it only later, but too few requests failed to blame the service)`,
+      );
     // A replaced primary discards its writes only when it steps down, so a read before that proves little.
     await this.#roles.findPrimary(signal);
   }
@@ -245,6 +258,8 @@ export class ServiceTarget implements Target {
     signal: AbortSignal,
   ): Promise<string | undefined> {
     const since = systemClock.now();
+    let knownExits = 0;
+    let runningSince = Infinity;
     for (;;) {
       signal.throwIfAborted();
       const haveClientsSettled = clientsSettled.aborted;
@@ -256,7 +271,12 @@ export class ServiceTarget implements Target {
       }
       const exits = await this.exits.update(node);
       const last = exits.at(-1);
-      if (last === undefined || systemClock.now() - last.at >= stableMs) return undefined;
+      if (last === undefined || last.at < since - stableMs) return undefined;
+      // The delay before a restart does not count, so the time runs only once the unit has been seen after its exit.
+      runningSince =
+        exits.length > knownExits ? Infinity : Math.min(runningSince, systemClock.now());
+      knownExits = exits.length;
+      if (systemClock.now() - runningSince >= stableMs) return undefined;
       const count = exits.filter(({ unit, at }) => unit === last.unit && at >= since).length;
       if (last.at >= since + this.#recoveryMs && count >= loopExitsMin)
         return `${last.unit} keeps exiting on ${node} (${count} times, last with ${last.status})`;

@@ -173,6 +173,35 @@ it('fails the recovery if the exits continue for all of its time', async () => {
   expect(runError?.message).toContain('db.service keeps exiting on w2 (7 times');
 });
 
+it('does not count the delay before a restart as a stable time', async () => {
+  const service = createExitingService(Array.from({ length: 50 }, (_, i) => i * 20_000));
+  service.restoreUnit = async () =>
+    void (await systemClock.sleep(Math.max(0, 10_000 - (systemClock.now() % 20_000))));
+
+  expect((await run(service)).runError?.message).toContain('keeps exiting on w2');
+});
+
+it('says which units it left out, and that the clients saw a recovery too late', async () => {
+  const service = createFakeService({ userUnits: ['db.service', 'proxy.service'] });
+
+  const { notCovered } = await run(service, { schedule, recoveryMs: 100 });
+
+  expect(notCovered).toContain('proxy.service (not among the checked units)');
+  expect(notCovered.join()).toContain('a recovery within 0.1 s');
+});
+
+it('replays the kill of two units although the second has stopped with the first', async () => {
+  const service = createFakeService({
+    layout: { ...layout, nodesByUnit: { ...layout.nodesByUnit, 'proxy.service': ['w2'] } },
+    inject: (spec) =>
+      'unit' in spec && spec.unit === 'proxy.service'
+        ? Promise.reject(new Error('found no process'))
+        : Promise.resolve(undefined),
+  });
+
+  expect(await run(service)).toMatchObject({ runError: undefined, faults: { 'kill-unit': 1 } });
+});
+
 it('reports that it could not look for exits', async () => {
   const { notCovered } = await run(createFakeService({ readExits: timeOut }));
 

@@ -1,4 +1,5 @@
 // Wraps the user's units as a `CheckedService`, which is the target of a fault schedule.
+import { isDeepStrictEqual } from 'node:util';
 import { recoveryTimeoutMs } from '@corral/check/internal/service';
 import type { CheckedService, ServiceLayout } from '@corral/check/internal/service';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
@@ -6,10 +7,9 @@ import { selectRules } from '../../model/plan/node-rules.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import { requirePublishedAddress } from './published-address.js';
 import type { HostCluster } from './service-cluster.js';
-import { findLayout } from './service-layout.js';
+import { findLayout, findUserPrograms } from './service-layout.js';
 import { UnitExitReader } from './unit-exits.js';
 import { UnitRecovery } from './unit-recovery.js';
-import { listUserNodes } from './user-nodes.js';
 
 export type ServiceSelection = {
   /**
@@ -57,7 +57,7 @@ export async function openService(
   return {
     layout,
     addresses,
-    userNodes: await listUserNodes(cluster),
+    ...(await findUserPrograms(cluster)),
     async findUnitFailure(environment) {
       const failure = await findUnitFailure(cluster, layout, environment);
       return failure && toStartError(failure);
@@ -74,7 +74,7 @@ export async function openService(
 /** The default selection can change during the wait, as when a setup job completes and lets other units start. */
 async function waitForService(cluster: HostCluster, options: OpenOptions): Promise<ServiceLayout> {
   const deadline = systemClock.now() + (options.recoveryMs ?? recoveryTimeoutMs);
-  let layout = await findLayout(cluster, options.unit);
+  let layout = await waitForLayout(cluster, options, deadline);
   for (;;) {
     const ended = new AbortController();
     const signal = AbortSignal.any([ended.signal, options.signal ?? []].flat());
@@ -86,8 +86,25 @@ async function waitForService(cluster: HostCluster, options: OpenOptions): Promi
       Promise.all(waits).then(() => findLayout(cluster, options.unit), rejectSlowStart),
       watchUnits(cluster, layout, { ...options, signal }),
     ]).finally(() => ended.abort());
-    if (current.unit === layout.unit || systemClock.now() > deadline) return current;
+    if (isDeepStrictEqual(current, layout) || systemClock.now() > deadline) return current;
     layout = current;
+  }
+}
+
+/** A unit that is still starting may go on to start the selected ones. */
+async function waitForLayout(
+  cluster: HostCluster,
+  { unit, signal }: OpenOptions,
+  deadline: number,
+): Promise<ServiceLayout> {
+  for (;;) {
+    try {
+      return await findLayout(cluster, unit);
+    } catch (error) {
+      const isStarting = error instanceof ClusterError && error.details['isStarting'] === true;
+      if (!isStarting || systemClock.now() > deadline) throw error;
+      await systemClock.sleep(watchIntervalMs, { signal });
+    }
   }
 }
 
@@ -114,7 +131,7 @@ async function watchUnits(
     await systemClock.sleep(watchIntervalMs, { signal });
     // A service that exits with 0 leaves nothing to select. The wait then times out with that unit's log.
     const current = await findLayout(cluster, unit).catch(() => layout);
-    if (current.unit !== layout.unit) return current;
+    if (!isDeepStrictEqual(current, layout)) return current;
   }
 }
 

@@ -1,5 +1,5 @@
 // Finds the units that make up the user's service, and the nodes that run them.
-import type { ServiceLayout } from '@corral/check/internal/service';
+import type { CheckedService, ServiceLayout } from '@corral/check/internal/service';
 import { withUnitType } from '@corral/fleet/client';
 import { ClusterError } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';
@@ -53,11 +53,7 @@ async function selectUnits(
     requested === undefined
       ? listNames(units.filter(({ state }) => !['completed', 'skipped', 'stopped'].includes(state)))
       : resolveNames(requested, units);
-  const fleet = cluster.fleet();
-  const fleetUnits = await Promise.all(
-    candidates.map((unit) => fleet.unit(unit).catch(() => undefined)),
-  );
-  const movable = candidates.filter((_, i) => fleetUnits[i]?.places.length === 1);
+  const movable = await listMovable(cluster, candidates);
   const fixed = candidates.filter((unit) => !movable.includes(unit));
   // A cluster that outlives the check may also run units that the user does not want to be hit.
   const isAmbiguous = requested === undefined && !cluster.isTemporary && candidates.length > 1;
@@ -73,6 +69,33 @@ async function selectUnits(
   return fixed.toSorted();
 }
 
+/** Finds where a program of the user may run. A completed unit counts too, because it may have left a container running. */
+export async function findUserPrograms(
+  cluster: HostCluster,
+): Promise<Pick<CheckedService, 'userNodes' | 'userUnits'>> {
+  const nodes = (await cluster.status()).nodes.filter(({ removed }) => removed !== true);
+  const userUnits = listNames(
+    nodes.flatMap((node) => node.userUnits ?? []).filter(({ state }) => state !== 'skipped'),
+  );
+  // If the node of a fleet unit fails, fleet may move the unit to any other node.
+  const hasMovableUnit = (await listMovable(cluster, userUnits)).length > 0;
+  const hosts = nodes.filter(
+    (node) => hasMovableUnit || userUnits.some((unit) => hasUnit(node, unit)),
+  );
+  return { userUnits, userNodes: listNames(hosts) };
+}
+
+async function listMovable(
+  cluster: HostCluster,
+  units: readonly string[],
+): Promise<readonly string[]> {
+  const fleet = cluster.fleet();
+  const fleetUnits = await Promise.all(
+    units.map((unit) => fleet.unit(unit).catch(() => undefined)),
+  );
+  return units.filter((_, i) => fleetUnits[i]?.places.length === 1);
+}
+
 function resolveNames(requested: unknown, units: readonly UserUnit[]): readonly string[] {
   const names = [requested].flat().flatMap((list) => String(list).split(/, */));
   const missing = names.find(
@@ -86,6 +109,7 @@ function resolveNames(requested: unknown, units: readonly UserUnit[]): readonly 
 function createSelectionError(problem: string, units: readonly UserUnit[]): ClusterError {
   const names = listNames(units).join(', ');
   return new ClusterError('E_CONFIG', `${problem}; your units: ${names || 'none'}`, {
+    details: { isStarting: units.some(({ state }) => state === 'starting') },
     remedies: [
       names === ''
         ? 'start the service from a cloud-config'

@@ -46,14 +46,15 @@ export class UnitExitReader {
   }
 
   /** Attributes the exits during `inject` to the fault. */
-  async during<T>(spec: FaultSpec, inject: () => Promise<T>): Promise<T> {
+  during<T>(spec: FaultSpec, inject: () => Promise<T>): Promise<T> {
     const unit = 'unit' in spec ? spec.unit : undefined;
     const from = systemClock.wallTime();
-    const result = await inject();
-    // A node that is down logs nothing more, so a later exit belongs to its next boot.
-    const to = systemClock.wallTime() + (unit === undefined ? 0 : logDelayMs);
-    for (const node of listStoppedNodes(spec)) this.#kills.add({ node, unit, from, to });
-    return result;
+    // An injection that fails may still have hit some of its nodes.
+    return inject().finally(() => {
+      // A node that is down logs nothing more, so a later exit belongs to its next boot.
+      const to = systemClock.wallTime() + (unit === undefined ? 0 : logDelayMs);
+      for (const node of listStoppedNodes(spec)) this.#kills.add({ node, unit, from, to });
+    });
   }
 
   /** Returns the exits on the node since the last call. */

@@ -27,6 +27,8 @@ const startScript = 'systemctl reset-failed -- "$0"; systemctl start --no-block 
 /** A unit with RemainAfterExit=yes stays active when its processes are killed, so a start would do nothing. */
 const startAfterKillScript = `if [ "$(systemctl show --property=SubState -- "$0")" = SubState=exited ]
 then systemctl restart --no-block -- "$0"; else ${startScript}; fi`;
+/** During a boot, the cloud-config starts the units in its own order. Another node's boot may wait for one that has failed. */
+const startIfFailedScript = `if [ "$(systemctl is-active -- "$0")" = failed ]; then ${startScript}; fi`;
 
 export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'restoreUnit'> {
   readonly #cluster: HostCluster;
@@ -72,13 +74,17 @@ export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'r
   ): Promise<string | undefined> {
     const deadline = systemClock.now() + withinMs;
     const boot = this.#boots.get(node);
-    if (boot?.state === 'pending')
-      await waitAtMost(systemClock, withinMs, () => unlessAborted(boot.ended, signal));
-    signal.throwIfAborted();
+    const waitForBoot = async (limitMs: number): Promise<void> => {
+      if (boot?.state === 'pending' && limitMs > 0)
+        await waitAtMost(systemClock, limitMs, () => unlessAborted(boot.ended, signal));
+      signal.throwIfAborted();
+    };
+    await waitForBoot(Math.min(withinMs, startIntervalMs));
     const problems = await Promise.all(
       listUnitsOn(this.#layout, node).map((unit) => this.#restore(node, unit, deadline, signal)),
     );
     if (problems.flat().length > 0) return problems.flat().join('; ');
+    await waitForBoot(deadline - systemClock.now());
     // A slow unit may have outlasted the time limit of the boot, which leaves the faults listed as active.
     if (boot?.state === 'failed') {
       boot.state = 'done';
@@ -122,12 +128,15 @@ export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'r
   ): Promise<readonly string[]> {
     const cluster = this.#cluster;
     for (;;) {
-      const script = this.#killed.delete(`${node} ${unit}`) ? startAfterKillScript : startScript;
-      // During a boot, the cloud-config starts the units in its own order.
-      if (this.#boots.get(node)?.state !== 'pending')
-        await cluster
-          .exec(node, ['sh', '-c', script, unit])
-          .catch(failTo(`start ${unit} on ${node}`));
+      const isBooting = this.#boots.get(node)?.state === 'pending';
+      const script = isBooting
+        ? startIfFailedScript
+        : this.#killed.delete(`${node} ${unit}`)
+          ? startAfterKillScript
+          : startScript;
+      await cluster
+        .exec(node, ['sh', '-c', script, unit])
+        .catch(failTo(`start ${unit} on ${node}`));
       const remainingMs = Math.max(0, Math.round(deadline - systemClock.now()));
       const isLastAttempt = remainingMs <= startIntervalMs;
       const within = isLastAttempt ? remainingMs + confirmationMs : startIntervalMs;

@@ -100,6 +100,17 @@ it.for([
   await expect(openService(cluster, selection)).rejects.toThrow(message);
 });
 
+it('waits for a selected unit that a setup job has yet to start', async () => {
+  const { cluster, addUnit } = createCluster();
+  addUnit('schema.service', 'starting');
+  setImmediate(() => addUnit('proxy.service'));
+
+  expect(await openService(cluster, { unit: 'proxy' })).toMatchObject({
+    layout: { targets: ['w3'] },
+    userNodes: ['n1', 'w1', 'w2', 'w3'],
+  });
+});
+
 it('leaves out a setup job that completes during the wait', async () => {
   const { cluster, addUnit } = createCluster();
   const job = addUnit('schema.service', 'starting');
@@ -143,6 +154,8 @@ it('ends a healing when the unit is starting, although the boot still waits for 
   await service.heal([{ id: 1, spec: { kind: 'kill', node: 'w1' }, since: '', until: null }]);
 
   expect(commands).toEqual(['w1: systemctl is-active -- db.service']);
+  await service.restoreUnit('w1', 0);
+  expect(commands[1]).toMatch(/= failed .*systemctl start/);
 });
 
 it('finds each exit once, except for a kill and a requested stop', async () => {
