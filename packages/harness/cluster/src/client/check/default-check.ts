@@ -57,7 +57,7 @@ export async function runDefaultCheck(
   const faults = chooseFaults(cluster, status, options);
   const canRunSequences = status.tolerates > 0 && (status.otherMembers ?? []).length === 0;
   onStart?.({ apis, nodes: [...members.map(({ name }) => name), ...workers] });
-  const layout = toEtcdLayout(status);
+  const layout = toEtcdLayout({ nodes: sortByMemberId(status.nodes) });
   const scope = {
     layout,
     apis,
@@ -181,4 +181,15 @@ function chooseFaults(
       ? (['power-loss'] as const)
       : []),
   ];
+}
+
+/**
+ * The member with the lowest ID campaigns first, and IDs differ between clusters. In this order, `replica-1`
+ * has the best chance in an election, also when a schedule is replayed on another cluster.
+ */
+export function sortByMemberId<Node extends { readonly memberId: string | null }>(
+  nodes: readonly Node[],
+): readonly Node[] {
+  const toNumber = ({ memberId }: Node): number => Number.parseInt(memberId ?? '0', 16);
+  return nodes.toSorted((a, b) => toNumber(a) - toNumber(b));
 }
