@@ -47,7 +47,7 @@ it(
     for (const [name, text] of Object.entries(files)) writeFileSync(join(home, name), text);
     const command = 'corral exec w1 -- rmdir /var/lib/db.lock';
     const options =
-      '--clients 1 --rate 50 --schedule faults.json --recovery-time 15s --out out -o json';
+      '--clients 1 --rate 50 --schedule faults.json --recovery-time 15s --keep-ports --out out -o json';
 
     const { code, stdout, stderr } = await runInProcess(
       [
@@ -59,7 +59,7 @@ it(
         command,
         ...options.split(' '),
       ],
-      { home },
+      { home, environment: { CORRAL_NAME: 'other' } },
     );
 
     expect(code, stdout + stderr).toBe(0);
@@ -69,6 +69,7 @@ it(
       /^db.service exited on w1 in round 1 [^;]*FAILURE[^;]*$/,
     );
     expect(verdict['repeat']).toContain(`--recovery-command '${command}'`);
+    expect(verdict['repeat']).toContain('--keep-ports');
     expect(readdirSync(join(home, 'out/logs'))).toEqual([
       'w1.db.service.log',
       'w1.sidecar.service.log',

@@ -167,7 +167,7 @@ describe('the leading engine', () => {
     },
   );
 
-  it('holds a unit and its peer while another machine claims it, even without a state key', async () => {
+  it('holds a unit and its chain of peers while another machine claims it, even without a state key', async () => {
     for (const id of ['m1', 'm2']) await cluster.addMachine(id);
     await cluster.claims.write('m2', ['db.service']);
     await cluster.submit('db.service', 'loaded', `${sleepText}[X-Fleet]\nMachineID=m1\n`);
@@ -176,6 +176,11 @@ describe('the leading engine', () => {
       'launched',
       `${sleepText}[X-Fleet]\nMachineOf=db.service\n`,
     );
+    await cluster.submit(
+      'log.service',
+      'launched',
+      `${sleepText}[X-Fleet]\nMachineOf=app.service\n`,
+    );
     await cluster.submit('other.service', 'launched');
 
     startEngine('m1', { leaseMs: 60_000 });
@@ -183,6 +188,7 @@ describe('the leading engine', () => {
     expect(await readPlacements()).toMatchObject({
       'app.service': undefined,
       'db.service': undefined,
+      'log.service': undefined,
     });
 
     await cluster.claims.write('m2', []);
