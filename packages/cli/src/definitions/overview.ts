@@ -2,8 +2,9 @@
 import type { Command } from 'commander';
 
 const summary =
-  'Run a local CoreOS-style etcd cluster, and use fault injection to test your etcd application or ' +
-  'Kubernetes operator.';
+  'Boot a CoreOS-style cluster on your laptop, hack on any of its components, and run failover ' +
+  'tests: kill the leader, cut a link, fill a disk. Corral can also find the faults that break ' +
+  'your own service, and "corral try" finds bugs in etcd clients and Kubernetes operators.';
 
 const gettingStarted = `Getting started:
   Boot a cluster, kill its leader, and remove the cluster:
@@ -15,6 +16,8 @@ const gettingStarted = `Getting started:
   Run failover tests, on a running cluster or end to end (in a Corral clone):
     corral check run
     npx nx e2e -- failover
+  Find the faults that break your own service, which corral.yaml describes:
+    corral check run --client 'node client.js'
   Inject faults into the tests of your etcd application or Kubernetes operator:
     corral try -- go test ./...
     corral try --kubernetes -- go test ./controllers/...`;

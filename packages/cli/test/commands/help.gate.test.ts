@@ -1,5 +1,6 @@
 // Tests `corral help` for error IDs and commands, and the suggestions for mistyped topics. No
 // cluster is needed.
+import { readFileSync } from 'node:fs';
 import { exitCodes } from '@corral/cluster';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { explanations } from '../../src/commands/help/explanations.js';
@@ -94,12 +95,16 @@ describe('corral help', () => {
   });
 });
 
-it("describes Corral's purpose in --help, with a command for each use", async () => {
+it('describes Corral in --help as package.json and the README do, with a command for each use', async () => {
+  const read = (name: string) =>
+    readFileSync(new URL(`../../../../${name}`, import.meta.url), 'utf8');
+  const { description } = JSON.parse(read('package.json')) as { readonly description: string };
   const text = (await run('--help')).stdout.replace(/\s+/g, ' ');
 
-  expect(text).toMatch(/fault injection .*etcd application or Kubernetes operator/);
+  expect(text).toContain(description);
+  expect(read('README.md').replace(/\s+/g, ' ').toLowerCase()).toContain(description.toLowerCase());
   expect(text).toMatch(
-    /Getting started:.* corral up .* corral dev .* -- failover .* corral try -- /,
+    /Getting started:.* corral up .* corral dev .* -- failover .* --client .* corral try -- /,
   );
 });
 
