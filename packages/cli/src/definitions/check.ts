@@ -6,7 +6,7 @@ import type { CheckFlags } from '../commands/check/target.js';
 import type { CommonOptions } from '../options/output-format.js';
 import type { Context } from '../context/context.js';
 import {
-  addClusterOptions,
+  addNameOption,
   addOutputOption,
   addVerbosityOptions,
   addSpecOptions,
@@ -65,22 +65,22 @@ export function addCheckCommands(
   const check = program
     .command('check')
     .description('test etcd or your service for linearizability and lost writes');
-  const run = addWorkloadOptions(
-    check
-      .command('run')
-      .description('run a workload while injecting faults, then check every response')
-      .argument('[name]', 'name of the cluster'),
+  const run = check
+    .command('run')
+    .description('run a workload while injecting faults, then check every response')
+    .argument('[name]', 'name of the cluster');
+  addCommonOptions(run.optionsGroup('Options for every check:'));
+  addCorralClusterOptions(
+    run.optionsGroup('Options for etcd or your service on a Corral cluster:'),
   );
-  addOutputOption(
-    addClusterOptions(
-      addExternalClusterOptions(addServiceOptions(addFreshClusterOptions(run))).addHelpText(
-        'after',
-        runHelpText,
-      ),
-    ),
-  ).action(async (name: string | undefined, flags: CheckFlags) =>
-    (await load()).runCheckRun(name, flags, context, exit),
-  );
+  addEtcdOptions(run.optionsGroup('Options for etcd:'));
+  addServiceOptions(run.optionsGroup('Options for your own service (with --client):'));
+  addExternalClusterOptions(run.optionsGroup('Options for an external etcd (with --endpoints):'));
+  run
+    .addHelpText('after', runHelpText)
+    .action(async (name: string | undefined, flags: CheckFlags) =>
+      (await load()).runCheckRun(name, flags, context, exit),
+    );
   addOutputOption(
     addVerbosityOptions(
       check
@@ -93,22 +93,11 @@ export function addCheckCommands(
   );
 }
 
-function addWorkloadOptions(run: Command): Command {
-  return run
+function addCommonOptions(run: Command): Command {
+  run
     .option(
       '--workload <list>',
       'comma-separated workloads: register, set, queue, watch, lock (default: watch,lock; with --api or --faults, register for the v2 API)',
-    )
-    .addOption(
-      choiceOption(
-        '--api <version>',
-        'etcd API to use (default: both; with --workload or --faults, v2 unless the members run real etcd)',
-        ['v2', 'v3'],
-      ),
-    )
-    .option(
-      '--faults <list>',
-      `comma-separated faults: ${allCheckFaultKinds.join(', ')}; or none (default: kill,partition,pause; on a cluster that it boots, the default check adds power-loss)`,
     )
     .option(
       '--time <duration>',
@@ -124,13 +113,42 @@ function addWorkloadOptions(run: Command): Command {
       '--rate <number>',
       'total requests per second (default: 300; unlimited with --workload, --api or --faults; 50 with --endpoints)',
     )
-    .option('--lose-quorum', 'allow faults on so many nodes at once that the cluster loses quorum')
-    .option('--out <dir>', 'directory for the results (default: ./corral-check-SEED)');
+    .option('--out <dir>', 'directory for the results (default: ./corral-check-SEED)')
+    .option('--schedule <file>', 'replay the schedule.json of an earlier check')
+    .option(
+      '--repeat <number>',
+      'run up to this many times, and stop at the first run that does not pass',
+    );
+  return addOutputOption(addVerbosityOptions(run)).helpOption('-h, --help');
 }
 
-function addFreshClusterOptions(run: Command): Command {
-  run.option('--fresh', 'boot a cluster for this check, and remove it afterwards');
+function addCorralClusterOptions(run: Command): Command {
+  addNameOption(run)
+    .option(
+      '--faults <list>',
+      `comma-separated faults: ${allCheckFaultKinds.join(', ')}; or none (default: kill,partition,pause; on a cluster that it boots, the default check adds power-loss)`,
+    )
+    .option(
+      '--shrink-time <duration>',
+      'time limit for finding the smallest schedule on a fresh cluster (default: 5m with --client and no --schedule, otherwise 0s)',
+    )
+    .option('--fresh', 'boot a cluster for this check, and remove it afterwards');
   return addSpecOptions('check', run);
+}
+
+function addEtcdOptions(run: Command): Command {
+  return run
+    .addOption(
+      choiceOption(
+        '--api <version>',
+        'etcd API to use (default: both; with --workload or --faults, v2 unless the members run real etcd)',
+        ['v2', 'v3'],
+      ),
+    )
+    .option(
+      '--lose-quorum',
+      'allow faults on so many nodes at once that a Corral cluster loses quorum',
+    );
 }
 
 function addServiceOptions(run: Command): Command {
@@ -138,35 +156,23 @@ function addServiceOptions(run: Command): Command {
     .option('--client <command>', 'check your own service, with this program as its client')
     .option(
       '--unit <name>',
-      'with --client: a unit of the service; can be repeated (default: all your long-running units on a temporary cluster)',
+      'a unit of the service; can be repeated (default: all your long-running units on a temporary cluster)',
       collect,
     )
     .option(
       '--recovery-command <command>',
-      'with --client: run this on the host if the service does not recover by itself',
+      'run this on the host if the service does not recover by itself',
     )
-    .option('--config <file>', 'with --client: cluster file to boot (default: ./corral.yaml)')
-    .option('--keep-ports', 'with --client: keep the fixed host ports of the cluster file')
-    .option(
-      '--corrupt <pattern>',
-      'with --client: also corrupt files that match, on a minority of the nodes',
-    )
-    .option('--schedule <file>', 'replay the schedule.json of an earlier check')
-    .option(
-      '--repeat <number>',
-      'run up to this many times, and stop at the first run that does not pass',
-    )
+    .option('--config <file>', 'cluster file to boot (default: ./corral.yaml)')
+    .option('--keep-ports', 'keep the fixed host ports of the cluster file')
+    .option('--corrupt <pattern>', 'also corrupt files that match, on a minority of the nodes')
     .option(
       '--recovery-time <duration>',
-      'with --client: how long the service may take to start or recover (default: 60s)',
+      'how long the service may take to start or recover (default: 60s)',
     )
     .option(
       '--request-timeout <duration>',
-      'with --client: time limit for each request; a new process also gets time to start (default: 3s)',
-    )
-    .option(
-      '--shrink-time <duration>',
-      'time limit for finding the smallest schedule on a fresh cluster (default: 5m with --client and no --schedule, otherwise 0s)',
+      'time limit for each request; a new process also gets time to start (default: 3s)',
     );
 }
 
@@ -178,15 +184,15 @@ function addExternalClusterOptions(run: Command): Command {
     )
     .option(
       '--nemesis <command>',
-      'with --endpoints: command that injects a fault (argument "start") and heals it (argument "stop")',
+      'command that injects a fault (argument "start") and heals it (argument "stop")',
     )
-    .option('--prefix <prefix>', 'with --endpoints: write only under this key prefix')
-    .option('--cacert <file>', 'with --endpoints: CA certificate for verifying the members')
-    .option('--cert <file>', 'with --endpoints: TLS client certificate')
-    .option('--key <file>', 'with --endpoints: private key for --cert')
+    .option('--prefix <prefix>', 'write only under this key prefix')
+    .option('--cacert <file>', 'CA certificate for verifying the members')
+    .option('--cert <file>', 'TLS client certificate')
+    .option('--key <file>', 'private key for --cert')
     .option(
       '--user <name>',
-      'with --endpoints: user[:password], as in etcdctl; prefer ETCDCTL_USER and ETCDCTL_PASSWORD',
+      'user[:password], as in etcdctl; prefer ETCDCTL_USER and ETCDCTL_PASSWORD',
     )
     .addOption(new Option('--password <password>').hideHelp())
     .addOption(new Option('--ca-file <file>').hideHelp())

@@ -10,7 +10,11 @@ import { listFormats, resultFormats } from '../options/output-format.js';
 export const nodeHelp = 'a node name (n1, w2) or a role (leader, follower, worker, any)';
 
 export function addClusterOptions(command: Command): Command {
-  return addVerbosityOptions(command.option('-n, --name <name>', 'cluster name'));
+  return addVerbosityOptions(addNameOption(command));
+}
+
+export function addNameOption(command: Command): Command {
+  return command.option('-n, --name <name>', 'cluster name');
 }
 
 export function addVerbosityOptions(command: Command): Command {

@@ -125,6 +125,18 @@ it('starts --help with "Getting started", and lists every command under a use', 
   expect(stdout).toMatch(/^Commands to change a component:\n {2}dev /m);
 });
 
+it('groups the options of `corral check run` by target', async () => {
+  const { stdout } = await run('check', 'run', '--help');
+
+  expect(stdout.split('\n\n').filter((section) => section.startsWith('Options'))).toEqual([
+    expect.stringMatching(/^Options for every check:[^]*\n {2}--repeat [^]*--help/),
+    expect.stringMatching(/^.* on a Corral cluster:[^]*\n {2}--faults [^]*\n {2}--runtime /),
+    expect.stringMatching(/^Options for etcd:\n {2}--api /),
+    expect.stringMatching(/^Options for your own service.*\n {2}--client [^]*\n {2}--unit /),
+    expect.stringMatching(/^Options for an external etcd.*\n {2}--endpoints [^]*\n {2}--nemesis /),
+  ]);
+});
+
 describe('help and version output of etcdctl and fleetctl', () => {
   it.each([
     ['etcdctl --help', /^NAME:\n\s+etcdctl/],
