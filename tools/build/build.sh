@@ -9,6 +9,7 @@ cd "$(dirname "$0")/../.."
 
 node tools/build/clean-stale.js
 node node_modules/typescript/bin/tsc -b --checkers 1
+node tools/build/record-commit.js
 node tools/build/bundle-page.js
 case $1 in
   bundle) node tools/build/bundle.js ;;

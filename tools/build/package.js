@@ -71,6 +71,7 @@ const [modules, { stderr }] = await Promise.all([
 process.stderr.write(stderr);
 writeLicenses(modules);
 writeCommands();
+copyFileSync(packagePath('cli/dist/commit.txt'), join(outDir, 'commit.txt'));
 collectTypes(Object.values(libraryEntries), {
   packages: packagePath(''),
   out: join(outDir, 'types'),

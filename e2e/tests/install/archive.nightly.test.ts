@@ -61,6 +61,7 @@ it('the release archive runs a cluster and `corral try` on a machine without Nod
   expect(await readdir(join(unpackDir, 'bin'))).toEqual(['corral']);
   expect(stdout.split('\n'), stderr).toEqual([
     'no node',
+    expect.stringMatching(/^corral .*commit [0-9a-f]{12}(-dirty)?\)$/),
     expect.stringMatching(/^killed n\d \(leader$/),
     'OK',
     'world',
@@ -73,6 +74,7 @@ it('the release archive runs a cluster and `corral try` on a machine without Nod
 const script = `set -e
   command -v node || echo no node
   export LC_ALL=C.UTF-8 PATH=/corral/bin:$PATH
+  corral version
   corral up --quiet >&2
   corral fault kill leader | grep -o 'killed .* (leader'
   corral etcdctl put hello world

@@ -96,6 +96,7 @@ it('the npm package works in a project that installs it', async () => {
   const testOutcomes = parseTestOutcomes((await vitestRun).stdout);
 
   expect(npmInstall.stderr, 'npm warnings').toBe('');
+  expect((await corral('version')).stdout).toMatch(/commit [0-9a-f]{12}(-dirty)?\)/);
   expect(typeCheck).toMatchObject({ stdout: '' });
   expect(missingExamplesError).toMatchObject({
     stderr: expect.stringContaining(`fix     cp -r ${packageDir}/examples .\n`) as string,

@@ -1,4 +1,4 @@
-// Reads Corral's version from package.json.
+// Reads Corral's version from package.json, and the commit that the build recorded.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
@@ -16,4 +16,11 @@ function findPackageDir(dir: string): string {
 export function version(): string {
   const path = join(packageDir, 'package.json');
   return (JSON.parse(readFileSync(path, 'utf8')) as { readonly version: string }).version;
+}
+
+/** Returns the commit that tools/build/record-commit.js recorded, or undefined if it is unknown. */
+export function readCommit(): string | undefined {
+  const path = join(packageDir, 'dist/commit.txt');
+  const commit = existsSync(path) ? readFileSync(path, 'utf8') : '';
+  return commit === '' ? undefined : commit;
 }

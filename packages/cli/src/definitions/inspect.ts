@@ -98,7 +98,7 @@ export function addInspectCommands(program: Command, context: Context, exit: Exi
       program
         .command('version')
         .description(
-          'show the versions of Corral and Node, and the etcd versions that Corral reports',
+          "show Corral's version and commit, the etcd versions that it reports, and Node's version",
         ),
     ),
   ).action(async (flags: CommonOptions) =>

@@ -10,7 +10,7 @@ import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
 import { formatTable, wrap } from '../../render/table.js';
 import { findSubcommand } from '../../args/normalize.js';
-import { version } from '../../context/version.js';
+import { readCommit, version } from '../../context/version.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions } from '../../options/output-format.js';
 
@@ -36,14 +36,19 @@ export async function runVersion(flags: CommonOptions, context: Context): Promis
   const format = readOutputFormat(flags);
   const versions = {
     corral: version(),
+    commit: readCommit() ?? null,
     etcd: '2.3.8',
     etcd3: '3.6.14',
     node: process.versions.node,
   };
   if (format !== 'table') await printObject(context, format, versions);
   else {
-    const { corral, etcd, etcd3, node } = versions;
-    printOut(context, `corral ${corral} (etcd ${etcd3}, etcd2 ${etcd}, node ${node})\n`);
+    const { corral, commit, etcd, etcd3, node } = versions;
+    const commitNote = commit === null ? '' : `, commit ${commit}`;
+    printOut(
+      context,
+      `corral ${corral} (etcd ${etcd3}, etcd2 ${etcd}, node ${node}${commitNote})\n`,
+    );
   }
 }
 
