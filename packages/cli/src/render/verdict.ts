@@ -81,6 +81,10 @@ export type CheckMetadata = {
   readonly repeat?: string;
   /** Identifies the code that was tested. */
   readonly code?: string;
+  /** The version of Corral that ran the check. */
+  readonly corral?: string;
+  /** The commit from which that version was built, if it is known. */
+  readonly commit?: string;
 };
 
 /**
@@ -181,6 +185,7 @@ export function renderVerdict(
     ],
     ['its test failed with', metadata.testFailure],
     ['tested code', metadata.code],
+    ['checked with', describeBuild(metadata)],
     ['report', reportPath],
     [
       'reproduce',
@@ -197,6 +202,10 @@ export function renderVerdict(
 
 /** One line of the statistics below the verdict. A row whose `text` is undefined is not printed. */
 type Row = readonly [name: string, text: string | undefined];
+
+function describeBuild({ corral, commit }: CheckMetadata): string | undefined {
+  return corral && `corral ${corral}${commit === undefined ? '' : `, commit ${commit}`}`;
+}
 
 /**
  * Returns the headline of a check that passed. It states what was verified, and then what was not tested, so

@@ -9,7 +9,8 @@ import {
   toCheckMetadata,
 } from '../../src/commands/check/results.js';
 import type { EtcdOutcome } from '../../src/commands/check/target.js';
-import { createTempHome } from '../run-cli.js';
+import { readCommit, version } from '../../src/context/version.js';
+import { createTempHome, runInProcess } from '../run-cli.js';
 import { emptyOutcome, writeAndRead } from './etcd-outcome.js';
 
 const metadata = {
@@ -76,6 +77,19 @@ it.each([
     expect(await reevaluateHistories(dir)).toMatchObject(expected);
   },
 );
+
+it("saves Corral's version and commit, which the report shows", async () => {
+  const dir = createTempHome(onTestFinished);
+  const histories = [writeAndRead('x')];
+  saveOutcome(dir, evaluateEtcdOutcome({ ...emptyOutcome, histories }, 7), dir);
+
+  const { metadata: saved } = await reevaluateHistories(dir);
+  const { stdout } = await runInProcess(['check', 'report', dir], { home: dir });
+
+  expect([saved.corral, saved.commit]).toEqual([version(), readCommit()]);
+  const [, corral, commit] = /^ checked with +corral (\S+?)(?:, commit (.+))?$/m.exec(stdout) ?? [];
+  expect([corral, commit]).toEqual([version(), readCommit()]);
+});
 
 it('leaves out nothing on a cluster without services or other members', () => {
   const scope = describeScope({ nodes: [{}] }, { expectsExits: false, notCovered: [] });

@@ -7,6 +7,7 @@ import { evaluateHistory, readResults, writeReport, writeResults } from '@corral
 import { mergeResults } from '@corral/cluster/internal/check';
 import type { CheckResult } from '@corral/cluster/check';
 import { exitCodes, shellQuote } from '@corral/kit';
+import { readCommit, version } from '../../context/version.js';
 import { verdictExitCode } from '../../render/verdict.js';
 import type { CheckMetadata } from '../../render/verdict.js';
 import { countRuns, writeReproScript } from './repro-script.js';
@@ -95,7 +96,9 @@ export function saveOutcome(
   const command = `${replayCommand}${reliability === undefined ? '' : ` --repeat ${countRuns(reliability)}`}`;
   const { repeat = `${command} --schedule ${shellQuote(join(dir, schedulePath))}` } =
     outcome.metadata;
-  const metadata = { ...outcome.metadata, repeat };
+  const commit = readCommit();
+  const build = { corral: version(), ...(commit !== undefined && { commit }) };
+  const metadata = { ...outcome.metadata, ...build, repeat };
   const subdirs = listSubdirs(metadata);
   const saved = parts.map(({ history, result }, i) => {
     const subdir = subdirs[i] ?? '';
