@@ -14,6 +14,11 @@ export function findBreakingChanges(released: Contract, current: Contract): read
       ];
     }),
   );
+  const memberProblems = Object.entries(released.members).flatMap(([path, names]) =>
+    names
+      .filter((name) => current.members[path]?.includes(name) !== true)
+      .map((name) => `${path}.${name} is missing`),
+  );
   const flagProblems = Object.entries(released.programs).flatMap(([command, releasedFlags]) => {
     const currentFlags = current.programs[command];
     if (currentFlags === undefined) return [`${command}: the command is missing`];
@@ -27,7 +32,7 @@ export function findBreakingChanges(released: Contract, current: Contract): read
       .filter((field) => !currentFields.some((currentField) => isSameField(field, currentField)))
       .map((field) => `${request}: "${field}" is missing from the JSON output`);
   });
-  return [...exportProblems, ...flagProblems, ...responseProblems];
+  return [...exportProblems, ...memberProblems, ...flagProblems, ...responseProblems];
 }
 
 /**

@@ -30,6 +30,7 @@ export async function recordRelease(root: string, name: string): Promise<string>
 export function parseContract(text: string): ReleasedContract {
   let releases: readonly string[] = [];
   const exports: Record<string, Record<string, ExportKind>> = {};
+  const members: Record<string, readonly string[]> = {};
   const programs: Record<string, readonly string[]> = {};
   const responses: Record<string, readonly string[]> = {};
   for (const section of text.trim().split(/\n+(?=\S)/)) {
@@ -39,6 +40,7 @@ export function parseContract(text: string): ReleasedContract {
     const subject = heading.slice(keyword.length + 1);
     const items = lines.flatMap((line) => line.trim().split(', '));
     if (keyword === 'releases') releases = items;
+    else if (keyword === 'members') members[subject] = items;
     else if (keyword === 'flags') programs[subject] = items;
     else if (keyword === 'response') responses[subject] = items;
     else if (keyword === 'values' || keyword === 'types') {
@@ -46,7 +48,7 @@ export function parseContract(text: string): ReleasedContract {
       for (const name of items) kinds[name] = keyword === 'values' ? 'value' : 'type';
     } else throw new Error(`cannot parse the contract: unknown heading "${heading}"`);
   }
-  return { releases, exports, programs, responses };
+  return { releases, exports, members, programs, responses };
 }
 
 export function formatContract(contract: ReleasedContract): string {
@@ -56,7 +58,10 @@ export function formatContract(contract: ReleasedContract): string {
       return names.length === 0 ? [] : [formatSection(`${kind}s ${entry}`, names.sort())];
     }),
   );
-  const formatLists = (keyword: string, lists: Contract['programs' | 'responses']): string =>
+  const formatLists = (
+    keyword: string,
+    lists: Contract['members' | 'programs' | 'responses'],
+  ): string =>
     sortEntries(lists)
       .map(([subject, items]) => formatSection(`${keyword} ${subject}`, [...items].sort()))
       .join('\n');
@@ -64,6 +69,7 @@ export function formatContract(contract: ReleasedContract): string {
     header,
     formatSection('releases', contract.releases),
     exportSections.join('\n'),
+    formatLists('members', contract.members),
     formatLists('flags', contract.programs),
     formatLists('response', contract.responses),
   ];

@@ -1,7 +1,9 @@
-// The contract: the exports, flags and responses that users of any release rely on. Each release is
-// merged into it once, and all later builds are compared with it.
+// The contract: the exports, members, flags and responses that users of any release rely on. Each
+// release is merged into it once, and all later builds are compared with it.
 import { listExports } from './exports.js';
 import type { Exports } from './exports.js';
+import { findPublicEntries, listMembers } from './members.js';
+import type { MembersByPath } from './members.js';
 import { listCommandFlags } from './programs.js';
 import type { FlagsByCommand } from './programs.js';
 import { listResponseShapes } from './responses.js';
@@ -9,11 +11,12 @@ import type { ResponseShapes } from './responses.js';
 
 export type Contract = {
   readonly exports: Exports;
+  readonly members: MembersByPath;
   readonly programs: FlagsByCommand;
   readonly responses: ResponseShapes;
 };
 
-/** Lists what the built checkout at `root` offers. `released` names the hidden commands to try. */
+/** Lists what the built checkout at `root` offers. `released` names the hidden commands and the types to look up. */
 export async function listContract(root: string, released: Contract): Promise<Contract> {
   // The first two listings use child processes, which run while this process reads the exports.
   const listings = Promise.all([
@@ -21,8 +24,9 @@ export async function listContract(root: string, released: Contract): Promise<Co
     listResponseShapes(root),
   ]);
   const exports = listExports(root);
+  const members = listMembers(root, findPublicEntries(root), Object.keys(released.members));
   const [programs, responses] = await listings;
-  return { exports, programs, responses };
+  return { exports, members, programs, responses };
 }
 
 /** Returns the contract that a build satisfies exactly if it satisfies both `a` and `b`. */
@@ -31,6 +35,7 @@ export function mergeContracts(a: Contract, b: Contract): Contract {
     exports: mergeRecords(a.exports, b.exports, (kindsA, kindsB) =>
       mergeRecords(kindsA, kindsB, (kindA, kindB) => (kindA === 'value' ? kindA : kindB)),
     ),
+    members: mergeRecords(a.members, b.members, union),
     programs: mergeRecords(a.programs, b.programs, union),
     responses: mergeRecords(a.responses, b.responses, mergeFields),
   };

@@ -1,7 +1,8 @@
 // Lists the names that each package entry point exports, and whether each name is a value or a type.
 import { join } from 'node:path';
-import { API, ModuleKind, ScriptTarget, SymbolFlags } from 'typescript/sync';
+import { API, SymbolFlags } from 'typescript/sync';
 import { listInstalledPackages } from './packages.js';
+import { createChecker } from './type-checker.js';
 
 export type ExportKind = 'value' | 'type';
 export type Exports = Readonly<Record<string, Readonly<Record<string, ExportKind>>>>;
@@ -24,18 +25,10 @@ export function listExports(root: string): Exports {
     ),
   );
   using compiler = new API({ cwd: root });
-  const compilerOptions = {
-    module: ModuleKind.NodeNext,
-    target: ScriptTarget.ES2023,
-    customConditions: ['@corral/source'],
+  const checker = createChecker(compiler, [...new Set(entries.values())], {
     types: [],
     noLib: true,
-  };
-  const snapshot = compiler.createSnapshot({
-    createPrograms: [{ rootFiles: [...new Set(entries.values())], compilerOptions }],
   });
-  const checker = snapshot.getProject(snapshot.operation.createdPrograms[0].id)?.checker;
-  if (checker === undefined) throw new Error('the compiler has no project of the packages');
   const exportsByEntry = [...entries]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([entry, file]) => {

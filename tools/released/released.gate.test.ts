@@ -1,4 +1,4 @@
-// Checks backward compatibility: every export, flag and JSON field in contract.txt must still exist.
+// Checks backward compatibility: every export, member, flag and JSON field in contract.txt must still exist.
 // `node tools/released/record-release.js NAME` merges a new release into that file.
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -17,6 +17,7 @@ const root = join(import.meta.dirname, '../..');
 describe('findBreakingChanges', () => {
   const released: Contract = {
     exports: { '@corral/kit': { Clock: 'type', poll: 'value' } },
+    members: { 'corral: Cluster': ['down', 'kill'], 'corral: Cluster.kill()': ['node'] },
     programs: { 'corral up': ['--central', '-o'], 'corral ls': [] },
     responses: { 'corral ls': ['[].name string', '[].leader'] },
   };
@@ -24,6 +25,7 @@ describe('findBreakingChanges', () => {
   it('accepts added exports, flags and fields', () => {
     const current: Contract = {
       exports: { '@corral/kit': { Clock: 'value', poll: 'value', more: 'value' } },
+      members: { ...released.members, 'corral: Cluster': ['down', 'kill', 'more'] },
       programs: { 'corral up': ['--central', '--more', '-o'], 'corral ls': ['-o'] },
       responses: { 'corral ls': ['[].name string', '[].leader string', '[].more number'] },
     };
@@ -31,9 +33,10 @@ describe('findBreakingChanges', () => {
     expect(findBreakingChanges(released, current)).toEqual([]);
   });
 
-  it('reports each missing export, command, flag and field', () => {
+  it('reports each missing export, member, command, flag and field', () => {
     const current: Contract = {
       exports: { '@corral/kit': { poll: 'type' } },
+      members: { 'corral: Cluster': ['down'] },
       programs: { 'corral up': ['-o'] },
       responses: { 'corral ls': ['[].name number'] },
     };
@@ -41,6 +44,8 @@ describe('findBreakingChanges', () => {
     expect(findBreakingChanges(released, current)).toEqual([
       '@corral/kit: Clock is missing. Keep exporting it from here, even if the code has moved',
       '@corral/kit: poll is exported only as a type. Keep exporting it from here, even if the code has moved',
+      'corral: Cluster.kill is missing',
+      'corral: Cluster.kill().node is missing',
       'corral up: --central is missing',
       'corral ls: the command is missing',
       'corral ls: "[].name string" is missing from the JSON output',
@@ -52,6 +57,7 @@ describe('findBreakingChanges', () => {
 describe('compareNewExports', () => {
   const withExports = (exports: Contract['exports']): Contract => ({
     exports,
+    members: {},
     programs: {},
     responses: {},
   });
@@ -87,11 +93,13 @@ describe('compareNewExports', () => {
 describe('the contract of two releases', () => {
   const first: Contract = {
     exports: { kit: { A: 'value', B: 'type', C: 'type' } },
+    members: { 'corral: typeof A': ['a'] },
     programs: { 'corral up': ['-o'], 'corral ls': [] },
     responses: { 'store: GET /': ['.a', '.b string', '.c', '.d number'] },
   };
   const second: Contract = {
     exports: { kit: { A: 'type', B: 'value' }, raft: { D: 'value' } },
+    members: { 'corral: typeof A': ['b'] },
     programs: { 'corral up': ['--central', '-o'] },
     responses: { 'store: GET /': ['.a string', '.b', '.c.e number', '.d string'] },
   };
@@ -99,6 +107,7 @@ describe('the contract of two releases', () => {
   it('keeps everything of both, and prefers values and typed fields', () => {
     expect(mergeContracts(first, second)).toEqual({
       exports: { kit: { A: 'value', B: 'value', C: 'type' }, raft: { D: 'value' } },
+      members: { 'corral: typeof A': ['a', 'b'] },
       programs: { 'corral up': ['-o', '--central'], 'corral ls': [] },
       responses: {
         'store: GET /': ['.b string', '.c', '.d number', '.a string', '.c.e number', '.d string'],
