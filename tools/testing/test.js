@@ -12,7 +12,7 @@
 // If a source has changed since the last one, tests then import the sources, but programs stay outdated.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { listPackageDirs } from '../build/package-dirs.js';
@@ -124,6 +124,9 @@ async function buildAndTest() {
   const buildStatus = skipsBuild ? 0 : await run('sh', build);
   if (buildStatus !== 0)
     return createFailedResult(`the build (${build.join(' ')}) exited with ${buildStatus}`);
+  // A commit changes no file, so a package that needs no rebuild may still name the previous commit.
+  if (!skipsBuild)
+    copyFileSync(join(root, 'packages/cli/dist/commit.txt'), join(root, 'dist/commit.txt'));
 
   const status = await run(process.execPath, [vitest, 'run', ...vitestArgs]);
   const result = readResult(resultFile);
