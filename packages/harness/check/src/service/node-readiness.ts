@@ -73,8 +73,12 @@ export class NodeReadiness {
       return requests.some(isAcknowledgedWrite) ? undefined : 'it no longer acknowledges writes';
     if (requests.some(hasSucceeded)) return undefined;
     const copy = readsCopy ? await this.readCopy(node, signal) : undefined;
-    if (copy !== undefined)
-      return typeof copy === 'string' ? `its copy cannot be read (${copy})` : undefined;
+    if (typeof copy === 'string') return `its copy cannot be read (${copy})`;
+    if (copy !== undefined) {
+      if (this.#isCurrent(node, copy, since)) return undefined;
+      await hold(copyIntervalMs, signal);
+      return 'its copy does not receive new writes';
+    }
     // Roles change, so a node may do what any node did at the start.
     return this.unresponsive.length > 0 || this.#responds(node, since)
       ? undefined
@@ -104,6 +108,16 @@ export class NodeReadiness {
     if (result.kind === 'ok') return result.value;
     await hold(copyIntervalMs, signal);
     return result.failure;
+  }
+
+  /** Whether the copy has the last write before `since`, or a later one in case that write was lost. */
+  #isCurrent(node: string, copy: readonly string[], since: number): boolean {
+    const operations = this.findCopyReader(node)?.history.operations ?? [];
+    const index = operations.findLastIndex(
+      (request) => isAcknowledgedWrite(request) && request.invokedAt <= since,
+    );
+    const recentIds = new Set(operations.slice(index).map(({ key }) => key));
+    return index < 0 || copy.some((id) => recentIds.has(id));
   }
 
   /** A node without a client counts as responding, because nothing can show otherwise. */

@@ -13,7 +13,7 @@ const schedule = {
   version: 1,
   rounds: [toRound('pause w1', 'kill-unit w2'), toRound('kill w3')],
 } as const;
-const timeOut = () => Promise.reject(new ClusterError('E_TIMEOUT', 'too slow'));
+const timeOut = (): Promise<never> => Promise.reject(new ClusterError('E_TIMEOUT', 'too slow'));
 
 function run(
   service: FaultableService,
@@ -224,7 +224,7 @@ it('runs the recovery command only when the service does not return by itself', 
 });
 
 it.for([
-  ['does not help', () => undefined, 'E_TIMEOUT', 'did not recover'],
+  ['does not help', (): void => undefined, 'E_TIMEOUT', 'did not recover'],
   ['fails', timeOut, 'E_FAILED', 'the recovery command failed (too slow)'],
   ['hangs', () => new Promise(() => undefined), 'E_FAILED', 'did not finish within 60 s'],
 ] as const)('ends the run if the recovery command %s', async ([, recover, code, message]) => {

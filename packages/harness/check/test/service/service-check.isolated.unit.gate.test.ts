@@ -280,7 +280,7 @@ describe('verification', () => {
 
   it.for([
     [90_000, 300_000, []],
-    [30_000, 5_000, ['diverged']],
+    [30_000, 5_000, ['diverged', 'not-recovered']],
   ] as const)(
     'a copy that lags for %i ms, with a recovery time of %i ms, has the anomalies %j',
     async ([catchUpMs, recoveryMs, anomalies]) => {

@@ -284,7 +284,8 @@ export async function writeUnitLogs(
     for (const unit of units) {
       const lines = await cluster.access(node, environment).lastLines(unit, logLinesMax);
       const name = units.length === 1 ? node.name : `${node.name}.${unit}`;
-      writeFileSync(join(dir, 'logs', `${name}.log`), lines.map((line) => `${line}\n`).join(''));
+      const notice = lines.length < logLinesMax ? [] : ['[earlier lines were omitted]'];
+      writeFileSync(join(dir, 'logs', `${name}.log`), [...notice, ...lines, ''].join('\n'));
     }
   }
 }
