@@ -90,7 +90,7 @@ it('says where to run it if it finds no project', () => {
 
   expect(run('artifacts')).toMatchObject({
     status: 2,
-    stderr: expect.stringContaining('cannot find corral.yaml'),
+    stderr: expect.stringContaining('cannot find corral.yaml') as string,
   });
 });
 

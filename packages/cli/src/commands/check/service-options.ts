@@ -72,10 +72,12 @@ function readTimeLimit(option: string, text: string | undefined): number | undef
 export function formatServiceOptions(
   { client, workload, seed, clients, rate, recoveryMs, requestTimeoutMs }: ServiceCheckOptions,
   unit: string,
+  { recoveryCommand }: Pick<CheckFlags, 'recoveryCommand'> = {},
 ): readonly string[] {
   return [
     `--client ${shellQuote(client.command)} --unit ${shellQuote(unit)} --workload ${workload}`,
     `--seed ${seed} --clients ${clients} --rate ${rate}`,
+    ...(recoveryCommand === undefined ? [] : [`--recovery-command ${shellQuote(recoveryCommand)}`]),
     ...(recoveryMs === undefined ? [] : [`--recovery-time ${recoveryMs}ms`]),
     ...(requestTimeoutMs === undefined ? [] : [`--request-timeout ${requestTimeoutMs}ms`]),
   ];

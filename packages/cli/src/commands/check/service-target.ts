@@ -79,10 +79,7 @@ export async function createServiceTarget(
     metadata: toServiceMetadata(run, { ...options, unit }),
     replayCommand: [
       'corral check run',
-      ...formatServiceOptions(options, Object.keys(nodesByUnit).join(',')),
-      ...(recoveryCommand === undefined
-        ? []
-        : [`--recovery-command ${shellQuote(recoveryCommand)}`]),
+      ...formatServiceOptions(options, Object.keys(nodesByUnit).join(','), flags),
       ...host.arguments,
     ].join(' '),
   });

@@ -175,8 +175,8 @@ it('fails the recovery if the exits continue for all of its time', async () => {
 
 it('does not count the delay before a restart as a stable time', async () => {
   const service = createExitingService(Array.from({ length: 50 }, (_, i) => i * 20_000));
-  service.restoreUnit = async () =>
-    void (await systemClock.sleep(Math.max(0, 10_000 - (systemClock.now() % 20_000))));
+  service.restoreUnit = () =>
+    systemClock.sleep(Math.max(0, 10_000 - (systemClock.now() % 20_000))).then(() => undefined);
 
   expect((await run(service)).runError?.message).toContain('keeps exiting on w2');
 });
