@@ -82,7 +82,7 @@ it('reduces a loss to one fault, keeps the evidence, and removes its cluster', a
 
   const kept = await check('--config', 'fixed.yaml', '--keep-ports');
 
-  expect(kept.stderr).toMatch(new RegExp(`error.*${port}`, 'i'));
+  expect(kept.stderr).toMatch(new RegExp(`E_PORT_TAKEN.*${port}`));
   expect(stderr).toContain(`drops the fixed host ports of w1=${port}:8000`);
   expect(code, stdout + stderr).toBe(9);
   expect(stdout).toMatch(/^FAIL {2}\d+ of \d+ acknowledged writes were lost/);

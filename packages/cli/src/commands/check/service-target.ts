@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { listUnitsOn, runServiceCheck, startClientTrial } from '@corral/check/internal/service';
 import type { CheckedService, ClientCommand, ServiceRun } from '@corral/check/internal/service';
 import { openService, runRecoveryCommand, writeUnitLogs } from '@corral/cluster/internal/check';
-import { ClusterError, errorMessage, escapeControls, shellQuote } from '@corral/kit';
+import { ClusterError, errorMessage, escapeControls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
