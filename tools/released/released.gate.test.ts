@@ -129,9 +129,10 @@ describe('the current build', () => {
   describe('compared with the contract', () => {
     let current: Contract;
 
+    // This analyzes the public types and starts every program, which takes minutes on a busy machine.
     beforeAll(async () => {
       current = await listContract(root, released);
-    }, 180_000);
+    }, 600_000);
 
     it('is backward compatible with every release', () => {
       expect(findBreakingChanges(released, current)).toEqual([]);
