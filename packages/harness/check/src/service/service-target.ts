@@ -1,15 +1,17 @@
 // The user's service as the target of a schedule.
 import { setMaxListeners } from 'node:events';
-import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
+import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
 import { isAcknowledgedWrite } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
-import { hold, unlessAborted } from '../engine/waits.js';
+import { hold } from '../engine/waits.js';
 import { probe } from '../workload/service-workload.js';
 import { Workload } from '../workload/workload.js';
 import { BypassDetector } from './bypass-detector.js';
 import type { ServiceLayout } from './fault-kinds.js';
+import { describeTimeout, withRecoveryCommand } from './manual-recovery.js';
+import type { RecoveryOptions } from './manual-recovery.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from './node-readiness.js';
 import { waitForNode, waitForWrites } from './overtime.js';
@@ -27,13 +29,6 @@ export interface FaultableService extends FaultInjector, ExitSource {
   /** Starts the node's units if they are down, and waits until they stay up. Describes those that do not. */
   restoreUnit(node: string, withinMs: number, signal?: AbortSignal): Promise<string | undefined>;
 }
-
-export type RecoveryOptions = {
-  readonly recoveryMs?: number | undefined;
-  /** Runs the user's recovery command, if the service has not recovered by itself. */
-  readonly recover?: ((signal: AbortSignal) => unknown) | undefined;
-  readonly signal?: AbortSignal | undefined;
-};
 
 /** A single acknowledgment may be the late response to a write from before the fault. */
 const recoveryWrites = 10;
@@ -181,31 +176,14 @@ export class ServiceTarget implements Target {
     }
   }
 
-  /** If `wait` times out, runs the recovery command and repeats `wait` once. */
-  async #withRecoveryCommand(wait: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    const recover = this.#recover;
-    if (recover === undefined) return wait();
-    const problem = await wait().then(() => undefined, describeTimeout);
-    if (problem === undefined) return;
-    signal.throwIfAborted();
-    this.manualRecoveries.push({ at: systemClock.now(), after: this.#lastFaults });
-    const limitMs = Math.max(this.#recoveryMs, recoveryTimeoutMs);
-    const timeUp = new AbortController();
-    const timer = systemClock.setTimer(limitMs, () =>
-      timeUp.abort(new Error(`it did not finish within ${limitMs / 1_000} s`)),
-    );
-    const stop = AbortSignal.any([signal, timeUp.signal]);
-    try {
-      await unlessAborted(Promise.resolve(recover(stop)), stop);
-    } catch (cause) {
-      signal.throwIfAborted();
-      // A broken command says nothing about the service, so the code is not E_TIMEOUT.
-      const message = `the recovery command failed (${errorMessage(cause)}); it ran because ${problem}`;
-      throw new ClusterError('E_FAILED', message, { cause });
-    } finally {
-      timer.cancel();
-    }
-    return wait();
+  #withRecoveryCommand(wait: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    return withRecoveryCommand(wait, {
+      recover: this.#recover,
+      recoveryMs: this.#recoveryMs,
+      signal,
+      onCommand: () =>
+        this.manualRecoveries.push({ at: systemClock.now(), after: this.#lastFaults }),
+    });
   }
 
   async #waitForRecovery(after: string, signal: AbortSignal): Promise<void> {
@@ -321,10 +299,4 @@ export class ServiceTarget implements Target {
       return typeof copy === 'object' && copy.includes(lastWrites.get(reader)?.key ?? '');
     };
   }
-}
-
-/** Returns the message of a timeout, and throws any other error. */
-function describeTimeout(error: unknown): string {
-  if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-  return errorMessage(error);
 }
