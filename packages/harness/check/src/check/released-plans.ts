@@ -3,6 +3,7 @@ import { seededPrng, systemClock } from '@corral/kit';
 import { formatSeconds } from '@corral/kit/internal';
 import { isCentral } from '../cluster-view.js';
 import { resolveRoles, toFaultSpecs } from '../engine/layout.js';
+import { autoHealMarginMs } from '../engine/round.js';
 import type { Round } from '../engine/schedule.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { NamedStep } from '../engine/target.js';
@@ -41,8 +42,6 @@ export type FaultOutcome = {
   /** The time from healing the fault until the cluster was healthy. */
   readonly healthyAfterMs: number;
 };
-
-const autoHealMarginMs = 20_000;
 
 /** Runs the chosen workloads under the faults of `plan`. Errors after the clients have started are returned, not thrown. */
 export function runCheck(
@@ -105,7 +104,7 @@ export function createNemesisPlan(
     nameOf: ({ kind }) => kind,
     strike: async (fault, { hold, violated: signal }) => {
       const inject = (spec: FaultSpec) =>
-        cluster.inject(spec, withoutWarnings(fault.holdMs + autoHealMarginMs));
+        cluster.inject(spec, withoutWarnings(fault.holdMs + autoHealMarginMs.etcd));
       const { victims, healthyAfterMs } = await runFaultCycle(cluster, fault, {
         inject,
         hold,

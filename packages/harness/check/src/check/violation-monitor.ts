@@ -4,7 +4,11 @@ import { acknowledgedChanges, checkHistory, checkLocks, checkWatch } from '@corr
 import type { CheckOptions, History } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { Timer } from '@corral/kit';
-import { isVerificationDue, shortHistoryMax } from '../engine/verification-budget.js';
+import {
+  isVerificationDue,
+  quickSearchOptions,
+  shortHistoryMax,
+} from '../engine/verification-budget.js';
 import type { Workload } from '../workload/workload.js';
 
 export type ViolationSources = {
@@ -18,7 +22,6 @@ export type ViolationSources = {
 };
 
 const intervalMs = 1_000;
-const quickSearchOptions = { stepsMax: 200_000 };
 /**
  * How long a step of the check must last before the monitor looks for crashed members. Looking is expensive,
  * because it reads the members' logs.

@@ -17,7 +17,7 @@ export const writeGapMsMax = 1_000;
 const headStartMsMax = 30_000;
 const missedWritesMin = 10;
 /** Faults heal by themselves this long after their planned end, in case this process dies first. */
-const autoHealMarginMs = { etcd: 20_000, service: 120_000 };
+export const autoHealMarginMs = { etcd: 20_000, service: 120_000 };
 
 export type RoundContext = Pick<Target, 'layout' | 'clients'> & {
   readonly control: NodeControl;

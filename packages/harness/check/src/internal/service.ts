@@ -14,3 +14,4 @@ export type { RunningWorkload } from '../service/node-readiness.js';
 export { runServiceCheck } from '../service/service-check.js';
 export type { CheckedService, ServiceCheckOptions, ServiceRun } from '../service/service-check.js';
 export { describeSuspectedRounds } from '../service/suspected-rounds.js';
+export { listStoppedNodes } from '../service/stopped-nodes.js';

@@ -4,9 +4,8 @@ import { pluralize, systemClock } from '@corral/kit';
 import type { FaultInjector } from '../engine/target.js';
 import { isAcknowledgedWrite, listEndedSince, listSentSince } from '../engine/traffic.js';
 import type { Clients } from '../engine/traffic.js';
-import type { Fault, FaultRecord } from '../faults.js';
-
-const crashKinds: ReadonlySet<Fault['kind']> = new Set(['kill', 'power-loss', 'stop', 'corrupt']);
+import type { FaultRecord } from '../faults.js';
+import { listStoppedNodes } from './stopped-nodes.js';
 
 export class BypassDetector implements FaultInjector {
   readonly #injector: FaultInjector;
@@ -78,7 +77,5 @@ export class BypassDetector implements FaultInjector {
 
 /** The kill of a unit does not count, because its restart policy may start it again at any time. */
 function listCrashedNodes({ spec }: FaultRecord): readonly string[] {
-  return 'node' in spec && crashKinds.has(spec.kind) && !('unit' in spec)
-    ? spec.node.split(',')
-    : [];
+  return 'unit' in spec ? [] : listStoppedNodes(spec);
 }

@@ -5,7 +5,7 @@ import type { Round } from '../engine/schedule.js';
 import { isAcknowledgedWrite } from '../engine/traffic.js';
 import type { Clients } from '../engine/traffic.js';
 
-/** Fewer requests of one kind may all fail by chance, for example because they were sent to replicas. */
+/** A kind of request is reported only after this many failures, because a few requests may all have gone to replicas. */
 const failedRequestsMin = 10;
 /** A run needs this many acknowledged writes for each round. The total limit lets a longer run make up for a slow client. */
 const requiredWrites = { perRound: 20, max: 100 };

@@ -4,6 +4,7 @@ import { checkHistory } from '@corral/history-checker';
 import type { Outcome } from '@corral/history-checker';
 import { randomPrng, seededPrng, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
+import { quickSearchOptions } from '../engine/verification-budget.js';
 import type { IdSequence } from './id-sequence.js';
 import { reject, requireSuccess, retryCall } from './service-calls.js';
 import type { CallContext } from './service-calls.js';
@@ -17,8 +18,6 @@ import type { ServiceEnvironment, ServiceRequest, WorkloadProbe } from './servic
  * this keeps each linearizability search small.
  */
 const writesPerKey = 100;
-/** The search blocks the clients, so a hard one is left to the end of the run. */
-const quickSearch = { stepsMax: 200_000 };
 const readAction = { kind: 'get', quorum: true } as const;
 
 type Register = {
@@ -54,7 +53,7 @@ export class RegisterWorkload extends ServiceWorkload {
         'a read',
         this.#options.nodes?.length ?? 1,
       );
-      return checkHistory(this.settledHistory, quickSearch).kind === 'violation';
+      return checkHistory(this.settledHistory, quickSearchOptions).kind === 'violation';
     };
     return {
       ...this.#options,

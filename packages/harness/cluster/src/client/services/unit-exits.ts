@@ -1,7 +1,7 @@
 // Finds the exits of the service's units that no fault caused. It reads their logs, because systemd's count of
 // restarts is lost in a reboot, and misses a unit that has no restart policy.
 import type { FaultSpec } from '@corral/check';
-import { listUnitsOn } from '@corral/check/internal/service';
+import { listStoppedNodes, listUnitsOn } from '@corral/check/internal/service';
 import type { ServiceLayout, UnitExit } from '@corral/check/internal/service';
 import { systemClock } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -23,12 +23,6 @@ type LogCursor = {
 
 /** systemd may log an exit after the injection has ended. */
 const logDelayMs = 3_000;
-
-/** Lists the nodes on which the fault ends processes. */
-export function listStoppedNodes(spec: FaultSpec): readonly string[] {
-  const endsProcesses = ['kill', 'stop', 'power-loss', 'corrupt'].includes(spec.kind);
-  return endsProcesses && 'node' in spec ? spec.node.split(',') : [];
-}
 
 export class UnitExitReader {
   readonly #cluster: HostCluster;
