@@ -114,6 +114,10 @@ export function prepareFaults(
     if (signal?.aborted === true) runError ??= asClusterError(signal.reason);
     if (isGenerated && Object.keys(run.faults).length === 0)
       runError ??= asClusterError(`no fault was injected: ${run.notCovered[0] ?? tooShortReason}`);
+    if (runError === undefined && !run.hasAnomaly)
+      runError = await target
+        .confirmRecovery(run.periods.at(-1)?.to ?? Infinity)
+        .then(() => undefined, asClusterError);
     const endReason = runError === undefined && !run.hasAnomaly ? tooShortReason : endedEarlyReason;
     const gaps = schedule === undefined ? listCoverageGaps(run, layout, requested, endReason) : [];
     const { finding: bypass, hasSeenOutage } = target.bypassDetector;

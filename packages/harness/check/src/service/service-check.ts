@@ -20,6 +20,7 @@ import type { ClientCommand } from './client-process.js';
 import type { ClientTrial } from './client-trial.js';
 import { prepareWorkload } from './client-workload.js';
 import type { ClientWorkload, ServiceWorkloadName } from './client-workload.js';
+import { withRecoveryCommand } from './manual-recovery.js';
 import { waitForWrites } from './overtime.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
@@ -100,9 +101,14 @@ export async function runServiceCheck(
   // Report no new step after a failed round, because the progress output shows the last step as the failed
   // one.
   const finishRead = faultRun.runError ? undefined : startStep('final read', options);
-  const readError = await workload
-    .stop(withinMs, signal)
-    .then(findUnreadableCopies, asClusterError);
+  const manualRecoveries = [...faultRun.manualRecoveries];
+  const readError = await withRecoveryCommand(() => workload.stop(withinMs, signal), {
+    // After a failed recovery, the command has already run in vain.
+    recover: faultRun.runError ? undefined : options.recover,
+    recoveryMs: withinMs,
+    signal,
+    onCommand: () => manualRecoveries.push('for the final read'),
+  }).then(findUnreadableCopies, asClusterError);
   const violation = [pool.broken.reason as unknown, faultRun.runError, readError].find(
     (error) => error instanceof ContractError,
   );
@@ -114,6 +120,7 @@ export async function runServiceCheck(
     : attributeError(faultRun.runError ?? asFailedRecovery(readError), signal, pool);
   return {
     ...faultRun,
+    manualRecoveries,
     silentNodes:
       violation !== undefined || (faultRun.hasAnomaly && faultRun.isRecovered)
         ? []

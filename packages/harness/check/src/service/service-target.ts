@@ -142,6 +142,12 @@ export class ServiceTarget implements Target {
     await Promise.race([recovery, verifyRepeatedly()]).finally(() => ended.abort());
   }
 
+  /** Waits for another recovery if a unit has exited since `since`, because that may have started a crash loop. */
+  async confirmRecovery(since: number): Promise<void> {
+    const exits = await Promise.all(this.layout.targets.map((node) => this.exits.update(node)));
+    if (exits.flat().some(({ at }) => at >= since)) await this.waitUntilReady(this.#lastFaults);
+  }
+
   async hasAnomaly(): Promise<boolean> {
     if (this.#hasAnomaly) return true;
     if (!this.#isVerificationDue) {

@@ -173,6 +173,25 @@ it('fails the recovery if the exits continue for all of its time', async () => {
   expect(runError?.message).toContain('db.service keeps exiting on w2 (7 times');
 });
 
+it.for([
+  [1, undefined],
+  [50, 'E_TIMEOUT'],
+] as const)('after the last round, %i exits give the error %s', async ([length, code]) => {
+  const times: number[] = [];
+  const onProgress = (step: object): void => {
+    if ('text' in step)
+      times.push(...Array.from({ length }, (_, i) => systemClock.now() + i * 5_000));
+  };
+
+  const { runError, unexpectedExits } = await run(createExitingService(times), {
+    schedule: { version: 1, rounds: [toRound('kill w3')] },
+    onProgress,
+  });
+
+  expect(unexpectedExits).not.toEqual([]);
+  expect(runError?.code).toBe(code);
+});
+
 it('does not count the delay before a restart as a stable time', async () => {
   const service = createExitingService(Array.from({ length: 50 }, (_, i) => i * 20_000));
   service.restoreUnit = () =>

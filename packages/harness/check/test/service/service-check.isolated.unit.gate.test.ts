@@ -311,6 +311,20 @@ describe('a client that declares no features', () => {
     expect(requests.slice(lastWrite)).toContain('read-copy');
   });
 
+  it('gets the recovery command if only its final read fails', async () => {
+    let isRepaired = false;
+    const run = await check(
+      {
+        features: [],
+        intercept: (op, _, { injected }) =>
+          op === 'read' && injected.length > 0 && !isRepaired ? { type: 'fail' } : undefined,
+      },
+      { ...replay(kill), recover: () => (isRepaired = true) },
+    );
+
+    expect(run).toMatchObject({ runError: undefined, manualRecoveries: ['for the final read'] });
+  });
+
   it('may drain a queue in its read', async () => {
     const run = await check({ features: [], isQueue: true });
 

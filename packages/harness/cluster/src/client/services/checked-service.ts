@@ -52,7 +52,7 @@ export async function openService(
   const addresses: Record<string, Record<number, string>> = {};
   for (const { node, port } of plan.publishedPorts ?? [])
     (addresses[node] ??= {})[port] = requirePublishedAddress(plan, node, port).address;
-  const recovery = new UnitRecovery(cluster, layout);
+  const recovery = new UnitRecovery(cluster, layout, options.signal);
   const exits = new UnitExitReader(cluster, layout, options.environment ?? {});
   return {
     layout,

@@ -32,22 +32,26 @@ const startIfFailedScript = `if [ "$(systemctl is-active -- "$0")" = failed ]; t
 export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'restoreUnit'> {
   readonly #cluster: HostCluster;
   readonly #layout: ServiceLayout;
+  readonly #signal: AbortSignal;
   /** The last boot of each node. */
   readonly #boots = new Map<string, Boot>();
   /** The units that have been killed and not started since, as "NODE UNIT". */
   readonly #killed = new Set<string>();
 
-  constructor(cluster: HostCluster, layout: ServiceLayout) {
+  constructor(cluster: HostCluster, layout: ServiceLayout, signal = new AbortController().signal) {
     this.#cluster = cluster;
     this.#layout = layout;
+    this.#signal = signal;
   }
 
   async inject(
     ...[spec, options]: Parameters<CheckedService['inject']>
   ): Promise<FaultRecord | undefined> {
     // A fault that interrupts a boot would make the healing of the previous fault fail.
-    for (const node of 'node' in spec ? spec.node.split(',') : [])
-      await this.#boots.get(node)?.ended;
+    for (const node of 'node' in spec ? spec.node.split(',') : []) {
+      const boot = this.#boots.get(node);
+      if (boot?.state === 'pending') await unlessAborted(boot.ended, this.#signal);
+    }
     const record = await this.#cluster.inject(spec, options);
     if ('unit' in spec)
       for (const node of listStoppedNodes(spec)) this.#killed.add(`${node} ${spec.unit}`);

@@ -158,6 +158,19 @@ it('ends a healing when the unit is starting, although the boot still waits for 
   expect(commands[1]).toMatch(/= failed .*systemctl start/);
 });
 
+it('stops waiting for a boot before the next fault when it is interrupted', async () => {
+  const { cluster } = createCluster();
+  const interruption = new AbortController();
+  const service = await openService(cluster, { signal: interruption.signal });
+  cluster.heal = (faults) => (faults.length === 0 ? Promise.resolve() : never());
+  await service.heal([{ id: 1, spec: { kind: 'kill', node: 'w1' }, since: '', until: null }]);
+
+  const injection = service.inject(...killUnit);
+  interruption.abort(new Error('interrupted'));
+
+  await expect(injection).rejects.toThrow('interrupted');
+});
+
 it('finds each exit once, except for a kill and a requested stop', async () => {
   const { cluster, addLog } = createCluster();
   const service = await openService(cluster, {});
