@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 const hashLength = 12;
 /** The root package.json is left out, because publishing rewrites it before the build. */
-const codeDirs = ['packages', 'docker', 'tools/build'];
+const codePaths = ['packages', 'docker', 'tools/build', 'tsconfig.base.json'];
 
 /**
  * Returns the abbreviated commit, followed by "-dirty" if the code in a clone has uncommitted changes.
@@ -32,7 +32,7 @@ function findCloneCommit(root, environment) {
   if (git('rev-parse', '--show-prefix') !== '') return undefined;
   const commit = git('rev-parse', '--verify', 'HEAD')?.slice(0, hashLength);
   if (commit === undefined) return undefined;
-  const changes = git('--no-optional-locks', 'status', '--porcelain', '--', ...codeDirs);
+  const changes = git('--no-optional-locks', 'status', '--porcelain', '--', ...codePaths);
   return changes === '' ? commit : `${commit}-dirty`;
 }
 

@@ -125,7 +125,7 @@ async function buildAndTest() {
   if (buildStatus !== 0)
     return createFailedResult(`the build (${build.join(' ')}) exited with ${buildStatus}`);
   // A commit changes no file, so a package that needs no rebuild may still name the previous commit.
-  if (!skipsBuild)
+  if (!skipsBuild && build[1] === 'bundle')
     copyFileSync(join(root, 'packages/cli/dist/commit.txt'), join(root, 'dist/commit.txt'));
 
   const status = await run(process.execPath, [vitest, 'run', ...vitestArgs]);
