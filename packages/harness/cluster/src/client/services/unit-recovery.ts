@@ -38,7 +38,11 @@ export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'r
   /** The units that have been killed and not started since, as "NODE UNIT". */
   readonly #killed = new Set<string>();
 
-  constructor(cluster: HostCluster, layout: ServiceLayout, signal = new AbortController().signal) {
+  constructor(
+    cluster: HostCluster,
+    layout: ServiceLayout,
+    signal: AbortSignal = new AbortController().signal,
+  ) {
     this.#cluster = cluster;
     this.#layout = layout;
     this.#signal = signal;
