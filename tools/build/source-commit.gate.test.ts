@@ -21,11 +21,14 @@ function createRepository(sourceDir = '.') {
 
 it.each([
   ['package.json', ''],
+  ['tsconfig.base.json', '-dirty'],
   ['tools/build/new.js', '-dirty'],
 ])('finds the commit of a clone in which %s has changed, with the suffix "%s"', (path, suffix) => {
-  const { dir, commit } = createRepository();
+  const { dir, sh, commit } = createRepository();
   writeFileSync(join(dir, path), '');
 
+  expect(findSourceCommit(dir, env)).toBe(`${commit}${suffix}`);
+  sh('git add .');
   expect(findSourceCommit(dir, env)).toBe(`${commit}${suffix}`);
 });
 

@@ -91,6 +91,14 @@ it("saves Corral's version and commit, which the report shows", async () => {
   expect([corral, commit]).toEqual([version(), readCommit()]);
 });
 
+it("saves Corral's version with the history of the second API too", async () => {
+  const dir = createTempHome(onTestFinished);
+  const histories = [writeAndRead('x'), writeAndRead('x')];
+  saveOutcome(dir, evaluateEtcdOutcome({ ...emptyOutcome, histories, apis: ['v2', 'v3'] }, 7), dir);
+
+  expect((await reevaluateHistories(`${dir}/v3`)).metadata.corral).toBe(version());
+});
+
 it('leaves out nothing on a cluster without services or other members', () => {
   const scope = describeScope({ nodes: [{}] }, { expectsExits: false, notCovered: [] });
 

@@ -44,6 +44,14 @@ it.each([
   expect(renderVerdict(passedResult, metadata, 'page', colorContext)).toContain(coloredLabel);
 });
 
+it('shows that the build of a check had uncommitted changes', () => {
+  const metadata = { corral: '0.3.0', commit: '0123456789ab-dirty' };
+
+  expect(renderVerdict(passedResult, metadata, 'page', context)).toContain(
+    'corral 0.3.0, commit 0123456789ab-dirty\n',
+  );
+});
+
 it('names the round of a failure in the headline', () => {
   const metadata = { violation: 'n1 crashed', failedRound: 'round 2: kill n2 for 1 s' };
 
