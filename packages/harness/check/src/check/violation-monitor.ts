@@ -4,11 +4,8 @@ import { acknowledgedChanges, checkHistory, checkLocks, checkWatch } from '@corr
 import type { CheckOptions, History } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { Timer } from '@corral/kit';
-import {
-  isVerificationDue,
-  quickSearchOptions,
-  shortHistoryMax,
-} from '../engine/verification-budget.js';
+import { isVerificationDue, shortHistoryMax } from '../engine/verification-budget.js';
+import { quickSearchOptions } from '../workload/options.js';
 import type { Workload } from '../workload/workload.js';
 
 export type ViolationSources = {

@@ -4,8 +4,6 @@
 /** A history of up to this many requests is always verified. */
 export const shortHistoryMax = 20_000;
 const growthFactor = 1.2;
-/** A search for a linearization blocks the clients, so a hard one is left to the end of the run. */
-export const quickSearchOptions = { stepsMax: 200_000 };
 
 export function isVerificationDue(size: number, lastVerifiedSize: number): boolean {
   return size <= shortHistoryMax || size >= lastVerifiedSize * growthFactor;

@@ -4,6 +4,9 @@ import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { KeyCount, OperationMix } from './task-generator.js';
 
+/** A search for a linearization blocks the clients, so a hard one is left to the end of the run. */
+export const quickSearchOptions = { stepsMax: 200_000 };
+
 export type WorkloadOptions = {
   /** The number of concurrent clients. Default: 4. */
   readonly clients?: number;
