@@ -1,5 +1,4 @@
 // Chooses the values that a new cluster needs on either runtime: a token, and fixed ports on 127.0.0.1.
-import { createHash } from 'node:crypto';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { makePlan } from '../../model/planner/plan.js';
 import type { RealEtcd } from '../../model/plan/cluster-plan.js';
@@ -38,12 +37,16 @@ export async function choosePlanInputs(
 const portMin = 20_000;
 const portMax = 31_999;
 const portCount = portMax - portMin + 1;
-const portsPerContainerCluster = 48;
+const portsPerClusterNumber = 48;
+const portsPerProcessCluster = 8;
 
-/** Returns the first port to try when a process cluster needs a free port. */
-export function firstProcessPort(home: string, name: string): number {
-  const hash = createHash('sha256').update(`${home}/${name}/discovery`).digest().readUInt32BE(0);
-  return portMin + (hash % portCount);
+/**
+ * Returns the first port to try for a process cluster. It is derived from the cluster's number, which is
+ * locked on the host, because a port looks free to other clusters until the daemon binds it. A container
+ * cluster may have the same number, so a process cluster uses the end of that number's block.
+ */
+export function firstProcessPort(clusterNumber: number): number {
+  return firstContainerPort(clusterNumber) + portsPerClusterNumber - portsPerProcessCluster;
 }
 
 /**
@@ -52,7 +55,7 @@ export function firstProcessPort(home: string, name: string): number {
  * enough, because a stopped cluster's ports look free to other users and other Corral homes.
  */
 export function firstContainerPort(clusterNumber: number): number {
-  return portMin + (clusterNumber - 1) * portsPerContainerCluster;
+  return portMin + (clusterNumber - 1) * portsPerClusterNumber;
 }
 
 /**

@@ -37,15 +37,10 @@ export class ProcessProvider implements ClusterProvider {
     const plans = readPlans(home);
     const usedNumbers = new Set(plans.map((plan) => plan.number));
     const usedPorts = new Set(plans.map((plan) => plan.discoveryPort));
-    const commonInputs = await choosePlanInputs(
-      firstProcessPort(home, spec.name),
-      spec.name,
-      usedPorts,
-      etcd,
-    );
     for (const number of candidateClusterNumbers(`${home}/${spec.name}`)) {
-      const candidate = makePlan(spec, { ...commonInputs, number });
       if (usedNumbers.has(number) || !(await this.#tryLockNumber(number))) continue;
+      const inputs = await choosePlanInputs(firstProcessPort(number), spec.name, usedPorts, etcd);
+      const candidate = makePlan(spec, { ...inputs, number });
       const loopbackTexts = new Set(
         candidate.plan.nodes.flatMap((node) => loopbackWarnings(candidate.plan, node)),
       );

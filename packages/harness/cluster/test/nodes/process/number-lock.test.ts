@@ -1,5 +1,5 @@
-// Tests that a locked cluster number is unavailable to other Corral home directories, even while
-// none of the cluster's nodes is listening.
+// Tests that a locked cluster number and its discovery port are unavailable to other Corral home
+// directories, even while no part of the cluster is listening.
 import { expect, it, onTestFinished } from 'vitest';
 import { lockClusterNumber } from '../../../src/nodes/process/number-lock.js';
 import { ProcessProvider } from '../../../src/nodes/process/provider.js';
@@ -13,11 +13,11 @@ const spec = { name: 'one', central: 1, workers: 0, cloudConfigs: {}, ignoreUnkn
  */
 async function chooseNumber(
   home: string,
-): Promise<{ readonly number: number; readonly release: () => void }> {
+): Promise<{ readonly number: number; readonly port: number; readonly release: () => void }> {
   const provider = new ProcessProvider();
   onTestFinished(() => provider.release());
   const { plan } = await provider.choose(home, spec);
-  return { number: plan.number, release: () => provider.release() };
+  return { number: plan.number, port: plan.discoveryPort, release: () => provider.release() };
 }
 
 /** Whether the number is locked, for example because another cluster on this host has just taken it. */
@@ -36,6 +36,15 @@ it('gives different cluster numbers to clusters that are created concurrently', 
   const [first, second] = await Promise.all([chooseNumber(home), chooseNumber(home)]);
 
   expect(first.number).not.toBe(second.number);
+});
+
+it('does not choose the discovery port of a cluster that has not bound it yet', async () => {
+  const home = createTempDir();
+
+  const first = await chooseNumber(home);
+  const second = await chooseNumber(home);
+
+  expect(second.port).not.toBe(first.port);
 });
 
 it('reuses a released cluster number, but not one that a daemon has locked', async () => {
