@@ -37,22 +37,23 @@ export async function choosePlanInputs(
 const portMin = 20_000;
 const portMax = 31_999;
 const portCount = portMax - portMin + 1;
+/** A cluster that needs more than its share of a block continues with the next ports that look free. */
 const portsPerClusterNumber = 48;
 const portsPerProcessCluster = 8;
 
 /**
- * Returns the first port to try for a process cluster. It is derived from the cluster's number, which is
- * locked on the host, because a port looks free to other clusters until the daemon binds it. A container
- * cluster may have the same number, so a process cluster uses the end of that number's block.
+ * Returns the first port to try for a process cluster. A port looks free to other clusters until the daemon
+ * binds it, so it is derived from the cluster's number, which is already locked. A container cluster may have
+ * the same number, so a process cluster uses the end of that number's block.
  */
 export function firstProcessPort(clusterNumber: number): number {
   return firstContainerPort(clusterNumber) + portsPerClusterNumber - portsPerProcessCluster;
 }
 
 /**
- * Returns the first port of a container cluster's block of ports. The block is derived from the cluster's
- * number, which is unique on the engine as long as the cluster's network exists. Probing alone would not be
- * enough, because a stopped cluster's ports look free to other users and other Corral homes.
+ * Returns the first port to try for a container cluster. It starts a block that is derived from the
+ * cluster's number, which is unique on the engine as long as the cluster's network exists. Probing alone would
+ * not be enough, because a stopped cluster's ports look free to other users and other Corral homes.
  */
 export function firstContainerPort(clusterNumber: number): number {
   return portMin + (clusterNumber - 1) * portsPerClusterNumber;

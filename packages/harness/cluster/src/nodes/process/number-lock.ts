@@ -1,7 +1,7 @@
-// A host-wide lock on a cluster number, which determines the cluster's loopback addresses. Clusters
-// in different Corral home directories share those addresses, but do not know of each other. The
-// lock is an abstract Unix socket: like the addresses it belongs to the network namespace, and it
-// disappears when its process exits.
+// A host-wide lock on a cluster number, which determines the cluster's loopback addresses and its
+// discovery port. Clusters in different Corral home directories share those addresses, but do not
+// know of each other. The lock is an abstract Unix socket: like the addresses it belongs to the
+// network namespace, and it disappears when its process exits.
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { mayBeListening } from '@corral/kit/internal';

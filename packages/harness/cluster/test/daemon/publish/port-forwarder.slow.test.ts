@@ -2,16 +2,16 @@
 // whose script runs on the host here.
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { seededPrng, systemClock } from '@corral/kit';
+import { freePort } from '@corral/kit/testing';
 import { healthyLinkRule } from '../../../src/model/runtime/runtime.js';
 import { PortForwarder, healthyPortRules } from '../../../src/daemon/publish/port-forwarder.js';
 import { PortTunnel } from '../../../src/nodes/docker/exec/port-tunnel.js';
-import { allocatePort } from '../../../src/nodes/host/plan-inputs.js';
 
 const host = '127.0.0.1';
 const echo = (socket: Socket): void => void socket.pipe(socket);
@@ -30,7 +30,7 @@ async function publish(route: string, handler: (socket: Socket) => void) {
     child.stdout.pipe(stdout, { end: false });
     return once(child, 'close');
   });
-  const hostPort = await allocatePort(randomInt(20_000, 32_000), new Set());
+  const hostPort = await freePort();
   const forwarder = new PortForwarder({
     hostPort,
     connect: () =>
