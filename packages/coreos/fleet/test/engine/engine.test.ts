@@ -335,11 +335,13 @@ describe('the leading engine', () => {
           { timeout: 10_000, interval: 10 },
         );
       let endPoll: ((isConfirmed: boolean) => void) | undefined;
+      // All polls share one result, because the engine may poll again before its view shows the machine.
+      let poll: Promise<boolean> | undefined;
       const { view, connection } = startEngine('m1', {
         clock,
         leaseMs: 60_000,
         agentTtlMs: 1_000,
-        ruleOutOutage: () => new Promise((resolve) => (endPoll = resolve)),
+        ruleOutOutage: () => (poll ??= new Promise((resolve) => (endPoll = resolve))),
       });
       await advanceUntil(() => expect(endPoll).toBeDefined());
 
