@@ -43,6 +43,6 @@ export function findDaemonPid(dir: string): number | undefined {
   const line = execFileSync('ps', ['axww', '-o', 'pid=', '-o', 'args='], { maxBuffer: Infinity })
     .toString()
     .split('\n')
-    .find((text) => text.includes('daemon/launch-main') && text.includes(dir));
+    .find((text) => text.includes('daemon/start.cjs') && text.includes(dir));
   return line === undefined ? undefined : parseInt(line, 10);
 }

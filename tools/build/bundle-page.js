@@ -1,59 +1,52 @@
-// Bundles each web page into one HTML string with an inline script and style, and computes their
-// hashes for the Content-Security-Policy. The result is written as a JavaScript module, so that the
-// page is bundled with its server. Part of `npm run build`.
-//
-//   node tools/build/bundle-page.js [PACKAGE...]
+// Bundles a web page into one HTML string with an inline script and style, and computes their hashes for the
+// Content-Security-Policy. The result is a JavaScript module, so that the page is bundled with its server.
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
-import { rolldown } from 'rolldown';
-
-const webPackagesDir = join(import.meta.dirname, '../../packages/web');
+import { join, relative } from 'node:path';
+import { bundle, kit, root } from './kit.js';
 
 /**
- * The packages that have a web page, each with the stylesheets of the libraries that its page uses.
- *
- * @type {Record<string, readonly string[]>}
+ * @param {string} name the package in packages/web
+ * @param {readonly string[]} libraryStyles the stylesheets of the libraries that the page uses
+ * @returns {import('./outputs.js').Output}
  */
-const libraryStylesByPackage = { validator: [], dashboard: ['uplot/dist/uPlot.min.css'] };
-
-const requestedNames = process.argv.slice(2);
-for (const name of requestedNames.length > 0 ? requestedNames : Object.keys(libraryStylesByPackage))
-  await bundlePage(name, libraryStylesByPackage[name] ?? []);
-
-/** @param {string} name @param {readonly string[]} styles */
-async function bundlePage(name, styles) {
-  const packageDir = join(webPackagesDir, name);
-  /** @param {string} file */
-  const readSource = (file) => readFileSync(join(packageDir, 'src/page', file), 'utf8');
-  const { resolve } = createRequire(join(packageDir, 'package.json'));
-
-  const bundle = await rolldown({
-    input: join(packageDir, 'dist/page/main.js'),
-    platform: 'browser',
-  });
-  const { output } = await bundle.generate({ format: 'iife', minify: true });
-  await bundle.close();
-
-  // Escape "</", so that the HTML parser cannot find a closing tag inside the script.
-  const script = output[0].code.replaceAll('</', '<\\/');
-  const libraryStyles = styles.map((file) => readFileSync(resolve(file), 'utf8'));
-  const cssFiles = readdirSync(join(packageDir, 'src/page'), {
-    recursive: true,
-    encoding: 'utf8',
-  }).filter((file) => file.endsWith('.css') && file !== 'page.css');
-  const style = [...libraryStyles, ...['page.css', ...cssFiles.sort()].map(readSource)].join('\n');
-  const html = readSource('page.html')
-    .replace('<!-- style -->', () => `<style>${style}</style>`)
-    .replace('<!-- script -->', () => `<script>${script}</script>`);
-
-  const page = { html, scriptSource: toCspHashSource(script), styleSource: toCspHashSource(style) };
-  const file = join(packageDir, 'dist/built-page.js');
-  const text = `export const page = ${JSON.stringify(page)};\n`;
-  // Skip the write if nothing changed. A newer timestamp would trigger a rebuild of every bundle
-  // that contains the page.
-  if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
+export function pageOutput(name, libraryStyles) {
+  const dir = `packages/web/${name}/src/page`;
+  const read = (/** @type {string} */ path) => readFileSync(join(root, path), 'utf8');
+  return {
+    async build() {
+      const main = `${dir}/main.ts${existsSync(join(root, dir, 'main.ts')) ? '' : 'x'}`;
+      const { chunks, inputs } = await bundle({
+        entry: { main },
+        input: { platform: 'browser' },
+        output: { format: 'iife', minify: true },
+      });
+      // Escape "</", so that the HTML parser cannot find a closing tag inside the script.
+      const script = chunks[0].code.replaceAll('</', '<\\/');
+      const { resolve } = createRequire(join(root, main));
+      const ownStyles = kit.listFiles(join(root, dir)).filter((file) => file.endsWith('.css'));
+      const styles = [
+        ...libraryStyles.map((file) => relative(root, resolve(file))),
+        ...[...new Set(['page.css', ...ownStyles])].map((file) => `${dir}/${file}`),
+      ];
+      const style = styles.map(read).join('\n');
+      const html = read(`${dir}/page.html`)
+        .replace('<!-- style -->', () => `<style>${style}</style>`)
+        .replace('<!-- script -->', () => `<script>${script}</script>`);
+      const page = {
+        html,
+        scriptSource: toCspHashSource(script),
+        styleSource: toCspHashSource(style),
+      };
+      return {
+        inputs: [...inputs, ...styles, `${dir}/`, `${dir}/page.html`],
+        files: {
+          [`packages/web/${name}/dist/built-page.js`]: `export const page = ${JSON.stringify(page)};\n`,
+        },
+      };
+    },
+  };
 }
 
 /** @param {string} text */

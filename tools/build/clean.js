@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { listPackageDirs, root } from './package-dirs.js';
 
-for (const dir of [...listPackageDirs(), 'e2e', 'tools']) {
+for (const dir of [...listPackageDirs(), '.', 'e2e', 'tools']) {
   for (const name of ['dist', 'dist-test'])
     rmSync(join(root, dir, name), { recursive: true, force: true });
 }

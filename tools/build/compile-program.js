@@ -4,7 +4,7 @@
 //
 //   node tools/build/compile-program.js NAME BUNDLE_DIR DATA_DIR
 //
-// DATA_DIR is an empty directory for the program's files. tools/build/bundle.js runs this script.
+// DATA_DIR is an empty directory for the program's files. warm-up.js runs this script.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -12,11 +12,7 @@ import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import v8 from 'node:v8';
-import { controlSocketEnvVar } from '../../packages/coreos/units/dist/index.js';
-import { poll, systemClock } from '../../packages/kit/dist/index.js';
 import { freePorts } from '../../packages/kit/dist/testing/free-port.js';
-import { ClusterState } from '../../packages/harness/cluster/dist/model/state/cluster-state.js';
-import { makePlan } from '../../packages/harness/cluster/dist/model/planner/plan.js';
 import { encodeCodeCache, readBundle } from '../../packages/kit/dist/programs/bundled.js';
 
 /**
@@ -154,6 +150,7 @@ async function applyConfig() {
 
 /** Runs the most common commands of both APIs against a stub, which sends one response to all of them. */
 async function runKeyCommands() {
+  const { poll, systemClock } = await import('../../packages/kit/dist/index.js');
   const body = JSON.stringify({
     members: [],
     action: 'get',
@@ -179,6 +176,8 @@ async function runKeyCommands() {
 
 /** Registers with a stub of an empty etcd. A missing control socket keeps fleetd away from the host's systemd. */
 async function runFleetd() {
+  const { controlSocketEnvVar } =
+    await import('../../packages/coreos/units/dist/control/open-control.js');
   const server = createServer(({ method, url = '' }, response) => {
     if (url.includes('wait=true')) return;
     const node = { key: '/a', value: '{}', modifiedIndex: 1, createdIndex: 1 };
@@ -206,7 +205,7 @@ async function runFleetd() {
   run([`--config=${join(dataDir, 'fleet.conf')}`]);
   await once(server, 'request');
   // Whatever has not run by then is only missing from the cache.
-  await systemClock.sleep(300);
+  await new Promise((resolve) => setTimeout(resolve, 300));
   process.exit();
 }
 
@@ -217,7 +216,10 @@ function listClusters() {
 }
 
 /** The daemon exits on its own, because no client tells it to boot the cluster. */
-function runDaemon() {
+async function runDaemon() {
+  const { ClusterState } =
+    await import('../../packages/harness/cluster/dist/model/state/cluster-state.js');
+  const { makePlan } = await import('../../packages/harness/cluster/dist/model/planner/plan.js');
   const spec = { name: 'k', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
   const planOptions = { number: 0, discoveryPort: 0, token: 't', createdAt: '' };
   const state = new ClusterState(dataDir, 'k');
@@ -228,7 +230,7 @@ function runDaemon() {
 /** @param {readonly string[]} args */
 function run(args) {
   process.argv = [process.execPath, name, ...args];
-  bundle.run();
+  bundle.run('start');
 }
 
 /** @param {string} method @param {string} url */

@@ -19,11 +19,8 @@ function copyToEmptyDir(module: string): string {
 }
 
 describe('the client proxy worker', () => {
-  it.each([
-    ['a clone', 'packages/harness/cluster/dist/nodes/client-proxy/worker-bundle.js'],
-    ['the npm package', 'dist/doors.js'],
-  ])('is a self-contained file in %s, with the fault proxy bundled in', async (_, path) => {
-    const worker = new Worker(copyToEmptyDir(join(root, path)), { execArgv: [] });
+  it('is a self-contained file, with the fault proxy bundled in', async () => {
+    const worker = new Worker(copyToEmptyDir(join(root, 'dist/doors.js')), { execArgv: [] });
     onTestFinished(async () => {
       await worker.terminate();
     });

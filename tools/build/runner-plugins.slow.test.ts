@@ -8,10 +8,7 @@ const root = join(import.meta.dirname, '../..');
 const pluginsDir = join(root, 'packages/try/fault-search/plugins');
 
 it('bundles every test runner plug-in into the npm package', () => {
-  const code = readdirSync(join(root, 'dist'))
-    .filter((name) => name.endsWith('.js'))
-    .map((name) => readFileSync(join(root, 'dist', name), 'utf8'))
-    .join('\n');
+  const code = readFileSync(join(root, 'dist/programs/corral/main.cjs'), 'utf8');
   const plugins = readdirSync(pluginsDir, { recursive: true, encoding: 'utf8' }).filter(
     (path) => /\.\w+$/.test(path) && !/\.(d\.c?ts|pyc)$/.test(path),
   );

@@ -89,10 +89,6 @@ describe('repository files', () => {
     ).toEqual([]);
   });
 
-  it('no source directory starts with "bundle", which the content hash of images skips', () => {
-    expect(productionFiles.filter((path) => /\/bundle[^/]*\//.test(path))).toEqual([]);
-  });
-
   describe('the supported Node versions', () => {
     const { node: range } = readJson('package.json')['engines'] as { readonly node: string };
 
@@ -143,7 +139,7 @@ describe('repository files', () => {
       const isCommonJs = trackedFiles.includes(join(dirname(path), 'package.json'));
       expect(text, path).toMatch(
         isCommonJs
-          ? /^require\('..\/dist\/(\w+\/)?launch-[\w-]+.cjs'\);$/
+          ? /^(require|void import)\('(\.\.\/)+dist\/(programs\/[\w-]+\/start\.cjs|bin\/\w+\.js)'\);$/
           : /^import \{ requireNode \} from '@corral\/kit\/needed-node';\nrequireNode\(\);\nawait import\('.*'\);$/,
       );
     }
@@ -315,9 +311,10 @@ describe('the source code', () => {
       'harness/cluster/src/model/state/temp-dir.ts': 1,
       'harness/cluster/src/nodes/dry-run/units.ts': 1,
       'coreos/fleet/src/fleetctl/connection/tunnel.ts': 1,
-      'harness/images/src/build-context.ts': 1,
+      'harness/images/src/programs.ts': 1,
       'harness/images/src/node-download.ts': 1,
       'harness/images/src/root-image.ts': 2,
+      'kit/src/build/library-files.ts': 1,
       'kit/src/system/portable-unix-sockets.ts': 1,
       'kv-raft/src/etcd-data/import-data.ts': 1,
       'kv-raft/src/etcd-data/restore.ts': 1,

@@ -20,7 +20,6 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { builtinPrograms } from '../../packages/kit/dist/programs/builtin-programs.js';
 import './check-release-host.js';
 
 const root = join(import.meta.dirname, '../..');
@@ -104,14 +103,14 @@ function addNode(dir, arch) {
  * @param {string} dir @param {string} arch
  */
 function rebuildCodeCaches(dir, arch) {
-  const names = builtinPrograms.flatMap((program) =>
-    'isCompiled' in program ? [program.name] : [],
-  );
   const programsDir = join(dir, 'dist/programs');
   if (arch === process.arch) {
-    const args = [join(root, 'tools/build/bundle.js'), '--out', programsDir, ...names];
+    const args = [join(root, 'tools/build/warm-up.js'), programsDir];
     execFileSync(join(dir, 'node/bin/node'), args, { stdio: 'inherit' });
-  } else for (const name of names) rmSync(join(programsDir, name, 'main.compiled'));
+    return;
+  }
+  for (const path of readdirSync(programsDir, { recursive: true, encoding: 'utf8' }))
+    if (path.endsWith('/main.compiled')) rmSync(join(programsDir, path));
 }
 
 /**

@@ -111,21 +111,21 @@ it('counts a run without a result file as a failure', () => {
 });
 
 const killVitestAtExit = `if (process.argv[1].endsWith('vitest.mjs')) process.on('exit', () => process.kill(process.pid, 9));`;
+const inBuild = (code: string): string => `if (process.argv[1].endsWith('build.js')) ${code};`;
 
 it.each([
-  { build: 'exit 2', failure: 'the build (tools/build/build.sh package) exited with 2' },
-  { build: 'kill -9 $$', failure: 'the build (tools/build/build.sh package) exited with SIGKILL' },
+  { preload: inBuild('process.exit(2)'), failure: 'the build exited with 2' },
+  { preload: inBuild('process.kill(process.pid, 9)'), failure: 'the build exited with SIGKILL' },
   { failure: 'vitest exited with 1' },
   { preload: killVitestAtExit, failure: 'vitest exited with SIGKILL' },
   { filters: ['test-plan', '-t', 'no such title'], failure: 'no test ran' },
 ])(
   'lists $failure as the failure of a run',
-  ({ build = '', preload = '', filters = ['no-such-file'], failure }) => {
+  ({ preload = '', filters = ['no-such-file'], failure }) => {
     const dir = mkdtempSync(join(tmpdir(), 'corral-results-'));
     onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-    writeFileSync(join(dir, 'sh'), `#!/bin/sh\n${build}\n`, { mode: 0o755 });
     const env = {
-      PATH: dir,
+      PATH: process.env['PATH'],
       NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(preload)}`,
       CORRAL_TEST_RESULTS: join(dir, 'result.json'),
     };

@@ -8,16 +8,12 @@
 //   node tools/testing/test.js total RUN...    prints one summary for earlier runs, such as `quick gate,slow`
 //   node tools/testing/test.js durations RUN...  updates durations.json from earlier runs
 //
-// It builds first, and most quick tests import the compiled modules. CORRAL_IS_BUILT=yes skips the build.
-// If a source has changed since the last one, tests then import the sources, but programs stay outdated.
+// It builds first, so that type errors fail the run. Most quick tests then import the compiled modules.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { listPackageDirs } from '../build/package-dirs.js';
-import { hasCurrentOutput } from '../build/stale-output.js';
-import { isPackageCurrent } from './current-package.js';
 import { updateDurations } from './durations.js';
 import { parseMatrixFlags } from './matrix-flags.js';
 import {
@@ -38,9 +34,6 @@ const { variables, vitestArgs } =
 /** @param {string} name */
 const resultPath = (name) => join(root, `.cache/tests/${name}.json`);
 const resultFile = process.env['CORRAL_TEST_RESULTS'] ?? resultPath(mode);
-const skipsBuild = process.env['CORRAL_IS_BUILT'] === 'yes';
-const canUseBuild =
-  !skipsBuild || listPackageDirs().every((dir) => hasCurrentOutput(join(root, dir)));
 
 // nx sets this variable, which would put color codes into logs.
 delete process.env['FORCE_COLOR'];
@@ -62,7 +55,7 @@ async function run(program, args) {
     ...process.env,
     ...variables,
     CORRAL_TESTS: mode,
-    CORRAL_TEST_MODULES: canUseBuild ? 'built' : 'source',
+    CORRAL_TEST_MODULES: 'built',
     CORRAL_TEST_RESULTS: resultFile,
   };
   const child = spawn(program, args, { cwd: root, env, stdio: 'inherit' });
@@ -116,17 +109,8 @@ function exitIfModeIsUnknown() {
 }
 
 async function buildAndTest() {
-  // Build first, because some tests run the built programs, which must match the current sources.
-  const build = [
-    'tools/build/build.sh',
-    mode === 'quick' && isPackageCurrent(root) ? 'bundle' : 'package',
-  ];
-  const buildStatus = skipsBuild ? 0 : await run('sh', build);
-  if (buildStatus !== 0)
-    return createFailedResult(`the build (${build.join(' ')}) exited with ${buildStatus}`);
-  // A commit changes no file, so a package that needs no rebuild may still name the previous commit.
-  if (!skipsBuild && build[1] === 'bundle')
-    copyFileSync(join(root, 'packages/cli/dist/commit.txt'), join(root, 'dist/commit.txt'));
+  const buildStatus = await run(process.execPath, ['tools/build/build.js']);
+  if (buildStatus !== 0) return createFailedResult(`the build exited with ${buildStatus}`);
 
   const status = await run(process.execPath, [vitest, 'run', ...vitestArgs]);
   const result = readResult(resultFile);

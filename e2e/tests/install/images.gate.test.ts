@@ -23,7 +23,7 @@ const baseFilePatterns = [
 const healthCheckPath = '/usr/lib/corral/health.mjs';
 /** Lists the files of a bundle that ships with a V8 code cache. */
 const compiledBundleFiles = (name: string): readonly string[] =>
-  ['.mjs', '/inputs.json', '/main.cjs', '/main.compiled', '/start.cjs'].map(
+  ['.mjs', '/main.cjs', '/main.compiled', '/start.cjs'].map(
     (suffix) => `/usr/lib/corral/${name}${suffix}`,
   );
 const storePackages = [

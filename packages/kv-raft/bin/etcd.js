@@ -1,2 +1,2 @@
 #!/usr/bin/env node
-require('../dist/launch-etcd-main.cjs');
+require('../../../dist/programs/etcd/start.cjs');

@@ -1,2 +1,2 @@
 #!/usr/bin/env node
-require('../dist/launch-main.cjs');
+require('../../../dist/programs/etcd2/start.cjs');

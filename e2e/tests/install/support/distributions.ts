@@ -1,9 +1,9 @@
 // Runs Corral's programs as they are distributed, on every available Node version. There are two
 // distributions: the commands that npm installs, and the single-file bundles in the images.
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -117,8 +117,10 @@ export function useDistributions(
 ): readonly (readonly [string, Distribution])[] {
   const bundleDir = mkdtempSync(join(tmpdir(), 'corral-shipped-'));
   beforeAll(() => {
-    const tool = join(repoRoot, 'tools/build/bundle.js');
-    execFileSync(process.execPath, [tool, '--out', bundleDir, ...programs]);
+    const programsDir = join(repoRoot, 'dist/programs');
+    const names = programs.flatMap((name) => [name, `${name}.mjs`]);
+    for (const name of readdirSync(programsDir).filter((entry) => names.includes(entry)))
+      cpSync(join(programsDir, name), join(bundleDir, name), { recursive: true });
   });
   afterAll(() => rmSync(bundleDir, { recursive: true, force: true }));
   // An image contains the Node version that built it, so test the bundles only on the current Node.

@@ -45,6 +45,7 @@ export async function runImageBuild(
     built = await buildImages(engine, {
       ...(targets.length > 0 && { targets }),
       environment: context.environment,
+      updatesPrograms: true,
       mirror: flags.mirror,
       base: flags.base,
       pull: flags.pull,

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** The root of the installed package. In a clone, this is `packages/cli`. */
+/** The root of the installed package. For the unbundled modules of a clone, this is `packages/cli`. */
 export const packageDir = findPackageDir(import.meta.dirname);
 
 /**
@@ -18,7 +18,7 @@ export function version(): string {
   return (JSON.parse(readFileSync(path, 'utf8')) as { readonly version: string }).version;
 }
 
-/** Returns the commit that tools/build/record-commit.js recorded, or undefined if it is unknown. */
+/** Returns the commit that the build recorded, or undefined if it is unknown. */
 export function readCommit(): string | undefined {
   const path = join(packageDir, 'dist/commit.txt');
   const commit = existsSync(path) ? readFileSync(path, 'utf8') : '';

@@ -49,7 +49,7 @@ const waitForAllExited = (home: string): Promise<true> =>
 
 function findDaemonPid(home: string): number {
   for (const pid of findClusterPids(home)) {
-    if (readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('daemon/launch-main')) return pid;
+    if (readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('daemon/start.cjs')) return pid;
   }
   throw new Error('no daemon is running');
 }

@@ -4,7 +4,7 @@ import { createTempHome, runInProcess } from '../run-cli.js';
 
 vi.mock(import('@corral/cluster/internal'), async (importOriginal) => ({
   ...(await importOriginal()),
-  isBuildCurrent: () => Promise.resolve(false),
+  isBuildCurrent: () => false,
   listOutdatedCode: () =>
     Promise.resolve([
       'kv-raft on n1 is older than its sources; to deploy them: corral dev kv-raft',

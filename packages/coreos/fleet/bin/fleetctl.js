@@ -1,2 +1,2 @@
 #!/usr/bin/env node
-require('../dist/fleetctl/launch-main.cjs');
+void import('../../../../dist/bin/fleetctl.js');

@@ -1,2 +1,2 @@
 #!/usr/bin/env node
-require('../dist/fleetd/launch-main.cjs');
+require('../../../../dist/programs/fleetd/start.cjs');

@@ -1,2 +1,2 @@
 #!/usr/bin/env node
-require('../dist/etcdctl/launch-main.cjs');
+require('../../../../dist/programs/etcdctl/start.cjs');

@@ -1,2 +1,2 @@
 #!/usr/bin/env node
-require('../dist/etcdutl/launch-main.cjs');
+void import('../../../../dist/bin/etcdutl.js');

@@ -1,9 +1,7 @@
 // Writes the build context of an image as a tar stream: the source files, the bundles of Corral's
 // programs, and the Node binary.
-import { createReadStream, rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { createReadStream, statSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
-import { makeTempDir } from '@corral/kit/temporary';
 import type { Pack } from './tar.js';
 import { listInstallationFiles } from './installation-files.js';
 import { includesInstallation, usesRootImage } from './names.js';
@@ -11,16 +9,12 @@ import type { ImageTarget } from './names.js';
 import type { BaseImage } from './base-image.js';
 import { isLinuxHost } from './engine/host-system.js';
 import type { NodeBinary } from './node-binary.js';
-import { createBuildError } from './disk-space.js';
 import {
   readContextFiles,
   readDockerfile,
   readFilesRecursively,
   isProgramFile,
-  isPackagedInstall,
 } from './sources.js';
-import { startTool } from './tool.js';
-import type { Environment } from './tool.js';
 
 /** Files that programs expect on any system, but that an image built from scratch lacks. */
 const minimalSystemFiles = {
@@ -32,47 +26,6 @@ const minimalSystemFiles = {
 const programsDirName = 'programs';
 
 /**
- * A directory whose `programs` subdirectory holds the bundles made by tools/build/bundle.js. Disposing
- * removes the directory, unless it belongs to a packaged installation.
- */
-export type Bundles = { readonly dir: string } & Disposable;
-
-/**
- * Bundles the named programs, unless the installation ships them prebuilt. Throws ClusterError
- * E_IMAGE_BUILD or E_DISK_LOW with the bundler's output.
- */
-export async function bundlePrograms(
-  names: readonly string[],
-  options: {
-    readonly installDir: string;
-    /**
-     * The Node binary that runs the bundler. Only this binary can use the V8 code caches that the bundler
-     * writes. Defaults to the Node of this process.
-     */
-    readonly node?: string | undefined;
-    readonly environment?: Environment | undefined;
-    readonly signal?: AbortSignal | undefined;
-  },
-): Promise<Bundles> {
-  if (isPackagedInstall(options.installDir)) {
-    return { dir: join(options.installDir, 'dist'), [Symbol.dispose]: () => undefined };
-  }
-  const outDir = makeTempDir();
-  const remove = (): void => rmSync(outDir, { recursive: true, force: true });
-  const bundlerPath = join(options.installDir, 'tools/build/bundle.js');
-  const args = [bundlerPath, '--out', join(outDir, programsDirName), ...names];
-  const program = options.node ?? process.execPath;
-  const { code, log } = await startTool({ ...options, program, args }).exited;
-  if (code === 0) return { dir: outDir, [Symbol.dispose]: remove };
-  remove();
-  options.signal?.throwIfAborted();
-  throw createBuildError(`bundling ${names.join(', ')} failed`, log.join('\n'), {
-    details: { log },
-    remedies: ['npm ci && npm run build', 'read the output above'],
-  });
-}
-
-/**
  * Writes the build context to `pack` and finalizes it. A `base` image provides its own Node.
  * Otherwise `binary` is added, along with its shared libraries for images that are
  * built from scratch.
@@ -82,36 +35,27 @@ export async function writeBuildContext(
   options: {
     readonly target: ImageTarget;
     readonly installDir: string;
-    /** The directory that `bundlePrograms` returned, or `undefined` if the image has no bundled programs. */
-    readonly bundlesDir: string | undefined;
+    /** The directory that `openBundles` returned. */
+    readonly bundlesDir: string;
     readonly binary: NodeBinary | undefined;
     readonly base: BaseImage | undefined;
   },
 ): Promise<void> {
   const { target, installDir, bundlesDir, binary, base } = options;
-  // Give the files the same mtime, because etcd2's bundle is ignored as stale if one of its input
-  // files is newer.
-  const mtime = new Date();
   const addEntry = (path: string, bytes: Buffer | string, mode = 0o644): void => {
     // Omit V8 code caches unless the host runs Linux. A cache is valid only for the Node binary that wrote
     // it.
     if (path.endsWith('/main.compiled') && !isLinuxHost()) return;
-    pack.entry({ name: path, mode, mtime }, bytes as string);
+    pack.entry({ name: path, mode }, bytes as string);
   };
   addEntry('Dockerfile', readDockerfile(target, installDir));
   for (const name of ['libs', 'node-binary']) pack.entry({ name, type: 'directory', mode: 0o755 });
   for (const { path, bytes, mode } of readContextFiles(target, installDir))
     addEntry(path, bytes, mode);
-  if (bundlesDir !== undefined) {
-    const belongsToTarget = (path: string): boolean =>
-      isProgramFile(target, path.slice(`${programsDirName}/`.length));
-    for (const { path, bytes } of readFilesRecursively(
-      bundlesDir,
-      programsDirName,
-      belongsToTarget,
-    ))
-      addEntry(path, bytes);
-  }
+  const belongsToTarget = (path: string): boolean =>
+    isProgramFile(target, path.slice(`${programsDirName}/`.length));
+  for (const { path, bytes } of readFilesRecursively(bundlesDir, programsDirName, belongsToTarget))
+    addEntry(path, bytes);
   if (includesInstallation(target)) {
     const { files, links } = listInstallationFiles(installDir);
     for (const { path, bytes, mode } of files) addEntry(`installation/${path}`, bytes, mode);

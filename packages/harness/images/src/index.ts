@@ -5,8 +5,8 @@ import type { Step } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
 import { pullBaseImage, inspectBaseImage, requireNativeImage } from './base-image.js';
 import type { BaseImage } from './base-image.js';
-import { bundlePrograms, writeBuildContext } from './build-context.js';
-import type { Bundles } from './build-context.js';
+import { writeBuildContext } from './build-context.js';
+import { listImageOutputs, openBundles, updateOutputs } from './programs.js';
 import { findBuildProxy } from './build-proxy.js';
 import type { BuildProxy } from './build-proxy.js';
 import { buildOnEngine } from './engine-build.js';
@@ -17,7 +17,6 @@ import {
   imageLabel,
   imageTargets,
   usesRootImage,
-  listImagePrograms,
   repositoryName,
 } from './names.js';
 import type { ImageTarget } from './names.js';
@@ -65,6 +64,8 @@ export type BuiltImage = {
 export type BuildOptions = {
   /** The images to build. Defaults to all of them. */
   readonly targets?: readonly ImageTarget[];
+  /** Whether a clone first rebuilds the images' programs from its sources. By default, they stay as they are. */
+  readonly updatesPrograms?: boolean;
   /**
    * The environment of the build tools (PATH, TMPDIR, http_proxy), which otherwise inherit
    * `process.env`. A build on a base image takes its proxy variables and DOCKER_CONFIG only from here.
@@ -135,6 +136,8 @@ export async function buildImages(
 ): Promise<readonly BuiltImage[]> {
   const { targets = imageTargets, signal } = options;
   const installDir = findInstallDir();
+  if (options.updatesPrograms === true)
+    await updateOutputs(targets.flatMap(listImageOutputs), options);
   const hostNode = isLinuxHost() ? await readPortableNode(process.execPath, options) : undefined;
   const base = await prepareBaseImage(engine, installDir, options, hostNode !== undefined);
   const proxy = base === undefined ? undefined : await prepareProxy(engine, options);
@@ -215,13 +218,7 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
   if (buildsRoot && base === undefined) requireKeyring(options.keyring);
   const binary = base === undefined ? await provideNode(state, target) : undefined;
   const node = state.downloadedNode?.libraries === undefined ? undefined : binary?.path;
-  const programs = listImagePrograms(target);
-  const bundle = (): Promise<Bundles> =>
-    bundlePrograms(programs, { installDir, node, environment, signal });
-  using bundles =
-    programs.length === 0
-      ? undefined
-      : await runStep(options, 'programs', programs.join(', '), bundle);
+  using bundles = await openBundles(target, { installDir, node, environment, signal });
   await root?.create?.();
   await runStep(options, `image ${target}`, reference, () =>
     buildOnEngine(engine, {
@@ -233,8 +230,15 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
         ...(root === undefined ? {} : { ROOT: root.reference }),
       },
       proxy,
-      writeContext: (pack) =>
-        writeBuildContext(pack, { target, installDir, bundlesDir: bundles?.dir, binary, base }),
+      async writeContext(pack) {
+        const context = { target, installDir, bundlesDir: bundles.dir, binary, base };
+        // The programs are read before this call returns, so the check below covers them.
+        const written = writeBuildContext(pack, context);
+        if (contentHash(target, installDir) === hash) return written;
+        written.catch(() => undefined);
+        const message = `Corral was rebuilt during the build of the ${target} image`;
+        throw new ClusterError('E_IMAGE_BUILD', message, { remedies: ['corral image build'] });
+      },
       signal,
       onLine: options.onLine,
     }),

@@ -1,11 +1,10 @@
 // Collects the inputs of an image from the Corral installation that contains this module: the files
-// in docker/, the files that every node ships, and the compiled programs. A hash of these inputs is
+// in docker/, the files that every node ships, and the programs in dist/. A hash of these inputs is
 // the image's tag.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { ClusterError, builtinPrograms, systemErrorCode } from '@corral/kit';
-import { findPackagesWithDependencies } from '@corral/kit/internal';
+import { dirname, join } from 'node:path';
+import { ClusterError, systemErrorCode } from '@corral/kit';
 import { shippedFiles, shippedUnits } from './shipped.js';
 import {
   defaultBaseImage,
@@ -23,10 +22,6 @@ export type SourceFile = {
   readonly bytes: Buffer;
   readonly mode: number;
 };
-
-export const bundlerScripts = ['bundle', 'bundle-module', 'bundle-plugins', 'compile-program'].map(
-  (name) => `tools/build/${name}.js`,
-);
 
 /**
  * Finds the nearest directory at or above `startDir` that contains docker/Dockerfile. Throws
@@ -70,7 +65,7 @@ export function readContextFiles(target: ImageTarget, installDir: string): reado
   }
   if (target === 'cli') return [];
   if (target === 'cluster')
-    return [...readFilesRecursively(dockerDir, 'cluster'), clusterEntrypoint(installDir)];
+    return [...readFilesRecursively(dockerDir, 'cluster'), clusterEntrypoint()];
   // cloudinit is not a server, so its image has no health check.
   if (target === 'cloudinit') return componentEntrypoints(target);
   return [...readFilesRecursively(dockerDir, 'component'), ...componentEntrypoints(target)];
@@ -95,37 +90,11 @@ export function contentHash(target: ImageTarget, installDir: string): string {
   return hash.digest('hex').slice(0, 12);
 }
 
-/**
- * Whether `installDir` is a packaged release of Corral. A release includes prebuilt bundles, whereas a Git
- * clone has to build them.
- */
-export function isPackagedInstall(installDir: string): boolean {
-  return !existsSync(join(installDir, 'tools/build/bundle.js'));
-}
-
 function listCodeFiles(target: ImageTarget, installDir: string): readonly string[] {
-  if (isPackagedInstall(installDir)) {
-    if (includesInstallation(target)) return listCompiledFiles(installDir, 'dist');
-    return listCompiledFiles(installDir, 'dist/programs').filter((path) =>
-      isProgramFile(target, path.slice('dist/programs/'.length)),
-    );
-  }
-  return [
-    ...bundlerScripts,
-    'package-lock.json',
-    ...listWorkspacePackages(target, installDir).flatMap((dir) => [
-      ...listCompiledFiles(installDir, `${dir}/dist`),
-      ...listPluginFiles(installDir, `${dir}/plugins`),
-    ]),
-  ];
-}
-
-/** Lists a package's plug-ins, which are not compiled. Most packages have none. */
-function listPluginFiles(installDir: string, path: string): readonly string[] {
-  if (!existsSync(join(installDir, path))) return [];
-  return readFilesRecursively(installDir, path)
-    .map((file) => file.path)
-    .filter((filePath) => /\.([cm]?js|py)$/.test(filePath));
+  if (includesInstallation(target)) return listCompiledFiles(installDir, 'dist');
+  return listCompiledFiles(installDir, 'dist/programs').filter((path) =>
+    isProgramFile(target, path.slice('dist/programs/'.length)),
+  );
 }
 
 /**
@@ -134,24 +103,11 @@ function listPluginFiles(installDir: string, path: string): readonly string[] {
  */
 export function isProgramFile(target: ImageTarget, path: string): boolean {
   // Exclude the code caches that programs write at run time, because running a program must not change the
-  // image.
-  if (path.includes('/local-cache.')) return false;
+  // image. Hidden files are those that a build is still writing.
+  if (/\/(local-cache)?\./.test(path)) return false;
   return listImagePrograms(target).some(
     (name) => path === `${name}.mjs` || path.startsWith(`${name}/`),
   );
-}
-
-/** Returns the sorted directories of the packages in an image, relative to `installDir`. */
-export function listWorkspacePackages(target: ImageTarget, installDir: string): readonly string[] {
-  const programs = listImagePrograms(target);
-  // An image that contains the Corral installation needs all built-in programs, because its
-  // `corral` command starts them on process nodes.
-  const includedPrograms = builtinPrograms.filter(
-    ({ name }) => includesInstallation(target) || programs.includes(name),
-  );
-  const cliPackages = includesInstallation(target) ? ['cli', 'dashboard'] : [];
-  const names = [...cliPackages, ...includedPrograms.map((program) => basename(program.package))];
-  return findPackagesWithDependencies(installDir, names).toSorted();
 }
 
 /** Returns the packages that `target` needs on top of a minimal Debian. */
@@ -161,25 +117,22 @@ export function readDebianPackages(target: ImageTarget, installDir: string): rea
   return text.split('\n').filter((line) => line !== '');
 }
 
-/**
- * Lists the JavaScript files under `path`. Skips directories whose name starts with "bundle", to
- * exclude the program bundles that are generated from those files.
- */
+/** Lists the JavaScript files under `path`. */
 function listCompiledFiles(installDir: string, path: string): string[] {
   let entries;
   try {
     entries = readdirSync(join(installDir, path), { withFileTypes: true });
   } catch (error) {
     if (systemErrorCode(error) !== 'ENOENT') throw error;
-    const message = `Corral is not compiled: ${join(installDir, path)} does not exist`;
-    throw new ClusterError('E_IMAGE_BUILD', message, { remedies: ['npm run build'] });
+    const message = `Corral is not built: ${join(installDir, path)} does not exist`;
+    throw new ClusterError('E_IMAGE_BUILD', message, { remedies: ['npm run package'] });
   }
   return entries
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((entry) => {
       const entryPath = `${path}/${entry.name}`;
       if (!entry.isDirectory()) return /\.[cm]?js$/.test(entry.name) ? [entryPath] : [];
-      return entry.name.startsWith('bundle') ? [] : listCompiledFiles(installDir, entryPath);
+      return listCompiledFiles(installDir, entryPath);
     });
 }
 
@@ -197,10 +150,8 @@ function shippedSourceFiles(): readonly SourceFile[] {
   }));
 }
 
-function clusterEntrypoint(installDir: string): SourceFile {
-  const main = isPackagedInstall(installDir)
-    ? 'dist/container.js'
-    : 'packages/web/dashboard/dist/container-main.js';
+function clusterEntrypoint(): SourceFile {
+  const main = 'dist/programs/corral/container.cjs';
   // Print a banner first, because the main program takes seconds to load.
   const banner = 'Booting a three-member cluster; this takes a few seconds';
   const text = `#!/usr/bin/node\nconsole.log('${banner}');\nimport('/opt/corral/${main}');\n`;

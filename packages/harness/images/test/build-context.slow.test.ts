@@ -1,11 +1,12 @@
-import { writeFileSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { extract, pack as newPack } from 'tar-stream';
 import { describe, expect, it } from 'vitest';
 import type { BaseImage } from '../src/base-image.js';
-import { bundlePrograms, writeBuildContext } from '../src/build-context.js';
+import { writeBuildContext } from '../src/build-context.js';
 import type { ImageTarget } from '../src/names.js';
 import type { NodeBinary } from '../src/node-binary.js';
+import { openBundles, updateOutputs } from '../src/programs.js';
 import { catchClusterError } from './errors.js';
 import { createTestInstallation } from './installation.js';
 
@@ -90,33 +91,58 @@ describe('the build context', () => {
     const entries = await readBuildContext({ target: 'cli', installDir: installation.dir });
 
     const names = [...entries.keys()].filter((name) => name.startsWith('installation/'));
-    expect(names).toContain('installation/packages/harness/cluster/dist/index.js');
-    expect(names).toContain('installation/node_modules/yaml/index.js');
-    expect(names).toContain('installation/packages/cli/node_modules/yaml/index.js');
+    expect(names).toContain('installation/dist/index.js');
     expect(names).toContain('installation/docker/Dockerfile');
     expect(names.filter((name) => /vitest|README|\.d\.ts$|\/src\//.test(name))).toEqual([]);
     expect(entries.get('installation/node_modules/.bin/corral')?.text).toBe(
-      '../../packages/cli/bin/corral.js',
+      '../../dist/bin/corral',
     );
-    expect(entries.get('installation/node_modules/@corral/cli')?.text).toBe('../../packages/cli');
   });
 });
 
-describe('bundling programs', () => {
-  it("includes the bundler's output in the error when bundling fails", async () => {
+describe('the programs of an image', () => {
+  it('are not built in an installed package', async () => {
+    using installation = createTestInstallation();
+
+    await expect(
+      updateOutputs(['etcd2'], { installDir: installation.dir }),
+    ).resolves.toBeUndefined();
+  });
+
+  it("report the build's output if they fail to build", async () => {
     using installation = createTestInstallation();
     installation.writeFile(
-      'tools/build/bundle.js',
-      "console.error('no such module'); process.exitCode = 1;\n",
+      'tools/build/build.js',
+      'console.error(...process.argv.slice(2)); process.exitCode = 1;',
     );
 
     const error = await catchClusterError(() =>
-      bundlePrograms(['etcd2'], { installDir: installation.dir }),
+      updateOutputs(['etcd2'], { installDir: installation.dir }),
     );
 
     expect(error.code).toBe('E_IMAGE_BUILD');
-    expect(error.message).toBe('bundling etcd2 failed');
-    expect(error.details['log']).toEqual(['no such module']);
-    expect(error.remedies[0]).toBe('npm ci && npm run build');
+    expect(error.details['log']).toEqual(['--ignore-type-errors etcd2']);
+  });
+
+  it('get code caches for another Node in a copy, which leaves the installed ones alone', async () => {
+    using installation = createTestInstallation();
+    const cache = 'programs/etcd2/main.compiled';
+    installation.writeFile(`dist/${cache}`, 'host');
+    installation.writeFile('tools/build/build.js', '');
+    installation.writeFile(
+      'tools/build/warm-up.js',
+      `require('fs').writeFileSync(process.argv[2] + '/../${cache}', 'image');`,
+    );
+
+    const bundles = await openBundles('kv-raft', {
+      installDir: installation.dir,
+      node: process.execPath,
+    });
+
+    expect(readdirSync(join(bundles.dir, 'programs'))).toEqual(['etcd2', 'etcd2.mjs']);
+    expect(readFileSync(join(bundles.dir, cache), 'utf8')).toBe('image');
+    expect(readFileSync(join(installation.dir, 'dist', cache), 'utf8')).toBe('host');
+    bundles[Symbol.dispose]();
+    expect(existsSync(bundles.dir)).toBe(false);
   });
 });

@@ -1,6 +1,5 @@
 import { chmodSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
-import { findPackagesWithDependencies } from '@corral/kit/internal';
 import { describe, expect, it } from 'vitest';
 import { imageTargets } from '../src/names.js';
 import type { ImageTarget } from '../src/names.js';
@@ -15,15 +14,6 @@ import { createTestInstallation } from './installation.js';
 
 const hashAllTargets = (dir: string): readonly string[] =>
   imageTargets.map((target) => contentHash(target, dir));
-
-const targetsWithStore = [
-  'node',
-  'etcd2',
-  'discovery-service',
-  'kv-raft',
-  'cli',
-  'cluster',
-] as const;
 
 let unchangedHashes: readonly string[] | undefined;
 
@@ -53,24 +43,17 @@ describe('the content hash of an image', () => {
   });
 
   it.each<[string, string, readonly ImageTarget[]]>([
-    ['the code of the store', 'packages/etcd/raft/dist/index.js', targetsWithStore],
-    ['a nested file of a package', 'packages/kv-raft/dist/disk/wal.js', targetsWithStore],
-    [
-      'the proxy',
-      'packages/proxy/dist/index.js',
-      ['node', 'etcd2', 'discovery-service', 'proxy', 'kv-raft', 'cli', 'cluster'],
-    ],
-    ['fleet', 'packages/coreos/fleet/dist/index.js', ['node', 'cli', 'cluster']],
+    ['the store', 'dist/programs/etcd2/main.cjs', ['node', 'etcd2', 'kv-raft', 'cli', 'cluster']],
+    ['the proxy', 'dist/programs/etcd-proxy.mjs', ['proxy', 'cli', 'cluster']],
+    ['fleet', 'dist/programs/fleetctl.mjs', ['node', 'cli', 'cluster']],
     [
       'cloudinit',
-      'packages/cloudinit/dist/index.js',
+      'dist/programs/coreos-cloudinit.mjs',
       ['node', 'coreos-cloudinit', 'cloudinit', 'cli', 'cluster'],
     ],
-    ['the cluster package', 'packages/harness/cluster/dist/index.js', ['cli', 'cluster']],
-    ['a test runner plug-in', 'packages/try/fault-search/plugins/python/a.py', ['cli', 'cluster']],
+    ['the CLI', 'dist/programs/corral/main.cjs', ['cli', 'cluster']],
     ['a file of the `node` image', 'docker/node/etc/motd', ['node']],
     ['the Debian package list', 'docker/packages.txt', ['node', 'cli']],
-    ['the lockfile', 'package-lock.json', imageTargets],
     [
       'the health check',
       'docker/component/usr/lib/corral/health.mjs',
@@ -82,20 +65,10 @@ describe('the content hash of an image', () => {
     expect(affected.targets).toEqual(targets);
   });
 
-  it.each(findPackagesWithDependencies(findInstallDir(), ['cli']))(
-    'changes for the `cli` image when its dependency `%s` changes',
-    (dir) => {
-      const affected = findAffectedTargets((writeFile) =>
-        writeFile(`${dir}/dist/index.js`, 'other\n'),
-      );
-
-      expect(affected.targets).toContain('cli');
-    },
-  );
-
   it.each([
-    ['type declarations', 'packages/etcd/raft/dist/index.d.ts'],
-    ['the bundle of the store', 'packages/kv-raft/dist/bundle/main.js'],
+    ['type declarations', 'dist/types/index.d.ts'],
+    ['a code cache', 'dist/programs/etcd2/main.compiled'],
+    ['a file that a build is still writing', 'dist/programs/etcd2/.main.cjs.123'],
     ['documentation', 'docker/README.md'],
   ])('does not change after an edit to %s', (_label, path) => {
     const affected = findAffectedTargets((writeFile) => writeFile(path, 'other\n'));
@@ -113,15 +86,15 @@ describe('the content hash of an image', () => {
     expect([groupWritable.targets, executable.targets]).toEqual([[], ['node']]);
   });
 
-  it('throws when a package is not compiled', async () => {
+  it('throws when the programs are not built', async () => {
     using installation = createTestInstallation();
-    rmSync(join(installation.dir, 'packages/etcd/v2-store/dist'), { recursive: true });
+    rmSync(join(installation.dir, 'dist/programs'), { recursive: true });
 
     const error = await catchClusterError(() => contentHash('etcd2', installation.dir));
 
     expect(error.code).toBe('E_IMAGE_BUILD');
-    expect(error.message).toMatch(/not compiled: .*packages\/etcd\/v2-store\/dist does not exist/);
-    expect(error.remedies).toEqual(['npm run build']);
+    expect(error.message).toMatch(/not built: .*dist\/programs does not exist/);
+    expect(error.remedies).toEqual(['npm run package']);
   });
 });
 

@@ -1,5 +1,5 @@
-// Loads a program from its bundle and the bundle's V8 code cache. tools/build/bundle.js generates both.
-import { readFileSync, statSync } from 'node:fs';
+// Loads a program from its bundle and the bundle's V8 code cache. tools/build/programs.js generates both.
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
@@ -10,7 +10,8 @@ export { encodeCodeCache };
 export type LoadedBundle = {
   readonly source: Buffer;
   readonly script: Script;
-  readonly run: () => void;
+  /** `entry` selects the program, if the bundle contains several. */
+  readonly run: (entry?: string) => void;
 };
 
 type ModuleMeta = { readonly url: string; readonly dirname: string };
@@ -18,11 +19,12 @@ type BundleMain = (
   require: NodeJS.Require,
   importBundled: (url: string) => Promise<unknown>,
   metaOfBundled: (module: string) => ModuleMeta,
+  bundleEntry: string | undefined,
 ) => void;
 
 /**
- * Runs the program from its bundle. Returns false if the bundle is missing or stale, or if source
- * maps are enabled, because only the unbundled files map back to source lines.
+ * Runs the program from its bundle. Returns false if the bundle is missing, or if source maps are
+ * enabled, because only the unbundled files map back to source lines.
  */
 export function runBundle(dir: URL): boolean {
   const bundle = process.sourceMapsEnabled ? undefined : readBundle(dir);
@@ -31,9 +33,9 @@ export function runBundle(dir: URL): boolean {
 }
 
 /**
- * Loads and compiles the bundle in `dir`. Returns undefined if it is missing or older than one of
- * its inputs. With `usesLocalCache`, the program writes a code cache of its own if the built one
- * does not fit this Node. `nodeOptions` is the value of NODE_OPTIONS.
+ * Loads and compiles the bundle in `dir`. Returns undefined if it is missing. With
+ * `usesLocalCache`, the program writes a code cache of its own if the built one does not fit this
+ * Node. `nodeOptions` is the value of NODE_OPTIONS.
  */
 export function readBundle(
   dir: URL,
@@ -42,10 +44,6 @@ export function readBundle(
   const file = new URL('main.cjs', dir);
   let source: Buffer;
   try {
-    const bundleMtimeMs = statSync(file).mtimeMs;
-    const inputs = JSON.parse(readFileSync(new URL('inputs.json', dir), 'utf8')) as string[];
-    if (inputs.some((input) => statSync(new URL(input, dir)).mtimeMs > bundleMtimeMs))
-      return undefined;
     source = readFileSync(file);
   } catch {
     return undefined;
@@ -65,7 +63,7 @@ export function readBundle(
   return {
     source,
     script,
-    run: () => program(createRequire(file), importModule, resolveModuleMeta),
+    run: (entry) => program(createRequire(file), importModule, resolveModuleMeta, entry),
   };
 
   /**
@@ -80,7 +78,7 @@ export function readBundle(
 
 /** The function is in strict mode because the code came from ES modules. */
 export function wrapBundleCode(code: string): string {
-  return `(function (require, importBundled, metaOfBundled) {'use strict';${code}\n})`;
+  return `(function (require, importBundled, metaOfBundled, bundleEntry) {'use strict';${code}\n})`;
 }
 
 /**

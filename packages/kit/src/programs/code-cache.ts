@@ -28,6 +28,7 @@ type LocalCache = {
  */
 const cacheHeaderBytes = 8;
 const runCountOffset = 4;
+const sourceHeaderBytes = 64;
 /** A cache holds only functions that have run, and the first run may be no more than `--help`. */
 const runCountMax = 10;
 const hashFactor = 0x01000193;
@@ -89,10 +90,11 @@ export function readCodeCache(file: URL, source: Buffer): CodeCache | undefined 
 /**
  * Hashes the Node fingerprint and a sample of `source` and `code` that covers every disk block.
  * Sampling is enough because a crash loses whole blocks. A full checksum would load zlib and Node's
- * stream modules.
+ * stream modules. The start of `source` is hashed whole, because the build puts a hash of the code there.
+ * Otherwise the cache of the previous build would pass after an edit that keeps the length.
  */
 function sampledChecksum(source: Buffer, code: Buffer): number {
-  let sum = hashText(nodeFingerprint());
+  let sum = hashText(nodeFingerprint() + source.toString('latin1', 0, sourceHeaderBytes));
   for (const { buffer, byteOffset, length } of [source, code]) {
     sum = Math.imul(sum ^ length, hashFactor);
     // This runs at every startup, so it reads 32-bit words straight from a typed array. That is
@@ -107,7 +109,7 @@ function sampledChecksum(source: Buffer, code: Buffer): number {
  * Identifies the Node binary for the checksum. V8's own check is too lax: it accepts a code cache
  * from a similar Node release, and then crashes with SIGSEGV.
  */
-function nodeFingerprint(): string {
+export function nodeFingerprint(): string {
   const { size, mtimeMs } = statSync(process.execPath);
   return `${process.version} ${process.arch} ${size} ${Math.floor(mtimeMs / 1000)}`;
 }

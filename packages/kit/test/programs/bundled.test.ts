@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -12,10 +12,8 @@ import {
 
 let dir: string;
 const loadBundle = (): ReturnType<typeof readBundle> => readBundle(pathToFileURL(`${dir}/`));
-const writeFixture = (name: string, content: string | Buffer, mtimeSeconds = 1_000): void => {
+const writeFixture = (name: string, content: string | Buffer): void =>
   writeFileSync(join(dir, name), content);
-  utimesSync(join(dir, name), mtimeSeconds, mtimeSeconds);
-};
 const programResult = (): unknown => Reflect.get(globalThis, 'bundledTest');
 
 const program = wrapBundleCode("globalThis.bundledTest = require('node:path').sep;");
@@ -23,8 +21,6 @@ const program = wrapBundleCode("globalThis.bundledTest = require('node:path').se
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'corral-bundled-'));
   writeFixture('main.cjs', program);
-  writeFixture('inputs.json', '["./compiled"]');
-  writeFixture('compiled', '', 999);
 });
 
 afterEach(() => {
@@ -124,12 +120,17 @@ test('does not run the bundle when source maps are enabled', () => {
   expect(programResult()).toBe('/');
 });
 
-test('ignores a bundle that is older than one of its inputs', () => {
-  writeFixture('compiled', '', 1_001);
-  expect(loadBundle()).toBeUndefined();
+test('ignores the code cache of a bundle that differs only in its first line', () => {
+  const withHash = (hash: string): string => `// ${hash.padStart(24, '0')}\n${program}`;
+  writeFixture('main.cjs', withHash('1'));
+  writeFixture('main.compiled', buildCodeCache());
+
+  writeFixture('main.cjs', withHash('2'));
+
+  expect(loadBundle()?.script.cachedDataRejected).toBeUndefined();
 });
 
-test('ignores a bundle whose inputs.json is missing', () => {
-  rmSync(join(dir, 'inputs.json'));
+test('finds no bundle in an empty directory', () => {
+  rmSync(join(dir, 'main.cjs'));
   expect(loadBundle()).toBeUndefined();
 });

@@ -37,7 +37,6 @@ const cachePath = () => join(dir, listCaches()[0]!);
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'corral-code-cache-'));
   writeFileSync(join(dir, 'main.cjs'), program);
-  writeFileSync(join(dir, 'inputs.json'), '[]');
   writeFileSync(join(dir, 'start.mjs'), launcher);
 });
 afterEach(() => rmSync(dir, { recursive: true }));

@@ -1,6 +1,6 @@
 // Provides the bcrypt library as source text, so that the hashing worker can be started from a
 // string. That works whether the program runs from sources, compiled files or a bundle. In a
-// bundle, tools/build/bundle.js replaces this module with the text itself.
+// bundle, kit/src/build/replaced-modules.ts replaces this module with the text itself.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 

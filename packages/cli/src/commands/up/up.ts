@@ -47,6 +47,9 @@ import {
 } from './report.js';
 import type { UpTarget } from './select-file.js';
 
+/** By this time, the daemon has usually been started. */
+const sourceCheckDelayMs = 200;
+
 /**
  * The flags of `corral up`. The object also holds the cluster options, such as `--central`. They are not
  * declared here, because only `pickOptions` reads them.
@@ -172,7 +175,11 @@ async function bringUp(
     await confirmAndRemove(cluster, spec, flags, context);
     startedAt = performance.now();
   }
-  const bootsCurrentCode = plannedChanges.was === 'absent' && !quiet && isBuildCurrent();
+  // Check the sources while the daemon boots the nodes, when this process would only wait.
+  const bootsCurrentCode =
+    plannedChanges.was === 'absent' &&
+    !quiet &&
+    systemClock.sleep(sourceCheckDelayMs).then(() => isBuildCurrent());
   const cleanupMessage = describeCleanup(options, plannedChanges);
   const hint: Hint = `cleanup continues in the background; to check on it: corral ls; to retry: ${formatUpCommand(spec)}`;
   context.onLeave({ undoing: cleanupMessage, hint });

@@ -6,7 +6,7 @@ import { ClusterError, poll, systemClock, tryOrUndefined } from '@corral/kit';
 import { processWaits } from '@corral/kit/internal';
 import type { Wait } from '@corral/kit/internal';
 import { findInstallation, requirePrograms } from '../model/installation/installation.js';
-import { readBuildTime } from '../model/installation/store-code.js';
+import { findWorkingTreeDir, readRecordsText } from '../model/installation/store-code.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { bootTimeoutMs } from '../model/runtime/boot-timeout.js';
 import { readExitReason } from './exit-log.js';
@@ -28,11 +28,12 @@ export async function startDaemon(state: ClusterState, mode: DaemonMode): Promis
   const hasProcessNodes = state.readPlan().runtime === 'process';
   if (hasProcessNodes) requirePrograms();
   const installation = findInstallation();
-  // Record the build time of the nodes' programs. For containers, do so only at the first boot, because they
-  // keep those programs. The time is only used to warn about outdated code, so errors such as a full disk are
-  // ignored.
-  if (hasProcessNodes || mode === 'up')
-    tryOrUndefined(() => writeFileSync(state.buildTimeFile, String(readBuildTime(installation))));
+  // Record the sources of the nodes' programs. For containers, do so only at the first boot, because they
+  // keep those programs. The record is only used to warn about outdated code, so errors such as a full disk
+  // are ignored.
+  const tree = findWorkingTreeDir(installation);
+  if (tree !== undefined && (hasProcessNodes || mode === 'up'))
+    tryOrUndefined(() => writeFileSync(state.buildRecordsFile, readRecordsText(tree)));
   const log = openSync(state.daemonLog, 'a', 0o600);
   const child = spawn(process.execPath, [installation.keeper, state.dir, mode], {
     detached: true,

@@ -1,7 +1,8 @@
 // Tests that a cluster check rejects nodes whose code is older than the sources in the working
 // tree, and reports the hash of the code that it tested.
-import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { startRecord } from '@corral/kit/internal/build';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
   identifyCodeUnderTest,
@@ -15,14 +16,14 @@ import { stoppedStatus } from '../../src/model/status/status.js';
 import { createTempDir } from '../support/temp-dir.js';
 import { testPlan } from '../support/plan.js';
 
+const bundle = 'dist/programs/etcd2/main.cjs';
 let dir: string;
 let installation: Installation;
 
-const writeFile = (path: string, text: string, mtimeSeconds: number): void => {
+const writeFile = (path: string, text: string): void => {
   const file = join(dir, path);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, text);
-  utimesSync(file, mtimeSeconds, mtimeSeconds);
 };
 
 function createStatus(
@@ -41,11 +42,13 @@ beforeEach(() => {
   dir = createTempDir();
   const dependenciesByPackage = { 'kv-raft': { '@corral/raft': '1' }, raft: {}, cli: {} };
   for (const [name, dependencies] of Object.entries(dependenciesByPackage)) {
-    writeFile(`packages/${name}/package.json`, JSON.stringify({ dependencies }), 1_000);
-    writeFile(`packages/${name}/src/main.ts`, '', 1_000);
-    writeFile(`packages/${name}/dist/.tsbuildinfo`, name, 1_001);
+    writeFile(`packages/${name}/package.json`, JSON.stringify({ dependencies }));
+    writeFile(`packages/${name}/src/main.ts`, '');
   }
-  const programs = { etcd2: join(dir, 'packages/kv-raft/bin/etcd2.js') };
+  writeFile(bundle, 'code');
+  const inputs = ['packages/kv-raft/src/main.ts', 'packages/raft/src/main.ts'];
+  startRecord(dir, 'etcd2', '')({ inputs, outputs: [bundle] });
+  const programs = { etcd2: join(dir, 'dist/programs/etcd2/start.cjs') };
   installation = { ...findInstallation(), folder: dir, programs };
 });
 
@@ -60,22 +63,18 @@ describe('code under test in a working tree', () => {
     );
   });
 
-  it('accepts nodes that run the packaged bundle instead of the compiled files', async () => {
-    writeFile('dist/programs/etcd2.mjs', 'package', 1_002);
-    const code = hashStoreCode(findInstallation(join(dir, 'dist'))) ?? 'none';
+  it("requires a rebuild if the build's record is lost, because nothing then vouches for the code", () => {
+    rmSync(join(dir, '.cache'), { recursive: true });
 
-    expect(code).not.toBe(installedCodeHash());
-    expect(await identifyCodeUnderTest(createStatus([{ code }]), installation)).toBe(
-      `etcd2 ${code}`,
-    );
+    expect(() => requireFreshBuild(installation)).toThrow('.cache/build/etcd2.json has changed');
   });
 
   it('requires a rebuild only when a source file of the store has changed', async () => {
     const code = installedCodeHash();
-    writeFile('packages/cli/src/main.ts', '//', 1_002);
+    writeFile('packages/cli/src/main.ts', '//');
     expect(() => requireFreshBuild(installation)).not.toThrow();
 
-    writeFile('packages/raft/src/main.ts', '//', 1_002);
+    writeFile('packages/raft/src/main.ts', '//');
 
     const reason = 'packages/raft/src/main.ts has changed since the last build';
     expect(() => requireFreshBuild(installation)).toThrow(
@@ -103,7 +102,7 @@ describe('code under test in a working tree', () => {
     await expect(checkWithImageCode('ba9876543210')).rejects.toMatchObject({
       message: 'n1 runs code that differs from the sources',
     });
-    writeFile('packages/raft/src/main.ts', '//', 1_002);
+    writeFile('packages/raft/src/main.ts', '//');
     await expect(checkWithImageCode('0123456789ab')).rejects.toThrow(
       'has changed since the last build',
     );
@@ -111,7 +110,7 @@ describe('code under test in a working tree', () => {
 
   it('rejects a node that started before the last build', async () => {
     const oldCode = installedCodeHash();
-    writeFile('packages/raft/dist/.tsbuildinfo', 'new', 1_003);
+    writeFile(bundle, 'new');
     const code = installedCodeHash();
 
     const result = identifyCodeUnderTest(

@@ -6,7 +6,7 @@ import { SuiteControl } from '../live/control.js';
 import { countCaught, firstLine, pickDecidingRun } from '../live/outcomes.js';
 import type { Outcome } from '../live/outcomes.js';
 import { hasNodeImage } from '../live/planted-image.js';
-import { findUnbuiltPackage } from '../live/planted-tree.js';
+import { hasBuild } from '../live/planted-tree.js';
 import { controlName, runLive } from '../live/run-live.js';
 import type { LiveRun } from '../live/run-live.js';
 import type { Environment } from '../live/sandbox.js';
@@ -33,12 +33,9 @@ export async function runLiveCommand(
   const { bugs, hasControl, against, output } = command;
   const { out, err, signal, environment } = context;
   if (!checkPlantable(bugs, err)) return exitCodes.notPlanted;
-  const unbuiltPackage = findUnbuiltPackage();
-  if (unbuiltPackage !== undefined) {
-    const remedy = `cd ${shellQuote(repoRoot)} && npm run build`;
-    err(
-      `corral-mutants: --against needs a build, but packages/${unbuiltPackage} has none. Run: ${remedy}\n`,
-    );
+  if (!hasBuild()) {
+    const remedy = `cd ${shellQuote(repoRoot)} && npm run package`;
+    err(`corral-mutants: --against needs a build, but this clone has none. Run: ${remedy}\n`);
     return exitCodes.usage;
   }
   signal.addEventListener('abort', () => err('interrupted: removing the clusters and files\n'));

@@ -6,30 +6,33 @@ import {
   mkdirSync,
   readFileSync,
   readdirSync,
-  statSync,
   symlinkSync,
-  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { errorMessage, packageNames } from '@corral/kit';
-import { build } from 'rolldown';
 import type { Edit } from '../catalog/mutant.js';
 import { applyEdits, repoRoot } from '../trial/plant.js';
 import type { Sandbox } from './sandbox.js';
 
-/** The npm package in dist/ is left out, because it would contain the code without the bug. */
-const copiedDirs = ['docker', 'docs', 'e2e', 'examples', 'packages', 'tools'];
-/** Build output that no running program needs. */
-const skippedPattern = /\/dist-test$|\/dist\/.*\.(d\.ts|map)$/;
+/** The build and its records are copied too, so that only what the bug changes is built again. */
+const copiedDirs = [
+  '.cache/build',
+  'dist',
+  'docker',
+  'docs',
+  'e2e',
+  'examples',
+  'packages',
+  'tools',
+];
+const skippedPattern = /\/dist-test$|^\.cache\/build\/(dev|locks)$/;
 
-/** Returns the name of a package that has never been built, if there is one. */
-export function findUnbuiltPackage(): string | undefined {
-  return packageNames(repoRoot).find((name) => !existsSync(buildStampPath(repoRoot, name)));
+export function hasBuild(): boolean {
+  return ['.cache/build', 'dist'].every((dir) => existsSync(join(repoRoot, dir)));
 }
 
-/** Copies the working tree to `tree`. The timestamps are kept, so that the build stays current. */
+/** Copies the working tree to `tree`. The timestamps are kept, so that tsc does not compile everything again. */
 export function copyWorkingTree(tree: string): void {
   const rootFiles = readdirSync(repoRoot, { withFileTypes: true }).flatMap((entry) =>
     entry.isFile() && entry.name !== '.git' ? [entry.name] : [],
@@ -64,35 +67,14 @@ export async function plantAndBuild(
     const text = readFileSync(join(tree, file), 'utf8');
     writeFileSync(join(tree, file), applyEdits(join(repoRoot, file), text, edits) ?? text);
   }
-  for (const name of packageNames(tree)) {
-    const stamp = buildStampPath(tree, name);
-    const builtAtMs = statSync(stamp).mtimeMs;
-    const packageDir = join(tree, 'packages', name);
-    // This includes the developer's own changes since the last build.
-    const changedFiles = readdirSync(join(packageDir, 'src'), { recursive: true, encoding: 'utf8' })
-      .filter((file) => /(?<!\.d)\.ts$/.test(file))
-      .filter((file) => statSync(join(packageDir, 'src', file)).mtimeMs > builtAtMs);
-    for (const file of changedFiles) {
-      try {
-        await transpile(packageDir, file);
-      } catch (error) {
-        return `packages/${name}/src/${file}: ${summarizeBuildError(errorMessage(error))}`;
-      }
-    }
-    if (changedFiles.length > 0) utimesSync(stamp, new Date(), new Date());
-  }
-  const { exitCode, stderr } = await sandbox.runNode([join(tree, 'tools/build/bundle.js')]);
+  const build = [join(tree, 'tools/build/build.js'), '--ignore-type-errors'];
+  const { exitCode, stderr } = await sandbox.runNode(build);
   return exitCode === 0 ? undefined : summarizeBuildError(stderr);
 }
 
-/** The file whose mtime tells the bundles and `corral check` when the package was last built. */
-function buildStampPath(tree: string, packageName: string): string {
-  return join(tree, 'packages', packageName, 'dist/.tsbuildinfo');
-}
-
 /**
- * Development tools are shared with the working tree. Packages that programs load are copied, because a
- * process node cannot follow a link into the user's home directory. npm's links to Corral's packages and
+ * Development tools are shared with the working tree. Packages that programs contain are copied, because
+ * the bundler follows links, and the bundles would then differ from those of the working tree. npm's links to Corral's packages and
  * commands are relative, so their copies point into the copied tree.
  */
 function addDependencies(dir: string, tree: string, runtimePackages: ReadonlySet<string>): void {
@@ -116,23 +98,6 @@ function listRuntimePackages(): ReadonlySet<string> {
   const isForDevelopment = (path: string): boolean =>
     packages[path]?.dev === true || packages[path]?.devOptional === true;
   return new Set(Object.keys(packages).filter((path) => !isForDevelopment(path)));
-}
-
-/** Compiles one file from src/ to dist/. tsc would rebuild every package, because the paths have changed. */
-async function transpile(packageDir: string, file: string): Promise<void> {
-  await build({
-    cwd: packageDir,
-    input: join(packageDir, 'src', file),
-    platform: 'node',
-    logLevel: 'silent',
-    tsconfig: false,
-    treeshake: false,
-    // Compile away `using`, which Node 20 does not support. Only the helper for that is inlined.
-    transform: { target: 'node20' },
-    external: (id, importer) => importer !== undefined && !id.includes('@oxc-project'),
-    makeAbsoluteExternalsRelative: false,
-    output: { file: join(packageDir, 'dist', file.replace(/ts$/, 'js')), format: 'esm' },
-  });
 }
 
 /** Picks the bundler's first error, which looks like `[PARSE_ERROR] Unexpected token`. */

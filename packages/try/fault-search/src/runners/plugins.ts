@@ -1,5 +1,5 @@
 // Provides the plug-ins that run inside the user's test runners. They are source files in this
-// package's plugins/ directory. The npm package has no such directory, so tools/build/bundle-plugins.js
+// package's plugins/ directory. The npm package has no such directory, so kit/src/build/replaced-modules.ts
 // replaces this module with one that contains their text.
 import { readFileSync } from 'node:fs';
 

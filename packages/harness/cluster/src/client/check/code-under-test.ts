@@ -1,6 +1,5 @@
 // Identifies the code that a check is about to test. In a working tree, it also rejects stale
 // builds, whose verdict would say nothing about the current sources.
-import { join } from 'node:path';
 import { ClusterError, shellQuote } from '@corral/kit';
 import { findInstallation } from '../../model/installation/installation.js';
 import type { Installation } from '../../model/installation/installation.js';
@@ -53,9 +52,7 @@ export async function identifyCodeUnderTest(
   const tree = findWorkingTreeDir(installation);
   if (tree !== undefined) {
     const changedSource = findChangedSource(installation);
-    const freshHashes = listInstallations(tree, installation)
-      .filter((build) => findChangedSource(build) === undefined)
-      .map(hashStoreCode);
+    const freshHashes = changedSource === undefined ? [hashStoreCode(installation)] : [];
     const hasImage =
       changedSource === undefined && members.some(({ runsImageCode }) => runsImageCode);
     if (hasImage) freshHashes.push(await getImageHash());
@@ -76,13 +73,4 @@ export async function identifyCodeUnderTest(
   }
   const hashes = [...new Set(members.map(({ code }) => code))];
   return hashes.length === 0 ? undefined : `${storeComponent.program} ${hashes.join(', ')}`;
-}
-
-/**
- * Lists the builds in a working tree: the npm package and the compiled files. Both count, because a
- * command from one build may check a cluster that the other one started.
- */
-function listInstallations(tree: string, current: Installation): readonly Installation[] {
-  const buildDirs = ['dist', 'packages/harness/cluster/dist/model/installation'];
-  return [current, ...buildDirs.map((dir) => findInstallation(join(tree, dir)))];
 }

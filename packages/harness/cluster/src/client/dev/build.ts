@@ -1,14 +1,22 @@
 // Bundles a component from a working tree's TypeScript sources into one file, in a fraction of a
 // second. Type checking is optional and separate (type-check.ts).
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { createRequire } from 'node:module';
-import { ClusterError, errorMessage, readLimitedSync, shellQuote } from '@corral/kit';
+import { ClusterError, errorMessage, shellQuote, tryOrUndefined } from '@corral/kit';
 import { findPackages } from '@corral/kit/internal';
+import {
+  bundleSources,
+  hashWorkspace,
+  isCurrent,
+  readRecord,
+  startRecord,
+} from '@corral/kit/internal/build';
 import type * as Rolldown from 'rolldown';
 import { addHashAndSourceMap } from '../../model/installation/code-files.js';
+import { findInstallation, identifyBundle } from '../../model/installation/installation.js';
 import { validatorExport } from '../../model/installation/load-validators.js';
 import type { Component } from '../../daemon/dev/components.js';
 
@@ -31,12 +39,8 @@ export type BuildProblem = {
 };
 
 const treeMarkerFile = 'packages/kv-raft/src/main.ts';
-const entryName = 'corral:entry';
-/** The build replaces this module, because it reads bcrypt's source from node_modules, which nodes lack. */
-const bcryptModule = '/bcrypt-source.js';
-/** Matches tsconfig.base.json: the newest target that all supported Node versions can run. */
-const target = 'es2023';
-const manifestBytesMax = 1024 * 1024;
+
+type BundledCode = Pick<BuiltCode, 'text' | 'hash' | 'modules'>;
 
 /**
  * Returns the root of the Corral working tree that contains the file or directory `from`. Throws
@@ -61,30 +65,38 @@ export function findWorkingTree(from: string): string {
 }
 
 /**
- * Bundles a component from the sources in the working tree `tree`. Throws ClusterError E_DEV_TREE if the
- * bundler cannot be loaded, and E_DEV_BUILD with the file and line if the build fails.
+ * Bundles a component from the sources in the working tree `tree`, unless they are the same as the last time.
+ * The code is kept in the build's record, and never replaces the installed program. Throws ClusterError
+ * E_DEV_TREE if the bundler cannot be loaded, and E_DEV_BUILD with the file and line if the build fails.
  */
 export async function buildComponent(component: Component, tree: string): Promise<BuiltCode> {
   const startedAt = performance.now();
+  const name = `dev/${component.program}`;
+  const entry = generateEntry(component, tree);
+  // The CLI's bundle stands for the code of this function.
+  const builder = identifyBundle(join(dirname(findInstallation().page), 'main.cjs'));
+  const key = JSON.stringify([entry, builder, hashWorkspace(tree)]);
+  const record = readRecord<BundledCode>(tree, name);
+  let code = isCurrent(tree, record, key) ? record?.result : undefined;
+  if (code === undefined) {
+    // The working tree may be read-only.
+    const saveRecord = tryOrUndefined(() => startRecord(tree, name, key));
+    const { inputs, ...result } = await bundleComponent(component, tree, entry);
+    tryOrUndefined(() => saveRecord?.({ inputs, outputs: [], result }));
+    code = result;
+  }
+  return { component, ...code, ms: Math.round(performance.now() - startedAt) };
+}
+
+async function bundleComponent(
+  component: Component,
+  tree: string,
+  entry: string,
+): Promise<BundledCode & { readonly inputs: readonly string[] }> {
   const { rolldown } = await loadRolldown(tree);
-  const unresolved: Rolldown.RolldownLog[] = [];
-  let code = '';
-  let modules: readonly string[] = [];
-  let map: Rolldown.SourceMap | null = null;
-  try {
-    const bundle = await rolldown({
-      cwd: tree,
-      input: entryName,
-      platform: 'node',
-      tsconfig: false,
-      transform: { target },
-      resolve: { extensionAlias: { '.js': ['.ts', '.js'] } },
-      plugins: [sourcesPlugin(component, tree)],
-      onLog: (_level, log) => {
-        if (log.code === 'UNRESOLVED_IMPORT') unresolved.push(log);
-      },
-    });
-    const { output } = await bundle.generate({
+  const { chunks, inputs } = await bundleSources(rolldown, tree, {
+    entry,
+    output: {
       format: 'esm',
       codeSplitting: false,
       sourcemap: 'hidden',
@@ -92,17 +104,12 @@ export async function buildComponent(component: Component, tree: string): Promis
       // lead back to the sources.
       sourcemapPathTransform: (source, mapPath) =>
         pathToFileURL(resolve(dirname(mapPath), source)).href,
-    });
-    await bundle.close();
-    [{ code, map, moduleIds: modules }] = output;
-  } catch (error) {
+    },
+  }).catch((error: unknown) => {
     throw buildError(component, tree, extractLogs(error));
-  }
-  // Fail the build on an unresolved import, which would stay in the bundle and fail on the node at run time.
-  if (unresolved.length > 0) throw buildError(component, tree, unresolved);
-  const stamped = addHashAndSourceMap(code, map ?? undefined);
-  const ms = Math.round(performance.now() - startedAt);
-  return { component, ...stamped, modules: modules.length, ms };
+  });
+  const [{ code, map, moduleIds }] = chunks;
+  return { ...addHashAndSourceMap(code, map ?? undefined), modules: moduleIds.length, inputs };
 }
 
 /**
@@ -113,38 +120,6 @@ export function locateSource(tree: string, path: string): string {
   const [, name = '', file = ''] = /([^/]+)\/(src\/.*)$/.exec(path) ?? [];
   const dir = findPackages(tree).get(name);
   return dir === undefined ? join(tree, path) : join(tree, dir, file);
-}
-
-type Plugin = {
-  readonly name: string;
-  resolveId(id: string): string | null;
-  load(id: string): string | null;
-};
-
-/**
- * A rolldown plugin that provides the entry module, and resolves `@corral/...` to the sources in
- * `tree` instead of the installed packages.
- */
-function sourcesPlugin(component: Component, tree: string): Plugin {
-  const packages = findPackages(tree);
-  const virtualEntryId = `\0${entryName}`;
-  const virtualBcryptId = '\0corral:bcrypt';
-  return {
-    name: 'corral-sources',
-    resolveId(id) {
-      if (id === entryName) return virtualEntryId;
-      if (id.endsWith(bcryptModule)) return virtualBcryptId;
-      const [, name = '', subpath = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(id) ?? [];
-      const dir = packages.get(name);
-      return dir === undefined ? null : resolvePackageSource(join(tree, dir), `.${subpath}`);
-    },
-    load(id) {
-      if (id === virtualEntryId) return generateEntry(component, tree);
-      if (id !== virtualBcryptId) return null;
-      const source = readFileSync(resolveDevTool('bcryptjs', tree), 'utf8');
-      return `export const bcryptSource = () => ${JSON.stringify(source)};`;
-    },
-  };
 }
 
 /**
@@ -168,23 +143,6 @@ function generateEntry({ entry, library, validator }: Component, tree: string): 
     `  await import(${quoted});`,
     `}`,
   ].join('\n');
-}
-
-function resolvePackageSource(dir: string, subpath: string): string | null {
-  const manifest = join(dir, 'package.json');
-  const { exports = {} } = JSON.parse(readManifest(manifest)) as {
-    readonly exports?: Readonly<Record<string, { readonly '@corral/source'?: string }>>;
-  };
-  const source = exports[subpath]?.['@corral/source'];
-  return source === undefined ? null : join(dir, source);
-}
-
-function readManifest(file: string): string {
-  try {
-    return readLimitedSync(file, manifestBytesMax).toString('utf8');
-  } catch (error) {
-    throw new Error(`cannot read ${file}: ${errorMessage(error)}`, { cause: error });
-  }
 }
 
 async function loadRolldown(tree: string): Promise<typeof Rolldown> {

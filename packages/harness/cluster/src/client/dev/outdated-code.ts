@@ -1,14 +1,13 @@
-// Finds the components whose code in a cluster is older than the working tree. Code from `corral dev` embeds
-// its sources, so they are compared with the tree. For installed code, the build time is compared with the
-// modification times of the sources.
-import { execFile } from 'node:child_process';
-import { readFileSync, statSync } from 'node:fs';
+// Finds the components whose code in a cluster differs from the working tree. Code from `corral dev` embeds
+// its sources, and for installed code, the build has recorded their hashes.
+import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { promisify } from 'node:util';
 import { tryOrUndefined } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import { findPackages, findPackagesWithDependencies } from '@corral/kit/internal';
+import { findChangedFile, readRecord } from '@corral/kit/internal/build';
+import type { BuildRecord } from '@corral/kit/internal/build';
 import { components, findComponent, runsOn } from '../../daemon/dev/components.js';
 import type { Component } from '../../daemon/dev/components.js';
 import {
@@ -21,10 +20,9 @@ import { findInstallation } from '../../model/installation/installation.js';
 import type { Installation } from '../../model/installation/installation.js';
 import { currentNodeImageHash } from './node-image-hash.js';
 import {
-  findSourceNewerThan,
   findWorkingTreeDir,
   hashStoreCode,
-  readBuildTime,
+  readRecordsText,
 } from '../../model/installation/store-code.js';
 import { ClusterState } from '../../model/state/cluster-state.js';
 import { nameFlag } from '../../model/status/missing-nodes.js';
@@ -40,10 +38,11 @@ export async function listOutdatedCode(
   const tree = findWorkingTreeDir(installation);
   if (tree === undefined || status.state === 'stopped') return [];
   const state = new ClusterState(home, status.name);
-  const buildTime = readBuildTime(installation);
-  const bootBuildTime =
-    Number(tryOrUndefined(() => readFileSync(state.buildTimeFile, 'utf8'))) || buildTime;
-  const isRebuilt = bootBuildTime !== buildTime;
+  const currentText = readRecordsText(tree);
+  const bootText = tryOrUndefined(() => readFileSync(state.buildRecordsFile, 'utf8'));
+  const currentRecords = parseRecords(currentText) ?? {};
+  const isRebuilt = bootText !== currentText;
+  const bootRecords = (isRebuilt ? parseRecords(bootText) : undefined) ?? currentRecords;
   const currentCode = isRebuilt ? await identifyBuild(status, installation) : undefined;
   const hasCurrentBuild = (
     { program, renewal }: Component,
@@ -55,7 +54,7 @@ export async function listOutdatedCode(
     // coreos-cloudinit, for example, runs inside the daemon.
     return renewal.by === 'unit' && node.predatesBuild !== true;
   };
-  // Cache the searches for changed sources, because nodes share their code and components share packages.
+  // Cache the searches for changed sources, because nodes share their code.
   const results = new Map<string, string | undefined>();
   const findCached = (key: string, find: () => string | undefined): string | undefined => {
     if (!results.has(key)) results.set(key, find());
@@ -69,22 +68,32 @@ export async function listOutdatedCode(
     const dirs =
       hosts.length === 0
         ? []
-        : (tryOrUndefined(() => listPackageDirs(component, tree, packages)) ?? []);
+        : (tryOrUndefined(() => listComponentDirs(component, tree, packages)) ?? []);
     const changes = hosts.flatMap((node) => {
       const devDir =
         node === undefined
           ? discoveryDevDir(state.dir, status.runtime)
           : state.nodeDevDir(node.name);
       const hash = listCode(devDir)[program];
-      const builtAt = hasCurrentBuild(component, node) ? buildTime : bootBuildTime;
+      if (hash !== undefined) {
+        const file = findCached(hash, () =>
+          findEditedSource(readCode(devDir, program) ?? '', tree, dirs),
+        );
+        return file === undefined ? [] : [{ node, file }];
+      }
+      const isCurrent = !isRebuilt || hasCurrentBuild(component, node);
+      const runsInDaemon = status.runtime === 'process' && component.library !== undefined;
+      const { inputs = {} } =
+        (isCurrent ? currentRecords : bootRecords)[runsInDaemon ? 'daemon' : program] ?? {};
+      // A member may have restarted with a build that is neither that of the boot nor the current one.
+      const hasOtherBuild =
+        !isCurrent &&
+        status.runtime === 'process' &&
+        program === 'etcd2' &&
+        node?.code !== undefined;
       const file =
-        hash === undefined
-          ? dirs
-              .map((dir) =>
-                findCached(`${dir} ${builtAt}`, () => findSourceNewerThan(dir, builtAt)),
-              )
-              .find(Boolean)
-          : findCached(hash, () => findEditedSource(readCode(devDir, program) ?? '', dirs));
+        findCached(`${program} ${isCurrent}`, () => findChangedFile(tree, inputs, dirs)) ??
+        (hasOtherBuild ? 'the installed build' : undefined);
       return file === undefined ? [] : [{ node, file }];
     });
     const [first] = changes;
@@ -92,43 +101,40 @@ export async function listOutdatedCode(
     const location =
       first.node === undefined ? '' : ` on ${changes.map(({ node }) => node?.name).join(' ')}`;
     return [
-      `${name}${location} is older than ${relative(tree, first.file)}; to deploy the working tree: corral dev ${name}${nameFlag(status.name)}`,
+      `${name}${location} is older than ${first.file}; to deploy the working tree: corral dev ${name}${nameFlag(status.name)}`,
     ];
   });
-  return [...warnings, ...listOutdatedCliWarnings(tree, buildTime)];
+  return [...warnings, ...listOutdatedCliWarnings(tree, currentRecords['daemon'])];
 }
 
 /**
- * Whether the build is known to be newer than all sources. If so, a new cluster can skip `listOutdatedCode`.
- * This check uses find(1), which is cheaper and can run during the boot. It misses a source that is saved
- * later in the boot, which `corral status` then reports. Never rejects.
+ * Whether the programs of a new cluster and the CLI match the sources. If so, `corral up` can skip
+ * `listOutdatedCode`, which needs the status after the boot. Never throws.
  */
-export async function isBuildCurrent(
-  installation: Installation = findInstallation(),
-): Promise<boolean> {
+export function isBuildCurrent(installation: Installation = findInstallation()): boolean {
   const tree = findWorkingTreeDir(installation);
   if (tree === undefined) return true;
-  try {
-    const buildTime = readBuildTime(installation);
-    const marker = installation
-      .marks()
-      .find((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs === buildTime);
-    if (marker === undefined) return false;
-    const dirs = [...findPackages(tree).values()].map((dir) => join(tree, dir, 'src'));
-    const { stdout } = await promisify(execFile)('find', [...dirs, '-type', 'f', '-newer', marker]);
-    return stdout === '';
-  } catch {
-    return false;
-  }
+  const records = [
+    readRecord(tree, 'corral'),
+    ...Object.values(parseRecords(readRecordsText(tree)) ?? {}),
+  ];
+  return records.every(
+    (record) => findChangedFile(tree, record?.inputs ?? {}, ['packages/']) === undefined,
+  );
 }
 
-function listOutdatedCliWarnings(tree: string, buildTime: number): readonly Hint[] {
-  const file = ['packages/cli', 'packages/harness/cluster']
-    .map((dir) => tryOrUndefined(() => findSourceNewerThan(join(tree, dir), buildTime)))
+function parseRecords(text = ''): Partial<Record<string, BuildRecord>> | undefined {
+  return tryOrUndefined(() => JSON.parse(text) as Record<string, BuildRecord>);
+}
+
+function listOutdatedCliWarnings(tree: string, daemon: BuildRecord | undefined): readonly Hint[] {
+  const dirs = ['packages/cli/src/', 'packages/harness/cluster/src/'];
+  const file = [readRecord(tree, 'corral'), daemon]
+    .map((record) => findChangedFile(tree, record?.inputs ?? {}, dirs))
     .find(Boolean);
   return file === undefined
     ? []
-    : [`corral itself is older than ${relative(tree, file)}; to rebuild it: npm run package`];
+    : [`corral itself is older than ${file}; to rebuild it: npm run package`];
 }
 
 /**
@@ -180,24 +186,24 @@ function listHosts(
 }
 
 /**
- * Returns the directories of a component's package and of its dependencies. For the discovery service, the
+ * Returns the source directories of a component's package and of its dependencies. For the discovery service, the
  * dependencies are omitted: it embeds the store, so every change to the store would report both components as
  * outdated.
  */
-function listPackageDirs(
+function listComponentDirs(
   { entry, renewal }: Component,
   tree: string,
   packages?: ReadonlyMap<string, string>,
 ): readonly string[] {
   const [, name = ''] = /([^/]+)\/src\//.exec(entry) ?? [];
-  const dirs = findPackagesWithDependencies(tree, [name], packages).map((dir) => join(tree, dir));
+  const dirs = findPackagesWithDependencies(tree, [name], packages).map((dir) => `${dir}/src/`);
   return renewal.by === 'cluster' ? dirs.slice(0, 1) : dirs;
 }
 
-function findEditedSource(text: string, packageDirs: readonly string[]): string | undefined {
-  const prefixes = packageDirs.map((dir) => pathToFileURL(join(dir, 'src/')).href);
+function findEditedSource(text: string, tree: string, dirs: readonly string[]): string | undefined {
+  const prefixes = dirs.map((dir) => pathToFileURL(join(tree, dir)).href);
   const edited = [...readSources(text)]
     .filter(([url]) => prefixes.some((prefix) => url.startsWith(prefix)))
     .find(([url, content]) => tryOrUndefined(() => readFileSync(new URL(url), 'utf8')) !== content);
-  return edited && fileURLToPath(edited[0]);
+  return edited && relative(tree, fileURLToPath(edited[0]));
 }

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
  * Increase this when a running daemon cannot serve the new commands, or when a file that it loads by
  * path moves. The next command then replaces the daemon. A rebuild alone replaces nothing.
  */
-const revision = 7;
+const revision = 8;
 /** The length must not change, because the secret's file is overwritten in place. */
 const secretLength = 32;
 

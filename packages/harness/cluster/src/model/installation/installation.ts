@@ -1,7 +1,6 @@
-// Locates the parts of this installation. A Git clone has them in its packages, and the npm package
-// `corral` has them next to this file.
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+// Locates the parts of this installation. They are in dist/, both in a Git clone and in the npm package.
+import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import {
   ClusterError,
   builtinPrograms,
@@ -9,13 +8,17 @@ import {
   prependToSearchPath,
   programNamesIn,
   shellQuote,
+  tryOrUndefined,
 } from '@corral/kit';
-import { findPackages } from '@corral/kit/internal';
+import type { BuiltinProgram } from '@corral/kit';
 import type { Environment } from '../runtime/provider.js';
 
 const commandNames = programNamesIn('everywhere');
-/** Programs that are kept off the host's PATH, where they would shadow system commands of the same name. */
-const nodeOnlyNames = programNamesIn('process nodes');
+const nodePrograms = builtinPrograms.filter(
+  ({ place }) => place === 'everywhere' || place === 'process nodes',
+);
+/** The build starts each bundle with a hash of its code. */
+const bundleHeaderBytes = 64;
 
 /** The paths of Corral's programs, by the file name that each has on CoreOS. */
 export type ProgramPaths = Readonly<Record<string, string>>;
@@ -41,19 +44,33 @@ export type Installation = {
   readonly delayProgram: string;
   /** Corral's standalone `etcd` command, which is not installed on nodes. */
   readonly etcd: string;
-  /** Lists marker files. At least one of them is rewritten whenever Corral's programs change. */
+  /** Lists the bundles of `programs`. */
   readonly marks: () => readonly string[];
 };
 
-/** Returns a string that changes whenever Corral's programs are reinstalled or rebuilt. */
+/** Returns a string that changes whenever the code of Corral's programs does. */
 export function installationFingerprint({
-  marks: listMarkerFiles,
+  marks: listBundles,
 }: Pick<Installation, 'marks'>): string {
-  const files = listMarkerFiles().map((file) => {
-    const stats = statSync(file, { throwIfNoEntry: false });
-    return `${file} ${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`;
-  });
-  return files.join('\n');
+  return listBundles().map(identifyBundle).join('\n');
+}
+
+/** Identifies the code in `file` without reading all of it. Returns undefined if the file is missing. */
+export function identifyBundle(file: string): string | undefined {
+  const descriptor = tryOrUndefined(() => openSync(file, 'r'));
+  if (descriptor === undefined) return undefined;
+  try {
+    const header = Buffer.alloc(bundleHeaderBytes);
+    readSync(descriptor, header);
+    return `${fstatSync(descriptor).size} ${header.toString('hex')}`;
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** Returns the file with the code of the program that Node starts from `script`. */
+export function toBundlePath(script: string): string {
+  return script.replace(/\/start\.cjs$/, '/main.cjs');
 }
 
 /**
@@ -61,7 +78,29 @@ export function installationFingerprint({
  * file, which tests override.
  */
 export function findInstallation(from: string = import.meta.dirname): Installation {
-  return findPackage(from) ?? findClone(from);
+  const dist = findDistDir(from);
+  const locateScript = ({
+    name,
+    isCompiled,
+  }: Pick<BuiltinProgram, 'name' | 'isCompiled'>): string =>
+    join(dist, 'programs', isCompiled === true ? `${name}/start.cjs` : `${name}.mjs`);
+  const programs = nodePrograms
+    .map((program) => [program.name, locateScript(program)] as const)
+    .filter(([, script]) => existsSync(script) && existsSync(toBundlePath(script)));
+  const isFound = programs.length > 0;
+  return {
+    folder: isFound ? dirname(dist) : undefined,
+    programs: Object.fromEntries(programs),
+    marks: () => programs.map(([, script]) => toBundlePath(script)),
+    commands: isFound ? join(dist, 'bin') : undefined,
+    keeper: join(dist, 'programs/daemon/start.cjs'),
+    page: join(dist, 'programs/corral/page.cjs'),
+    doors: join(dist, 'doors.js'),
+    standIn: join(dist, 'stand-in.js'),
+    machineFaults: join(dist, 'machine-faults.cjs'),
+    delayProgram: join(dist, 'delay-program.cjs'),
+    etcd: locateScript({ name: 'etcd', isCompiled: true }),
+  };
 }
 
 /**
@@ -71,7 +110,7 @@ export function findInstallation(from: string = import.meta.dirname): Installati
 export function requirePrograms(from: string = import.meta.dirname): void {
   const { programs, commands = '' } = findInstallation(from);
   checkSearchPathEntry(commands);
-  const missing = commandNames.filter((name) => !isBuilt(programs[name]));
+  const missing = commandNames.filter((name) => programs[name] === undefined);
   if (missing.length === 0) return;
   const root = findAncestorDirWith(from, 'package-lock.json');
   const message = `this installation of Corral is incomplete: missing ${missing.join(', ')}`;
@@ -90,80 +129,11 @@ export function hostEnvironment(base: Environment, ...firstDirs: readonly string
   return { ...base, PATH: prependToSearchPath([...firstDirs, commands], base['PATH']) };
 }
 
-/**
- * Locates the parts of the npm package, which `npm run package` creates with one file for each program.
- * Returns undefined if `from` is not in that package.
- */
-function findPackage(from: string): Installation | undefined {
-  const files = [...commandNames, ...nodeOnlyNames].map(
-    (name) => [name, join(from, 'programs', `${name}.mjs`)] as const,
-  );
-  const existing = files.filter(([, file]) => existsSync(file));
-  if (existing.length === 0) return undefined;
-  return {
-    folder: dirname(from),
-    programs: Object.fromEntries(existing),
-    marks: () => existing.map(([, file]) => file),
-    commands: join(from, 'bin'),
-    keeper: join(from, 'keeper.js'),
-    page: join(from, 'page.js'),
-    doors: join(from, 'doors.js'),
-    standIn: join(from, 'stand-in.js'),
-    machineFaults: join(from, 'machine-faults.cjs'),
-    delayProgram: join(from, 'delay-program.cjs'),
-    etcd: join(from, 'programs', 'etcd.mjs'),
-  };
-}
-
-/**
- * Locates the parts of a Git clone. The programs are in the workspace packages, and npm links them in the
- * root's node_modules.
- */
-function findClone(from: string): Installation {
-  const packages = join(from, '../../../../..');
-  const bins = join('node_modules', '.bin');
-  const programs: Record<string, string> = {};
-  for (const { name, package: packageDir, place: location } of builtinPrograms) {
-    if (location === 'component image' || location === 'installation') continue;
-    // Do not rely on npm's links, which lack programs that were added after the last `npm ci`.
-    const file = join('packages', packageDir, 'bin', `${name}.js`);
-    const root = findAncestorDirWith(from, file);
-    if (root !== undefined) programs[name] = join(root, file);
-  }
-  const cloneRoot = findAncestorDirWith(from, join(bins, 'etcd2'));
-  // Cache the list of build info files, because each node needs it when it boots. A package that is added
-  // later is missing from the list, but that package only matters once a listed package imports it.
-  let buildInfoFiles: readonly string[] | undefined;
-  return {
-    folder: cloneRoot,
-    programs,
-    commands: cloneRoot === undefined ? undefined : join(cloneRoot, bins),
-    // Some of these paths are bundles from tools/build/, and have no source file in src/.
-    keeper: join(packages, 'harness/cluster/dist/daemon/launch-main.cjs'),
-    page: join(packages, 'web/dashboard/dist/main.js'),
-    doors: join(packages, 'harness/cluster/dist/nodes/client-proxy/worker-bundle.js'),
-    standIn: join(packages, 'try/kubernetes/dist/envtest/shim-main.js'),
-    machineFaults: join(packages, 'harness/cluster/dist/nodes/machine/machine-faults.cjs'),
-    delayProgram: join(packages, 'harness/cluster/dist/nodes/docker/links/delay-program.cjs'),
-    etcd: join(packages, 'kv-raft/bin/etcd.js'),
-    marks: () =>
-      cloneRoot === undefined ? [] : (buildInfoFiles ??= listBuildInfoFiles(cloneRoot)),
-  };
-}
-
-/** Lists the .tsbuildinfo files of all packages, because programs load modules from many of them. */
-function listBuildInfoFiles(root: string): readonly string[] {
-  return [...findPackages(root).values()].map((dir) => join(root, dir, 'dist', '.tsbuildinfo'));
-}
-
-/**
- * Whether the program at `path` can run. In a clone, a bin file is a stub that loads build output, so that
- * output must exist too.
- */
-function isBuilt(path: string | undefined): boolean {
-  if (path === undefined) return false;
-  const [, target] = /^(?:import|require)[ (]'(.+)'\)?;$/m.exec(readFileSync(path, 'utf8')) ?? [];
-  return target === undefined || existsSync(resolve(dirname(path), target));
+/** A bundle sees dist/ as its directory. An unbundled module is somewhere in a clone. */
+function findDistDir(from: string): string {
+  if (existsSync(join(from, 'programs'))) return from;
+  const clone = findAncestorDirWith(from, 'packages/kv-raft/package.json');
+  return clone === undefined ? from : join(clone, 'dist');
 }
 
 function findAncestorDirWith(from: string, file: string): string | undefined {

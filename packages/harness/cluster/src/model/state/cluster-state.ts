@@ -105,9 +105,9 @@ export class ClusterState {
     return join(this.dir, 'members.json');
   }
 
-  /** The path of the file that holds the build time of the programs with which the nodes were booted. */
-  get buildTimeFile(): string {
-    return join(this.dir, 'build-time');
+  /** The path of the file that says from which sources the programs were built when the nodes booted. */
+  get buildRecordsFile(): string {
+    return join(this.dir, 'build-records.json');
   }
 
   lastDaemonLogLines(count: number): readonly string[] {

@@ -1,11 +1,13 @@
 // Tests the warnings about components that are older than the working tree.
-import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { startRecord } from '@corral/kit/internal/build';
 import { describe, expect, it } from 'vitest';
 import { isBuildCurrent, listOutdatedCode } from '../../../src/client/dev/outdated-code.js';
 import { addHashAndSourceMap, writeCode } from '../../../src/model/installation/code-files.js';
 import { findInstallation } from '../../../src/model/installation/installation.js';
+import { readRecordsText } from '../../../src/model/installation/store-code.js';
 import { ClusterState } from '../../../src/model/state/cluster-state.js';
 import type { NodeStatus } from '../../../src/model/status/status.js';
 import { FakeCluster } from '../../daemon/dev/fake-cluster.js';
@@ -16,48 +18,73 @@ const warningFor = (nodes: string): readonly string[] => [
   `fleetd on ${nodes} is older than ${source}; to deploy the working tree: corral dev fleetd -n m`,
 ];
 
-/** The sources date from second 10, and the build with which the cluster booted from second 20. */
+/** The cluster has booted with a build of the original sources. */
 async function createFixture() {
   const tree = createTempDir();
-  const save = (path: string, text: string, seconds: number): void => {
+  const save = (path: string, text: string): void => {
     mkdirSync(dirname(join(tree, path)), { recursive: true });
     writeFileSync(join(tree, path), text);
-    utimesSync(join(tree, path), seconds, seconds);
   };
-  for (const name of ['kv-raft', 'fleet']) {
-    save(`packages/${name}/package.json`, '{}', 10);
-    save(`packages/${name}/src/main.ts`, 'original', 10);
+  const packageByOutput = { etcd2: 'kv-raft', fleetd: 'fleet', corral: 'cli' };
+  for (const name of Object.values(packageByOutput)) {
+    save(`packages/${name}/package.json`, '{}');
+    save(`packages/${name}/src/main.ts`, 'original');
   }
-  save('build', '', 20);
+  const build = (): void => {
+    for (const [output, name] of Object.entries(packageByOutput))
+      startRecord(tree, output, '')({ inputs: [`packages/${name}/src/main.ts`], outputs: [] });
+  };
+  build();
   const state = new ClusterState(tree, 'm');
   mkdirSync(state.dir, { recursive: true });
-  writeFileSync(state.buildTimeFile, '20000');
-  const installation = { ...findInstallation(), folder: tree, marks: () => [join(tree, 'build')] };
+  writeFileSync(state.buildRecordsFile, readRecordsText(tree));
+  const installation = { ...findInstallation(), folder: tree, programs: {} };
   const status = await (await FakeCluster.start(1, 1)).status();
   const list = (worker: Partial<NodeStatus> = {}) => {
     const nodes = status.nodes.map((node) => (node.name === 'w1' ? { ...node, ...worker } : node));
     return listOutdatedCode(tree, { ...status, nodes }, installation);
   };
-  return { tree, state, installation, save, list };
+  return { tree, state, installation, save, build, list };
 }
 
 describe('listOutdatedCode', () => {
   it('names the nodes that run a changed component, until they boot a newer build', async () => {
-    const { save, list } = await createFixture();
+    const { save, build, list } = await createFixture();
     expect(await list()).toEqual([]);
 
-    save(source, 'edited', 30);
+    save(source, 'edited');
     expect(await list()).toEqual(warningFor('n1 w1'));
     expect(await list({ units: [] })).toEqual(warningFor('n1'));
 
-    save('build', '', 40);
+    build();
     expect(await list({ predatesBuild: true })).toEqual(warningFor('w1'));
+  });
+
+  it('does not warn after a switch to another branch and back', async () => {
+    const { save, build, list } = await createFixture();
+
+    save(source, 'edited');
+    save(source, 'original');
+    expect(await list()).toEqual([]);
+
+    build();
+    expect(await list({ predatesBuild: true })).toEqual([]);
+  });
+
+  it('names a member that restarted with a build whose edit has since been undone', async () => {
+    const { save, build, list } = await createFixture();
+    save(source, 'original');
+    build();
+
+    expect(await list({ code: 'edited' })).toEqual([
+      expect.stringMatching(/^kv-raft on w1 is older than the installed build;/),
+    ]);
   });
 
   it('says when the command itself needs a rebuild', async () => {
     const { save, list } = await createFixture();
 
-    save('packages/cli/src/main.ts', 'edited', 30);
+    save('packages/cli/src/main.ts', 'edited');
 
     expect(await list()).toEqual([expect.stringMatching(/^corral itself .*npm run package$/)]);
   });
@@ -71,10 +98,10 @@ describe('listOutdatedCode', () => {
     };
     writeCode(state.nodeDevDir('n1'), 'fleetd', addHashAndSourceMap('code', map).text);
 
-    save(source, 'edited', 30);
+    save(source, 'edited');
     expect(await list()).toEqual(warningFor('w1'));
 
-    save(source, 'edited again', 30);
+    save(source, 'edited again');
     expect(await list()).toEqual(warningFor('n1 w1'));
   });
 });
@@ -82,10 +109,10 @@ describe('listOutdatedCode', () => {
 describe('isBuildCurrent', () => {
   it('is true until a source is saved after the build', async () => {
     const { installation, save } = await createFixture();
-    expect(await isBuildCurrent(installation)).toBe(true);
+    expect(isBuildCurrent(installation)).toBe(true);
 
-    save(source, 'edited', 30);
+    save(source, 'edited');
 
-    expect(await isBuildCurrent(installation)).toBe(false);
+    expect(isBuildCurrent(installation)).toBe(false);
   });
 });

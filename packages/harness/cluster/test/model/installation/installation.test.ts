@@ -1,22 +1,25 @@
 // Tests the error for an installation that lacks a program.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { builtinPrograms } from '@corral/kit';
 import { expect, it } from 'vitest';
-import { requirePrograms } from '../../../src/model/installation/installation.js';
+import {
+  findInstallation,
+  installationFingerprint,
+  requirePrograms,
+} from '../../../src/model/installation/installation.js';
 import { createTempDir } from '../../support/temp-dir.js';
-
-const packagesDir = 'packages';
 
 function createCompleteInstallation(): string {
   const dir = createTempDir();
-  writeFileSync(join(dir, 'package-lock.json'), '{}');
-  for (const { name, package: packageName } of builtinPrograms) {
-    const packageDir = join(dir, packagesDir, packageName);
-    for (const subdir of ['bin', 'dist']) mkdirSync(join(packageDir, subdir), { recursive: true });
-    writeFileSync(join(packageDir, 'bin', `${name}.js`), `import '../dist/${name}.js';\n`);
-    writeFileSync(join(packageDir, 'dist', `${name}.js`), '');
-  }
+  const write = (path: string): void => {
+    mkdirSync(dirname(join(dir, path)), { recursive: true });
+    writeFileSync(join(dir, path), '');
+  };
+  write('package-lock.json');
+  write('packages/kv-raft/package.json');
+  for (const { name } of builtinPrograms)
+    for (const file of ['.mjs', '/start.cjs', '/main.cjs']) write(`dist/programs/${name}${file}`);
   return dir;
 }
 
@@ -25,8 +28,8 @@ it('accepts a complete installation', () => {
 });
 
 it.each([
-  ['is missing', 'etcd2', `${packagesDir}/kv-raft/bin/etcd2.js`],
-  ['is not built', 'etcdctl', `${packagesDir}/etcd/etcd-client/dist/etcdctl.js`],
+  ['is missing', 'fleetctl', 'dist/programs/fleetctl.mjs'],
+  ['has only its launcher', 'etcd2', 'dist/programs/etcd2/main.cjs'],
 ])('reports a program that %s, and suggests `npm ci`', (_label, name, removedFile) => {
   const dir = createCompleteInstallation();
   rmSync(join(dir, removedFile), { recursive: true });
@@ -38,4 +41,14 @@ it.each([
       remedies: [`cd ${dir} && npm ci`],
     }),
   );
+});
+
+it('keeps its fingerprint if a program is written again, unless the code differs', () => {
+  const dir = createCompleteInstallation();
+  const fingerprintWith = (code: string): string => {
+    writeFileSync(join(dir, 'dist/programs/fleetd/main.cjs'), code);
+    return installationFingerprint(findInstallation(dir));
+  };
+
+  expect(new Set(['// a', '// b', '// a'].map(fingerprintWith)).size).toBe(2);
 });

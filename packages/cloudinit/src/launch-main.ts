@@ -1,8 +1,0 @@
-// The entry point that the bin script loads. It runs the bundle if the bundle is up to date, and
-// the compiled files otherwise. The bundle is the same program, but runs in a third of the time
-// (measured by `node bench/cloudinit.js`).
-import { runBundle } from '@corral/kit/bundled';
-import { requireNode } from '@corral/kit/needed-node';
-
-requireNode();
-if (!runBundle(new URL('bundle/', import.meta.url))) void import('./main.js');

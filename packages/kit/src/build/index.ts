@@ -1,0 +1,18 @@
+// The entry point `@corral/kit/internal/build`: what the scripts in tools/build share with `corral dev`, and
+// with the commands that warn of outdated code.
+export { bundleSources } from './bundle-sources.js';
+export type { Bundle, BundleRequest } from './bundle-sources.js';
+export { editCode, isImportMeta } from './edit-code.js';
+export {
+  findChangedFile,
+  hasChanged,
+  hashContent,
+  hashWorkspace,
+  isCurrent,
+  listFiles,
+  readRecord,
+  recordsDir,
+  startRecord,
+  toRecordPath,
+} from './records.js';
+export type { BuildRecord, FileStates } from './records.js';

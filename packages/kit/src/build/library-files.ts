@@ -1,0 +1,139 @@
+// Makes a bundled library find its own files, although nodes have no node_modules. If a module asks where it
+// is, the bundle embeds the files of its library, and writes them to a temporary directory when the module
+// loads. The build fails if that cannot work.
+import { readFileSync, statSync } from 'node:fs';
+import type { Plugin } from 'rolldown';
+import type { ESTree } from 'rolldown/utils';
+import { editCode, isImportMeta } from './edit-code.js';
+import type { CodeEdit } from './edit-code.js';
+import { listFiles } from './records.js';
+
+/** These libraries are bundled unchanged, because Corral never runs the code in them that loads files. */
+const unchangedLibraries = ['pino', 'thread-stream', 'real-require', 'fastify'];
+
+const libraryPattern = /^(.*\/node_modules\/((?:@[^/]+\/)?[^/]+)\/)(.*)$/;
+const locationPattern = /\b(__dirname|__filename|import\.meta|require\.resolve)\b/;
+const filesPrefix = '\0corral-files:';
+const unusedFilePattern = /\.(map|[cm]?ts|md)$/;
+const embeddedMiBMax = 8;
+const advice =
+  'Choose another library, or, if that code never runs, add this one to unchangedLibraries in packages/kit/src/build/library-files.ts';
+
+/** Adds the files that it embeds to `readPaths`. */
+export function embedLibraryFiles(readPaths: Set<string>): Plugin {
+  return {
+    name: 'corral-library-files',
+    resolveId: {
+      filter: { id: /corral-files:|\.node$/ },
+      handler(id, importer = '') {
+        if (id.startsWith(filesPrefix)) return id;
+        const [, , name] = libraryPattern.exec(importer) ?? [];
+        if (name === undefined) return null;
+        if (unchangedLibraries.includes(name)) return { id, external: true };
+        throw createLibraryError(name, `it loads the native addon ${id}`);
+      },
+    },
+    load: {
+      filter: { id: /corral-files:/ },
+      handler: (id) => renderFilesModule(id.slice(filesPrefix.length), readPaths),
+    },
+    transform: {
+      filter: {
+        id: /\/node_modules\/.*\.[cm]?js$/,
+        code: [
+          locationPattern,
+          /\b(require|import)\(\s*([^'"\s]|'[^']*'\s*[^)\s]|"[^"]*"\s*[^)\s])/,
+          /\brequire\(['"](bindings|node-gyp-build)/,
+        ],
+      },
+      handler(code, id) {
+        const [, dir = '', name = '', path = ''] = libraryPattern.exec(id) ?? [];
+        if (unchangedLibraries.includes(name)) return null;
+        const program = this.parse(code);
+        let needsFiles = false;
+        const edited = editCode(code, program, (node) => {
+          const edit = redirectToOwnFiles(node, code, `${name}/${path}`, name);
+          needsFiles ||= edit !== undefined || isLocationVariable(node) || loadsAddon(node);
+          return edit;
+        });
+        if (!needsFiles) return null;
+        const [module, file] = [filesPrefix + dir, path].map((text) => JSON.stringify(text));
+        const isEsm = program.body.some(({ type }) => /^(Import|Export)/.test(type));
+        const prelude =
+          isEsm || id.endsWith('.mjs')
+            ? `import __locate from ${module}; const __own = __locate(${file});`
+            : `var __own = require(${module})(${file}), __dirname = __own.dirname, __filename = __own.filename;`;
+        // The prelude shares the first line, so that line numbers stay valid.
+        return { code: prelude + edited.replace(/^#!/, '//'), map: null };
+      },
+    },
+  };
+}
+
+/** Throws if `node` loads a module by a computed name that may be outside the library. */
+function redirectToOwnFiles(
+  node: ESTree.Node,
+  code: string,
+  file: string,
+  library: string,
+): CodeEdit | undefined {
+  const { start, end } = node;
+  if (isImportMeta(node)) return { start, end, text: '__own' };
+  const slice = (part: ESTree.Node): string => code.slice(part.start, part.end);
+  const isCall = node.type === 'CallExpression';
+  const callee = isCall ? slice(node.callee) : '';
+  const argument = isCall ? node.arguments[0] : node.type === 'ImportExpression' && node.source;
+  if (!argument || (isCall && callee !== 'require' && callee !== 'require.resolve'))
+    return undefined;
+  if (/^(['"`])[^'"`$]*\1$/.test(slice(argument)) && callee !== 'require.resolve') return undefined;
+  const isOwnFile = locationPattern.test(slice(argument)) || /^['"`]\./.test(slice(argument));
+  if (isCall && isOwnFile) return { start, end: start, text: '__own.' };
+  const line = code.slice(0, start).split('\n').length;
+  throw createLibraryError(library, `${file}:${line} looks up a module at run time`);
+}
+
+function isLocationVariable(node: ESTree.Node): boolean {
+  return node.type === 'Identifier' && /^__(dir|file)name$/.test(node.name);
+}
+
+/** The common loaders of native addons search the files of the library that calls them. */
+function loadsAddon(node: ESTree.Node): boolean {
+  return node.type === 'Literal' && (node.value === 'bindings' || node.value === 'node-gyp-build');
+}
+
+/** The module exports a function that returns the `import.meta` and the `require` of a file in the library. */
+function renderFilesModule(dir: string, readPaths: Set<string>): string {
+  const [, , name = ''] = libraryPattern.exec(dir) ?? [];
+  const paths = listFiles(dir).filter((path) => !unusedFilePattern.test(path));
+  const addon = paths.find((path) => /\.node$|^binding\.gyp$/.test(path));
+  if (addon !== undefined) throw createLibraryError(name, `it has a native addon (${addon})`);
+  const bytes = paths.reduce((sum, path) => sum + statSync(dir + path).size, 0);
+  if (bytes > embeddedMiBMax * 2 ** 20)
+    throw createLibraryError(name, `it reads its own files, which exceed ${embeddedMiBMax} MiB`);
+  for (const path of ['', ...paths]) readPaths.add(dir + path);
+  const files = paths.map((path) => [
+    path,
+    statSync(dir + path).mode & 0o100 ? 0o700 : 0o600,
+    readFileSync(dir + path, 'base64'),
+  ]);
+  return `const fs = require('node:fs'), { dirname, join } = require('node:path');
+    let root;
+    module.exports = (file) => {
+      if (root === undefined) {
+        const parent = require('node:os').tmpdir();
+        fs.mkdirSync(parent, { recursive: true });
+        root = fs.mkdtempSync(join(parent, 'corral-library-'));
+        process.once('exit', () => fs.rmSync(root, { recursive: true, force: true }));
+        for (const [path, mode, data] of ${JSON.stringify(files)}) {
+          fs.mkdirSync(dirname(join(root, path)), { recursive: true });
+          fs.writeFileSync(join(root, path), Buffer.from(data, 'base64'), { mode });
+        }
+      }
+      const filename = join(root, file), url = require('node:url').pathToFileURL(filename).href;
+      return { filename, url, dirname: dirname(filename), require: require('node:module').createRequire(url) };
+    };`;
+}
+
+function createLibraryError(name: string, reason: string): Error {
+  return new Error(`cannot bundle the dependency ${name}: ${reason}. ${advice}`);
+}

@@ -1,0 +1,83 @@
+// Tests what the build rebuilds, and when it fails.
+import { closeSync, openSync, readFileSync, statSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { SmallTree } from './small-tree.js';
+
+const wordFile = 'packages/etcd/raft/src/word.ts';
+const storeBundle = 'dist/programs/etcd2/main.cjs';
+
+async function createBuiltTree(): Promise<SmallTree> {
+  const tree = SmallTree.create();
+  expect(await tree.build()).toMatchObject({ code: 0 });
+  return tree;
+}
+
+it('rebuilds only the requested outputs whose inputs have other content', async () => {
+  const tree = await createBuiltTree();
+  tree.edit(wordFile, 'first', 'other');
+  tree.edit(wordFile, 'other', 'first');
+  expect(await tree.build()).toEqual({ code: 0, output: '' });
+
+  tree.edit(wordFile, 'first', 'other');
+  expect((await tree.build('cluster')).output).toMatch(/^built compiled, etcd2 in /);
+  expect(await tree.runStore()).toBe('other 1');
+  expect((await tree.build()).output).toMatch(/^built library, licenses in /);
+
+  const { ino } = statSync(tree.path(storeBundle));
+  tree.edit(wordFile, /^/, '/** A comment. */\n');
+  await tree.build();
+  expect(statSync(tree.path(storeBundle)).ino).toBe(ino);
+});
+
+it('replaces a program without changing the file that a starting node has opened', async () => {
+  const tree = await createBuiltTree();
+  const [before, descriptor] = [tree.read(storeBundle), openSync(tree.path(storeBundle), 'r')];
+  const oldCache = readFileSync(tree.path('dist/programs/etcd2/main.compiled'));
+  tree.edit(wordFile, 'first', 'other');
+
+  await tree.build();
+
+  expect(readFileSync(descriptor, 'utf8')).toBe(before);
+  closeSync(descriptor);
+  // A node may start between the replacement of the code and that of its cache.
+  tree.write('dist/programs/etcd2/main.compiled', oldCache);
+  expect(await tree.runStore()).toBe('other 1');
+});
+
+it('fails every time if a program crashes in its warm-up run, and keeps the previous program', async () => {
+  const tree = await createBuiltTree();
+  tree.edit(wordFile, /$/, `throw new Error('my crash');\n`);
+
+  for (const { code, output } of [await tree.build(), await tree.build()]) {
+    expect(output).toContain('Error: my crash');
+    expect(output).toContain('etcd2 exited with 1 in the warm-up run');
+    expect(code).toBe(1);
+  }
+  expect(await tree.runStore()).toBe('first 1');
+});
+
+it('reports a type error until it is fixed, unless told to ignore it', async () => {
+  const tree = await createBuiltTree();
+  tree.write(wordFile, `export const word: number = 'typo';\n`);
+
+  expect(await tree.build('--ignore-type-errors')).toMatchObject({ code: 0 });
+  expect(await tree.runStore()).toBe('typo 1');
+  expect(await tree.build()).toEqual({
+    code: 1,
+    output: expect.stringContaining(`${wordFile}(1,14): error TS2322`) as string,
+  });
+
+  tree.edit(wordFile, 'number', 'string');
+  expect(await tree.build()).toMatchObject({ code: 0 });
+});
+
+it('builds every program for the first cluster, and rejects an unknown output', async () => {
+  const tree = SmallTree.create();
+
+  expect(await tree.build('etcd3')).toMatchObject({
+    code: 1,
+    output: expect.stringMatching(/^unknown output "etcd3"\. Choose from: .*etcd2/) as string,
+  });
+  expect(await tree.build('cluster')).toMatchObject({ code: 0 });
+  expect(tree.has('dist/programs/discovery-service/main.cjs')).toBe(true);
+});

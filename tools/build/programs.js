@@ -1,0 +1,190 @@
+// Bundles programs into files that need only Node. One file with a V8 code cache loads faster than a
+// hundred modules (see bench/startup.js), and can be replaced in one step under a running cluster.
+import { readFileSync, rmSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { bundle, kit, root } from './kit.js';
+import { warmUp } from './warm-up.js';
+
+/** @import { Output } from './outputs.js' */
+
+/**
+ * The programs that have a code cache, each with its entry modules by the names of their launchers. The
+ * dashboard shares the bundle of the CLI, which contains most of its code.
+ *
+ * @type {Record<string, Record<string, string>>}
+ */
+const entriesByProgram = {
+  corral: {
+    start: 'packages/cli/src/main.ts',
+    page: 'packages/web/dashboard/src/main.ts',
+    container: 'packages/web/dashboard/src/container-main.ts',
+  },
+  daemon: { start: 'packages/harness/cluster/src/daemon/main.ts' },
+};
+for (const program of kit.builtinPrograms) {
+  if ('isCompiled' in program)
+    entriesByProgram[program.name] = {
+      start: `packages/${program.package}/src/${program.main}.ts`,
+    };
+}
+const harnessPrograms = ['corral', 'daemon'];
+/** These load their modules lazily, because they usually exit before they need TLS, child processes or YAML. */
+const shortLivedPrograms = ['coreos-cloudinit', 'etcdctl'];
+/** Scripts call these in loops, so they need a code cache with every Node. */
+const locallyCachedPrograms = ['corral', 'etcdctl'];
+
+/**
+ * Bundles `entry` into `file`: as CommonJS if the name ends in .cjs, otherwise as an ES module.
+ *
+ * @param {string} entry @param {string} file @returns {Output}
+ */
+export function singleFile(entry, file) {
+  return {
+    async build({ queue }) {
+      const format = file.endsWith('.cjs') ? 'cjs' : 'esm';
+      const { chunks, inputs } = await queue(() =>
+        bundle({ entry: { main: entry }, output: { format, codeSplitting: false } }),
+      );
+      return { inputs, files: { [file]: addHash(chunks[0].code) } };
+    },
+  };
+}
+
+/**
+ * Bundles a program into dist/programs/NAME/, in the layout that kit/src/programs/bundled.ts reads.
+ *
+ * @param {string} name @returns {Output}
+ */
+export function cachedProgram(name) {
+  return {
+    key: kit.nodeFingerprint,
+    async build({ queue, update }) {
+      const { chunks, inputs } = await queue(() => bundleForCodeCache(name));
+      // Escape non-ASCII characters, because an ASCII file is faster to decode.
+      const code = chunks[0].code.replace(
+        /[^\0-\x7f]/g,
+        (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+      );
+      const source = addHash(
+        kit.wrapBundleCode(shortLivedPrograms.includes(name) ? makeRequiresLazy(code) : code),
+      );
+      // The warm-up imports compiled modules. It runs outside dist/, so that a crashing program replaces nothing.
+      await update('compiled');
+      const stagingDir = join(root, kit.recordsDir, 'programs', name);
+      kit.replaceFile(join(stagingDir, 'main.cjs'), source);
+      await queue(() => warmUp(name, stagingDir));
+      const cache = readFileSync(join(stagingDir, 'main.compiled'));
+      rmSync(stagingDir, { recursive: true });
+      const dir = `dist/programs/${name}`;
+      return { inputs, files: { [`${dir}/main.cjs`]: source, [`${dir}/main.compiled`]: cache } };
+    },
+  };
+}
+
+/** @param {string} name */
+function bundleForCodeCache(name) {
+  const entries = Object.entries(entriesByProgram[name] ?? {}).map(
+    ([launcher, path]) => /** @type {const} */ ([launcher, JSON.stringify(join(root, path))]),
+  );
+  const entry = entries.map(([launcher, path]) =>
+    entries.length === 1
+      ? `import ${path};`
+      : `if (bundleEntry === '${launcher}') import(${path});`,
+  );
+  // The harness looks for its other files in the directory of its own module.
+  const ownPath = harnessPrograms.includes(name) ? `../../${name}.js` : `../${name}.mjs`;
+  return bundle({
+    entry: entry.join('\n'),
+    plugins: [rewriteModuleSyntax(ownPath)],
+    // Compile `import()` to `require()`, because the bundle's loader provides `require`.
+    output: { format: 'cjs', codeSplitting: false, dynamicImportInCjs: false },
+  });
+}
+
+/** The files that Node runs to start the programs with a code cache. @type {Output} */
+export const launchersOutput = {
+  async build() {
+    const entry = `import { readBundle } from '@corral/kit/bundled';
+      import { requireNode } from '@corral/kit/needed-node';
+      const { dir, entry, usesLocalCache, exitCode, module } = LAUNCHER;
+      requireNode(exitCode);
+      // Only the compiled modules of a clone map back to source lines.
+      const moduleUrl = process.sourceMapsEnabled && new URL(module, new URL(dir, import.meta.url));
+      if (moduleUrl && process.getBuiltinModule('node:fs').existsSync(moduleUrl)) import(moduleUrl.href);
+      else {
+        const options = { usesLocalCache, nodeOptions: process.env.NODE_OPTIONS };
+        readBundle(new URL(dir, import.meta.url), options).run(entry);
+      }`;
+    const [cjs, esm] = await Promise.all([
+      bundle({ entry, output: { format: 'cjs' } }),
+      bundle({ entry, output: { format: 'esm' } }),
+    ]);
+    /** @type {Record<string, string>} */
+    const files = {};
+    for (const [name, entries] of Object.entries(entriesByProgram)) {
+      const dir = `dist/programs/${name}`;
+      for (const [launcher, path] of Object.entries(entries)) {
+        const settings = {
+          entry: launcher,
+          usesLocalCache: locallyCachedPrograms.includes(name) && launcher === 'start',
+          exitCode: name === 'corral' ? 5 : 1,
+          module: relative(dir, path.replace('/src/', '/dist/').replace(/ts$/, 'js')),
+        };
+        const render = (/** @type {typeof cjs} */ { chunks }, /** @type {string} */ bundleDir) =>
+          chunks[0].code.replace('LAUNCHER', JSON.stringify({ dir: bundleDir, ...settings }));
+        // Node starts a CommonJS file faster than an ES module.
+        files[`${dir}/${launcher}.cjs`] = render(cjs, './');
+        if (!harnessPrograms.includes(name)) files[`${dir}.mjs`] = render(esm, `${name}/`);
+      }
+    }
+    return { inputs: cjs.inputs, files };
+  },
+};
+
+/** The first line identifies the code, for its code cache and for a running daemon. */
+function addHash(/** @type {string} */ code) {
+  return `// ${kit.hashContent(code)}\n${code.replace(/^#!.*/, '')}`;
+}
+
+/**
+ * Rewrites `import.meta` and computed `import()` calls, which do not work in code from a V8 code cache. They
+ * become calls to functions that kit/src/programs/bundled.ts provides. Every module sees `ownPath` as its
+ * path, relative to the bundle's directory.
+ *
+ * @param {string} ownPath @returns {import('rolldown').Plugin}
+ */
+function rewriteModuleSyntax(ownPath) {
+  return {
+    name: 'rewrite-module-syntax',
+    transform: {
+      filter: { code: /\bimport(\.meta\b|\((?!['"]))/ },
+      handler(code, id) {
+        const program = this.parse(code, { lang: id.endsWith('.ts') ? 'ts' : 'js' });
+        return kit.editCode(code, program, (node) => {
+          const { start, end } = node;
+          if (kit.isImportMeta(node)) return { start, end, text: `metaOfBundled('${ownPath}')` };
+          // An `import()` with a literal path needs no rewrite, because its module is part of the bundle.
+          if (node.type !== 'ImportExpression' || node.source.type === 'Literal') return undefined;
+          return { start, end: start + 'import'.length, text: 'importBundled' };
+        });
+      },
+    },
+  };
+}
+
+/**
+ * Rewrites bundled code so that each required module loads on first use instead of at startup. A
+ * module still loads at startup if the code does anything with it other than access its properties.
+ *
+ * @param {string} code
+ */
+function makeRequiresLazy(code) {
+  const requirePattern = /^(?:let|var) (\w+) = (require\("[^"]+"\)|require_\w+\(\));\n/gm;
+  return [...code.matchAll(requirePattern)].reduce((result, [line, name, requireCall]) => {
+    const remainingCode = result.replace(line, '');
+    if (new RegExp(`(?<![\\w$.])${name}(?![\\w$.])`).test(remainingCode)) return result;
+    const accessPattern = new RegExp(`(?<![\\w$.])${name}(?=\\.)`, 'g');
+    const lazyDeclaration = `let ${name}; const late_${name} = () => ${name} ??= ${requireCall};\n`;
+    return lazyDeclaration + remainingCode.replace(accessPattern, `(late_${name}())`);
+  }, code);
+}
