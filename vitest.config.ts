@@ -1,6 +1,6 @@
 // The vitest configuration for the whole repository. In tools/testing, test-tiers.js says which tests run,
 // and test-plan.js says how. Packages resolve to their sources through the "@corral/source" export condition,
-// so unit tests need no build. `npm test` builds first, and then uses the compiled modules, which is faster.
+// so unit tests need no build. `npm test` and the failover tests use the compiled modules, which load faster.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -9,6 +9,8 @@ import { defaultServerConditions } from 'vite';
 import { defineConfig } from 'vitest/config';
 import type { TestProjectInlineConfiguration } from 'vitest/config';
 import { findPackages } from './packages/kit/src/programs/workspace-packages.js';
+import { buildBeforeTests } from './tools/testing/build-before-tests.js';
+import type { OutputGroup } from './tools/testing/build-before-tests.js';
 import { builtModulePattern, builtModulesPlugin } from './tools/testing/built-modules.js';
 import { excludedTestGlobs } from './tools/testing/linux-only-tests.js';
 import { DurationSequencer } from './tools/testing/sequencer.js';
@@ -33,9 +35,9 @@ const excludedGlobs = [
   ...excludedTestGlobs,
   ...listUnselectedGlobs(selection),
 ];
-/** tools/testing/test.js sets this variable if the compiled modules match the sources. */
-const hasCurrentBuild = process.env['CORRAL_TEST_MODULES'] === 'built';
-// A vitest run that a test starts may have changed the sources.
+/** tools/testing/test.js sets this variable, because it runs many files. */
+const prefersBuild = process.env['CORRAL_TEST_MODULES'] === 'built';
+// A vitest run that a test starts does not inherit this choice.
 delete process.env['CORRAL_TEST_MODULES'];
 
 /** Cached modules contain resolved import paths, so a change to any package.json must invalidate them. */
@@ -44,19 +46,30 @@ for (const dir of findPackages(root).values())
   manifestsHash.update(dir).update(readFileSync(join(root, dir, 'package.json')));
 const moduleCache = `.cache/modules/${manifestsHash.digest('hex').slice(0, 16)}`;
 
+function findNeed({ needs, canUseBuild }: TestGroup): OutputGroup | undefined {
+  if (needs !== 'nothing') return needs ?? 'package';
+  return prefersBuild && canUseBuild === true ? 'modules' : undefined;
+}
+
+const buildPlugin = buildBeforeTests(
+  new Map(testGroups.map((group) => [group.name, findNeed(group)])),
+);
+
 /** Projects do not extend the root config, because vitest would then load this file again for each. */
 function toProject(group: TestGroup, index: number): TestProjectInlineConfiguration {
   const { name, files, phase = 0, workers, options } = group;
-  const usesBuild = hasCurrentBuild && group.canUseBuild === true;
+  const need = findNeed(group);
+  const usesBuild = group.canUseBuild === true && need !== undefined;
   // The harness imports the bundles of `corral dev`, which would take seconds to transform.
   const external = [/\/(dev|programs|corral-dev-\w+)\/[\w-]+\.mjs/];
   if (usesBuild) external.push(builtModulePattern);
   return {
     // Tests import the `corral` package by its published name, as users do.
     resolve: { alias: { 'corral/vitest': '@corral/cluster/vitest' } },
-    ...(usesBuild
-      ? { plugins: [builtModulesPlugin] }
-      : { ssr: { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } } }),
+    plugins: usesBuild ? [buildPlugin, builtModulesPlugin] : [buildPlugin],
+    ...(!usesBuild && {
+      ssr: { resolve: { conditions: ['@corral/source', ...defaultServerConditions] } },
+    }),
     test: {
       name,
       include: [...files],
@@ -79,7 +92,11 @@ function toProject(group: TestGroup, index: number): TestProjectInlineConfigurat
       // By default `expect.poll` gives up after one second, which is too short on a busy machine.
       expect: { poll: { timeout: 30_000 } },
       ...options,
-      setupFiles: ['./tools/testing/restore-environment.ts', options?.setupFiles ?? []].flat(),
+      setupFiles: [
+        need === undefined ? [] : './tools/testing/require-build.ts',
+        './tools/testing/restore-environment.ts',
+        options?.setupFiles ?? [],
+      ].flat(),
     },
   };
 }

@@ -10,6 +10,7 @@ import { tierGlobs, unitTestDirs } from './test-tiers.js';
  * @property {readonly string[]} files globs
  * @property {number} [phase] phases run one after another, and the groups of one phase side by side
  * @property {number} [workers] how many files run at once, by default two more than there are cores
+ * @property {'nothing' | 'cluster'} [needs] the group of tools/build/outputs.js that is built first, by default `package`
  * @property {boolean} [canUseBuild] whether its tests may import compiled modules, which `vi.mock` cannot reach
  * @property {import('vitest/config').TestProjectInlineConfiguration['test']} [options]
  */
@@ -32,12 +33,14 @@ export const testGroups = [
   {
     name: 'quick-isolated',
     files: [`${unitTestDirs}/**/*.isolated{,.unit.gate}.test.ts`],
+    needs: 'nothing',
     options: { ...quickOptions, isolate: true },
   },
   // One group for all packages, so that each worker loads a shared module only once.
   {
     name: 'quick',
     files: [...tierGlobs.quick, `${unitTestDirs}/**/*.unit.gate.test.ts`],
+    needs: 'nothing',
     canUseBuild: true,
     options: quickOptions,
   },
@@ -75,6 +78,8 @@ export const testGroups = [
   {
     name: 'failover',
     files: e2e('failover/**/'),
+    needs: 'cluster',
+    canUseBuild: true,
     phase: 2,
     workers: unitRuntime === 'docker' ? 3 : 4,
     options: {

@@ -9,6 +9,7 @@ import { removeAbandonedClusters } from '../client/garbage-collection.js';
 import type { Environment } from '../model/runtime/provider.js';
 import { explainSource, resolvePartialSpec, selectRuntime } from '../client/resolve-spec.js';
 import type { PartialSpec } from '../model/planner/up-options.js';
+import { updatePrograms } from './update-programs.js';
 
 /**
  * Options for a test's cluster. The default is three central nodes (or as many as the preset has)
@@ -33,6 +34,7 @@ export async function bootTestCluster(
     warnOfIgnored('the cluster fixture', 'the option "spec.name": it chooses a random name');
   const name = `test-${randomBytes(4).toString('hex')}`;
   const resolved = await resolvePartialSpec('fixture', { ...testSpec, name }, environment);
+  await updatePrograms(resolved.spec.runtime ?? 'process', environment);
   await removeAbandonedClusters(testHome);
   return Cluster.up({
     home: testHome,

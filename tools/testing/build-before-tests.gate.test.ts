@@ -1,0 +1,82 @@
+// Tests that vitest runs the code in the editor, with this repository's configuration in a small working tree.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { SmallTree } from '../build/small-tree.js';
+
+const root = join(import.meta.dirname, '../..');
+const wordFile = 'packages/etcd/raft/src/word.ts';
+const testFile = 'e2e/tests/failover/words.test.ts';
+const vitest = 'node_modules/vitest/vitest.mjs';
+
+/** The test prints the word that it imports, and the words in the built store and in the built library. */
+async function createTree(): Promise<SmallTree> {
+  const tree = SmallTree.create();
+  for (const path of ['vitest.config.ts', 'tools/testing'])
+    cpSync(join(root, path), tree.path(path), { recursive: true });
+  for (const name of ['vite', 'vitest'])
+    symlinkSync(join(root, 'node_modules', name), tree.path(`node_modules/${name}`));
+  tree.write(
+    testFile,
+    `import { readFileSync } from 'node:fs';
+    import { words } from '@corral/raft';
+    import { it } from 'vitest';
+    const readWord = (file) => /word: "(\\w+)"|word = "(\\w+)"/.exec(readFileSync(file, 'utf8')).slice(1).join('');
+    it('prints', () => console.log('WORDS', words.word, ...['dist/programs/etcd2/main.cjs', 'dist/index.js'].map(readWord)));`,
+  );
+  expect(await tree.build()).toMatchObject({ code: 0 });
+  return tree;
+}
+
+it('builds what the selected tests need first, with any reporter and despite type errors', async () => {
+  const tree = await createTree();
+  const run = (filter: string) => tree.start([vitest, 'run', '--reporter=verbose', filter]).result;
+  tree.write(wordFile, `export const word: number = 'second';\n`);
+
+  tree.write(
+    'packages/etcd/raft/test/unit.test.ts',
+    `import { it } from 'vitest'; it('passes', () => {});`,
+  );
+  expect(await run('unit.test')).toMatchObject({ code: 0 });
+  expect(await tree.runStore()).toBe('first 1');
+
+  expect((await run('words')).output).toContain('WORDS second second first');
+
+  tree.write('e2e/tests/failover/support/cli.ts', `import 'node:child_process';`);
+  tree.edit(testFile, /^/, `import {} from './support/cli.js';\n`);
+  expect((await run('words')).output).toContain('WORDS second second second');
+
+  tree.write(wordFile, 'export const = ;');
+  const { code, output } = await run('words');
+  expect(output).toMatch(/the build exited with 1[^]*word\.ts/);
+  expect(output).not.toContain('WORDS first');
+  expect(code).toBe(1);
+});
+
+it('reruns the test in watch mode after every save, also after a failed build', async () => {
+  const tree = await createTree();
+  const child = spawn(process.execPath, [vitest, 'run', 'words', '--watch'], { cwd: tree.dir });
+  const exited = once(child, 'exit');
+  onTestFinished(async () => {
+    child.kill();
+    await exited;
+  });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (data) => (output += String(data)));
+  const waitForRun = async (text: string): Promise<void> => {
+    await expect
+      .poll(() => output, { timeout: 120_000 })
+      .toMatch(/(Waiting|Watching) for file changes/);
+    expect(output).toContain(text);
+    output = '';
+  };
+
+  await waitForRun('WORDS first first');
+  tree.write(wordFile, 'export const = ;');
+  await waitForRun('the build exited with 1');
+  tree.write(wordFile, `export const word = 'second';\n`);
+  await waitForRun('WORDS second second');
+});
