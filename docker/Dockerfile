@@ -6,7 +6,7 @@
 #   node-binary/        usr/bin/node
 #   libs/               Node's shared libraries and a few basic system files, for BASE=scratch
 #   units/              the unit files and other files that every node ships
-#   installation/       a runnable copy of this clone: the compiled packages and their libraries
+#   installation/       a runnable copy of Corral, as in the npm package
 # BASE is an image with Node, or scratch. ROOT is a Debian image: a minimal one for `cli`, and one with
 # the packages in packages.txt for `node`.
 ARG BASE=scratch

@@ -41,10 +41,7 @@ export function locateTestResults(
     .map((variable) => `${variable}=${process.env[variable] ?? ''} `)
     .filter((assignment) => /^\w+=\w+ $/.test(assignment))
     .join('');
-  // In Corral's own repository, the command must rebuild first. Tests there load the TypeScript sources, but
-  // the nodes run the last build.
-  const rebuild = import.meta.url.endsWith('.ts') ? 'npm run package && ' : '';
-  const reproduceCommand = `${rebuild}${selection}CORRAL_SEED=${seed} npx vitest run ${shellQuote(file)}${filter}`;
+  const reproduceCommand = `${selection}CORRAL_SEED=${seed} npx vitest run ${shellQuote(file)}${filter}`;
   return { dir, reproduceCommand };
 }
 

@@ -17,7 +17,7 @@ describe('locateTestResults', () => {
     });
 
     expect(dir).toBe('test-results/test-my-db.test.ts/db-fails-a.b-');
-    expect(reproduceCommand.replace('npm run package && ', '')).toBe(
+    expect(reproduceCommand).toBe(
       `CORRAL_RUNTIME=docker CORRAL_API=v3 CORRAL_SEED=${seed} npx vitest run 'test/my db.test.ts' ` +
         String.raw`-t '^db (> )?fails \(a\.b\)\x09$'`,
     );

@@ -43,7 +43,7 @@ describe('expect matchers', () => {
     expect(message).toMatch(/^expected a history that is linearizable, but \/corral-check\/\S+: /);
     expect(message).toMatch(
       new RegExp(
-        `\\n  reproduce  npm run package && CORRAL_SEED=${seed} npx vitest run \\S*vitest.gate.test.ts -t '\\^expect`,
+        `\\n  reproduce  CORRAL_SEED=${seed} npx vitest run \\S*vitest.gate.test.ts -t '\\^expect`,
       ),
     );
     expect(readFileSync(reportPath, 'utf8')).toContain('Not linearizable');
