@@ -9,7 +9,7 @@ export function editCode(
   program: ESTree.Program,
   findEdit: (node: ESTree.Node) => CodeEdit | undefined,
 ): string {
-  return [...walk(program)]
+  return listNodes(program)
     .flatMap((node) => findEdit(node) ?? [])
     .sort((a, b) => b.start - a.start)
     .reduce(
@@ -20,6 +20,10 @@ export function editCode(
 
 export function isImportMeta(node: ESTree.Node): boolean {
   return node.type === 'MetaProperty' && node.meta.name === 'import';
+}
+
+export function listNodes(program: ESTree.Program): readonly ESTree.Node[] {
+  return [...walk(program)];
 }
 
 function* walk(node: unknown): Generator<ESTree.Node> {

@@ -4,7 +4,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import type { Plugin } from 'rolldown';
 import type { ESTree } from 'rolldown/utils';
-import { editCode, isImportMeta } from './edit-code.js';
+import { editCode, isImportMeta, listNodes } from './edit-code.js';
 import type { CodeEdit } from './edit-code.js';
 import { listFiles } from './records.js';
 
@@ -50,13 +50,14 @@ export function embedLibraryFiles(readPaths: Set<string>): Plugin {
         const [, dir = '', name = '', path = ''] = libraryPattern.exec(id) ?? [];
         if (unchangedLibraries.includes(name)) return null;
         const program = this.parse(code);
-        let needsFiles = false;
-        const edited = editCode(code, program, (node) => {
-          const edit = redirectToOwnFiles(node, code, `${name}/${path}`, name);
-          needsFiles ||= edit !== undefined || isLocationVariable(node) || loadsAddon(node);
-          return edit;
-        });
-        if (!needsFiles) return null;
+        const edited = editCode(code, program, (node) =>
+          redirectToOwnFiles(node, code, `${name}/${path}`, name),
+        );
+        if (
+          edited === code &&
+          !listNodes(program).some((node) => isLocationVariable(node) || loadsAddon(node))
+        )
+          return null;
         const [module, file] = [filesPrefix + dir, path].map((text) => JSON.stringify(text));
         const isEsm = program.body.some(({ type }) => /^(Import|Export)/.test(type));
         const prelude =

@@ -63,14 +63,14 @@ export function hasChanged(tree: string, states: FileStates, path: string): bool
  * Call this before the build reads its first input. The returned function saves the record. An input that
  * was written in between gets a hash that matches nothing, because the build may have read either version.
  */
-export function startRecord<Result>(
+export function startRecord(
   tree: string,
   name: string,
   key: string,
 ): (build: {
   readonly inputs: Iterable<string>;
   readonly outputs: Iterable<string>;
-  readonly result?: Result;
+  readonly result?: unknown;
 }) => void {
   const previous = readRecord(tree, name);
   const startedAt = readFileSystemTime(tree);

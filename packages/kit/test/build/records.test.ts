@@ -29,7 +29,7 @@ const inputChanges = [
   ['a listed directory gets a file', () => write('styles/nested/b.css')],
 ] as const;
 
-it.each([
+it.each<readonly [string, () => void]>([
   ...inputChanges,
   ['an output is overwritten', () => write('dist/a.js', 'damaged')],
   ['the record is damaged', () => write(toRecordPath('a'), '{')],
