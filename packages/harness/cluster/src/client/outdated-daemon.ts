@@ -1,14 +1,13 @@
 // Stops the daemon of an older release, so that a daemon of this release can take its place.
-import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { daemonLock, systemErrorCode, tryOrUndefined } from '@corral/kit';
+import { daemonLock, tryOrUndefined } from '@corral/kit';
 import { mayBeListening } from '@corral/kit/internal';
 import { callDaemon } from '../daemon/rpc/call-daemon.js';
 import { rethrowAbandonedWait } from '../daemon/rpc/daemon-wait.js';
 import { findDaemonPid } from '../daemon/rpc/liveness.js';
 import { isOutdatedSecret } from '../daemon/rpc/revision.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
+import { createProcessLock } from '../model/state/process-lock.js';
 import { DaemonClient, createWait, isShuttingDown, waitForTeardown } from './daemon-client.js';
 
 type ReplacementSteps = {
@@ -73,26 +72,13 @@ export async function holdReplacementLock(
   state: ClusterState,
   work: () => Promise<void>,
 ): Promise<void> {
-  const lock = daemonLock(join(state.dir, 'replacement'));
-  const server = createServer((socket) => socket.destroy());
-  let heldLock: { release(): void } | undefined;
-  const tryAcquire = async (): Promise<boolean> => {
-    try {
-      heldLock = lock.acquire();
-      await once(server.listen({ path: lock.socketPath }), 'listening');
-      return true;
-    } catch (error) {
-      if (systemErrorCode(error) === 'EADDRINUSE') return false;
-      throw error;
-    }
-  };
+  const lock = createProcessLock(join(state.dir, 'replacement'));
   const subject = 'another command to replace the cluster daemon or its nodes';
-  await waitForTeardown(subject, tryAcquire, createWait(subject, 'ending'));
+  await waitForTeardown(subject, lock.tryAcquire, createWait(subject, 'ending'));
   try {
     await work();
   } finally {
-    await once(server.close(), 'close');
-    heldLock?.release();
+    await lock.release();
   }
 }
 

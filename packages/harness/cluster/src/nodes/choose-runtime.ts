@@ -2,6 +2,7 @@
 // node access that match a cluster's runtime.
 import type { Hint } from '@corral/kit';
 import { findEngine } from '@corral/images/engine';
+import type { Engine } from '@corral/images/engine';
 import { readEngineInfo } from '@corral/images/internal';
 import { DockerProvider } from './docker/provider.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
@@ -33,26 +34,8 @@ export async function chooseRuntime(
   { mayUpdateImage = false } = {},
 ): Promise<ChosenRuntime> {
   if (defaultRuntime() === 'docker') return { runtime: 'docker', why: 'process nodes need Linux' };
-  const { engine, error } = await findEngine(environment);
-  if (engine === undefined) {
-    const reason = {
-      E_DOCKER_PERMISSION: 'no permission to use the Docker socket',
-      E_DOCKER_OLD: 'the Docker daemon is too old',
-    }[error.code as string];
-    return {
-      runtime: 'process',
-      why: `${reason ?? 'cannot connect to a Docker daemon'}; use --runtime docker for details`,
-    };
-  }
-  if (!engine.isLocal) {
-    return {
-      runtime: 'process',
-      why: `the Docker daemon at ${engine.address} is on another machine`,
-    };
-  }
-  const { explainUnreachableNodes } = await import('./docker/engine/reachability.js');
-  const obstacle = await explainUnreachableNodes(engine);
-  if (obstacle !== undefined) return { runtime: 'process', why: obstacle };
+  const { engine, obstacle } = await findEngineForNodes(environment);
+  if (engine === undefined) return { runtime: 'process', why: obstacle };
   const { findNodeImage } = await import('@corral/images');
   const latest = 'corral/node:latest';
   const findLatest = (): Promise<string | undefined> =>
@@ -68,10 +51,33 @@ export async function chooseRuntime(
     const reason = 'container nodes need the node image: corral image build node' satisfies Hint;
     return { runtime: 'process', why: reason };
   }
+  return { runtime: 'docker', why: `found ${image}; use --runtime process for process nodes` };
+}
+
+/** Returns the Docker daemon if it can run nodes once it has their image, and otherwise a short reason. */
+export async function findEngineForNodes(
+  environment: Environment,
+): Promise<
+  | { readonly engine: Engine; readonly obstacle?: undefined }
+  | { readonly engine?: undefined; readonly obstacle: string }
+> {
+  const { engine, error } = await findEngine(environment);
+  if (engine === undefined) {
+    const reason = {
+      E_DOCKER_PERMISSION: 'no permission to use the Docker socket',
+      E_DOCKER_OLD: 'the Docker daemon is too old',
+    }[error.code as string];
+    return {
+      obstacle: `${reason ?? 'cannot connect to a Docker daemon'}; use --runtime docker for details`,
+    };
+  }
+  if (!engine.isLocal)
+    return { obstacle: `the Docker daemon at ${engine.address} is on another machine` };
+  const { explainUnreachableNodes } = await import('./docker/engine/reachability.js');
+  const obstacle = await explainUnreachableNodes(engine);
+  if (obstacle !== undefined) return { obstacle };
   const { CgroupDriver: driver } = await readEngineInfo(engine);
-  return driver === 'none'
-    ? { runtime: 'process', why: 'the Docker daemon has no cgroup support' }
-    : { runtime: 'docker', why: `found ${image}; use --runtime process for process nodes` };
+  return driver === 'none' ? { obstacle: 'the Docker daemon has no cgroup support' } : { engine };
 }
 
 /**
