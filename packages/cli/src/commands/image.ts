@@ -27,6 +27,7 @@ export type BuildFlags = CommonOptions & {
   readonly mirror?: string;
   readonly base?: string;
   readonly pull?: boolean;
+  readonly latest?: boolean;
 };
 
 export type RemoveFlags = CommonOptions & { readonly all?: boolean };
@@ -49,6 +50,7 @@ export async function runImageBuild(
       mirror: flags.mirror,
       base: flags.base,
       pull: flags.pull,
+      setsLatest: flags.latest,
       onStep: progress.on,
       ...(flags.verbose === true && { onLine: (line) => printErr(context, `  | ${line}\n`) }),
       signal: context.signal,

@@ -27,7 +27,8 @@ export function addImageCommands(program: Command, context: Context): void {
         .option('--mirror <url>', 'the Debian mirror to download packages from')
         .option('--base <image>', 'the base image; it must contain Node and apt')
         .option('--pull', 'pull the base image first (--base, or else node:24-trixie-slim)')
-        .option('--no-pull', 'never pull a base image'),
+        .option('--no-pull', 'never pull a base image')
+        .option('--no-latest', 'leave the tag latest as it is'),
     ),
   ).action(async (targets: readonly string[], flags: BuildFlags) =>
     (await import('../commands/image.js')).runImageBuild(targets, flags, context),

@@ -85,6 +85,8 @@ export type BuildOptions = {
    * missing, and the host is a Mac or has no tool to bootstrap Debian.
    */
   readonly pull?: boolean | undefined;
+  /** Whether to tag each image `latest`, even if it exists already. Defaults to true. */
+  readonly setsLatest?: boolean | undefined;
   readonly onStep?: (step: BuildStep) => void;
   /** Called with each line of output from a tool or a build step. */
   readonly onLine?: (line: string) => void;
@@ -202,13 +204,14 @@ async function prepareProxy(engine: Engine, options: BuildOptions): Promise<Buil
 
 async function buildImage(state: BuildState, target: ImageTarget): Promise<BuiltImage> {
   const { engine, installDir, options, base, proxy } = state;
-  const { environment, signal } = options;
+  const { environment, signal, setsLatest = true } = options;
   const hash = contentHash(target, installDir);
   const reference = `${repositoryName(target)}:${hash}`;
   const baseName = base?.name ?? 'debian';
   const existing = await inspectCurrentImage(engine, target, hash);
   if (existing !== undefined && (base === undefined || existing.labels[baseLabel] === baseName)) {
-    await engine.docker.getImage(reference).tag({ repo: repositoryName(target), tag: 'latest' });
+    if (setsLatest)
+      await engine.docker.getImage(reference).tag({ repo: repositoryName(target), tag: 'latest' });
     return { target, reference, id: existing.id, bytes: existing.bytes, cached: true };
   }
   // Check the prerequisites first, so that a build that cannot succeed creates nothing.
@@ -223,7 +226,7 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
   await runStep(options, `image ${target}`, reference, () =>
     buildOnEngine(engine, {
       target,
-      tags: [reference, `${repositoryName(target)}:latest`],
+      tags: setsLatest ? [reference, `${repositoryName(target)}:latest`] : [reference],
       labels: { [imageLabel]: target, [contentLabel]: hash, [baseLabel]: baseName },
       buildArguments: {
         ...(base === undefined ? {} : { BASE: base.name }),

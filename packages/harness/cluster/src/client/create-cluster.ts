@@ -23,7 +23,7 @@ import { findListenerOwner } from '../nodes/host/socket-owner.js';
 
 /** Creates a new cluster and boots it. Resolves after a test write has succeeded. Throws ClusterError. */
 export async function createCluster(options: UpOptions): Promise<void> {
-  const { home, signal, pull, keepOnFailure = false, onProgress = () => undefined } = options;
+  const { home, signal, keepOnFailure = false, onProgress = () => undefined } = options;
   const spec = await withValidators(withDefaultRuntime(options.spec));
   if (typeof home !== 'string')
     throw new ClusterError(
@@ -43,7 +43,7 @@ export async function createCluster(options: UpOptions): Promise<void> {
   const provider = createProvider(spec, options.environment);
   try {
     const plan = withProjectIdentity({
-      ...(await preparePlan(provider, { home, spec, onProgress, signal, pull })),
+      ...(await preparePlan(provider, { ...options, spec, signal })),
       bootDir: tryOrUndefined(() => realpathSync(options.bootDir ?? '.')),
     });
     const owner = options.isTemporary === true ? identifyProcess(process.pid) : undefined;

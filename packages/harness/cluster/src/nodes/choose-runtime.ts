@@ -36,17 +36,14 @@ export async function chooseRuntime(
   if (defaultRuntime() === 'docker') return { runtime: 'docker', why: 'process nodes need Linux' };
   const { engine, obstacle } = await findEngineForNodes(environment);
   if (engine === undefined) return { runtime: 'process', why: obstacle };
-  const { findNodeImage } = await import('@corral/images');
-  const latest = 'corral/node:latest';
-  const findLatest = (): Promise<string | undefined> =>
-    engine.docker
-      .getImage(latest)
-      .inspect()
-      .then(
-        () => latest,
-        () => undefined,
-      );
-  const image = (await findNodeImage(engine)) ?? (mayUpdateImage ? await findLatest() : undefined);
+  const { findNodeImage, listImages } = await import('@corral/images');
+  const findEarlierImage = async (): Promise<string | undefined> => {
+    // The image may lack the tag `latest`, which tests and `up --dev` do not set.
+    const images = await listImages(engine);
+    return images.find(({ name }) => name === 'node')?.references.at(-1);
+  };
+  const image =
+    (await findNodeImage(engine)) ?? (mayUpdateImage ? await findEarlierImage() : undefined);
   if (image === undefined) {
     const reason = 'container nodes need the node image: corral image build node' satisfies Hint;
     return { runtime: 'process', why: reason };

@@ -10,6 +10,7 @@ import type { Environment } from '../model/runtime/provider.js';
 import { explainSource, resolvePartialSpec, selectRuntime } from '../client/resolve-spec.js';
 import type { PartialSpec } from '../model/planner/up-options.js';
 import { updatePrograms } from './update-programs.js';
+import { announceImageBuild } from './image-build-notice.js';
 
 /**
  * Options for a test's cluster. The default is three central nodes (or as many as the preset has)
@@ -41,6 +42,7 @@ export async function bootTestCluster(
     environment,
     isTemporary: true,
     onProgress(progress) {
+      announceImageBuild(progress);
       if (progress.kind !== 'warning' || printedWarnings.has(progress.text)) return;
       printedWarnings.add(progress.text);
       process.stderr.write(`corral: warning: ${progress.text}\n`);

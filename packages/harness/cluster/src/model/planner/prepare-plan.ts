@@ -20,9 +20,12 @@ export async function preparePlan(
     onProgress = () => undefined,
     signal,
     pull,
+    isTemporary = false,
   }: Omit<UpOptions, 'signal'> & WithSignal,
 ): Promise<ClusterPlan> {
-  await provider.prepare(home, spec, onProgress, { signal, pull });
+  // Tests and `up --dev` often run edited sources, which must not become the user's `latest` image.
+  const setsLatest = !isTemporary && spec.devCodeDir === undefined;
+  await provider.prepare(home, spec, onProgress, { signal, pull, setsLatest });
   const { plan, warnings } = await provider.choose(home, spec);
   for (const { text } of warnings) onProgress({ kind: 'warning', text });
   const startedAt = systemClock.now();

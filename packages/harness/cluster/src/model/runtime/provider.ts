@@ -15,6 +15,8 @@ export type PrepareOptions = {
   readonly signal?: AbortSignal | undefined;
   /** If false, missing images are not pulled from a registry. */
   readonly pull?: boolean | undefined;
+  /** If false, an image that has to be built is not tagged `latest`. */
+  readonly setsLatest?: boolean;
 };
 
 export type SystemImageOptions = PrepareOptions & {

@@ -80,7 +80,7 @@ export class DockerProvider implements ClusterProvider {
     onStep: (step: Step) => void,
     options?: PrepareOptions,
   ): Promise<void> {
-    const { buildImages, findNodeImage } = await import('@corral/images');
+    const { findNodeImage } = await import('@corral/images');
     const engine = await this.#connect();
     const { requireReachableNodes } = await import('./engine/reachability.js');
     await requireReachableNodes(engine, processRuntimeAdvice);
@@ -90,8 +90,8 @@ export class DockerProvider implements ClusterProvider {
     // Validate the spec first, so that the user does not wait for an image build to learn of a
     // configuration error.
     await this.choose(home, spec);
-    const environment = this.#environment;
-    await buildImages(engine, { targets: ['node'], environment, onStep, ...options });
+    const { buildNodeImage } = await import('./images/node-image.js');
+    await buildNodeImage(engine, { environment: this.#environment, onStep, ...options });
   }
 
   async systemImage(
@@ -99,7 +99,7 @@ export class DockerProvider implements ClusterProvider {
     onStep: (step: Step) => void,
     { mayBuild = true, needsDisks, ...options }: SystemImageOptions = {},
   ): Promise<string> {
-    const { buildImages, findNodeImage, nodeImageReference } = await import('@corral/images');
+    const { findNodeImage, nodeImageReference } = await import('@corral/images');
     const engine = await this.#connect();
     if (name !== undefined) {
       const { requireNodeImage } = await import('./container/change-image.js');
@@ -110,8 +110,8 @@ export class DockerProvider implements ClusterProvider {
       return names.find((tag) => /:[0-9a-f]{12}$/.test(tag)) ?? name;
     }
     if (mayBuild && (await findNodeImage(engine)) === undefined) {
-      const environment = this.#environment;
-      await buildImages(engine, { targets: ['node'], environment, onStep, ...options });
+      const { buildNodeImage } = await import('./images/node-image.js');
+      await buildNodeImage(engine, { environment: this.#environment, onStep, ...options });
     }
     return nodeImageReference();
   }
