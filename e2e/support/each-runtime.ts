@@ -1,6 +1,7 @@
 // Runs tests on process nodes and on containers, as far as this host can boot them. The summary of the
 // run says why a runtime was skipped.
 import type { RuntimeKind } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe } from 'vitest';
 import type { TestOptions } from 'vitest';
@@ -28,6 +29,7 @@ export function describeEachRuntime(
   const [options, defineTests] = args.length === 1 ? [{}, args[0]] : args;
   for (const runtime of ['process', 'docker'] as const) {
     describe.runIf(canBoot(runtime))(title.replace('%s', runtime), options, () => {
+      useNodeImage(runtime);
       defineTests(runtime);
     });
   }

@@ -24,22 +24,13 @@ export function useImages<Target extends ImageTarget>(
 ): (target: Target) => string {
   const references = new Map<ImageTarget, string>();
   const builtReferences: string[] = [];
-  /**
-   * The ID of each repository's `latest` image before the build. A build moves that tag away from
-   * the user's image, so it is restored afterwards.
-   */
-  const previousLatestIds = new Map<string, string>();
   beforeAll(async () => {
     // Build one image at a time, so that the earlier ones are still removed if a later build fails.
     for (const target of targets) {
-      const repo = `corral/${target}`;
-      const [previousLatest] = await engine.docker.listImages({
-        filters: { reference: [`${repo}:latest`] },
-      });
-      if (previousLatest !== undefined) previousLatestIds.set(repo, previousLatest.Id);
       for (const { reference, cached } of await buildImages(engine, {
         targets: [target],
         pull: false,
+        setsLatest: false,
       })) {
         references.set(target, reference);
         if (!cached) builtReferences.push(reference);
@@ -47,8 +38,6 @@ export function useImages<Target extends ImageTarget>(
     }
   }, 600_000);
   afterAll(async () => {
-    for (const [repo, id] of previousLatestIds)
-      await engine.docker.getImage(id).tag({ repo, tag: 'latest' });
     if (builtReferences.length > 0) await removeImages(engine, { names: builtReferences });
   });
   return (target) => references.get(target) ?? `${target} was not built`;

@@ -1,6 +1,7 @@
 # The NATS server from Debian's package. It needs no registry, because it downloads the package
 # inside the image from `corral image build node`.
-FROM corral/node AS package
+ARG NODE_IMAGE=corral/node
+FROM $NODE_IMAGE AS package
 RUN apt-get update && apt-get download nats-server && dpkg --extract nats-server_*.deb /
 # Every node loads the image, so it contains only the server and its shared libraries.
 RUN mkdir /rootfs \

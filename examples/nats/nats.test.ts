@@ -12,12 +12,19 @@ vi.setConfig({ testTimeout: 600_000 });
 
 const cwd = import.meta.dirname;
 const image = 'corral-example/nats:2';
-const hasImage = (name: string) => spawnSync('docker', ['image', 'inspect', name]).status === 0;
+const hasDocker = spawnSync('docker', ['version']).status === 0;
+
+function buildImageIfMissing(): void {
+  if (spawnSync('docker', ['image', 'inspect', image]).status === 0) return;
+  const build = ['--no', '--', 'corral', 'image', 'build', 'node', '--no-latest'];
+  const [nodeImage = ''] = execFileSync('npx', build, { cwd, encoding: 'utf8' }).split(' ');
+  execFileSync('docker', ['build', `--build-arg=NODE_IMAGE=${nodeImage}`, '--tag', image, cwd]);
+}
 
 test('NATS loses acknowledged writes in a power loss', async ({ skip, signal }) => {
-  skip(!hasImage('corral/node'), 'NATS needs Docker and "corral image build node"');
+  skip(!hasDocker, 'NATS needs Docker');
   skip(spawnSync('python3', ['--version']).status !== 0, "NATS's client needs python3");
-  if (!hasImage(image)) execFileSync('docker', ['build', '--tag', image, cwd]);
+  buildImageIfMissing();
   const out = mkdtempSync(join(tmpdir(), 'corral-nats-'));
   const args = ['--client', './client.py', '--seed', '1', '--shrink-time', '3m', '--out', out];
 

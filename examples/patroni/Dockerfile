@@ -1,6 +1,7 @@
 # PostgreSQL and Patroni from Debian's packages. It needs no registry, because it bootstraps Debian
 # inside the image from `corral image build node`.
-FROM corral/node AS bootstrap
+ARG NODE_IMAGE=corral/node
+FROM $NODE_IMAGE AS bootstrap
 RUN apt-get update && apt-get install -y --no-install-recommends mmdebstrap
 # Every node loads the image, so this omits the largest unused files: the JIT compiler and the manuals.
 RUN mmdebstrap --variant=essential --include=postgresql,patroni,python3-etcd --skip=chroot/mount \

@@ -10,11 +10,27 @@ import { configure, orders, query, waitForRole, workers } from './postgres.js';
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 });
 
 const image = 'corral-example/patroni:17';
-const hasImage = (name: string) => spawnSync('docker', ['image', 'inspect', name]).status === 0;
+const hasDocker = spawnSync('docker', ['version']).status === 0;
+
+function buildImageIfMissing(): void {
+  if (spawnSync('docker', ['image', 'inspect', image]).status === 0) return;
+  const build = ['--no', '--', 'corral', 'image', 'build', 'node', '--no-latest'];
+  const [nodeImage = ''] = execFileSync('npx', build, {
+    cwd: import.meta.dirname,
+    encoding: 'utf8',
+  }).split(' ');
+  execFileSync('docker', [
+    'build',
+    `--build-arg=NODE_IMAGE=${nodeImage}`,
+    '--tag',
+    image,
+    import.meta.dirname,
+  ]);
+}
 
 beforeEach(({ skip }) => {
-  skip(!hasImage('corral/node'), 'Patroni needs Docker and "corral image build node"');
-  if (!hasImage(image)) execFileSync('docker', ['build', '--tag', image, import.meta.dirname]);
+  skip(!hasDocker, 'Patroni needs Docker');
+  buildImageIfMissing();
 });
 
 sharedTest.override('spec', { config: 'corral.yaml' });

@@ -4,6 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { sharedTest, test } from 'corral/vitest';
 import { describe, expect } from 'vitest';
@@ -44,6 +45,8 @@ const it = sharedTest.extend(
 );
 
 describe.runIf(canBoot('docker'))('containers on two nodes with flannel', () => {
+  useNodeImage();
+
   let cluster: Cluster;
 
   async function sh(node: string, script: string): Promise<string> {

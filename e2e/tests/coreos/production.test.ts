@@ -2,6 +2,7 @@
 // service on another worker, both before and after all nodes are upgraded to a new image.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { test } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';
@@ -32,6 +33,8 @@ const it = test.extend('spec', {
 });
 
 describe.runIf(canBoot('docker'))('the production architecture on the Docker runtime', () => {
+  useNodeImage();
+
   it('lets containers on different workers communicate before and after an upgrade', async ({
     cluster,
   }) => {

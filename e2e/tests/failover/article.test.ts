@@ -1,5 +1,6 @@
 // Replication and failover in the cluster from CoreOS's overview article. Its three central nodes and
 // two workers find each other through the public discovery URL, which Corral serves locally.
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, failoverTest } from 'corral/vitest';
 import { describe } from 'vitest';
@@ -20,6 +21,7 @@ describe.concurrent.for(['process', 'docker'] as const)(
         ? 'process nodes are not tested here: CORRAL_RUNTIME is docker'
         : await findRuntimeSkipReason(runtime);
     if (skipReason !== undefined) reportNotTested(skipReason);
+    useNodeImage(runtime);
     const test = failoverTest.extend('spec', { runtime, cloudConfigs, central: 3, workers: 2 });
 
     test.skipIf(skipReason)(

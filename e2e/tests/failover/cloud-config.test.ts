@@ -1,6 +1,7 @@
 // A machine ends in the state that its cloud-config describes, however its boots are interrupted or
 // ordered. The stories judge by the files, users and processes on the machine.
 import { readCloudConfig } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { expect, failoverTest } from 'corral/vitest';
 import type { Cluster, TestSpec } from 'corral/vitest';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -30,6 +31,8 @@ const canRun = canRunUnits('cloud-configs across reboots');
 const baseSpec = { runtime: unitRuntime, store: 'corral' } as const;
 
 describe.runIf(canRun).concurrent('a machine', () => {
+  useNodeImage(unitRuntime);
+
   const test = failoverTest
     .extend('path', ({ task }, { onCleanup }) => {
       const dir = mkdtempSync(join(tmpdir(), `corral-cloud-config-${task.id}-`));
@@ -163,6 +166,8 @@ describe.runIf(canRun).concurrent('a machine', () => {
 });
 
 describe.runIf(canRun).concurrent('a cluster', () => {
+  useNodeImage(unitRuntime);
+
   firstBootTest(
     'forms although its worker boots first, and discovery is down before and during the wait',
     async ({ startBoot }) => {

@@ -1,5 +1,6 @@
 // A node keeps its subnet through reboots and outages, no two nodes share one, and packets reach the
 // node that holds a subnet. CoreOS's kola only pings between the nodes of a healthy cluster.
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import type { EtcdClient, EtcdNode } from '@corral/etcd-client';
 import { expect, failoverTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
@@ -28,6 +29,8 @@ const layout = { runtime: 'docker', central: 1, workers: 2 } as const;
 const v2Test = failoverTest.extend('apis', ['v2']);
 
 describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
+  useNodeImage();
+
   const workers = ['w1', 'w2'] as const;
   const webUnit = formatUnitEntry('web.service', formatContainerUnit('web', formatWebServer()));
   const text = confineNetwork(readExample('flannel/node.yaml')) + webUnit;
@@ -165,6 +168,8 @@ describe.runIf(canRun).concurrent('Docker containers with host-gw', () => {
 });
 
 describe.runIf(canRun).concurrent('three nodes and two subnets with vxlan', () => {
+  useNodeImage();
+
   const nodes = ['n1', 'w1', 'w2'];
   const [first, second] = ['10.1.1.0/24', '10.1.2.0/24'];
   const config = { Network: network, SubnetMax: '10.1.2.0', Backend: { Type: 'vxlan' } };

@@ -1,5 +1,6 @@
 // locksmithd reboots real nodes, and the nodes' own records of their shutdowns and boots show who was
 // down when. The first story and the `reboot` strategy follow CoreOS's kola tests (kola/tests/locksmith).
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { expect, failoverTest } from 'corral/vitest';
 import type { TestSpec } from 'corral/vitest';
 import { describe } from 'vitest';
@@ -25,6 +26,8 @@ const crashDaemon = signalUnit('locksmithd', 'KILL');
 const unlockFailed = 'Unlocking old locks failed';
 
 describe.skipIf(!canRunUnits('locksmith')).concurrent('locksmith', () => {
+  useNodeImage(unitRuntime);
+
   test('machines reboot one at a time, and all get their turn', async ({
     cluster,
     machines,

@@ -1,5 +1,6 @@
 // The production cluster of CoreOS's overview article, as a whole. Each of three central nodes runs etcd
 // and a web proxy. fleet runs the web service in containers on the workers, and flannel connects them.
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { RecordedWatch, expect, failoverTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 import { vi } from 'vitest';
@@ -49,6 +50,8 @@ const webUnit = `${formatContainerUnit('web-%i', `${formatWebServer('web %i on '
 [X-Fleet]
 MachineMetadata=role=worker
 `;
+
+useNodeImage();
 
 test.runIf(canUseContainers('the production cluster'))(
   'a web service stays reachable while a worker and the leader fail, and returns after all machines have failed',

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import type { ClusterSpec } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { sharedTest, test } from 'corral/vitest';
@@ -54,6 +55,8 @@ function toClusterSpec(name: string): ClusterSpec {
 }
 
 describe.runIf(canBoot('docker'))('nodes on the Docker runtime', () => {
+  useNodeImage();
+
   const articleTest = test.extend('spec', {
     ...singleNodeSpec,
     cloudConfigs: { central: readArticleConfig('core-01.yaml') },

@@ -1,5 +1,6 @@
 // Tests the dashboard in a browser against a real cluster. Its buttons must affect the cluster, and
 // the cluster's events must appear on the page.
+import { withNodeImage } from '@corral/cluster/internal/testing';
 import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
@@ -102,7 +103,7 @@ describe.skipIf(!hasBrowserFor('the dashboard on a real cluster'))('the dashboar
   const containerTest = test.extend('spec', { runtime: 'docker', central: 1, failover: 'quick' });
 
   containerTest.runIf(canBoot('docker'))(
-    'names the full disk of a container until it has space again',
+    withNodeImage('names the full disk of a container until it has space again'),
     async ({ cluster }) => {
       const page = await openPage(cluster.pageUrl!);
       const sh = async (script: string) => (await cluster.exec('n1', ['sh', '-ec', script])).stdout;

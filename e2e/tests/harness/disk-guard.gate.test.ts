@@ -1,10 +1,13 @@
 // Tests the guard of the disks from `--disk`: a fault or a reset must never damage a file system other than
 // the one that Corral mounted.
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';
 import { disk, useDiskWorker } from './support/disk-worker.js';
 
 describe.runIf(canBoot('docker'))('a worker with two disks', () => {
+  useNodeImage();
+
   const worker = useDiskWorker();
   const { exec, sync } = worker;
 

@@ -1,4 +1,5 @@
 // Tests that what a power loss, a corruption or a full disk reports is what happened on the disks from `--disk`.
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';
@@ -18,6 +19,8 @@ function hasCachestat(): boolean {
 }
 
 describe.runIf(hasDocker)('a node with two disks', { timeout: 180_000 }, () => {
+  useNodeImage();
+
   let cli: DefaultCluster;
   let cluster: Cluster;
   const exec = (script: string): Promise<string> =>

@@ -2,6 +2,7 @@
 // program is tested in e2e/tests/reach.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { afterAll, describe, expect, it } from 'vitest';
 import { nodeImageReference } from '@corral/images';
 import { docker, killDaemon, listDockerResources } from '../../support/docker.js';
@@ -17,6 +18,8 @@ afterAll(() => {
 });
 
 describe.runIf(canBoot('docker'))('a worker with two disks', () => {
+  useNodeImage();
+
   const worker = useDiskWorker();
   const { exec, sync, blockWriter, startBlockedWriter } = worker;
 

@@ -3,6 +3,7 @@
 // such as tools/engine.sh.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { sharedTest } from 'corral/vitest';
 import { describe, expect } from 'vitest';
@@ -36,6 +37,8 @@ const it = sharedTest.extend(
 );
 
 describe.runIf(canRestart)('a Docker cluster', () => {
+  useNodeImage();
+
   it.for(['restart', 'crash'] as const)(
     'keeps its addresses, data, partitions and stopped nodes across a dockerd %s',
     async (cause, { cluster }) => {

@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { findNodeImage } from '@corral/images';
 import { connectEngine } from '@corral/images/engine';
 import { shellQuote } from '@corral/kit';
@@ -44,6 +45,8 @@ describe.runIf(canBoot('docker'))(
   'Docker with cgroup v2, and rootless Docker',
   { timeout: 600_000 },
   () => {
+    useNodeImage();
+
     it("keeps a cluster's data through a fault and a restart on cgroup v2, behind a VPN", async ({
       skip,
     }) => {

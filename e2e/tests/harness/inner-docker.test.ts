@@ -1,6 +1,7 @@
 // Tests what containers on a node can do, and how they and the node resolve names. The tests share
 // one node.
 import type { Cluster } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { sharedTest } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';
@@ -27,6 +28,8 @@ async function sh(cluster: Cluster, script: string): Promise<string> {
 const lookUp = (name: string): string => `getent ahostsv4 ${name}. | sed -n '1s/ .*//p'`;
 
 describe.runIf(canBoot('docker'))('a container node', { timeout: 180_000 }, () => {
+  useNodeImage();
+
   it('runs commands and health checks in a non-root container', async ({ cluster }) => {
     await sh(
       cluster,

@@ -9,6 +9,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Cluster } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { test } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { docker, killDaemon } from '../../support/docker.js';
@@ -101,6 +102,8 @@ describeEachRuntime('a published port of %s nodes', { timeout: 300_000 }, (runti
 });
 
 describe.runIf(canBoot('docker'))("a user's container", { timeout: 300_000 }, () => {
+  useNodeImage();
+
   const it = test.extend('spec', { runtime: 'docker' as const, central: 1, workers: 0 });
 
   it('joins with corral env --container, and is a client in link faults', async ({ cluster }) => {

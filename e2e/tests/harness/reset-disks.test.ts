@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
 import { canBoot } from '../../support/each-runtime.js';
@@ -58,6 +59,8 @@ coreos:
 `;
 
 describe.runIf(canBoot('docker'))('`reset` with disks', { timeout: 240_000 }, () => {
+  useNodeImage();
+
   let cluster: DefaultCluster;
   let dir: string;
   const exec = (script: string): Promise<string> =>

@@ -1,4 +1,5 @@
 // Runs the workload tests of runtimes.test.ts in containers.
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { sharedTest } from 'corral/vitest';
 import { describe } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';
@@ -8,5 +9,7 @@ import { defineWorkloadTests } from './support/runtimes.js';
 const it = sharedTest.extend('spec', { scope: 'file' }, fastRestartSpec('docker'));
 
 describe.runIf(canBoot('docker'))('a cluster on the docker runtime', () => {
+  useNodeImage();
+
   defineWorkloadTests(it, 'docker');
 });

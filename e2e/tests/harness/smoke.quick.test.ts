@@ -3,6 +3,7 @@
 // application. try/jobs-example.nightly.test.ts runs the whole search for that fault.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { defaultRuntime } from '@corral/cluster';
+import { withNodeImage } from '@corral/cluster/internal/testing';
 import { describe, expect, it } from 'vitest';
 import { createHome, run, tryJobsExample } from '../../support/installed-commands.js';
 import { findRuntimeSkipReason } from '../../support/runtimes.js';
@@ -14,50 +15,55 @@ type Status = {
 
 // These tests spend most of their time waiting, so they run concurrently.
 describe.concurrent('the default cluster', () => {
-  it('has all writes on every member after a leader failover', async ({ onTestFinished, skip }) => {
-    const skipReason = await findRuntimeSkipReason(defaultRuntime());
-    skip(skipReason !== undefined, skipReason);
-    const home = createHome(onTestFinished);
-    const corral = async (...args: string[]): Promise<string> => {
-      const { code, stdout, stderr } = await run(home, 'corral', ...args);
-      expect(code, `corral ${args.join(' ')}\n${stderr}`).toBe(0);
-      return stdout;
-    };
-    onTestFinished(async () => {
-      await run(home, 'corral', 'down', '--all');
-    });
-    const initialStatus = JSON.parse(await corral('up', '-o', 'json')) as Status;
-    expect(initialStatus.state).toBe('healthy');
+  it(
+    withNodeImage('has all writes on every member after a leader failover', defaultRuntime()),
+    async ({ onTestFinished, skip }) => {
+      const skipReason = await findRuntimeSkipReason(defaultRuntime());
+      skip(skipReason !== undefined, skipReason);
+      const home = createHome(onTestFinished);
+      const corral = async (...args: string[]): Promise<string> => {
+        const { code, stdout, stderr } = await run(home, 'corral', ...args);
+        expect(code, `corral ${args.join(' ')}\n${stderr}`).toBe(0);
+        return stdout;
+      };
+      onTestFinished(async () => {
+        await run(home, 'corral', 'down', '--all');
+      });
+      const initialStatus = JSON.parse(await corral('up', '-o', 'json')) as Status;
+      expect(initialStatus.state).toBe('healthy');
 
-    await corral('etcdctl', 'put', 'before', 'with the first leader');
-    const killOutput = await corral('fault', 'kill', 'leader');
-    await corral('etcdctl', 'put', 'after', 'with the next leader');
-    await corral('fault', 'heal', '--all');
+      await corral('etcdctl', 'put', 'before', 'with the first leader');
+      const killOutput = await corral('fault', 'kill', 'leader');
+      await corral('etcdctl', 'put', 'after', 'with the next leader');
+      await corral('fault', 'heal', '--all');
 
-    // The leader was dead during the second write, so another member must have replaced it.
-    expect(killOutput).toMatch(/killed n\d \(leader/);
-    const { nodes } = JSON.parse(await corral('status', '-o', 'json')) as Status;
-    const members = nodes.filter(({ role }) => role === 'central');
-    expect(members).toHaveLength(3);
-    for (const { clientUrls } of members) {
-      const getArgs = ['--endpoints', clientUrls.join(','), 'get', '--print-value-only'];
-      const reads = ['before', 'after'].map((key) => run(home, 'etcdctl', ...getArgs, key));
-      expect((await Promise.all(reads)).map(({ stdout }) => stdout)).toEqual([
-        'with the first leader\n',
-        'with the next leader\n',
-      ]);
-    }
+      // The leader was dead during the second write, so another member must have replaced it.
+      expect(killOutput).toMatch(/killed n\d \(leader/);
+      const { nodes } = JSON.parse(await corral('status', '-o', 'json')) as Status;
+      const members = nodes.filter(({ role }) => role === 'central');
+      expect(members).toHaveLength(3);
+      for (const { clientUrls } of members) {
+        const getArgs = ['--endpoints', clientUrls.join(','), 'get', '--print-value-only'];
+        const reads = ['before', 'after'].map((key) => run(home, 'etcdctl', ...getArgs, key));
+        expect((await Promise.all(reads)).map(({ stdout }) => stdout)).toEqual([
+          'with the first leader\n',
+          'with the next leader\n',
+        ]);
+      }
 
-    // Whether or not this host allows namespaces, a command on a node must leave the host's /tmp alone.
-    const hostDir = mkdtempSync('/tmp/corral-host-');
-    onTestFinished(() => rmSync(hostDir, { recursive: true, force: true }));
-    await run(home, 'corral', 'exec', 'n1', '--', 'rmdir', hostDir);
-    expect(existsSync(hostDir)).toBe(true);
-    expect(await corral('exec', 'n1', '--', 'etcdctl', 'set', '/tmp/key', 'value')).toBe('value\n');
+      // Whether or not this host allows namespaces, a command on a node must leave the host's /tmp alone.
+      const hostDir = mkdtempSync('/tmp/corral-host-');
+      onTestFinished(() => rmSync(hostDir, { recursive: true, force: true }));
+      await run(home, 'corral', 'exec', 'n1', '--', 'rmdir', hostDir);
+      expect(existsSync(hostDir)).toBe(true);
+      expect(await corral('exec', 'n1', '--', 'etcdctl', 'set', '/tmp/key', 'value')).toBe(
+        'value\n',
+      );
 
-    await corral('down');
-    expect(JSON.parse(await corral('ls', '-o', 'json'))).toEqual([]);
-  });
+      await corral('down');
+      expect(JSON.parse(await corral('ls', '-o', 'json'))).toEqual([]);
+    },
+  );
 });
 
 describe.concurrent('`corral try`', () => {

@@ -76,16 +76,15 @@ describe.runIf(canImitate)(`the README for a newcomer with Node ${nodeVersion}`,
 it.runIf(canBuildImages)(
   "builds a working image with a distribution's Node",
   async () => {
-    const latest = 'corral/kv-raft:latest';
-    const previousId = docker('images', '-q', latest);
-
-    const { stdout } = await promisify(execFile)(corral, ['image', 'build', 'kv-raft'], { env });
+    const { stdout } = await promisify(execFile)(
+      corral,
+      ['image', 'build', 'kv-raft', '--no-latest'],
+      { env },
+    );
 
     const [image = ''] = stdout.split(' ');
-    onTestFinished(() => {
-      docker('rmi', image, latest);
-      if (previousId !== '') docker('tag', previousId, latest);
-    });
+    // An image that existed before is the user's.
+    if (stdout.includes('built')) onTestFinished(() => void docker('rmi', image));
     expect(docker('run', '--rm', image, '--version')).toMatch(/\d+\.\d+\.\d+/);
     expect(docker('run', '--rm', '--entrypoint=/usr/bin/node', image, '-v')).toMatch(/^v24\./);
   },

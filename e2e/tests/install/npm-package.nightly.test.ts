@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { chooseRuntime } from '@corral/cluster';
+import { hasDocker } from '@corral/cluster/internal/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { generateServiceVariants } from './support/service-variants.js';
@@ -14,9 +14,7 @@ import { failingTitles, vitestProjectFiles } from './support/vitest-project.js';
 
 const repoRoot = join(import.meta.dirname, '../../..');
 const run = promisify(execFile);
-const { runtime, why: reason } = await chooseRuntime(process.env);
-if (runtime !== 'docker')
-  reportNotTested(`containers of the package are not tested here: ${reason}`);
+const hasContainers = await hasDocker();
 const vitestDirs = [join(repoRoot, 'node_modules/vitest')];
 const newerVitestDir = process.env['CORRAL_TEST_VITEST'];
 if (newerVitestDir !== undefined) vitestDirs.push(newerVitestDir);
@@ -88,8 +86,9 @@ it('the npm package works in a project that installs it', async () => {
     ...execOptions,
     env: { ...execOptions.env, ETCDCTL_API: '3' },
   }).catch((error: unknown) => error);
-  if (runtime === 'docker') {
-    // Booting on Docker checks that the package contains all files needed to build the node image.
+  if (hasContainers) {
+    // This checks that the package contains all files needed to build the node image.
+    await corral('image', 'build', 'node', '--no-latest');
     await corral('up', 'boxes', '--runtime', 'docker', '--central', '1', '--workers', '0');
     await corral('down', 'boxes');
   }

@@ -2,11 +2,11 @@
 // start the container and kill the leader. A final test inspects the container with `docker`.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { buildImages, connectEngine } from '@corral/images';
+import { buildImages, connectEngine, imageReference } from '@corral/images';
 import { poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -80,6 +80,16 @@ async function findSkipReason(): Promise<string | undefined> {
   return undefined;
 }
 
+/** Makes the example in `dir` run the image of this source tree instead of the user's `latest`. */
+function pinImage(dir: string): void {
+  for (const entry of readdirSync(dir, { withFileTypes: true })) {
+    if (!entry.isFile()) continue;
+    const file = join(dir, entry.name);
+    const text = readFileSync(file, 'utf8');
+    writeFileSync(file, text.replaceAll('corral/cluster', imageReference('cluster')));
+  }
+}
+
 const skipReason = await findSkipReason();
 if (skipReason !== undefined)
   reportNotTested(`a cluster in one container is not tested here: ${skipReason}`);
@@ -90,7 +100,8 @@ describe.runIf(skipReason === undefined)(
   { timeout: 300_000 },
   () => {
     beforeAll(async () => {
-      await buildImages(await connectEngine(process.env), { targets: ['cluster'], pull: false });
+      const engine = await connectEngine(process.env);
+      await buildImages(engine, { targets: ['cluster'], pull: false, setsLatest: false });
     }, 300_000);
 
     it.each(Object.keys(languages))('passes the %s failover example', async (language) => {
@@ -103,6 +114,7 @@ describe.runIf(skipReason === undefined)(
       }
       await using tempDir = await createTempDir();
       cpSync(join(examplesDir, language), tempDir.path, { recursive: true });
+      pinImage(tempDir.path);
       prepare?.(tempDir.path);
       const env = { ...process.env, ...environment };
       const [program, ...args] = command;
@@ -115,7 +127,7 @@ describe.runIf(skipReason === undefined)(
         (await run('docker', args)).stdout.trim();
       const portFlags = ports.map((port) => `-p=127.0.0.1:${port}:${port}`);
       const args = ['--detach', '--env=CORRAL_TOKEN=a', ...portFlags];
-      const containerId = await docker('run', ...args, 'corral/cluster');
+      const containerId = await docker('run', ...args, imageReference('cluster'));
       try {
         const healthArgs = ['inspect', '--format={{.State.Health.Status}}', containerId];
         await poll(async () => (await docker(...healthArgs)) === 'healthy' || undefined, {

@@ -13,6 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { useNodeImage, withNodeImage } from '@corral/cluster/internal/testing';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';
@@ -105,6 +106,8 @@ describe('a project stored by release 24f4c606', () => {
 });
 
 describe.runIf(canBoot('docker'))('disks stored by release 02bd135a', { timeout: 300_000 }, () => {
+  useNodeImage();
+
   const readPlannedDisks = (home: string): unknown =>
     (JSON.parse(readFileSync(join(home, 'clusters/db/plan.json'), 'utf8')) as { disk: unknown })
       .disk;
@@ -199,7 +202,7 @@ describe('service checks stored by release 3ea2a4fa', () => {
   });
 
   it.runIf(canBoot('docker'))(
-    'repro.sh injects the same faults of every kind, and finds the same anomaly',
+    withNodeImage('repro.sh injects the same faults of every kind, and finds the same anomaly'),
     async () => {
       const dir = extractService();
 

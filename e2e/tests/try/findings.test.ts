@@ -14,6 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { defaultRuntime } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { sharedTest } from '@corral/cluster/vitest';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, describe, expect, it, vi } from 'vitest';
@@ -131,6 +132,8 @@ if (clusterSkipReason !== undefined) reportNotTested(clusterSkipReason);
 describe.skipIf(clusterSkipReason)(
   'a `corral try` finding reproduced with the test library',
   () => {
+    useNodeImage(defaultRuntime());
+
     sharedTest.for([
       ['makes the buggy service drop a job', false, ['to Bob', 'to Cid']],
       ['does not make the fixed service drop a job', true, ['to Ann', 'to Bob', 'to Cid']],

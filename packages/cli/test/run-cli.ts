@@ -4,8 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
-import { chooseRuntime } from '@corral/cluster';
-import { reportNotTested } from '@corral/kit/testing';
 import { runCommand } from '../src/program.js';
 import type { Context, InterruptNotice } from '../src/context/context.js';
 import type { Terminal } from '../src/context/terminal.js';
@@ -23,13 +21,6 @@ export const nonInteractiveTerminal: Terminal = {
   unicode: true,
   width: 80,
 };
-
-/** Reports whether container nodes are available. If not, records that they were not tested. */
-export async function hasDocker(): Promise<boolean> {
-  const { runtime, why: reason } = await chooseRuntime(process.env);
-  if (runtime !== 'docker') reportNotTested(`containers are not tested here: ${reason}`);
-  return runtime === 'docker';
-}
 
 /** Creates a temporary `CORRAL_HOME`. Pass `onTestFinished` or `afterAll` to choose when it is removed. */
 export function createTempHome(onCleanup: (cleanup: () => void) => void): string {

@@ -1,5 +1,6 @@
 // Boots fleet clusters for the stories, and runs units that record their own starts and stops.
 import { isDeepStrictEqual } from 'node:util';
+import { withNodeImage } from '@corral/cluster/internal/testing';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { expect, failoverTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
@@ -69,10 +70,11 @@ ${etcdOptions}
     listen-peer-urls: http://$private_ipv4:2380`),
     worker: cloudConfig('    proxy: on'),
   };
-  return failoverTest
+  const test = failoverTest
     .extend('spec', { ...size, runtime, cloudConfigs })
     .extend('apis', ['v2'])
     .runIf(canRun).concurrent;
+  return (title, story) => test(withNodeImage(title, runtime), story);
 }
 
 /** Returns the text of a unit that runs until it is stopped, or of a job that ends at once. */

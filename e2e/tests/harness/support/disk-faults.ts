@@ -1,6 +1,7 @@
 // The tests that disks.test.ts and disks.nightly.test.ts run with different parameters.
 import { spawnSync } from 'node:child_process';
 import { Cluster } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../../support/default-cluster.js';
 import { canBoot } from '../../../support/each-runtime.js';
@@ -43,6 +44,8 @@ export function defineOverlappingFaultTests(
 
 export function describeMemberOnDisk(store: 'corral' | 'etcd'): void {
   describe.runIf(canBoot('docker'))('a member with its data on a disk', () => {
+    useNodeImage();
+
     it(`gets real faults with --store ${store}`, async ({ skip }) => {
       skip(
         store === 'etcd' && spawnSync('etcd', ['--version']).status !== 0,

@@ -6,6 +6,7 @@ import { Cluster } from '@corral/cluster';
 import type { ClusterSpec, RuntimeKind } from '@corral/cluster';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
 import { buildPrograms } from '@corral/cluster/internal';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { test, testHome } from 'corral/vitest';
 import { describe, expect } from 'vitest';
 import { Debugger } from '../../../support/debugger.js';
@@ -18,6 +19,8 @@ const suiteOptions = { timeout: 400_000 };
 
 export function describeNewCloudConfigKey(runtime: RuntimeKind): void {
   describe.runIf(canBoot(runtime))(`a new option on ${runtime} nodes`, suiteOptions, () => {
+    useNodeImage(runtime);
+
     const it = test.extend('spec', { runtime, central: 1, workers: 0 });
 
     it('works as a cloud-config key, on an added and on a restarted node', async ({ cluster }) => {
@@ -54,6 +57,8 @@ export function describeNewCloudConfigKey(runtime: RuntimeKind): void {
 
 export function describeNewFlags(runtime: RuntimeKind): void {
   describe.runIf(canBoot(runtime))(`a new option on ${runtime} nodes`, suiteOptions, () => {
+    useNodeImage(runtime);
+
     const it = test.extend('spec', { runtime, central: 1, workers: 0 });
 
     test.extend('spec', { runtime, central: 3, workers: 1 })(

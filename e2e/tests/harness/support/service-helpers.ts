@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Cluster } from '@corral/cluster';
 import type { RuntimeKind } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { testHome } from 'corral/vitest';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { canBoot } from '../../../support/each-runtime.js';
@@ -57,6 +58,8 @@ let cluster: Cluster;
 
 export function describeExec(runtime: RuntimeKind): void {
   describe.runIf(canBoot(runtime))(`exec on ${runtime} nodes`, () => {
+    useNodeImage(runtime);
+
     useCluster(runtime);
 
     it('passes input and arguments, and returns the output and the exit code', async () => {
@@ -101,6 +104,8 @@ export function describeExec(runtime: RuntimeKind): void {
 
 export function describeWaits(runtime: RuntimeKind): void {
   describe.runIf(canBoot(runtime))(`a wait on ${runtime} nodes`, () => {
+    useNodeImage(runtime);
+
     useCluster(runtime);
 
     it('finds a unit that only some nodes have, without fleet', async () => {
@@ -161,6 +166,8 @@ export function describeFailedTest(runtime: RuntimeKind): void {
     `a failed test on ${runtime} nodes`,
     { timeout: 400_000 },
     () => {
+      useNodeImage(runtime);
+
       it('needs no vitest configuration, and saves the logs of killed and paused nodes', async () => {
         const cwd = mkdtempSync(join(tmpdir(), 'corral-failed-test-'));
         onTestFinished(() => rmSync(cwd, { recursive: true }));

@@ -29,17 +29,14 @@ describe.skipIf(imitationSkipReason ?? baseImageSkipReason)(
     it.each(['kv-raft', 'cli'])(
       'run %s, and contain no native code of the host',
       async (target) => {
-        const latest = `corral/${target}:latest`;
-        const previousId = docker('images', '-q', latest);
-
-        const { code, stdout, stderr } = await runOnMacOs(`corral image build ${target} --no-pull`);
+        const { code, stdout, stderr } = await runOnMacOs(
+          `corral image build ${target} --no-pull --no-latest`,
+        );
 
         expect(code, stderr).toBe(0);
         const [image = ''] = stdout.split(' ');
-        onTestFinished(() => {
-          docker('rmi', image, latest);
-          if (previousId !== '') docker('tag', previousId, latest);
-        });
+        // An image that existed before is the user's.
+        if (stdout.includes('built')) onTestFinished(() => void docker('rmi', image));
         expect(docker('run', '--rm', image, '--version')).toMatch(/\d+\.\d+\.\d+/);
         const find = "find /opt /usr/lib -name '*.compiled' -o -name '*.node'";
         expect(docker('run', '--rm', '--entrypoint=sh', image, '-c', find)).toBe('');

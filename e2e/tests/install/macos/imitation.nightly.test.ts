@@ -1,5 +1,6 @@
 // Checks that the imitation has the restrictions of macOS. Without them, the other tests in this
 // directory would pass for code that only works on Linux.
+import { withNodeImage } from '@corral/cluster/internal/testing';
 import { nodeImageReference } from '@corral/images';
 import { shellQuote } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
@@ -46,20 +47,23 @@ describe.skipIf(imitationSkipReason !== undefined)('the imitation of macOS', () 
     expect(await runOnMacOs(script)).toMatchObject({ code });
   });
 
-  it('reaches a container only through its published port', async ({ skip, onTestFinished }) => {
-    const reason = await findRuntimeSkipReason('docker');
-    skip(reason !== undefined, reason);
-    const server = "http.createServer((_, response) => response.end('hello')).listen(80)";
-    const options = ['-p', '127.0.0.1::80', '--entrypoint', 'node', nodeImageReference()];
-    const id = docker('create', ...options, '-e', server);
-    onTestFinished(() => void docker('rm', '-fv', id));
+  it(
+    withNodeImage('reaches a container only through its published port'),
+    async ({ skip, onTestFinished }) => {
+      const reason = await findRuntimeSkipReason('docker');
+      skip(reason !== undefined, reason);
+      const server = "http.createServer((_, response) => response.end('hello')).listen(80)";
+      const options = ['-p', '127.0.0.1::80', '--entrypoint', 'node', nodeImageReference()];
+      const id = docker('create', ...options, '-e', server);
+      onTestFinished(() => void docker('rm', '-fv', id));
 
-    const { stdout, stderr } = await runOnMacOs(`
+      const { stdout, stderr } = await runOnMacOs(`
       docker start ${id} >/dev/null
       curl -s --noproxy '*' --retry 30 --retry-delay 1 --retry-all-errors "$(docker port ${id} 80)"
       address=$(docker inspect -f '{{.NetworkSettings.Networks.bridge.IPAddress}}' ${id})
       curl -s --noproxy '*' "$address" || echo ", then exit code $?"`);
 
-    expect(stdout, stderr).toBe('hello, then exit code 7\n');
-  });
+      expect(stdout, stderr).toBe('hello, then exit code 7\n');
+    },
+  );
 });

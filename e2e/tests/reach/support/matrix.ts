@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Cluster, FaultRecord } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { sharedTest } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
@@ -18,6 +19,8 @@ export function describeRows(rows: readonly Row[]): void {
   const it = sharedTest.extend('spec', { scope: 'file' }, createSpec(central));
 
   describe.runIf(canBoot('docker'))("a user's program under a fault", { timeout: 400_000 }, () => {
+    useNodeImage();
+
     for (const row of rows) {
       // The `cluster` fixture would reset the store, and so delete flannel's leases.
       it(`${row.title}: ${row.effect}`, async ({ booted: cluster, skip }) => {

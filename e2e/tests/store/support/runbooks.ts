@@ -2,6 +2,7 @@
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterStatus, RuntimeKind } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { findTool } from '@corral/kit';
 import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { createTestAuthority } from '@corral/kit/testing';
@@ -21,6 +22,8 @@ export function describeRunbooks(runtime: RuntimeKind): void {
   const options = { concurrent: runtime === 'process', timeout: 900_000 };
 
   describe.runIf(canBoot(runtime))(`the runbooks on ${runtime} nodes`, options, () => {
+    useNodeImage(runtime);
+
     it('replaces a failed member, and promotes a proxy', async (context) => {
       const { cluster, before } = await bootWithData(runtime, context);
 

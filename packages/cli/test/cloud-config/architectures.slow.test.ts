@@ -2,8 +2,9 @@
 // that they match the presets, and examples/production boots the `production` architecture.
 import { join } from 'node:path';
 import type { ClusterStatus } from '@corral/cluster';
+import { hasDocker, withNodeImage } from '@corral/cluster/internal/testing';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
-import { hasDocker, runInProcess, createTempHome } from '../run-cli.js';
+import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
@@ -81,7 +82,7 @@ it('boots the `laptop` architecture on a process node, skipping its Docker unit'
 });
 
 it.runIf(hasContainers)(
-  'exposes the Docker daemon of the `laptop` architecture to the host',
+  withNodeImage('exposes the Docker daemon of the `laptop` architecture to the host'),
   async () => {
     await boot({ central: 'laptop/machine.yaml' }, '--runtime', 'docker');
 

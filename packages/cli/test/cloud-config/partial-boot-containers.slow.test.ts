@@ -2,8 +2,9 @@
 // and that the suggested remedy works in that state.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
 import { afterAll, expect, it, vi } from 'vitest';
-import { runAsSubprocess, hasDocker, createTempHome } from '../run-cli.js';
+import { runAsSubprocess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -50,6 +51,8 @@ coreos:
     - name: web@1.service
       command: start
 `;
+
+useNodeImage();
 
 afterAll(async () => {
   if (hasContainers) await corral('down', name);

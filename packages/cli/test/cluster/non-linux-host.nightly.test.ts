@@ -1,13 +1,12 @@
 // Tests container nodes on a simulated non-Linux host, which has no /proc and no ldd.
-import { chooseRuntime } from '@corral/cluster';
+import { findContainerSkipReason, useNodeImage } from '@corral/cluster/internal/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { runAsSubprocess, launcher, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
-const { runtime, why: runtimeReason } = await chooseRuntime(process.env);
 const skipReason =
-  runtime === 'docker' ? (process.getuid?.() === 0 ? '' : 'this needs root') : runtimeReason;
+  (await findContainerSkipReason()) ?? (process.getuid?.() === 0 ? '' : 'this needs root');
 if (skipReason !== '') reportNotTested(`cannot simulate a host without /proc: ${skipReason}`);
 
 /** Hides /proc and ldd in a private mount namespace, which the daemon inherits. */
@@ -16,6 +15,8 @@ const hideLinuxScript = [
   'for tool in /usr/bin/ldd /bin/ldd; do mount --bind /dev/null "$tool"; done',
   'exec "$@"',
 ].join(' && ');
+
+useNodeImage();
 
 it.runIf(skipReason === '')(
   'boots, kills, heals and removes a container node on a host without /proc',

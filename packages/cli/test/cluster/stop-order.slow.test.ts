@@ -1,8 +1,9 @@
 // Tests that `corral stop` keeps etcd's quorum until the units of all nodes have stopped.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { hasDocker, withNodeImage } from '@corral/cluster/internal/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { createTempHome, hasDocker, runInProcess } from '../run-cli.js';
+import { createTempHome, runInProcess } from '../run-cli.js';
 
 const runtimes = (await hasDocker()) ? ['process', 'docker'] : ['process'];
 
@@ -43,7 +44,7 @@ coreos:
 `;
 
 it.for(runtimes)(
-  'lets the units of every member write while they stop (%s)',
+  withNodeImage('lets the units of every member write while they stop (%s)'),
   { timeout: 180_000 },
   async (runtime) => {
     const home = createTempHome(onTestFinished);

@@ -2,13 +2,14 @@
 import { existsSync, mkdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
+import { hasDocker, withNodeImage } from '@corral/cluster/internal/testing';
 import { expect, it, onTestFinished } from 'vitest';
-import { createTempHome, hasDocker, runInProcess } from '../run-cli.js';
+import { createTempHome, runInProcess } from '../run-cli.js';
 
 const runtimes = (await hasDocker()) ? ['process', 'docker'] : ['process'];
 
 it.each(runtimes)(
-  "a project's commands touch no other cluster of %s nodes",
+  withNodeImage("a project's commands touch no other cluster of %s nodes"),
   { timeout: 600_000 },
   async (runtime) => {
     const root = realpathSync(createTempHome(onTestFinished));

@@ -3,8 +3,9 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { runAsSubprocess, hasDocker, runInProcess, createTempHome } from '../run-cli.js';
+import { runAsSubprocess, runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
@@ -38,6 +39,8 @@ async function freePort(): Promise<number> {
   await new Promise((resolve) => server.close(resolve));
   return port;
 }
+
+useNodeImage();
 
 beforeAll(async () => {
   if (!hasContainers) return;

@@ -4,8 +4,9 @@ import { createHash, randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
+import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
 import { afterAll, describe, expect, it } from 'vitest';
-import { createTempHome, hasDocker, runInProcess } from '../run-cli.js';
+import { createTempHome, runInProcess } from '../run-cli.js';
 
 const home = createTempHome(afterAll);
 const image = `corral-test/app:${randomUUID()}`;
@@ -60,6 +61,8 @@ function removeImages(): void {
 }
 
 describe.runIf(await hasDocker())('loading images into nodes', { timeout: 180_000 }, () => {
+  useNodeImage();
+
   const up = ['up', '--runtime=docker', '--central=1', '--workers=0', '--load-image', image];
   afterAll(async () => {
     for (const name of Cluster.list(home)) await Cluster.attach(home, name).down();

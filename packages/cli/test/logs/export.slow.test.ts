@@ -2,8 +2,9 @@
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Cluster } from '@corral/cluster';
+import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { createTempHome, hasDocker, runAsSubprocess } from '../run-cli.js';
+import { createTempHome, runAsSubprocess } from '../run-cli.js';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
 
@@ -40,6 +41,7 @@ coreos:
 `;
 
 describe.each(runtimes)('on %s nodes', (runtime) => {
+  if (runtime === 'docker') useNodeImage();
   const home = createTempHome(afterAll);
   const name = `logs-${process.pid}`;
   const secrets = ['hunter2', 'PRIVATE KEY', publicToken];

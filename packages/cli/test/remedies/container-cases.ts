@@ -182,7 +182,8 @@ const poweroffConfig = [
 const createOrphans = [
   'labels="--label io.corral.cluster=torn --label io.corral.home=$CORRAL_HOME"',
   'docker network create $labels torn-$$',
-  'docker create $labels --label io.corral.node=n1 --network torn-$$ corral/node',
+  "image=$(corral image build node --no-latest --quiet | cut -d' ' -f1)",
+  'docker create $labels --label io.corral.node=n1 --network torn-$$ $image',
 ].join(' && ');
 
 function containerIdCommand(node: string): string {

@@ -1,6 +1,7 @@
 // The remedy cases that containers.slow.test.ts leaves out.
+import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
 import { afterAll, describe, vi } from 'vitest';
-import { hasDocker, createTempHome } from '../run-cli.js';
+import { createTempHome } from '../run-cli.js';
 import { defineContainerTests } from './remedy-tests.js';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -10,5 +11,7 @@ const hasContainers = await hasDocker();
 const testEnv = { home: createTempHome(afterAll) };
 
 describe.runIf(hasContainers)('remedies for container nodes', () => {
+  useNodeImage();
+
   defineContainerTests(testEnv, ({ isNightly }) => isNightly === true);
 });

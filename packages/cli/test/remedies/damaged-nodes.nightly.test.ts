@@ -2,11 +2,11 @@
 // after a manual promotion or a change of a member's unit.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { hasDocker } from '@corral/cluster/internal/testing';
 import { findTool, issueCertificates } from '@corral/kit';
 import { allowsUserNamespaces } from '@corral/kit/internal/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, vi } from 'vitest';
-import { hasDocker } from '../run-cli.js';
 import { boot, describeRecovery, dropIn, wipe, writeDropIn } from './damaged-nodes.js';
 
 vi.setConfig({ testTimeout: 300_000 });

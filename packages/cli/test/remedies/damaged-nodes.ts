@@ -1,6 +1,7 @@
 // Boots clusters and damages their nodes, for the slow and the nightly tests of damaged nodes.
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
+import { useNodeImage } from '@corral/cluster/internal/testing';
 import { shellQuote } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createTempHome } from '../run-cli.js';
@@ -49,6 +50,8 @@ export async function boot(options: string) {
 /** `options` are the options of `corral up` that select the runtime and the store. */
 export function describeRecovery(options: string, canBoot: boolean): void {
   describe.runIf(canBoot)(`a cluster with ${options}`, () => {
+    if (options.includes('--runtime docker')) useNodeImage();
+
     it('survives a damaged minority, and recovers from a damaged majority', async () => {
       const { home, cluster, run, exec, runRemedy } = await boot(`${options} --workers 1`);
       await exec('n2', corruptLog);

@@ -1,8 +1,9 @@
 // Tests the remedies for a stopped cluster that cannot simply be started.
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { createTempHome, hasDocker } from '../run-cli.js';
+import { createTempHome } from '../run-cli.js';
 import { runCommandLine } from './run-remedy.js';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 120_000 });
@@ -64,6 +65,8 @@ it('names the cluster in another home that has the same addresses', async () => 
 });
 
 describe.runIf(await hasDocker())('a stopped container cluster', () => {
+  useNodeImage();
+
   it('can be recreated after its containers were pruned', async () => {
     const { run } = createHome();
     await run(`${up} --runtime docker && corral stop a`);

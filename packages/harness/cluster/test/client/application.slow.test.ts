@@ -16,11 +16,14 @@ import { listOutdatedImages } from '../../src/client/load-images.js';
 import { detectContainerSupport } from '../nodes/docker/detect-containers.js';
 import { singleMemberConfig, testPlan } from '../support/plan.js';
 import { applyUp, planUp } from '../../src/client/up-changes.js';
+import { useNodeImage } from '../../src/testing/containers.js';
 
 const support = await detectContainerSupport();
 const docker = (...args: string[]): string => execFileSync('docker', args).toString().trim();
 
 describe.runIf(support)('an application on container nodes', { timeout: 240_000 }, () => {
+  useNodeImage();
+
   const image = `corral-test/app:${randomUUID()}`;
   const imageIds: string[] = [];
   const config = singleMemberConfig();

@@ -7,6 +7,7 @@ import type { ClusterError } from '../../src/model/errors.js';
 import { healthyLinkRule } from '../../src/model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../src/model/runtime/runtime.js';
 import { describeMachine } from './machine/machine.contract.js';
+import { useNodeImage } from '../../src/testing/containers.js';
 
 export type RuntimeUnderTest = AsyncDisposable & {
   readonly runtime: NodeRuntime;
@@ -29,6 +30,7 @@ export function describeRuntime(
   { hasMachine = true } = {},
 ): void {
   describe(`the ${name} runtime`, () => {
+    if (name === 'docker') useNodeImage();
     // Nodes boot slowly on some runtimes, so all tests share two nodes, and each test first puts
     // them in the state that it needs.
     let fixture: RuntimeUnderTest;

@@ -6,6 +6,7 @@ import { startDockerRuntime } from '../support/docker-runtime.js';
 import { singleMemberConfig } from '../support/plan.js';
 import { startProcessRuntime } from '../support/process-runtime.js';
 import type { NodeHandle } from '../../src/model/runtime/runtime.js';
+import { withNodeImage } from '../../src/testing/containers.js';
 
 const units = `  units:
     - name: slow.service
@@ -52,19 +53,20 @@ describe('stopping a node with a slow unit and a stuck unit', () => {
     }
   });
 
-  it.concurrent('waits for the slow unit and kills the stuck one (container node)', async ({
-    skip,
-  }) => {
-    const containers = await detectContainerSupport();
-    if (containers === undefined) return skip('container nodes are not available');
-    const name = `slow-${process.pid}`;
-    await using fixture = await startDockerRuntime(containers.engine, {
-      ...spec,
-      name,
-      cloudConfigs,
-    });
-    const node = fixture.runtime.create(fixture.plan.nodes[0]!);
+  it.concurrent(
+    withNodeImage('waits for the slow unit and kills the stuck one (container node)'),
+    async ({ skip }) => {
+      const containers = await detectContainerSupport();
+      if (containers === undefined) return skip('container nodes are not available');
+      const name = `slow-${process.pid}`;
+      await using fixture = await startDockerRuntime(containers.engine, {
+        ...spec,
+        name,
+        cloudConfigs,
+      });
+      const node = fixture.runtime.create(fixture.plan.nodes[0]!);
 
-    expect(await stopAndRestart(node)).toEqual(expectedResult);
-  });
+      expect(await stopAndRestart(node)).toEqual(expectedResult);
+    },
+  );
 });

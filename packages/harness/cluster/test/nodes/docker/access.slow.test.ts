@@ -21,6 +21,7 @@ import { startDockerRuntime } from '../../support/docker-runtime.js';
 import type { StartedDockerRuntime } from '../../support/docker-runtime.js';
 import { singleMemberConfig } from '../../support/plan.js';
 import { detectContainerSupport } from './detect-containers.js';
+import { useNodeImage } from '../../../src/testing/containers.js';
 
 const containers = await detectContainerSupport();
 const home = mkdtempSync(join(tmpdir(), 'corral-access-'));
@@ -54,6 +55,8 @@ const openNode = (
 };
 const run = (...args: readonly string[]): ReturnType<typeof execInContainer> =>
   execInContainer(containers!.engine, resourceName(toClusterKey(fixture.state), 'n1'), args);
+
+useNodeImage();
 
 beforeAll(async () => {
   if (containers === undefined) return;

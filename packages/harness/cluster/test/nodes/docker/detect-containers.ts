@@ -1,30 +1,21 @@
-// Detects whether tests can run containers on this host, which needs a reachable Docker daemon and
-// the node image. Reports a missing requirement in one line.
-import { findNodeImage } from '@corral/images';
-import { findEngine } from '@corral/images/engine';
+// Connects to the Docker daemon for tests that use it directly. Reports a missing requirement in one line.
+import { nodeImageReference } from '@corral/images';
+import { connectEngine, findEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { reportNotTested } from '@corral/kit/testing';
-import { chooseRuntime } from '../../../src/nodes/choose-runtime.js';
+import { hasDocker } from '../../../src/testing/containers.js';
 
+/** `image` exists only in tests that use `useNodeImage` or `withNodeImage`. */
 export type ContainerSupport = { readonly engine: Engine; readonly image: string };
 
 export async function detectContainerSupport(): Promise<ContainerSupport | undefined> {
-  const engine = await detectEngine();
-  const image = engine && (await findNodeImage(engine));
-  if (engine !== undefined && image !== undefined) return { engine, image };
-  await reportSkipReason();
-  return undefined;
+  if (!(await hasDocker())) return undefined;
+  return { engine: await connectEngine(process.env), image: nodeImageReference() };
 }
 
-/** Checks only for a Docker daemon, for tests that build their own image. */
+/** Checks only for a Docker daemon, for tests that boot no nodes. */
 export async function detectEngine(): Promise<Engine | undefined> {
-  const { engine } = await findEngine(process.env);
-  if (engine === undefined) await reportSkipReason();
+  const { engine, error } = await findEngine(process.env);
+  if (engine === undefined) reportNotTested(`images are not tested here: ${error.message}`);
   return engine;
-}
-
-/** Reports the same reason as `--runtime auto`, so that all tests use one wording. */
-async function reportSkipReason(): Promise<void> {
-  const { why: reason } = await chooseRuntime(process.env);
-  reportNotTested(`containers are not tested here: ${reason}`);
 }

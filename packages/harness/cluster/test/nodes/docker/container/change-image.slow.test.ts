@@ -6,6 +6,7 @@ import { createTar } from '../../../../src/nodes/docker/archive/tar.js';
 import { startDockerRuntime } from '../../../support/docker-runtime.js';
 import type { StartedDockerRuntime } from '../../../support/docker-runtime.js';
 import { detectContainerSupport } from '../detect-containers.js';
+import { useNodeImage } from '../../../../src/testing/containers.js';
 
 const containers = await detectContainerSupport();
 const name = `image-${process.pid}`;
@@ -43,6 +44,8 @@ b"
 const { engine, image } = containers ?? { engine: undefined!, image: '' };
 
 describe.runIf(containers !== undefined)('changing the image of a node', () => {
+  useNodeImage();
+
   let fixture: StartedDockerRuntime;
   let node: DockerNode;
 

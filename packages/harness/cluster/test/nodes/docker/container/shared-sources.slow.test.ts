@@ -6,8 +6,11 @@ import { dockerPreflight } from '../../../../src/nodes/docker/choose-plan.js';
 import { testPlan } from '../../../support/plan.js';
 import { createTempDir } from '../../../support/temp-dir.js';
 import { detectContainerSupport } from '../detect-containers.js';
+import { useNodeImage } from '../../../../src/testing/containers.js';
 
 const containers = await detectContainerSupport();
+
+useNodeImage();
 
 it.runIf(containers !== undefined)('names the source that Docker cannot see', async () => {
   const dir = createTempDir();

@@ -13,6 +13,7 @@ import { generateSshKey } from '../../../../src/nodes/docker/ssh-key.js';
 import { detectContainerSupport } from '../detect-containers.js';
 import { startStandaloneNode } from './standalone-node.js';
 import type { StandaloneNode } from './standalone-node.js';
+import { useNodeImage } from '../../../../src/testing/containers.js';
 
 const containers = await detectContainerSupport();
 const tempDir = mkdtempSync(join(tmpdir(), 'corral-applied-'));
@@ -89,6 +90,8 @@ coreos:
 `;
 
 let node: StandaloneNode;
+
+useNodeImage();
 
 beforeAll(async () => {
   if (containers === undefined) return;

@@ -83,7 +83,7 @@ describe.runIf(engine !== undefined)('component images', () => {
 
   beforeAll(async () => {
     const targets = ['etcd2', 'discovery-service', 'coreos-cloudinit'] as const;
-    built = await buildImages(engine!, { targets, environment: process.env });
+    built = await buildImages(engine!, { targets, environment: process.env, setsLatest: false });
   }, 5 * minuteMs);
 
   afterAll(async () => {
@@ -264,7 +264,11 @@ describe.runIf(engine !== undefined)('component images', () => {
   );
 
   it('does not rebuild an image whose content is unchanged', async () => {
-    const rebuilt = await buildImages(engine!, { targets: ['etcd2'], environment: process.env });
+    const rebuilt = await buildImages(engine!, {
+      targets: ['etcd2'],
+      environment: process.env,
+      setsLatest: false,
+    });
 
     expect(rebuilt).toMatchObject([{ reference: image('etcd2'), cached: true }]);
   });

@@ -4,6 +4,7 @@ import { poll, systemClock } from '@corral/kit';
 import { execInContainer } from '../../../../src/nodes/docker/exec/exec.js';
 import { detectContainerSupport } from '../detect-containers.js';
 import { startStandaloneNode } from './standalone-node.js';
+import { useNodeImage } from '../../../../src/testing/containers.js';
 
 const containers = await detectContainerSupport();
 const minuteMs = 60_000;
@@ -44,6 +45,8 @@ const ignoreSignalsScript = `sed "/cache_key = '';/d" /usr/lib/corral/units >/ro
 chmod +x /root/units; ! cmp -s /usr/lib/corral/units /root/units`;
 
 describe.runIf(containers !== undefined)('the node image', () => {
+  useNodeImage();
+
   let containerId = '';
   /** Runs a script in a container that has not booted. */
   const shell = async (script: string): Promise<string> =>
@@ -148,6 +151,8 @@ describe.runIf(containers !== undefined)('the node image', () => {
 });
 
 describe.runIf(containers !== undefined)('a container of the node image', () => {
+  useNodeImage();
+
   it(
     'starts the requested units and keeps its data across a reboot',
     { timeout: 5 * minuteMs },

@@ -8,6 +8,7 @@ import { healthyLinkRule } from '../../../../src/model/runtime/runtime.js';
 import { detectContainerSupport } from '../detect-containers.js';
 import { startStandaloneNode } from './standalone-node.js';
 import type { StandaloneNode } from './standalone-node.js';
+import { useNodeImage } from '../../../../src/testing/containers.js';
 
 const containers = await detectContainerSupport();
 const recipesDir = join(import.meta.dirname, '../../../../../../../examples/recipes');
@@ -150,6 +151,8 @@ it('has a test for every recipe', () => {
 });
 
 describe.runIf(containers !== undefined)('example recipes', () => {
+  useNodeImage();
+
   it.concurrent.each(Object.entries(recipes))(
     'applies %s',
     async (file, { units = [], verify }) => {

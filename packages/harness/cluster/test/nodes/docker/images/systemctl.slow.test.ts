@@ -9,10 +9,13 @@ import { execInContainer } from '../../../../src/nodes/docker/exec/exec.js';
 import { detectContainerSupport } from '../detect-containers.js';
 import { startStandaloneNode } from './standalone-node.js';
 import type { StandaloneNode } from './standalone-node.js';
+import { useNodeImage } from '../../../../src/testing/containers.js';
 
 const containers = await detectContainerSupport();
 
 describe.runIf(containers !== undefined)('systemd', () => {
+  useNodeImage();
+
   let node: StandaloneNode;
   const run: ProgramRunner = async (program, args, { input } = {}) => {
     const command = [program, ...args];
