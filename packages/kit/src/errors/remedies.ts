@@ -43,7 +43,7 @@ export type CommandTemplate =
   | `corral image ${'build*' | 'load FILE.tar' | 'ls' | 'rm --all'}`
   // other programs
   | `cd * && npm ${'ci*' | 'run package'}`
-  | `npm ${'ci*' | 'run build' | 'run package*'}`
+  | `npm ${'ci*' | 'run package*'}`
   | `docker ${'info' | 'logs *' | 'network ls' | 'system df' | 'version'}`
   | `docker ${'ps -a --filter label=*=*' | 'save -o FILE.tar corral/node:latest'}`
   | 'export DOCKER_HOST=unix:///var/run/docker.sock'

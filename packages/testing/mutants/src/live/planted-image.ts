@@ -6,7 +6,7 @@ import { toFailedCommand } from './outcomes.js';
 import { Sandbox } from './sandbox.js';
 import type { CommandResult, Environment } from './sandbox.js';
 
-/** Whether Docker has the working tree's node image, without which the suite uses no containers either. */
+/** Whether Docker has the working tree's node image, without which each bug would have to install Debian first. */
 export async function hasNodeImage(environment: Environment): Promise<boolean> {
   const { stdout } = await runImageCommand(repoRoot, ['ls'], environment);
   type Image = { readonly name: string; readonly current: boolean };
@@ -19,12 +19,10 @@ export async function buildPlantedImage(
   tree: string,
   environment: Environment,
 ): Promise<() => Promise<void>> {
-  const build = await runImageCommand(tree, ['build', 'node'], environment);
+  const build = await runImageCommand(tree, ['build', 'node', '--no-latest'], environment);
   if (build.exitCode !== 0)
     throw new Error(`cannot build the node image: ${toFailedCommand('error', build).found}`);
   const [image] = JSON.parse(build.stdout) as { reference: string; cached: boolean }[];
-  // Moves the tag `latest` back to the image without the bug.
-  await runImageCommand(repoRoot, ['build', 'node'], environment);
   return async () => {
     if (image?.cached === false)
       await runImageCommand(repoRoot, ['rm', image.reference], environment);
