@@ -2,8 +2,7 @@
 // node access that match a cluster's runtime.
 import type { Hint } from '@corral/kit';
 import { findEngine } from '@corral/images/engine';
-import type { Engine } from '@corral/images/engine';
-import { readEngineInfo } from '@corral/images/internal';
+import { findEngineForNodes } from './docker/engine/usable-engine.js';
 import { DockerProvider } from './docker/provider.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { ClusterPlan, ClusterSpec, RuntimeKind } from '../model/plan/cluster-plan.js';
@@ -49,32 +48,6 @@ export async function chooseRuntime(
     return { runtime: 'process', why: reason };
   }
   return { runtime: 'docker', why: `found ${image}; use --runtime process for process nodes` };
-}
-
-/** Returns the Docker daemon if it can run nodes once it has their image, and otherwise a short reason. */
-export async function findEngineForNodes(
-  environment: Environment,
-): Promise<
-  | { readonly engine: Engine; readonly obstacle?: undefined }
-  | { readonly engine?: undefined; readonly obstacle: string }
-> {
-  const { engine, error } = await findEngine(environment);
-  if (engine === undefined) {
-    const reason = {
-      E_DOCKER_PERMISSION: 'no permission to use the Docker socket',
-      E_DOCKER_OLD: 'the Docker daemon is too old',
-    }[error.code as string];
-    return {
-      obstacle: `${reason ?? 'cannot connect to a Docker daemon'}; use --runtime docker for details`,
-    };
-  }
-  if (!engine.isLocal)
-    return { obstacle: `the Docker daemon at ${engine.address} is on another machine` };
-  const { explainUnreachableNodes } = await import('./docker/engine/reachability.js');
-  const obstacle = await explainUnreachableNodes(engine);
-  if (obstacle !== undefined) return { obstacle };
-  const { CgroupDriver: driver } = await readEngineInfo(engine);
-  return driver === 'none' ? { obstacle: 'the Docker daemon has no cgroup support' } : { engine };
 }
 
 /**

@@ -5,7 +5,7 @@ import { findNodeImage } from '@corral/images';
 import { reportNotTested } from '@corral/kit/testing';
 import { beforeAll, beforeEach } from 'vitest';
 import type { RuntimeKind } from '../model/plan/cluster-plan.js';
-import { findEngineForNodes } from '../nodes/choose-runtime.js';
+import { findEngineForNodes } from '../nodes/docker/engine/usable-engine.js';
 import { buildNodeImage } from '../nodes/docker/images/node-image.js';
 import { announceImageBuild } from './image-build-notice.js';
 import { updatePrograms } from './update-programs.js';
