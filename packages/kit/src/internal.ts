@@ -16,6 +16,15 @@ export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tre
 export { parseMountTable, readMountTable } from './files/mount-table.js';
 export type { MountEntry } from './files/mount-table.js';
 export { RotatedLog, formatDropNotice, rotateLog, toLogFiles } from './files/rotated-log.js';
+export {
+  estimateLineTimes,
+  findWriteTime,
+  readWriteTimes,
+  recordUnknownWriteTime,
+  recordWriteTime,
+  sliceWriteTimes,
+} from './files/log-times.js';
+export type { WriteTime } from './files/log-times.js';
 export { mayBeListening } from './sockets/unix-sockets.js';
 export {
   hasFreeDescriptors,

@@ -28,12 +28,17 @@ export function formatDropNotice(bytes: number): string {
   return `-- ${bytes} bytes were dropped here to limit the size of this log --`;
 }
 
-/** Returns the files of the log at `path`. `temporary` exists only during a rotation. */
-export function toLogFiles(path: string): { current: string; old: string; temporary: string } {
+/**
+ * Returns the files of the log at `path`. `index` holds the write times (see log-times.ts). `temporary` exists
+ * only while `old` or `index` is being replaced.
+ */
+export function toLogFiles(
+  path: string,
+): Record<'current' | 'old' | 'index' | 'temporary', string> {
   // Replace `.log` with suffixes of the same length, because the log of a unit with a long name may already
   // have the longest possible file name.
   const stem = path.replace(/\.log$/, '');
-  return { current: path, old: `${stem}.old`, temporary: `${stem}.tmp` };
+  return { current: path, old: `${stem}.old`, index: `${stem}.idx`, temporary: `${stem}.tmp` };
 }
 
 type OldFile = {
@@ -55,6 +60,8 @@ export class RotatedLog {
   readonly end: number;
   /** Changes if the log is replaced, but not if it is rotated. */
   readonly inode: number;
+  /** The wall time of the last change, at the time of `open`. */
+  readonly modifiedAt: number;
   readonly #path: string;
   readonly #fd: number;
   readonly #old: OldFile | undefined;
@@ -82,6 +89,7 @@ export class RotatedLog {
     this.currentStart = old?.end ?? 0;
     this.end = this.currentStart + stats.size - this.#hole.bytes;
     this.inode = stats.ino;
+    this.modifiedAt = Math.floor(stats.mtimeMs);
   }
 
   /** Returns `end` plus what has been appended since `open`. */

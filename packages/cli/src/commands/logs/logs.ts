@@ -154,7 +154,7 @@ function createLineFilter(flags: LogFlags): (line: LineContent) => boolean {
   return (line) => pattern?.test(line.text) !== false && isRecent(line);
 }
 
-/** Returns a predicate that applies `--since`. Lines without a timestamp pass the filter. Throws UsageError. */
+/** Returns a predicate that applies `--since`. Lines whose time is unknown pass the filter. Throws UsageError. */
 function createSinceFilter(flags: LogFlags): (line: LineContent) => boolean {
   const since = readSince(flags) ?? '';
   return ({ time }) => time === '' || time >= since;

@@ -1,7 +1,8 @@
 // Reads the logs of a node's units, which are stored as NAME.log files in one directory.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { RotatedLog } from '@corral/kit/internal';
+import { RotatedLog, readWriteTimes, sliceWriteTimes } from '@corral/kit/internal';
+import type { WriteTime } from '@corral/kit/internal';
 import { checkUnitName, isUnitName } from '../files/unit-name.js';
 
 export interface UnitLogs {
@@ -21,6 +22,8 @@ type LogChunk = {
   readonly bytes: string;
   /** The size of the whole log, including what was dropped. */
   readonly size: number;
+  /** When the chunk's bytes were written. The daemon of an earlier release omits this field. */
+  readonly writeTimes?: readonly WriteTime[];
 };
 
 const chunkBytesMax = 256 * 1024;
@@ -49,7 +52,8 @@ function readChunk(path: string, requestedOffset: number): LogChunk {
     const from = offset > log.end ? log.currentStart : Math.max(log.start, offset);
     const buffer = Buffer.alloc(Math.min(chunkBytesMax, log.end - from));
     const count = log.readSync(buffer, buffer.length, from);
-    return { from, bytes: buffer.toString('base64', 0, count), size: log.end };
+    const writeTimes = sliceWriteTimes(readWriteTimes(path, log), from, from + count);
+    return { from, bytes: buffer.toString('base64', 0, count), size: log.end, writeTimes };
   } finally {
     log.close();
   }

@@ -1,5 +1,7 @@
 // Parses a unit's log into journal entries, and formats them. The log mixes lines from the unit's
-// programs and from the supervisor. A line without a timestamp inherits that of the previous line.
+// programs and from the supervisor. A line without a timestamp gets the time at which it was written.
+import { estimateLineTimes } from '@corral/kit/internal';
+import type { WriteTime } from '@corral/kit/internal';
 import { isSupervisorLine } from '../services/unit-journal.js';
 
 export type JournalEntry = {
@@ -11,17 +13,29 @@ export type JournalEntry = {
   readonly message: string;
 };
 
-/** Converts log lines to entries. `previousTime` is the timestamp of the line before `lines`, if known. */
+/** The text of a log line, and the offset after that text. */
+export type RawLine = { readonly text: string; readonly end: number };
+
+type TimeContext = {
+  /** The time of the line before the parsed lines, if known. */
+  readonly previousTime: number | undefined;
+  readonly writeTimes: readonly WriteTime[];
+  readonly now: number;
+};
+
+/** Converts log lines to entries. A line whose write time is unknown inherits the previous line's time. */
 export function parseEntries(
   unit: string,
-  lines: readonly string[],
-  { previousTime, now }: { readonly previousTime: number | undefined; readonly now: number },
+  lines: readonly RawLine[],
+  { previousTime, writeTimes, now }: TimeContext,
 ): readonly JournalEntry[] {
-  const texts = lines.filter((line) => line !== '');
-  let time =
-    previousTime ?? texts.map(parseTimestamp).find((timestamp) => timestamp !== undefined) ?? now;
-  return texts.map((line) => {
-    time = parseTimestamp(line) ?? time;
+  const timedLines = lines
+    .filter(({ text }) => text !== '')
+    .map(({ text, end }) => ({ text, end, timestamp: parseTimestamp(text) }));
+  const times = estimateLineTimes(timedLines, writeTimes, previousTime);
+  let time = previousTime ?? times.find((candidate) => candidate !== undefined) ?? now;
+  return timedLines.map(({ text: line }, i) => {
+    time = times[i] ?? time;
     const fields = isSupervisorLine(line) ? parseFields(line) : undefined;
     if (fields === undefined) {
       return { unit, time, isFromSupervisor: false, isWarning: false, message: line };

@@ -4,7 +4,7 @@ import { LineSplitter } from '@corral/kit';
 import { formatDropNotice } from '@corral/kit/internal';
 import type { NodeControl } from '../control/node-control.js';
 import { parseEntries } from './journal-entries.js';
-import type { JournalEntry } from './journal-entries.js';
+import type { JournalEntry, RawLine } from './journal-entries.js';
 
 type Logs = NodeControl['logs'];
 
@@ -13,6 +13,8 @@ export class JournalReader {
   readonly #unit: string;
   readonly #splitter = new LineSplitter();
   #offset: number;
+  /** The offset at which the line in `#splitter` starts. */
+  #lineStart = 0;
   /** Set when reading started in the middle of a line, which is then dropped. */
   #isFirstLinePartial = false;
   #lastTime: number | undefined;
@@ -33,18 +35,26 @@ export class JournalReader {
     isFinalRead = false,
   ): AsyncGenerator<readonly JournalEntry[], void, undefined> {
     for (;;) {
-      const { from, bytes, size } = await this.#logs.read(this.#unit, this.#offset);
+      const {
+        from,
+        bytes,
+        size,
+        writeTimes = [],
+      } = await this.#logs.read(this.#unit, this.#offset);
       const gapLines = from === this.#offset ? [] : this.#skipTo(from);
       const chunk = Buffer.from(bytes, 'base64');
       this.#offset = from + chunk.length;
       const isEnd = chunk.length === 0 || this.#offset >= size;
-      const lines = this.#splitter.push(chunk).map(({ text }) => text);
-      if (isEnd && isFinalRead) lines.push(this.#splitter.rest());
+      const lines = this.#splitter.push(chunk).map((line): RawLine => {
+        this.#lineStart += line.bytes;
+        return { text: line.text, end: this.#lineStart - 1 };
+      });
+      if (isEnd && isFinalRead) lines.push({ text: this.#splitter.rest(), end: this.#offset });
       if (this.#isFirstLinePartial && lines.length > 0) {
         lines.shift();
         this.#isFirstLinePartial = false;
       }
-      const times = { previousTime: this.#lastTime, now };
+      const times = { previousTime: this.#lastTime, writeTimes, now };
       const entries = parseEntries(this.#unit, [...gapLines, ...lines], times);
       this.#lastTime = entries.at(-1)?.time ?? this.#lastTime;
       if (entries.length > 0) yield entries;
@@ -56,12 +66,16 @@ export class JournalReader {
    * Prepares for a chunk that does not continue the previous one, because the offset was negative,
    * the log was reset, or lines were dropped. Returns the lines that report the latter.
    */
-  #skipTo(from: number): readonly string[] {
+  #skipTo(from: number): readonly RawLine[] {
+    this.#lineStart = from;
     const partialLine = this.#splitter.rest();
     const isFromEnd = this.#offset < 0;
     this.#isFirstLinePartial = isFromEnd && from > 0;
     if (isFromEnd || from < this.#offset) return [];
-    return [partialLine, formatDropNotice(from - this.#offset)];
+    return [partialLine, formatDropNotice(from - this.#offset)].map((text) => ({
+      text,
+      end: from,
+    }));
   }
 }
 

@@ -1,9 +1,9 @@
 // The output and exit codes of a node's systemctl and journalctl.
-import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { formatDropNotice, rotateLog } from '@corral/kit/internal';
+import { formatDropNotice, recordWriteTime, rotateLog } from '@corral/kit/internal';
 import { managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
 import { systemctlUnitManager } from '../../src/manager/systemctl.js';
@@ -256,6 +256,26 @@ describe('journalctl on a node', () => {
       _SYSTEMD_UNIT: 'a.service',
       MESSAGE: 'one',
     });
+  });
+
+  it.for(['', ' -n 3'])('merges plain lines by their write time in journalctl%s', async (flags) => {
+    await using node = nodeWithPrograms();
+    node.writeFile('logs/b.service.log', line(3, 'Started b.service.'));
+    const path = join(node.path, 'logs/a.service.log');
+    for (const [second, text] of [
+      [1, line(1, 'Started a.service.')],
+      [2, 'one\n'],
+      [4, 'unterminated'],
+    ] as const) {
+      appendFileSync(path, text);
+      const time = new Date(`2026-01-02T03:04:0${second}Z`);
+      utimesSync(path, time, time);
+      recordWriteTime(path);
+    }
+
+    const { out } = await node.run(`journalctl -o cat${flags}`);
+
+    expect(out).toMatch(/one\nStarted b\.service\.\nunterminated\n$/);
   });
 
   it('prints a line unchanged if it only resembles a supervisor line', async () => {

@@ -1,12 +1,20 @@
 // Limits the size of the daemon's log and of the logs of process nodes, by dropping the oldest lines.
 // Programs write to their logs directly, so that a noisy one cannot slow down the daemon, which
-// relays the links between nodes. A log therefore exceeds its limit until the next check.
+// relays the links between nodes. A log therefore exceeds its limit until the next check. Each check also
+// records when the nodes' logs were written, which gives a time to the lines without a timestamp.
 import { lstatSync, readlinkSync, rmSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { errorMessage, listPids, tryOrUndefined } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
-import { RotatedLog, rotateLog, toLogFiles } from '@corral/kit/internal';
+import {
+  RotatedLog,
+  recordUnknownWriteTime,
+  recordWriteTime,
+  rotateLog,
+  toLogFiles,
+} from '@corral/kit/internal';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { listEntries } from '../model/state/state-files.js';
 import { DirChanges } from './dir-changes.js';
@@ -48,6 +56,8 @@ export class LogLimiter {
   readonly #limits: LogLimits;
   readonly #nextRemovalAt = new Map<string, number>();
   readonly #changes = new DirChanges();
+  /** For each directory, the state of its logs when their write times were last recorded. */
+  readonly #recordedLogs = new Map<string, ReadonlyMap<string, LogSize>>();
   #timer: Timer;
   #hasRotated = false;
   /** The files and directories that failed in the last check. An error is logged only the first time. */
@@ -57,6 +67,9 @@ export class LogLimiter {
   constructor(options: LogLimiterOptions) {
     this.#options = options;
     this.#limits = options.limits ?? defaultLimits;
+    // Logs from an earlier release have no write times. Without this, their old lines would count as new.
+    for (const dir of tryOrUndefined(() => options.state.listNodeLogDirs()) ?? [])
+      tryOrUndefined(() => listLogs(dir).forEach(({ path }) => recordUnknownWriteTime(path)));
     this.#timer = this.#schedule();
   }
 
@@ -90,8 +103,8 @@ export class LogLimiter {
   }
 
   #limitNode(dir: string): void {
-    const names = listEntries(dir).filter((name) => name.endsWith('.log'));
-    const logs = names.flatMap((name) => measureLog(join(dir, name)));
+    const logs = listLogs(dir);
+    this.#recordWriteTimes(dir, logs);
     this.#limitBytes(logs);
     const now = this.#options.clock.now();
     if (logs.length <= this.#limits.logsPerNode) return;
@@ -101,6 +114,19 @@ export class LogLimiter {
     if (now < (this.#nextRemovalAt.get(dir) ?? now)) return;
     this.#nextRemovalAt.set(dir, now + removalIntervalMs);
     removeOldestUnused(logs, logs.length - this.#limits.logsPerNode);
+  }
+
+  #recordWriteTimes(dir: string, logs: readonly LogSize[]): void {
+    const previous = this.#recordedLogs.get(dir);
+    const recorded = new Map<string, LogSize>();
+    for (const log of logs) {
+      const record = (): void => {
+        if (!isDeepStrictEqual(log, previous?.get(log.path))) recordWriteTime(log.path);
+        recorded.set(log.path, log);
+      };
+      this.#tryOrWarn(toLogFiles(log.path).index, record, 'record the times of log lines');
+    }
+    this.#recordedLogs.set(dir, recorded);
   }
 
   #limitBytes(logs: readonly LogSize[]): void {
@@ -113,16 +139,21 @@ export class LogLimiter {
     }
   }
 
-  #tryOrWarn(path: string, action: () => void): void {
+  #tryOrWarn(path: string, action: () => void, purpose = 'limit the size of logs'): void {
     try {
       action();
     } catch (error) {
       this.#failedPaths.add(path);
       if (this.#previouslyFailedPaths.has(path)) return;
       const fields = { path, error: errorMessage(error) };
-      this.#options.logger.warn('cannot limit the size of logs; will retry', fields);
+      this.#options.logger.warn(`cannot ${purpose}; will retry`, fields);
     }
   }
+}
+
+function listLogs(dir: string): readonly LogSize[] {
+  const names = listEntries(dir).filter((name) => name.endsWith('.log'));
+  return names.flatMap((name) => measureLog(join(dir, name)));
 }
 
 /** Returns the size of a log, including its rotated part. Returns an empty list unless `path` is a regular file. */
@@ -170,7 +201,7 @@ function removeOldestUnused(logs: readonly LogSize[], count: number): void {
   const openPaths = new Set(outputs.map((link) => tryOrUndefined(() => readlinkSync(link))));
   const unused = logs.filter(({ path }) => !openPaths.has(path));
   for (const { path } of unused.sort((a, b) => a.modifiedAt - b.modifiedAt).slice(0, count)) {
-    const { current, old, temporary } = toLogFiles(path);
-    for (const file of [temporary, old, current]) rmSync(file, { force: true });
+    const { current, old, index, temporary } = toLogFiles(path);
+    for (const file of [temporary, index, old, current]) rmSync(file, { force: true });
   }
 }

@@ -28,5 +28,5 @@ it.runIf(hasProcFs())('never deletes the log of a running program', async () => 
 
   new LogLimiter({ state, clock: new ManualClock(), logger: silentLogger, limits }).close();
 
-  expect(readdirSync(dir)).toEqual(['running.service.log']);
+  expect(readdirSync(dir).sort()).toEqual(['running.service.idx', 'running.service.log']);
 });

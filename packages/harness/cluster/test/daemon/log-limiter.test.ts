@@ -41,7 +41,10 @@ function startLimiter(overrides: Partial<typeof limits> = {}) {
       await setImmediate();
       await clock.advance(200);
     },
-    measure: () => readdirSync(dir).reduce((sum, name) => sum + statSync(join(dir, name)).size, 0),
+    measure: () =>
+      readdirSync(dir)
+        .filter((name) => !name.endsWith('.idx'))
+        .reduce((sum, name) => sum + statSync(join(dir, name)).size, 0),
   };
 }
 
@@ -132,7 +135,9 @@ it('deletes the oldest logs of a node that has too many', async ({ skip }) => {
 
   await check();
 
-  expect(readdirSync(dir).sort()).toEqual([3, 4, 5, 6, 7].map((n) => `job@${n}.service.log`));
+  expect(readdirSync(dir).sort()).toEqual(
+    [3, 4, 5, 6, 7].flatMap((n) => [`job@${n}.service.idx`, `job@${n}.service.log`]),
+  );
 });
 
 it("limits the daemon's log once more when it is closed, and keeps it private", () => {

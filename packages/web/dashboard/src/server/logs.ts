@@ -37,7 +37,7 @@ async function* streamLines(
   try {
     for (;;) {
       const lines = await logs.next();
-      // A line without a timestamp has an unknown age, so `since` does not filter it out.
+      // `since` does not filter out a line whose time is unknown.
       for (const line of lines) {
         if (line.time === '' || line.time >= since) yield toMessage(line);
       }

@@ -97,13 +97,18 @@ class MultiUnitReader {
     count: number,
   ): Promise<{ readonly entries: readonly JournalEntry[]; readonly hasAny: boolean }> {
     const readOptions = { count, now: this.#clock.wallTime(), isFinalRead: this.#isFinalRead };
-    let allEntries: readonly JournalEntry[] = [];
+    const allEntries: { readonly entry: JournalEntry; readonly sortTime: number }[] = [];
     for (const unit of units) {
       const { entries, reader } = await readLastEntries(this.#logs, unit, readOptions);
       this.#readers.set(unit, reader);
-      allEntries = allEntries.concat(entries);
+      // Keep the order of each log, even where a line's estimated time is after that of the next line.
+      let sortTime = -Infinity;
+      for (const entry of entries) {
+        sortTime = Math.max(sortTime, entry.time);
+        allEntries.push({ entry, sortTime });
+      }
     }
-    const sorted = [...allEntries].sort((a, b) => a.time - b.time);
+    const sorted = allEntries.sort((a, b) => a.sortTime - b.sortTime).map(({ entry }) => entry);
     return { entries: count === 0 ? [] : sorted.slice(-count), hasAny: allEntries.length > 0 };
   }
 }

@@ -3,7 +3,10 @@
 export type LogLine = {
   readonly node: string;
   readonly text: string;
-  /** An ISO 8601 time. A line without a timestamp inherits the previous line's time. */
+  /**
+   * An ISO 8601 time. A line without a timestamp has the time at which it was written. If that is unknown, it
+   * has the previous timestamp, or an empty string.
+   */
   readonly time: string;
 };
 

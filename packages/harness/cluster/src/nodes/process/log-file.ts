@@ -1,6 +1,7 @@
 // Opens a log for reading in a process other than the daemon, which may rotate the log at any time.
 import { systemClock } from '@corral/kit';
-import { RotatedLog } from '@corral/kit/internal';
+import { RotatedLog, readWriteTimes } from '@corral/kit/internal';
+import type { WriteTime } from '@corral/kit/internal';
 
 export interface LogFile extends Pick<RotatedLog, 'start' | 'currentStart' | 'end' | 'inode'> {
   /**
@@ -8,6 +9,8 @@ export interface LogFile extends Pick<RotatedLog, 'start' | 'currentStart' | 'en
    * since the log was opened.
    */
   read(buffer: Buffer, length: number, offset: number): Promise<number>;
+  /** Returns when the log's bytes were written. The index is read only on the first call. */
+  getWriteTimes(): readonly WriteTime[];
   close(): void;
 }
 
@@ -18,17 +21,18 @@ export async function openLogFile(path: string): Promise<LogFile | undefined> {
   for (;;) {
     const log = RotatedLog.open(path);
     if (log === undefined) return undefined;
-    if (!log.isStale(systemClock.wallTime())) return toLogFile(log);
+    if (!log.isStale(systemClock.wallTime())) return toLogFile(path, log);
     log.close();
     await systemClock.sleep(rotationPollMs);
   }
 }
 
-function toLogFile(log: RotatedLog): LogFile {
+function toLogFile(path: string, log: RotatedLog): LogFile {
   const { start, currentStart, end, inode } = log;
   // Cache the last read. The end of a log is read twice, first to find where the requested lines start, and a
   // log that grows quickly is often rotated between the two reads.
   let lastRead = { offset: 0, data: Buffer.alloc(0) };
+  let writeTimes: readonly WriteTime[] | undefined;
   return {
     start,
     currentStart,
@@ -43,6 +47,7 @@ function toLogFile(log: RotatedLog): LogFile {
       lastRead = { offset, data: Buffer.from(buffer.subarray(0, count)) };
       return count;
     },
+    getWriteTimes: () => (writeTimes ??= readWriteTimes(path, log)),
     close: () => log.close(),
   };
 }

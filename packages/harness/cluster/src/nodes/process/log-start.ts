@@ -3,6 +3,7 @@
 // file's size.
 import { LineSplitter } from '@corral/kit';
 import type { SplitLine } from '@corral/kit';
+import { findWriteTime } from '@corral/kit/internal';
 import { initialTailBytes, chunkBytes } from '../../model/logs/last-lines.js';
 import type { LogQuery } from '../access/access.js';
 import { parseLogTime } from '../access/log-lines.js';
@@ -10,7 +11,7 @@ import type { LogFile } from './log-file.js';
 
 /**
  * A position at which to start reading. `offset` is the start of a line. `time` is the last
- * timestamp before it, which lines without their own timestamp inherit.
+ * timestamp before it, which is the earliest time that a line without a timestamp can get.
  */
 export type LogStart = { readonly offset: number; readonly time: string };
 
@@ -58,8 +59,15 @@ async function findMatchingLineStarts(
   let isPartialLine = startsMidLine;
   for await (const { text, bytes } of readLines(file, offset, file.end)) {
     const previousTime = time;
-    time = parseLogTime(text) ?? time;
-    if (!isPartialLine && text !== '' && matches({ text, time }))
+    const timestamp = parseLogTime(text);
+    time = timestamp ?? time;
+    // Unlike `estimateLineTimes`, this ignores the next timestamp. That can only make a line seem newer, so
+    // no line that the caller wants is skipped.
+    const writeTime =
+      timestamp === undefined ? findWriteTime(file.getWriteTimes(), offset + bytes - 1) : undefined;
+    const isNewer = writeTime !== undefined && !(writeTime <= Date.parse(time));
+    const lineTime = isNewer ? new Date(writeTime).toISOString() : time;
+    if (!isPartialLine && text !== '' && matches({ text, time: lineTime }))
       starts.push({ offset, time: previousTime });
     isPartialLine = false;
     offset += bytes;
@@ -81,8 +89,8 @@ async function seekToTime(file: LogFile, since: string): Promise<LogStart> {
     else high = middle;
   }
   if (low === file.start) return logStart;
-  // Skip the partial line at `low`. Any following lines without a timestamp get `previousTime`,
-  // which is the next timestamp in the file and thus an upper bound.
+  // Skip the partial line at `low`. Any following lines without a timestamp get at least `previousTime`,
+  // which is the next timestamp in the file and thus older than `since`.
   for await (const { bytes } of readLines(file, low, file.end)) {
     return { offset: low + bytes, time: previousTime };
   }

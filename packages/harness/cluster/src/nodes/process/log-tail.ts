@@ -1,7 +1,8 @@
 // Reads a log file incrementally as lines, even if the file appears later, or is rotated, truncated
 // or replaced. Only one chunk and one partial line are kept in memory.
 import { LineSplitter } from '@corral/kit';
-import { formatDropNotice } from '@corral/kit/internal';
+import { estimateLineTimes, formatDropNotice } from '@corral/kit/internal';
+import type { WriteTime } from '@corral/kit/internal';
 import { chunkBytes } from '../../model/logs/last-lines.js';
 import type { LogQuery, LogSource } from '../access/access.js';
 import { readAllLines, parseLogTime } from '../access/log-lines.js';
@@ -9,6 +10,9 @@ import type { LogLine } from '../access/log-lines.js';
 import { openLogFile } from './log-file.js';
 import type { LogFile } from './log-file.js';
 import { findLogStart } from './log-start.js';
+
+/** The text of a line, and the offset after that text. */
+type RawLine = { readonly text: string; readonly end: number };
 
 export class LogTail implements LogSource {
   readonly node: string;
@@ -24,7 +28,11 @@ export class LogTail implements LogSource {
   #snapshotEnd: number | undefined;
   #inode: number | undefined;
   #splitter = new LineSplitter();
-  #time = '';
+  /** The offset at which the line in `#splitter` starts. */
+  #lineStart = 0;
+  /** The write times as of the last read that ended in the middle of a line. */
+  #remainderWriteTimes: readonly WriteTime[] = [];
+  #lastTimestamp = '';
 
   constructor(
     node: string,
@@ -52,8 +60,8 @@ export class LogTail implements LogSource {
       if (file === undefined) return [];
       try {
         await this.#seek(file, history);
-        const texts = await this.#readBatch(file);
-        if (texts !== undefined) return texts.map((text) => this.#toLogLine(text));
+        const lines = await this.#readBatch(file);
+        if (lines !== undefined) return this.#toLogLines(lines, () => file.getWriteTimes());
       } finally {
         file.close();
       }
@@ -66,7 +74,10 @@ export class LogTail implements LogSource {
 
   remainder(): readonly LogLine[] {
     const text = this.#splitter.rest();
-    return text === '' ? [] : [this.#toLogLine(text)];
+    this.#lineStart = this.#offset;
+    return text === ''
+      ? []
+      : this.#toLogLines([{ text, end: this.#offset }], () => this.#remainderWriteTimes);
   }
 
   /** Drops the buffered partial line. The file itself is not kept open between calls. */
@@ -87,19 +98,24 @@ export class LogTail implements LogSource {
     const start = isSameFile
       ? { offset: file.currentStart, time: '' }
       : await findLogStart(file, history);
-    ({ offset: this.#offset, time: this.#time } = start);
+    ({ offset: this.#offset, time: this.#lastTimestamp } = start);
+    this.#lineStart = this.#offset;
   }
 
   /**
    * Reads the next batch of lines. Returns undefined if the file changed during the read, and must be opened
    * again.
    */
-  async #readBatch(file: LogFile): Promise<readonly string[] | undefined> {
+  async #readBatch(file: LogFile): Promise<readonly RawLine[] | undefined> {
     const end = Math.min((this.#snapshotEnd ??= file.end), file.end);
     if (this.#offset < Math.min(file.start, end)) {
-      const texts = [this.#splitter.rest(), formatDropNotice(file.start - this.#offset)];
+      const lines = [
+        { text: this.#splitter.rest(), end: this.#offset },
+        { text: formatDropNotice(file.start - this.#offset), end: file.start },
+      ];
       this.#offset = file.start;
-      return texts.filter((text) => text !== '');
+      this.#lineStart = file.start;
+      return lines.filter(({ text }) => text !== '');
     }
     const buffer = Buffer.alloc(Math.max(0, Math.min(chunkBytes, end - this.#offset)));
     while (this.#offset < end) {
@@ -107,16 +123,40 @@ export class LogTail implements LogSource {
       const bytesRead = await file.read(buffer, length, this.#offset);
       if (bytesRead === 0) return undefined;
       this.#offset += bytesRead;
-      const lines = this.#splitter.push(buffer.subarray(0, bytesRead));
-      const texts = lines.map(({ text }) => text).filter((text) => text !== '');
-      if (texts.length > 0) return texts;
+      const lines: RawLine[] = [];
+      for (const { text, bytes } of this.#splitter.push(buffer.subarray(0, bytesRead))) {
+        this.#lineStart += bytes;
+        if (text !== '') lines.push({ text, end: this.#lineStart - 1 });
+      }
+      if (this.#lineStart < this.#offset) this.#remainderWriteTimes = file.getWriteTimes();
+      if (lines.length > 0) return lines;
     }
     this.#snapshotEnd = undefined;
     return [];
   }
 
-  #toLogLine(text: string): LogLine {
-    this.#time = parseLogTime(text) ?? this.#time;
-    return { node: this.node, text, time: this.#time };
+  #toLogLines(
+    lines: readonly RawLine[],
+    getWriteTimes: () => readonly WriteTime[],
+  ): readonly LogLine[] {
+    const timestamps = lines.map(({ text }) => parseLogTime(text));
+    const estimates = timestamps.includes(undefined)
+      ? estimateLineTimes(
+          lines.map(({ end }, i) => ({ end, timestamp: toWallTime(timestamps[i]) })),
+          getWriteTimes(),
+          toWallTime(this.#lastTimestamp),
+        )
+      : [];
+    return lines.map(({ text }, i) => {
+      this.#lastTimestamp = timestamps[i] ?? this.#lastTimestamp;
+      const estimate = timestamps[i] === undefined ? estimates[i] : undefined;
+      const time = estimate === undefined ? this.#lastTimestamp : new Date(estimate).toISOString();
+      return { node: this.node, text, time };
+    });
   }
+}
+
+function toWallTime(timestamp: string | undefined): number | undefined {
+  const time = Date.parse(timestamp ?? '');
+  return Number.isNaN(time) ? undefined : time;
 }
