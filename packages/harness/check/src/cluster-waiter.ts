@@ -3,6 +3,8 @@
 import { ClusterError, PollTimeoutError, toMilliseconds, poll, systemClock } from '@corral/kit';
 import type { Duration } from '@corral/kit';
 import { SerialQueue } from '@corral/kit/internal';
+import { toNodeName } from './arguments/node-arguments.js';
+import type { NodeRef } from './arguments/node-arguments.js';
 import { compareMembers } from './compare-members.js';
 import { hasBlockingLabel } from './fault-labels.js';
 import { suggestQuickFailover } from './store/failover-advice.js';
@@ -52,10 +54,10 @@ export class ClusterWaiter<View extends ClusterView> {
   }
 
   /** Waits for a leader that can reach a quorum. `options.not` excludes a node, such as the previous leader. */
-  leader(
-    options: WaitOptions & { readonly not?: string | { readonly name: string } } = {},
+  async leader(
+    options: WaitOptions & { readonly not?: NodeRef } = {},
   ): Promise<View['nodes'][number]> {
-    const excluded = typeof options.not === 'object' ? options.not.name : options.not;
+    const excluded = options.not === undefined ? undefined : toNodeName(options.not);
     const description = excluded === undefined ? 'a leader' : `a leader other than ${excluded}`;
     return this.#poll(
       description,

@@ -16,4 +16,6 @@ export {
   warnOfIgnored,
   withArgumentCheck,
 } from './arguments/ignored-arguments.js';
+export { isNodeRef, toNodeName, toNodeNames } from './arguments/node-arguments.js';
+export type { NodeRef, NodeRefs } from './arguments/node-arguments.js';
 export type { MethodRules, OptionKeys } from './arguments/ignored-arguments.js';

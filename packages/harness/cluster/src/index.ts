@@ -62,7 +62,6 @@ export { urlsForClients } from './model/status/targets.js';
 export {
   hasConnectedLeader,
   hasQuorum,
-  isSettled,
   membersOf,
   servingMembers,
   votersOf,
@@ -81,7 +80,8 @@ export type { WatchOptions } from './client/event-reader.js';
 export type { HealTarget, NodeAction } from './model/runtime/runtime.js';
 export { dashboardTokenVariable } from './model/state/dashboard-address.js';
 export type { DashboardIdleMessage } from './daemon/dashboard-listener.js';
-export { apiNames, linksBetween } from '@corral/check';
+export { apiNames } from '@corral/check';
+export { isSettled, linksBetween } from './client/node-arguments.js';
 export {
   pointsToNodeEngine,
   nodeEngineVariable,

@@ -1,4 +1,5 @@
 // Finds the primary of a service: the node that its client names, or else the only one that acknowledges writes.
+import { isNodeRef, toNodeName } from '../arguments/node-arguments.js';
 import { systemClock } from '@corral/kit';
 import { listSentSince, listWriters } from '../engine/traffic.js';
 import { eventually, hold } from '../engine/waits.js';
@@ -91,9 +92,9 @@ export class ServiceRoles {
             : [],
         ),
     );
-    const names = (await Promise.all(calls)).flatMap((result) =>
-      result.kind === 'ok' ? (result.value ?? []) : [],
-    );
+    const names = (await Promise.all(calls))
+      .flatMap((result) => (result.kind === 'ok' ? (result.value ?? []) : []))
+      .map((primary) => (isNodeRef(primary) ? toNodeName(primary) : primary));
     for (const name of names) {
       if (name !== '' && !this.#targets.includes(name))
         reject(`the primary must be null or one of ${this.#targets.join(', ')}`, name);

@@ -1,5 +1,6 @@
 // The options of a workload, and what it needs to know about its cluster.
 import type { TimelineEvent } from '@corral/history-checker';
+import type { NodeRef } from '../arguments/node-arguments.js';
 import type { StoreAccess } from '../store/store-api.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { KeyCount, OperationMix } from './task-generator.js';
@@ -34,7 +35,7 @@ export type WorkloadOptions = {
    * uses only its own. By default, every client knows all central nodes, and tries the next if one
    * does not accept a request.
    */
-  readonly through?: readonly string[];
+  readonly through?: readonly NodeRef[];
   /** The directory in which each workload creates its own subdirectory. Default: /corral-check. */
   readonly directory?: string;
   /** The etcd API that the clients use. Default: the API that the cluster's store is configured for. */

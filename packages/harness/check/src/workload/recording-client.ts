@@ -4,6 +4,8 @@ import { randomBytes } from 'node:crypto';
 import type { Action, History, Outcome, TimelineEvent } from '@corral/history-checker';
 import { ClusterError, PollTimeoutError, poll, systemClock } from '@corral/kit';
 import { checkMethodArguments } from '../arguments/ignored-arguments.js';
+import { toNodeName } from '../arguments/node-arguments.js';
+import type { NodeRef } from '../arguments/node-arguments.js';
 import type { StoreClient } from '../store/store-api.js';
 import { storeApis } from '../store/store-apis.js';
 import type { ApiName } from '../store/store-apis.js';
@@ -95,17 +97,18 @@ export class RecordingClient {
   }
 
   /**
-   * Returns a client that sends its requests to `node`. Requests with the same node and `timeoutMs` reuse
+   * Returns a client that sends its requests to `target`. Requests with the same node and `timeoutMs` reuse
    * their connections. So if an earlier request has opened a connection, a request to a paused node waits in
    * that node's socket. Aborting `signal` makes `put` and `get` reject.
    */
   via(
-    node: string,
+    target: NodeRef,
     {
       timeoutMs = 3_000,
       signal,
     }: { readonly timeoutMs?: number; readonly signal?: AbortSignal } = {},
   ): NodeClient {
+    const node = toNodeName(target);
     const { apis } = this.#options;
     const sendOnce = (key: string, action: Action): Promise<readonly CompletedOperation[]> =>
       Promise.all(apis.map((api) => this.#send({ api, node, timeoutMs }, key, action)));

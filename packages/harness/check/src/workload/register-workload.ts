@@ -28,7 +28,7 @@ type Register = {
 };
 
 export class RegisterWorkload extends ServiceWorkload {
-  readonly #options: RegisterWorkloadOptions & ResolvedClientOptions;
+  readonly #options: Omit<RegisterWorkloadOptions, 'nodes'> & ResolvedClientOptions;
   readonly #ids: IdSequence;
   readonly #prng: Prng;
   /** The keys that have had no final read yet. */

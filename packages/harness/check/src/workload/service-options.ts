@@ -1,4 +1,6 @@
 // The options of the workloads for the user's own service, and their validation.
+import { isNodeRef, toNodeNames } from '../arguments/node-arguments.js';
+import type { NodeRef } from '../arguments/node-arguments.js';
 import { reject } from './service-calls.js';
 import type { CallContext } from './service-calls.js';
 
@@ -7,7 +9,7 @@ const clientsMax = 1_000;
 
 export type ClientOptions = {
   /** The nodes that run the service. Each client stays with one of them, and passes it to its calls as `node`. */
-  readonly nodes?: readonly string[] | undefined;
+  readonly nodes?: readonly NodeRef[] | undefined;
   /** The number of concurrent calls. Each of `nodes` gets at least one client. Default: 4. */
   readonly clients?: number;
   /** The timeout for each call. Default: 3,000. */
@@ -17,7 +19,7 @@ export type ClientOptions = {
   /** Lets `runFaults` verify each round. `read` must then change nothing, and work while other calls write. */
   readonly isReadRepeatable?: boolean | undefined;
   /** Returns the node that `context.node` regards as the primary, or null. This option requires `nodes`. */
-  readonly findPrimary?: ((context: CallContext) => Promise<string | null>) | undefined;
+  readonly findPrimary?: ((context: CallContext) => Promise<NodeRef | null>) | undefined;
 };
 
 type ReadIds = (context: CallContext) => Promise<Iterable<number | string | bigint>>;
@@ -50,8 +52,10 @@ export type RegisterWorkloadOptions = ClientOptions & {
   readonly seed?: number | undefined;
 };
 
-export type ResolvedClientOptions = ClientOptions &
-  Required<Pick<ClientOptions, 'clients' | 'timeoutMs'>>;
+export type ResolvedClientOptions = Omit<ClientOptions, 'nodes'> &
+  Required<Pick<ClientOptions, 'clients' | 'timeoutMs'>> & {
+    readonly nodes?: readonly string[] | undefined;
+  };
 
 /** Whether the options of a workload have functions that call the user's service. */
 export function isForService(
@@ -66,7 +70,7 @@ export function isForService(
  */
 export function resolveSetOptions(
   options: SetWorkloadOptions,
-): SetWorkloadOptions & ResolvedClientOptions {
+): Omit<SetWorkloadOptions, 'nodes'> & ResolvedClientOptions {
   const { add, read, readCopy, ...others } = options;
   if (typeof add !== 'function') reject('add must be a function that stores one ID', add);
   if (typeof read !== 'function') reject('read must be a function that returns all IDs', read);
@@ -81,7 +85,7 @@ export function resolveSetOptions(
 /** Validates the options of a register workload, and applies the defaults. Throws `ClusterError` E_USAGE. */
 export function resolveRegisterOptions(
   options: RegisterWorkloadOptions,
-): RegisterWorkloadOptions & ResolvedClientOptions {
+): Omit<RegisterWorkloadOptions, 'nodes'> & ResolvedClientOptions {
   const { read, write, compareAndSwap, seed, ...others } = options;
   if (typeof write !== 'function') reject('write must be a function that sets a key', write);
   if (typeof read !== 'function')
@@ -106,7 +110,7 @@ function resolveClientOptions(options: ClientOptions, optionsRule: string): Reso
     findPrimary,
     ...others
   } = options;
-  if (nodes !== undefined && !isNameList(nodes))
+  if (nodes !== undefined && !(Array.isArray(nodes) && nodes.length > 0 && nodes.every(isNodeRef)))
     reject("nodes must be a list of names, such as ['w1', 'w2']", nodes);
   if (!Number.isInteger(clients) || clients < 1 || clients > clientsMax)
     reject(`clients must be an integer from 1 to ${clientsMax}`, clients);
@@ -125,7 +129,7 @@ function resolveClientOptions(options: ClientOptions, optionsRule: string): Reso
       name,
     );
   return {
-    nodes,
+    nodes: nodes && toNodeNames(nodes),
     clients: Math.max(clients, nodes?.length ?? 0),
     timeoutMs,
     rate,

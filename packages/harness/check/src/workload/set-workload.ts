@@ -16,7 +16,7 @@ import { confirmSetAnomaly } from './set-anomalies.js';
 const acknowledgedOutcome = { kind: 'ok', node: undefined, previous: undefined } as const;
 
 export class SetWorkload extends ServiceWorkload {
-  readonly #options: SetWorkloadOptions & ResolvedClientOptions;
+  readonly #options: Omit<SetWorkloadOptions, 'nodes'> & ResolvedClientOptions;
   readonly #ids: IdSequence;
   #finalState: History['set'];
   #hasAnomaly = false;

@@ -1,7 +1,7 @@
 // Lists the arguments and options that each method of the library accepts, so that the method can warn when a
 // caller passes something that it ignores.
 import { isLinkKind, isNodeKind } from '@corral/check/faults';
-import type { FaultSpec, WorkloadOptions } from '@corral/check';
+import type { WorkloadOptions } from '@corral/check';
 import { isClusterKind, listParameters } from '@corral/check/internal/faults';
 import { isForService } from '@corral/check/internal';
 import type { MethodRules, OptionKeys, WaitOptions } from '@corral/check/internal';
@@ -10,6 +10,7 @@ import type { UpOptions } from '../model/planner/up-options.js';
 import type { InspectOptions } from '../model/runtime/runtime.js';
 import type { FaultOptions } from './fault-shorthands.js';
 import type { Fleet } from './fleet/fleet.js';
+import type { FaultRequest } from './node-arguments.js';
 import type { UpgradeOptions } from './rollouts.js';
 import type { RunFaultsOptions } from './services/run-faults.js';
 import type { ServiceWaiter } from './services/service-waiter.js';
@@ -140,7 +141,7 @@ export const clusterRules = {
   act: [true, true, callback],
   inject: [
     listFaultKeys,
-    (_: unknown, [request]: readonly [FaultSpec | undefined, unknown?]) =>
+    (_: unknown, [request]: readonly [FaultRequest | undefined, unknown?]) =>
       request?.kind === 'reset' ? resetFault : fault,
   ],
   checkFault: [listFaultKeys],
@@ -229,7 +230,7 @@ export const fleetRules: MethodRules<Fleet> = {
  * Returns the keys that a fault of this kind may have, or `true` to skip the check. An unknown kind, and a
  * `unit` or `published` that does not fit the kind, need no warning, because `parseFault` rejects them.
  */
-function listFaultKeys({ kind }: FaultSpec): true | Readonly<Record<string, true>> {
+function listFaultKeys({ kind }: FaultRequest): true | Readonly<Record<string, true>> {
   if (isClusterKind(kind)) return { kind: true };
   if (!isNodeKind(kind) && !isLinkKind(kind)) return true;
   const targetKeys = isNodeKind(kind) ? ['node', 'on', 'unit'] : ['links', 'published'];

@@ -18,8 +18,12 @@ import {
   SetWorkload,
   checkMethodArguments,
   isForService,
+  toNodeName,
+  toNodeNames,
 } from '@corral/check/internal';
 import type {
+  NodeRef,
+  NodeRefs,
   RegisterWorkloadOptions,
   ServiceWorkload,
   SetWorkloadOptions,
@@ -39,6 +43,7 @@ import { describeForExport, withFaults } from './export/describe.js';
 import type { ExportOptions } from './export/describe.js';
 import type { ExportDataOptions, ExportedData } from './export/data.js';
 import { openAccess, createProviderFromState } from '../nodes/choose-runtime.js';
+import { createLazyAccess } from '../nodes/access/lazy-access.js';
 import { runOnHost } from '../nodes/access/run-on-host.js';
 import { requireLocalPorts } from '../nodes/host/local-port.js';
 import { requireEtcd } from '../nodes/host/real-etcd.js';
@@ -72,6 +77,8 @@ import { LazyFaultProxy } from './fault-proxy.js';
 import type { PendingRequestFault, RequestFaultKind } from './fault-proxy.js';
 import { fetchMetrics, moveLeader, sumMetric } from './member-requests.js';
 import type { MetricLabels } from './member-requests.js';
+import { toFaultSpec } from './node-arguments.js';
+import type { FaultRequest } from './node-arguments.js';
 import { withNodeTimeout } from './node-timeout.js';
 import { killAsLeader } from '../daemon/controller/kill-as-leader.js';
 import { RequestFaultClient } from './request-fault-client.js';
@@ -412,24 +419,25 @@ export class Cluster extends FaultShorthands {
   }
 
   /** Finds a node by its name, a unique prefix of its name, or its role. Throws ClusterError E_UNKNOWN_NODE. */
-  async resolve(target: string, options?: Partial<InspectOptions>): Promise<NodeStatus> {
-    return resolveTarget(await this.status(options), target);
+  async resolve(target: NodeRef, options?: Partial<InspectOptions>): Promise<NodeStatus> {
+    return resolveTarget(await this.status(options), toNodeName(target));
   }
 
-  /** Like `resolve`, for targets that are separated by commas, or `all`. The nodes' units are omitted. */
-  async resolveAll(targets: string): Promise<readonly NodeStatus[]> {
-    return resolveTargets(await this.status({ units: false }), targets);
+  /** Like `resolve`, for a list, for targets that are separated by commas, or for `all`. The nodes' units are omitted. */
+  async resolveAll(targets: NodeRefs): Promise<readonly NodeStatus[]> {
+    return resolveTargets(await this.status({ units: false }), toNodeNames(targets).join(','));
   }
 
   /**
    * Resolves the source or destination of a network link to a node name. The special name `client`
    * is returned unchanged. Throws ClusterError E_UNKNOWN_NODE.
    */
-  async linkEnd(target: string): Promise<string> {
+  async linkEnd(target: NodeRef): Promise<string> {
     return target === clientEndpoint ? target : this.nameOf(target);
   }
 
-  protected async nameOf(target: string): Promise<string> {
+  protected async nameOf(node: NodeRef): Promise<string> {
+    const target = toNodeName(node);
     const isName = this.plan.nodes.some(({ name }) => name === target);
     return isName ? target : (await this.resolve(target, { units: false })).name;
   }
@@ -443,7 +451,7 @@ export class Cluster extends FaultShorthands {
 
   /** Starts, stops, restarts or reboots a node, and resolves when that is done. Reports progress as `stop` does. */
   async act(
-    target: string,
+    target: NodeRef,
     action: NodeAction,
     onProgress?: (progress: Progress) => void,
   ): Promise<ClusterStatus> {
@@ -459,7 +467,11 @@ export class Cluster extends FaultShorthands {
    * `node` may be a list such as `n1,n2`, or `all`. Returns undefined for a one-shot fault, which needs
    * no healing. Throws ClusterError E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or E_FAILED.
    */
-  async inject(spec: FaultSpec, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
+  async inject(
+    request: FaultRequest,
+    options: FaultOptions = {},
+  ): Promise<FaultRecord | undefined> {
+    const spec = toFaultSpec(request);
     // Replace the daemon of an older release first, because it would ignore `published`.
     if ('links' in spec && spec.published === true)
       await this.replaceOutdatedDaemon((progress) => {
@@ -478,8 +490,10 @@ export class Cluster extends FaultShorthands {
   }
 
   /** Validates a fault without injecting it. Throws the same validation errors as `inject`. */
-  async checkFault(spec: FaultSpec): Promise<void> {
-    await this.#daemon.call('checkFault', { spec: await this.#resolveNodeNames(spec) });
+  async checkFault(request: FaultRequest): Promise<void> {
+    await this.#daemon.call('checkFault', {
+      spec: await this.#resolveNodeNames(toFaultSpec(request)),
+    });
   }
 
   async #resolveNodeNames(spec: FaultSpec): Promise<FaultSpec> {
@@ -576,7 +590,7 @@ export class Cluster extends FaultShorthands {
    * other than the node `lost` and have caught up with its commit index.
    */
   settle(options: {
-    readonly lost?: string;
+    readonly lost?: NodeRef;
     readonly withinMs: number;
     readonly signal?: AbortSignal | undefined;
   }): Promise<ClusterStatus> {
@@ -614,12 +628,12 @@ export class Cluster extends FaultShorthands {
   }
 
   /** Transfers the leadership to a voting member, and waits until it is the leader. Needs the v3 API. */
-  async moveLeader(target: string): Promise<void> {
+  async moveLeader(target: NodeRef): Promise<void> {
     await moveLeader(this, await this.resolve(target, { units: false }));
   }
 
   /** Reads a node's /metrics, and returns the sum of the samples that have `labels`, or 0 if there are none. */
-  async metric(target: string, name: string, labels: MetricLabels = {}): Promise<number> {
+  async metric(target: NodeRef, name: string, labels: MetricLabels = {}): Promise<number> {
     const text = await fetchMetrics(await this.resolve(target, { units: false }));
     return sumMetric(text, name, labels);
   }
@@ -640,10 +654,11 @@ export class Cluster extends FaultShorthands {
   }
 
   async removeNode(
-    node: string,
+    target: NodeRef,
     onProgress?: (progress: Progress) => void,
     { user }: { readonly user?: string | undefined } = {},
   ): Promise<ClusterStatus> {
+    const node = toNodeName(target);
     checkRemovable(this.#state.nodeDir(node));
     return this.#daemon.call('removeNode', { node, user }, { onEvent: onProgress });
   }
@@ -711,7 +726,11 @@ export class Cluster extends FaultShorthands {
           ? new SetWorkload(options, serviceEnvironment)
           : new Workload(options, {
               ...events,
-              stores: async () => listStoreAddresses(await this.status(), options.through),
+              stores: async () =>
+                listStoreAddresses(
+                  await this.status(),
+                  options.through && toNodeNames(options.through),
+                ),
               api: getStoreAdapter(this.plan).api,
               couldBeQuicker: canUseQuickFailover(this.plan),
             });
@@ -762,19 +781,35 @@ export class Cluster extends FaultShorthands {
    * Runs a shell script, or a program with its arguments, on a node. Resolves with any exit code.
    * Throws ClusterError E_TIMEOUT, or E_FAILED if the node is down or paused, or becomes so.
    */
-  async exec(target: string, command: Command, options?: CommandOptions): Promise<CommandResult> {
+  async exec(target: NodeRef, command: Command, options?: CommandOptions): Promise<CommandResult> {
     const node = await this.resolve(target, { units: false });
     return execOnNode(this, node, command, { ...options, environment: this.#environment });
   }
 
   /** Returns the host's address for a port that the named node publishes. Throws ClusterError E_NODE_LACKS. */
-  published(node: string, port: number): PublishedAddress {
-    return requirePublishedAddress(this.plan, node, port);
+  published(node: NodeRef, port: number): PublishedAddress {
+    return requirePublishedAddress(this.plan, toNodeName(node), port);
   }
 
-  /** Gives access to a node, for running commands and shells, copying files and reading logs. */
-  access(node: NodeStatus, environment: Environment): NodeAccess {
-    return openAccess({ state: this.#state, plan: this.plan, node, environment });
+  /**
+   * Gives access to a node, for running commands and shells, copying files and reading logs. Unless `target`
+   * is a status, each operation fetches the node's current one. Throws ClusterError E_UNKNOWN_NODE for a role.
+   */
+  access(target: NodeStatus | NodeRef, environment: Environment): NodeAccess {
+    const name = toNodeName(target);
+    const open = (node: NodeStatus): NodeAccess =>
+      openAccess({ state: this.#state, plan: this.plan, node, environment });
+    if (typeof target === 'object' && 'state' in target) return open(target);
+    const { nodes } = stoppedStatus(this.plan);
+    const node = nodes.find((candidate) => candidate.name === name);
+    if (node === undefined) {
+      const names = nodes.map((candidate) => candidate.name).join(' ');
+      const message = `access() needs the full name of a node (${names}) or the result of resolve(), not "${name}"`;
+      throw new ClusterError('E_UNKNOWN_NODE', message);
+    }
+    return createLazyAccess(open(node), async () =>
+      open(await this.resolve(name, { units: false })),
+    );
   }
 
   /** Like `NodeAccess.run`, but runs the command on the host. Corral's own programs come first in its PATH. */
@@ -825,11 +860,12 @@ async function waitUntilSettled(
 ): Promise<ClusterStatus> {
   const deadline = systemClock.now() + options.withinMs;
   const delays = backoff(settleBackoff);
+  const lost = options.lost ? toNodeName(options.lost) : undefined;
   let commitIndex: number | undefined;
   for (;;) {
     const status = await getStatus();
     if (systemClock.now() >= deadline) return status;
-    if (isSettled(status, options.lost)) {
+    if (isSettled(status, lost)) {
       // Clients may still be writing, so only wait for the entries that were committed when the
       // cluster first settled.
       commitIndex ??= commitIndexOf(status.nodes);

@@ -1,7 +1,10 @@
-// Convenience methods for tests, one for each kind of fault. They all call `inject`.
+// Convenience methods for tests, one for each kind of fault. They all call `inject`. A fault can hit
+// several nodes together, given as a list or as `all`.
 import { linksBetween } from '@corral/check';
 import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
 import type { LinkFault } from '@corral/check/faults';
+import { toNodeNames } from '@corral/check/internal';
+import type { NodeRef, NodeRefs } from '@corral/check/internal';
 import { formatMiss } from '@corral/check/internal/faults';
 import type { DamageMode, FaultReach, OneShotResult } from '@corral/check/internal/faults';
 import { escapeControls } from '@corral/kit';
@@ -42,9 +45,6 @@ type CorruptOptions = FaultOptions & {
   readonly seed?: number | undefined;
 };
 
-/** The nodes that a fault hits together, given by name, by role, or as `all`. */
-type Targets = string | readonly string[];
-
 type SlowLinkOptions = {
   readonly delayMs: number;
   /** The upper bound of a random delay that is added to `delayMs`. */
@@ -61,11 +61,11 @@ export abstract class FaultShorthands {
    * Resolves one end of a link to a node name, or to `client`. `target` is a node's name, a unique prefix of
    * its name, its role, or `client`.
    */
-  abstract linkEnd(target: string): Promise<string>;
+  abstract linkEnd(target: NodeRef): Promise<string>;
 
   /** Sends SIGKILL to all processes of a node. A kill of one `unit` needs no healing: its restart policy applies. */
-  kill(
-    node: Targets,
+  async kill(
+    node: NodeRefs,
     { unit, ...options }: UnitFaultOptions = {},
   ): Promise<FaultRecord | undefined> {
     return this.#injectWith(
@@ -75,8 +75,8 @@ export abstract class FaultShorthands {
   }
 
   /** Sends SIGSTOP to all processes of a node, or of one `unit`. */
-  pause(
-    node: Targets,
+  async pause(
+    node: NodeRefs,
     { unit, ...options }: UnitFaultOptions = {},
   ): Promise<FaultRecord | undefined> {
     return this.#injectWith(
@@ -86,8 +86,8 @@ export abstract class FaultShorthands {
   }
 
   /** Kills a node, and drops or tears its unsynced writes, as chosen by `seed`. */
-  powerLoss(
-    node: Targets,
+  async powerLoss(
+    node: NodeRefs,
     options: FaultOptions & { readonly seed?: number } = {},
   ): Promise<FaultRecord | undefined> {
     return this.#injectWith(
@@ -97,7 +97,7 @@ export abstract class FaultShorthands {
   }
 
   /** Kills a node, and flips a bit in a file on its disks or truncates the file. The result's `damage` says where. */
-  corrupt(node: Targets, options: CorruptOptions = {}): Promise<FaultRecord | undefined> {
+  async corrupt(node: NodeRefs, options: CorruptOptions = {}): Promise<FaultRecord | undefined> {
     const { files, mode, seed } = options;
     return this.#injectWith(
       { kind: 'corrupt', node: joinTargets(node), files, mode, seed },
@@ -106,8 +106,8 @@ export abstract class FaultShorthands {
   }
 
   /** Makes each sync on a node take `delayMs`, which is approximate on a real disk. */
-  slowDisk(
-    node: Targets,
+  async slowDisk(
+    node: NodeRefs,
     options: FaultOptions & { readonly delayMs: number },
   ): Promise<FaultRecord | undefined> {
     return this.#injectWith(
@@ -117,18 +117,18 @@ export abstract class FaultShorthands {
   }
 
   /** Fails a node's writes with ENOSPC. */
-  fillDisk(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
+  async fillDisk(node: NodeRefs, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
     return this.#injectWith({ kind: 'disk', node: joinTargets(node), full: true }, options);
   }
 
   /** Fails a node's writes with EIO. */
-  failDisk(node: Targets, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
+  async failDisk(node: NodeRefs, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
     return this.#injectWith({ kind: 'disk', node: joinTargets(node), error: true }, options);
   }
 
   /** Adds `offsetMs`, which may be negative, to the wall clock of Corral's programs on a node. */
-  shiftClock(
-    node: Targets,
+  async shiftClock(
+    node: NodeRefs,
     options: FaultOptions & { readonly offsetMs: number },
   ): Promise<FaultRecord | undefined> {
     return this.#injectWith(
@@ -143,8 +143,8 @@ export abstract class FaultShorthands {
    * applications on the host.
    */
   async partition(
-    a: string | readonly string[],
-    b: string | readonly string[],
+    a: NodeRefs,
+    b: NodeRefs,
     options: PartitionOptions = {},
   ): Promise<FaultRecord | undefined> {
     const [sideA, sideB] = await Promise.all([this.#resolveLinkEnds(a), this.#resolveLinkEnds(b)]);
@@ -156,8 +156,8 @@ export abstract class FaultShorthands {
 
   /** Delays or throttles the traffic from `from` to `to`. */
   async slow(
-    from: string | readonly string[],
-    to: string | readonly string[],
+    from: NodeRefs,
+    to: NodeRefs,
     options: LinkFaultOptions & Partial<SlowLinkOptions>,
   ): Promise<FaultRecord | undefined> {
     const { delayMs = 0, jitterMs = 0, bytesPerSecond } = options;
@@ -167,8 +167,8 @@ export abstract class FaultShorthands {
 
   /** Resets the connections from `from` to `to`, and refuses new ones. */
   async refuse(
-    from: string | readonly string[],
-    to: string | readonly string[],
+    from: NodeRefs,
+    to: NodeRefs,
     options: LinkFaultOptions = {},
   ): Promise<FaultRecord | undefined> {
     return this.#injectOnLinks(
@@ -179,8 +179,8 @@ export abstract class FaultShorthands {
 
   /** Resets the current connections from `from` to `to`. New connections are not affected. */
   async resetConnections(
-    from: string | readonly string[],
-    to: string | readonly string[],
+    from: NodeRefs,
+    to: NodeRefs,
     options: Omit<LinkFaultOptions, 'forMs'> = {},
   ): Promise<Pick<OneShotResult, 'reach'>> {
     const result: { reach?: FaultReach } = {};
@@ -198,8 +198,8 @@ export abstract class FaultShorthands {
    * nodes support this fault.
    */
   async drop(
-    from: string | readonly string[],
-    to: string | readonly string[],
+    from: NodeRefs,
+    to: NodeRefs,
     options: LinkFaultOptions & { readonly lossRatio: number },
   ): Promise<FaultRecord | undefined> {
     const { lossRatio } = options;
@@ -215,7 +215,7 @@ export abstract class FaultShorthands {
   }
 
   /** Partitions a node from all other nodes. */
-  async isolate(target: string, options: PartitionOptions = {}): Promise<FaultRecord | undefined> {
+  async isolate(target: NodeRef, options: PartitionOptions = {}): Promise<FaultRecord | undefined> {
     const node = await this.linkEnd(target);
     const { nodes } = await this.status({ units: false });
     const peers = nodes.map((peer) => peer.name).filter((name) => name !== node);
@@ -249,20 +249,17 @@ export abstract class FaultShorthands {
     return this.#injectWith(published === undefined ? spec : { ...spec, published }, options);
   }
 
-  async #resolveLinks(
-    from: string | readonly string[],
-    to: string | readonly string[],
-  ): Promise<readonly DirectedLink[]> {
+  async #resolveLinks(from: NodeRefs, to: NodeRefs): Promise<readonly DirectedLink[]> {
     return linksBetween(await this.#resolveLinkEnds(from), await this.#resolveLinkEnds(to), {
       oneWay: true,
     });
   }
 
-  #resolveLinkEnds(targets: string | readonly string[]): Promise<readonly string[]> {
-    return Promise.all([targets].flat().map((target) => this.linkEnd(target)));
+  #resolveLinkEnds(targets: NodeRefs): Promise<readonly string[]> {
+    return Promise.all(toNodeNames(targets).map((target) => this.linkEnd(target)));
   }
 }
 
-function joinTargets(targets: Targets): string {
-  return [targets].flat().join(',');
+function joinTargets(targets: NodeRefs): string {
+  return toNodeNames(targets).join(',');
 }

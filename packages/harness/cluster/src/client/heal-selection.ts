@@ -3,18 +3,24 @@
 // undefined target: released programs pass it to heal everything, so it only causes a warning.
 import type { FaultRecord } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
-import { formatArgument, warnOfIgnored } from '@corral/check/internal';
+import {
+  formatArgument,
+  isNodeRef,
+  toNodeName,
+  toNodeNames,
+  warnOfIgnored,
+} from '@corral/check/internal';
+import type { NodeRef, NodeRefs } from '@corral/check/internal';
 import { ClusterError } from '@corral/kit';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import type { HealTarget } from '../model/runtime/runtime.js';
-import type { NodeStatus } from '../model/status/status.js';
 import { expandWorkers } from '../model/status/targets.js';
 
 /**
  * Selects what to heal: a fault, a fault's ID, or nodes in the syntax of `corral fault heal`, such as `w1`,
  * `n1,n2`, `leader` or `client`.
  */
-type Selector = HealTarget | FaultRecord | number | string | Pick<NodeStatus, 'name'>;
+type Selector = HealTarget | FaultRecord | number | NodeRef | { readonly node: NodeRefs };
 
 export type HealSelector = Selector | readonly Selector[];
 
@@ -70,16 +76,19 @@ function parseObjectSelector(selector: unknown): HealTarget {
   if (Object.prototype.toString.call(selector) !== '[object Object]')
     throw createSelectorError(selector);
   const fields = selector as Readonly<Record<string, unknown>>;
-  const { id, node, name, spec } = fields;
+  const { id, node, spec } = fields;
   const keys = Object.keys(fields);
   if (id === undefined && node === undefined) {
-    if (typeof name === 'string') return { node: name };
+    if (isNodeRef(selector)) return { node: toNodeName(selector) };
     if (keys.length === 0) return {};
     if (keys.every((key) => key === 'id' || key === 'node')) return selectAllWithWarning(selector);
   }
+  const nodes: readonly unknown[] = [node].flat();
   const target = Number.isSafeInteger(id)
     ? { id: Number(id) }
-    : id === undefined && typeof node === 'string' && { node };
+    : id === undefined &&
+      nodes.length > 0 &&
+      nodes.every(isNodeRef) && { node: toNodeNames(nodes).join(',') };
   if (target === false) throw createSelectorError(selector);
   const isFaultRecord = spec !== undefined;
   const ignored = keys.filter((key) => !(key in target) && fields[key] !== undefined);

@@ -4,6 +4,8 @@
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { toNodeNames } from '@corral/check/internal';
+import type { NodeRef } from '@corral/check/internal';
 import { ClusterError } from '@corral/kit';
 import { findWorkingTree } from './dev/build.js';
 import { buildPrograms } from './dev/cluster-code.js';
@@ -28,15 +30,15 @@ export type DevOptions = {
   readonly component: ComponentName;
   /** The bundled code from `buildComponent`. Pass undefined to remove code that was deployed earlier. */
   readonly text: string | undefined;
-  /** The names of the nodes to update. Defaults to all nodes that run the component. */
-  readonly nodes?: readonly string[] | undefined;
+  /** The nodes to update. Defaults to all nodes that run the component. */
+  readonly nodes?: readonly NodeRef[] | undefined;
   /**
    * Opens Node's inspector on 127.0.0.1, until the next deployment without this option. The report
    * has the addresses. Only for long-running programs.
    */
   readonly inspect?: boolean | undefined;
   /** Nodes that are about to boot anyway. They are not restarted, and run the code from their next boot. */
-  readonly bootLater?: readonly string[];
+  readonly bootLater?: readonly NodeRef[];
   readonly onProgress?: ((event: RolloutEvent) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 };
@@ -51,7 +53,9 @@ export async function deployCode(
   daemon: DaemonClient,
   options: DevOptions,
 ): Promise<CodeRolloutReport> {
-  const { component, nodes, bootLater = [], onProgress: onEvent, signal } = options;
+  const { component, onProgress: onEvent, signal } = options;
+  const nodes = options.nodes && toNodeNames(options.nodes);
+  const bootLater = toNodeNames(options.bootLater ?? []);
   const inspect = options.inspect === true && options.text !== undefined;
   if (inspect) requireInspectable(findComponent(component));
   const [text, sourceMap = ''] = options.text === undefined ? [] : splitAtSourceMap(options.text);

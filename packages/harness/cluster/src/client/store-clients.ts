@@ -1,6 +1,8 @@
 // Creates etcd clients for a cluster, configured with the endpoints of its running nodes.
 import { Etcd3Client } from '@corral/etcd-client/v3';
 import { storeApis } from '@corral/check';
+import { toNodeName } from '@corral/check/internal';
+import type { NodeRef } from '@corral/check/internal';
 import type { ClusterPlan, Role } from '../model/plan/cluster-plan.js';
 import type { ClusterStatus } from '../model/status/status.js';
 import { urlsForClients } from '../model/status/targets.js';
@@ -14,8 +16,8 @@ export type ClientOptions = {
    * to the members.
    */
   readonly role?: Role;
-  /** Connects only to the node with this name. */
-  readonly node?: string;
+  /** Connects only to this node, which cannot be given by its role. */
+  readonly node?: NodeRef;
   /** The timeout for one request, including all its retries. Defaults to 10,000. */
   readonly timeoutMs?: number;
 };
@@ -33,8 +35,9 @@ const nodeByClient = new WeakMap<object, string>();
 
 export function toConnectionOptions(
   { nodes }: Pick<ClusterStatus, 'nodes'>,
-  { role, node: nodeName, timeoutMs }: ClientOptions,
+  { role, node: target, timeoutMs }: ClientOptions,
 ): ConnectionOptions {
+  const nodeName = target === undefined ? undefined : toNodeName(target);
   const selected = nodes.filter(
     (node) =>
       (role === undefined || currentRole(node) === role) &&
@@ -61,7 +64,7 @@ export function connectV3(
   checkServesV3(plan);
   const { username, password } = options;
   const client = new Etcd3Client({ ...toConnectionOptions(status, options), username, password });
-  if (options.node !== undefined) nodeByClient.set(client, options.node);
+  if (options.node !== undefined) nodeByClient.set(client, toNodeName(options.node));
   return client;
 }
 

@@ -1,4 +1,6 @@
 // Merges the logs of one unit on several nodes into a single stream, ordered by time.
+import { toNodeNames } from '@corral/check/internal';
+import type { NodeRef } from '@corral/check/internal';
 import type { Cluster } from './cluster.js';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';
@@ -14,7 +16,7 @@ export type UnitLogsOptions = {
    */
   readonly unit: string;
   /** The nodes whose logs are read. Defaults to all nodes, including those that are added later. */
-  readonly nodes?: readonly string[] | undefined;
+  readonly nodes?: readonly NodeRef[] | undefined;
   /** An ISO 8601 time. Older lines may be omitted. */
   readonly since?: string | undefined;
   /** Lets the first read skip all but the last lines of each node's log, like `tail`. */
@@ -94,7 +96,7 @@ export class UnitLogs {
 
   async #open(): Promise<void> {
     const { unit, since, follow, environment } = this.#options;
-    const names = this.#options.nodes ?? this.#cluster.plan.nodes.map((node) => node.name);
+    const names = toNodeNames(this.#options.nodes ?? this.#cluster.plan.nodes);
     if (names.some((name) => !this.#accesses.has(name))) {
       const { nodes } = await this.#cluster.status({ units: false });
       for (const node of nodes.filter(({ name }) => names.includes(name))) {

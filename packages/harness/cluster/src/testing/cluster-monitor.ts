@@ -5,7 +5,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, systemClock } from '@corral/kit';
 import type { ApiName, Workload, WorkloadOptions } from '@corral/check';
-import type { RecordingClient } from '@corral/check/internal';
+import { toNodeNames } from '@corral/check/internal';
+import type { NodeRef, RecordingClient } from '@corral/check/internal';
 import { listEvidence, shiftToZero } from '@corral/check/internal/check';
 import { evaluateHistory, explainFailure, writeResults } from '@corral/check/check';
 import type { Cluster } from '../client/cluster.js';
@@ -82,8 +83,8 @@ export class ClusterMonitor {
   }
 
   /** Declares that the test makes the etcd of these nodes exit, for example by damaging its data. */
-  allowCrash(...nodes: readonly string[]): void {
-    for (const node of nodes) this.#nodesThatMayCrash.add(node);
+  allowCrash(...nodes: readonly NodeRef[]): void {
+    for (const node of toNodeNames(nodes)) this.#nodesThatMayCrash.add(node);
   }
 
   /**

@@ -1,4 +1,6 @@
 // Helpers with which failover tests put a cluster into the state that they want to test.
+import { toNodeName, toNodeNames } from '@corral/check/internal';
+import type { NodeRef } from '@corral/check/internal';
 import { ClusterError } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
 import type { ClusterMonitor } from './cluster-monitor.js';
@@ -35,8 +37,9 @@ export async function listByMemberId(
 /** Waits until none of these members is the leader or follows one. They then campaign. */
 export async function waitUntilLeaderless(
   cluster: Cluster,
-  members: readonly string[],
+  nodes: readonly NodeRef[],
 ): Promise<void> {
+  const members = toNodeNames(nodes);
   await cluster.waitFor.until(`${members.join(' and ')} to have no leader`, async () => {
     const samples = members.map((node) => cluster.metric(node, 'etcd_server_has_leader'));
     return (await Promise.all(samples)).includes(1) ? undefined : true;
@@ -46,8 +49,9 @@ export async function waitUntilLeaderless(
 /** Restarts killed members of a leaderless cluster, and returns the first leader. */
 export async function restartAndWaitForLeader(
   cluster: Cluster,
-  members: readonly string[],
+  nodes: readonly NodeRef[],
 ): Promise<string> {
+  const members = toNodeNames(nodes);
   // Do not await `heal`. It waits until the members serve clients, which may never happen if the wrong member
   // is elected.
   const restart = cluster.heal({ node: members.join() });
@@ -64,12 +68,12 @@ export async function restartAndWaitForLeader(
 /** Waits until a member has applied a write. Unlike a linearizable read, this adds nothing to the log. */
 export async function waitForLocalValue(
   { cluster, client }: ClusterMonitor,
-  node: string,
+  node: NodeRef,
   key: string,
   value: string,
 ): Promise<void> {
   await cluster.waitFor.until(
-    `${node} to apply ${key}=${value}`,
+    `${toNodeName(node)} to apply ${key}=${value}`,
     async () => {
       const values = await client.via(node).tryLocalGet(key);
       return values.length > 0 && values.every((local) => local === value) ? true : undefined;

@@ -1,17 +1,20 @@
 // Connects a test to one node. Unlike the clients for applications, these connections never retry or
 // fail over, so they cannot hide what the node did.
+import { toNodeName } from '@corral/check/internal';
+import type { NodeRef } from '@corral/check/internal';
 import { V3Client } from '@corral/etcd-client/testing';
 import { ClusterError } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
 
 /** Returns the client URL of a member or a worker. Link faults on `client` do not affect it. */
-export async function getClientUrl(cluster: Cluster, node: string): Promise<string> {
+export async function getClientUrl(cluster: Cluster, node: NodeRef): Promise<string> {
   const [url] = (await cluster.resolve(node, { units: false })).clientUrls;
-  if (url === undefined) throw new ClusterError('E_CONFIG', `${node} has no client URL`);
+  if (url === undefined)
+    throw new ClusterError('E_CONFIG', `${toNodeName(node)} has no client URL`);
   return url;
 }
 
 /** Opens one gRPC connection to a member or a worker. Dispose of it with `using`. */
-export async function connectGrpc(cluster: Cluster, node: string): Promise<V3Client> {
+export async function connectGrpc(cluster: Cluster, node: NodeRef): Promise<V3Client> {
   return new V3Client(await getClientUrl(cluster, node));
 }

@@ -1,6 +1,8 @@
 // Makes members save and install Raft snapshots, and confirms that they did. The cluster needs a
 // `snapshot-count` of at most 100. Snapshots are triggered by filling the log with entries that change no key,
 // v3 revision or v2 index.
+import { toNodeName, toNodeNames } from '@corral/check/internal';
+import type { NodeRef } from '@corral/check/internal';
 import { ClusterError, PollTimeoutError, poll, systemClock } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
 import { readMemberLogs } from '../client/member-logs.js';
@@ -20,7 +22,7 @@ const installedPattern =
 
 export type SnapshotOptions = {
   /** The members that must save a snapshot. By default, all of them. */
-  readonly members?: readonly string[];
+  readonly members?: readonly NodeRef[];
   /** A user who may write any key, if authentication is enabled. */
   readonly user?: { readonly username: string; readonly password: string };
 };
@@ -30,7 +32,7 @@ export async function saveSnapshots(
   cluster: Cluster,
   { members, user }: SnapshotOptions = {},
 ): Promise<void> {
-  const nodes = members ?? (await listMembers(cluster));
+  const nodes = toNodeNames(members ?? (await listMembers(cluster)));
   const countSnapshots = (node: string): Promise<number> =>
     cluster.metric(node, 'etcd_debugging_snap_save_total_duration_seconds_count');
   const before = await Promise.all(nodes.map(countSnapshots));
@@ -64,9 +66,10 @@ export async function compactLogs(
  */
 export async function healBySnapshot(
   cluster: Cluster,
-  node: string,
+  member: NodeRef,
   environment: Environment = {},
 ): Promise<void> {
+  const node = toNodeName(member);
   const countInstalled = async (): Promise<number> =>
     (await readMemberLogs(cluster, environment)).filter(
       (line) => line.node === node && installedPattern.test(line.text),

@@ -1,6 +1,8 @@
 // One watch stream at one node, with everything that it has received. It never reconnects and filters
 // nothing, so a test sees the gaps and duplicates that a client library would hide.
 import { createInterface } from 'node:readline';
+import { toNodeName } from '@corral/check/internal';
+import type { NodeRef } from '@corral/check/internal';
 import { openRawRequest, readResponse } from '@corral/etcd-client/testing';
 import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
 import type { ApiName } from '@corral/check';
@@ -52,9 +54,10 @@ export class RecordedWatch implements Disposable {
   /** Resolves when the node has accepted or rejected the watch. Dispose of it with `using`. */
   static async open(
     cluster: Cluster,
-    node: string,
+    target: NodeRef,
     options: RecordedWatchOptions,
   ): Promise<RecordedWatch> {
+    const node = toNodeName(target);
     const watch = new RecordedWatch(`the ${options.api} watch at ${node}`);
     await (options.api === 'v2'
       ? watch.#openV2(cluster, node, options)

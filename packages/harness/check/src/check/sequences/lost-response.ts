@@ -1,5 +1,7 @@
 // Tests that a worker's proxy does not apply a write twice. A proxy that loses the response to a write cannot
 // know whether the write was applied. If it retries the write, it may undo a later write of another client.
+import { toNodeName } from '../../arguments/node-arguments.js';
+import type { NodeRef } from '../../arguments/node-arguments.js';
 import { PollTimeoutError, poll, systemClock } from '@corral/kit';
 import { isCentral } from '../../cluster-view.js';
 import { linksBetween } from '../../faults.js';
@@ -20,11 +22,12 @@ const applyTimeoutMs = 3_000;
 export async function loseResponseToWorker(
   cluster: SequenceCluster,
   client: SequenceClient,
-  worker?: string,
+  worker?: NodeRef,
 ): Promise<SequenceResult> {
   const key = uniqueKey('lost-response');
   const { nodes } = await cluster.status({ units: false });
-  const name = worker ?? nodes.find((node) => !isCentral(node))?.name;
+  const name =
+    worker === undefined ? nodes.find((node) => !isCentral(node))?.name : toNodeName(worker);
   if (name === undefined) return { kind: 'not-covered', reason: 'the cluster has no worker' };
   const { leader, followers } = await cluster.waitFor.roles(sequenceWait);
   const members = [leader, ...followers];

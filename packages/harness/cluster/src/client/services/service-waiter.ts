@@ -1,6 +1,7 @@
 // Implements `Cluster.waitFor`. It extends `ClusterWaiter` with methods that wait for units and ports.
 import { ClusterWaiter } from '@corral/check';
-import type { WaitOptions } from '@corral/check/internal';
+import { toNodeName, toNodeNames } from '@corral/check/internal';
+import type { NodeRef, NodeRefs, WaitOptions } from '@corral/check/internal';
 import { withUnitType } from '@corral/fleet/client';
 import {
   ClusterError,
@@ -25,7 +26,7 @@ export type UnitWaitOptions = WaitOptions & {
    * waited for even if it is down. Default: every running node that has started the unit or lists it in its
    * cloud-config. There must be at least one such node.
    */
-  readonly nodes?: string | readonly string[] | undefined;
+  readonly nodes?: NodeRefs | undefined;
   /** A state or substate of systemd, such as `running`, `failed` or `inactive`. Default: `active`. */
   readonly state?: string | undefined;
 };
@@ -64,7 +65,9 @@ export class ServiceWaiter extends ClusterWaiter<ClusterStatus> {
       throw new ClusterError('E_CONFIG', message);
     }
     const targets =
-      nodes === undefined ? undefined : await this.#cluster.resolveAll([nodes].flat().join(','));
+      nodes === undefined
+        ? undefined
+        : await this.#cluster.resolveAll(toNodeNames(nodes).join(','));
     const names = targets?.map((node) => node.name);
     const probe = new UnitProbe(this.#cluster, unit, this.#environment, names);
     const explain = async (): Promise<readonly string[]> => {
@@ -80,12 +83,12 @@ export class ServiceWaiter extends ClusterWaiter<ClusterStatus> {
    * Waits until a service accepts TCP connections on a node's port, published or not, by default for a
    * minute. Throws ClusterError E_TIMEOUT, with the states and last log lines of the node's units.
    */
-  async port(target: string, port: number, options: WaitOptions = {}): Promise<void> {
+  async port(target: NodeRef, port: number, options: WaitOptions = {}): Promise<void> {
     if (!Number.isInteger(port) || port < 1 || port > 65_535) {
       const message = `cannot wait for port ${JSON.stringify(port)}: expected a number from 1 to 65535`;
       throw new ClusterError('E_CONFIG', message);
     }
-    const { name } = await this.#cluster.resolve(target, { units: false });
+    const { name } = await this.#cluster.resolve(toNodeName(target), { units: false });
     let lastProblem = 'the first check has not finished';
     const isServed = async (): Promise<boolean> => {
       const node = await this.#cluster.resolve(name, { units: false });
