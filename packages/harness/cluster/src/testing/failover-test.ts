@@ -1,5 +1,5 @@
 // `failoverTest`: vitest's `test` with a pooled cluster whose invariants are checked after the test.
-import { ClusterError, errorMessage } from '@corral/kit';
+import { errorMessage } from '@corral/kit';
 import { apiNames } from '@corral/check';
 import type { ApiName, WorkloadOptions } from '@corral/check';
 import {
@@ -16,6 +16,7 @@ import type { Environment } from '../model/runtime/provider.js';
 import { listServedApis } from '../model/store-settings/v3-setting.js';
 import { ClusterMonitor } from './cluster-monitor.js';
 import { ClusterPool } from './cluster-pool.js';
+import { readChoice } from './read-choice.js';
 import { bootTestCluster, defaultSpec, withFileStore } from './test-cluster.js';
 import { createEvidenceSaver } from './test-failure.js';
 import { locateClusterFile } from './vitest-defaults.js';
@@ -136,16 +137,4 @@ async function checkInvariants(
   if (testError === undefined) return new Error(`an invariant was violated: ${details}`);
   appendToError(testError, `\n  ${details}`);
   return false;
-}
-
-/** Reads an optional environment variable. Throws ClusterError E_CONFIG if its value is not among `choices`. */
-function readChoice<Choice extends string>(
-  environment: Environment,
-  variable: string,
-  choices: readonly Choice[],
-): Choice | undefined {
-  const text = environment[variable] ?? '';
-  const choice = choices.find((candidate) => candidate === text);
-  if (choice !== undefined || text === '') return choice;
-  throw new ClusterError('E_CONFIG', `${variable}=${text}: expected ${choices.join(' or ')}`);
 }
