@@ -213,7 +213,11 @@ describe('the source code', () => {
 
   it('has no focused, statically skipped or retried tests', () => {
     // These files test how Corral reports failed and retried tests.
-    const exempt = ['/stories/failures.story.ts', '/check/failed-tests.test.ts'];
+    const exempt = [
+      '/stories/failures.story.ts',
+      '/stories/kept-clusters.story.ts',
+      '/check/failed-tests.test.ts',
+    ];
     const files = testFiles.filter((path) => !exempt.some((suffix) => path.endsWith(suffix)));
     expect(grep(files, /\b(it|test|describe)\.(only|skip|todo|fails)\b|retry: *[1-9]/)).toEqual([]);
   });

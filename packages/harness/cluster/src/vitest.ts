@@ -3,6 +3,8 @@
 import { test as base } from '@corral/check/vitest';
 import type { Cluster } from './client/cluster.js';
 import { createFailoverTest } from './testing/failover-test.js';
+import { shouldKeepOnFailure } from './testing/kept-clusters.js';
+import { SharedCluster } from './testing/shared-cluster.js';
 import { bootTestCluster, defaultSpec } from './testing/test-cluster.js';
 import type { TestSpec } from './testing/test-cluster.js';
 import { createEvidenceSaver } from './testing/test-failure.js';
@@ -14,14 +16,21 @@ raiseDefaultTimeouts();
  * vitest's `test` with a `cluster` fixture, which is booted when a test uses it and removed
  * afterwards. Configure it through the `spec` fixture: `test.override('spec', { central: 5 })`. The
  * `seed` fixture seeds workloads; set CORRAL_SEED to repeat a run. A failed test saves all units' logs,
- * and the histories of its workloads.
+ * and the histories of its workloads. With CORRAL_KEEP_ON_FAILURE=1, it also keeps its cluster.
  */
 export const test = base
   .extend('spec', defaultSpec)
   .extend('cluster', async ({ spec, task }, { onCleanup }) => {
     const cluster = await boot(spec);
     const saveEvidenceIfFailed = createEvidenceSaver(cluster, task, process.env);
-    onCleanup(() => saveEvidenceIfFailed().finally(() => cluster.down()));
+    onCleanup(async () => {
+      let isKept = false;
+      try {
+        isKept = await saveEvidenceIfFailed();
+      } finally {
+        if (!isKept) await cluster.down();
+      }
+    });
     return cluster;
   });
 
@@ -32,18 +41,31 @@ export const test = base
 export const sharedTest = base
   .extend('spec', { scope: 'file' }, defaultSpec)
   .extend('booted', { scope: 'file' }, async ({ spec }, { onCleanup }) => {
-    const cluster = await boot(spec);
-    onCleanup(() => cluster.down());
-    return cluster;
+    const isReplaceable = shouldKeepOnFailure(process.env);
+    const shared = new SharedCluster(await boot(spec), () => boot(spec), isReplaceable);
+    onCleanup(() => shared.close());
+    return shared.handle;
   })
   .extend('cluster', async ({ booted, task }, { onCleanup }) => {
-    const saveEvidenceIfFailed = createEvidenceSaver(booted, task, process.env);
-    await booted.reset().catch(async (error: unknown) => {
-      if (error instanceof Error) await saveEvidenceIfFailed(error);
+    const shared = SharedCluster.find(booted);
+    const cluster = (await shared?.acquire()) ?? booted;
+    // A cluster that the test file has booted itself cannot be replaced, so it is never kept.
+    const environment = {
+      ...process.env,
+      ...(shared === undefined && { CORRAL_KEEP_ON_FAILURE: '0' }),
+    };
+    const saveEvidenceIfFailed = createEvidenceSaver(cluster, task, environment);
+    const finish = async (fixtureError?: Error): Promise<void> => {
+      const isKept = await saveEvidenceIfFailed(fixtureError);
+      // Replace the cluster at once, because the file's hooks may use or remove `booted` before the next test.
+      if (isKept) await shared?.replace();
+    };
+    await cluster.reset().catch(async (error: unknown) => {
+      if (error instanceof Error) await finish(error);
       throw error;
     });
-    onCleanup(() => saveEvidenceIfFailed());
-    return booted;
+    onCleanup(() => finish());
+    return cluster;
   });
 
 /**

@@ -99,7 +99,14 @@ export async function collectGarbage(
     removed.push(state);
   }
   dockerResourceCount += await sweepOrphans(home, environment, dryRun);
-  const tempDirs = [environment, { TMPDIR: fallbackTempDir(home) }].flatMap(listAbandonedTempDirs);
+  const tempDirs: string[] = [];
+  for (const path of [environment, { TMPDIR: fallbackTempDir(home) }].flatMap(
+    listAbandonedTempDirs,
+  )) {
+    const [kept] = tryOrUndefined(() => listKeptTestClusters(path)) ?? [];
+    if (kept === undefined) tempDirs.push(path);
+    else skipped.push({ path, reason: `the kept cluster of a failed test is still in ${kept}` });
+  }
   const tempDirProcessCount = tempDirs.reduce(
     (sum, dir) => sum + findProcessesUsing(dir).length,
     0,
@@ -133,14 +140,28 @@ function findProcessesUsing(dir: string): readonly ProcessIdentity[] {
   return [...new Map(processes.map((entry) => [entry.pid, entry])).values()];
 }
 
+/** Returns the directories in a temporary directory that may be a CORRAL_HOME. */
+function listHomes(dir: string): readonly string[] {
+  return [dir, ...readdirSync(dir).map((name) => join(dir, name))];
+}
+
+/** Returns the directories of the clusters that failed tests have kept in a temporary directory. */
+function listKeptTestClusters(dir: string): readonly string[] {
+  return listHomes(dir)
+    .flatMap((home) =>
+      (tryOrUndefined(() => listClusters(home)) ?? []).map((name) => new ClusterState(home, name)),
+    )
+    .filter((state) => state.isKeptAfterTest)
+    .map((state) => state.dir);
+}
+
 async function removeAbandonedTempDir(dir: string): Promise<void> {
-  const homes = [dir, ...readdirSync(dir).map((name) => join(dir, name))];
   const mounts = listMountsWithin(dir);
   // Only remove clusters that are really inside `dir`. A symlink or a mount may lead to the user's own clusters.
   const isInside = (path: string): boolean =>
     path.startsWith(`${canonicalPath(dir)}/`) &&
     !mounts.some((mount) => `${path}/`.startsWith(`${mount}/`));
-  for (const home of homes) {
+  for (const home of listHomes(dir)) {
     for (const name of tryOrUndefined(() => Cluster.list(home)) ?? []) {
       const cluster = new Cluster(home, name);
       // If `down` fails, the cluster's processes are killed below.
@@ -152,11 +173,11 @@ async function removeAbandonedTempDir(dir: string): Promise<void> {
 }
 
 /**
- * Whether the cluster has booted, or was kept after a failed boot. A Docker cluster must have
+ * Whether the cluster has booted, or was kept after a failed boot or test. A Docker cluster must have
  * completed a boot. A process cluster counts as soon as its node directories exist.
  */
 function wasBooted(state: ClusterState): boolean {
-  if (state.isKept) return true;
+  if (state.isKept || state.isKeptAfterTest) return true;
   return isDocker(state) ? state.isVerified : state.hasNodeDirs;
 }
 
@@ -242,11 +263,11 @@ export async function recoverClusters(
 
 /**
  * Stops and removes the clusters under `home` whose creating process has exited. Use this only for
- * test clusters, which must not outlive that process.
+ * test clusters, which must not outlive that process unless a failed test has kept them.
  */
 export async function removeAbandonedClusters(home: string): Promise<void> {
   for (const name of Cluster.list(home)) {
-    const { creatorPid } = new ClusterState(home, name);
-    if (!isAlive(creatorPid)) await new Cluster(home, name).down();
+    const state = new ClusterState(home, name);
+    if (!isAlive(state.creatorPid) && !state.isKeptAfterTest) await new Cluster(home, name).down();
   }
 }

@@ -15,6 +15,7 @@ import {
   prependToSearchPath,
   randomPrng,
   systemClock,
+  tryOrUndefined,
 } from '@corral/kit';
 import { errorFields, isOutOfDescriptors } from '@corral/kit/internal';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
@@ -395,11 +396,15 @@ function watchStateDir(secret: string): void {
   });
 }
 
-/** Removes a temporary cluster once its owner has been killed, and ends the commands that the owner ran. */
+/**
+ * Removes a temporary cluster once its owner has been killed, and ends the commands that the owner ran. Spares
+ * a cluster that a failed test has kept in the meantime.
+ */
 function watchOwner(identity: ProcessIdentity): void {
   const timer = systemClock.every(500, () => {
     if (isRunning(identity)) return;
     timer.cancel();
+    if (tryOrUndefined(() => state.isKeptAfterTest) === true) return;
     const reason = `process ${identity.pid}, which owns this temporary cluster, has exited`;
     void RunProcesses.ownedBy(identity)
       .stop()

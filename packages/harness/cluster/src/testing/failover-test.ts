@@ -79,7 +79,8 @@ export function createFailoverTest(testEnvironment: Environment) {
                 new Error(`cannot check the invariants: ${errorMessage(error)}`, { cause: error }),
             );
             if (verdict instanceof Error) failure = verdict;
-            await saveEvidenceIfFailed(failure);
+            const isKept = await saveEvidenceIfFailed(failure);
+            if (isKept) return;
             if (verdict === true && monitor.isReusable) pool.release(spec, cluster);
             else await cluster.down();
           });

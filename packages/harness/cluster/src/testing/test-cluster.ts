@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { warnOfIgnored } from '@corral/check/internal';
+import { appendToError } from '@corral/check/internal/vitest';
 import { currentUserId } from '@corral/kit';
 import { Cluster } from '../client/cluster.js';
 import { removeAbandonedClusters } from '../client/garbage-collection.js';
@@ -11,6 +12,7 @@ import { explainSource, resolvePartialSpec, selectRuntime } from '../client/reso
 import type { PartialSpec } from '../model/planner/up-options.js';
 import { updatePrograms } from './update-programs.js';
 import { announceImageBuild } from './image-build-notice.js';
+import { keepCluster, shouldKeepOnFailure } from './kept-clusters.js';
 
 /**
  * Options for a test's cluster. The default is three central nodes (or as many as the preset has)
@@ -33,6 +35,7 @@ export async function bootTestCluster(
 ): Promise<Cluster> {
   if ('name' in testSpec)
     warnOfIgnored('the cluster fixture', 'the option "spec.name": it chooses a random name');
+  const keepOnFailure = shouldKeepOnFailure(environment);
   const name = `test-${randomBytes(4).toString('hex')}`;
   const resolved = await resolvePartialSpec('fixture', { ...testSpec, name }, environment);
   await updatePrograms(resolved.spec.runtime ?? 'process', environment);
@@ -41,6 +44,7 @@ export async function bootTestCluster(
     home: testHome,
     environment,
     isTemporary: true,
+    keepOnFailure,
     onProgress(progress) {
       announceImageBuild(progress);
       if (progress.kind !== 'warning' || printedWarnings.has(progress.text)) return;
@@ -49,7 +53,10 @@ export async function bootTestCluster(
     },
     spec: resolved.spec,
   }).catch((error: unknown) => {
-    throw explainSource(error, resolved);
+    const explained = explainSource(error, resolved);
+    if (keepOnFailure && explained instanceof Error)
+      appendToError(explained, keepCluster(testHome, name));
+    throw explained;
   });
 }
 

@@ -3,25 +3,38 @@ import { appendToError, locateTestResults, trackWorkloads } from '@corral/check/
 import type { TestContext } from 'vitest';
 import type { Cluster } from '../client/cluster.js';
 import type { Environment } from '../model/runtime/provider.js';
+import {
+  keepCluster,
+  removeClustersOfEarlierAttempts,
+  shouldKeepOnFailure,
+} from './kept-clusters.js';
 import { saveTestLogs } from './save-logs.js';
+import { testHome } from './test-cluster.js';
 
 /**
  * Call this before a test, and call the returned function after it. If the test has failed, or the fixture is
  * about to fail it with `fixtureError`, that function saves the workloads' histories and the cluster's logs,
- * and adds their paths to the error.
+ * and adds their paths to the error. With CORRAL_KEEP_ON_FAILURE, it also keeps the cluster, and then returns
+ * true. The caller must neither remove nor reuse a kept cluster.
  */
 export function createEvidenceSaver(
   cluster: Cluster,
   task: TestContext['task'],
   environment: Environment,
-): (fixtureError?: Error) => Promise<void> {
+): (fixtureError?: Error) => Promise<boolean> {
   const workloads = trackWorkloads(task);
   workloads.claim(cluster);
   return async (fixtureError) => {
+    const shouldKeep = shouldKeepOnFailure(environment);
+    if (shouldKeep) await removeClustersOfEarlierAttempts(testHome, task);
     const [error = fixtureError] = workloads.errors;
-    if (error === undefined) return;
+    if (error === undefined) return false;
     await workloads.save(fixtureError);
     const { dir } = locateTestResults(task.file.filepath, task);
     appendToError(error, `\n  ${await saveTestLogs(cluster, dir, environment)}`);
+    // With `test.fails`, an error means that the test passes.
+    const commands = shouldKeep && task.fails !== true ? keepCluster(testHome, cluster.name) : '';
+    appendToError(error, commands);
+    return commands !== '';
   };
 }

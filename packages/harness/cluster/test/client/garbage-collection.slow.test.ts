@@ -151,6 +151,21 @@ describe('garbage collection of unfinished work', () => {
     expect(readdirSync(home)).toEqual([`corral-work.${livePid}.aaaaaa`]);
   });
 
+  it("keeps a dead test run's directory until the cluster that a failed test has kept is removed", async () => {
+    const environment = { TMPDIR: createTempDir() };
+    const runDir = join(environment.TMPDIR, `corral-work.${spawnSync('true').pid}.aaaaaa`);
+    const state = new ClusterState(join(runDir, 'tests'), 'failed');
+    state.createPlan(testPlan({ name: 'failed' }), 0);
+    writeFileSync(join(runDir, '.corral-work'), '');
+    state.keepAfterTest();
+    const collect = () => collectGarbage(createTempDir(), { dryRun: false, environment });
+
+    expect(await collect()).toMatchObject({ folders: [], skipped: [{ path: runDir }] });
+    expect(state.exists).toBe(true);
+    state.remove();
+    expect(await collect()).toMatchObject({ folders: [runDir] });
+  });
+
   it('skips and reports a cluster that its daemon is already tearing down', async () => {
     const home = createTempDir();
     for (const name of ['dying', 'living']) {

@@ -22,7 +22,7 @@ type StoryRun = {
 
 const root = join(import.meta.dirname, '../../../../..');
 
-export function runStoryBeforeAll(file: string): StoryRun {
+export function runStoryBeforeAll(file: string, variables: NodeJS.ProcessEnv = {}): StoryRun {
   const dir = mkdtempSync(join(tmpdir(), 'corral-story-'));
   let results: readonly Result[] = [];
 
@@ -38,7 +38,14 @@ export function runStoryBeforeAll(file: string): StoryRun {
       '--reporter=json',
       `--outputFile=${report}`,
     ];
-    const env = { ...process.env, CORRAL_RUNTIME: '', CORRAL_STORE: 'corral', CORRAL_API: 'v2' };
+    const env = {
+      ...process.env,
+      CORRAL_RUNTIME: '',
+      CORRAL_STORE: 'corral',
+      CORRAL_API: 'v2',
+      CORRAL_KEEP_ON_FAILURE: '',
+      ...variables,
+    };
     await new Promise((resolve) => execFile(process.execPath, args, { cwd: dir, env }, resolve));
     const { testResults } = JSON.parse(readFileSync(report, 'utf8')) as {
       testResults: { assertionResults: Result[] }[];

@@ -12,6 +12,7 @@ import {
   readFileSync,
   readdirSync,
   renameSync,
+  rmSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -260,6 +261,17 @@ export class ClusterState {
 
   markKept(): void {
     writeFileSync(join(this.dir, 'kept'), '', { mode: 0o600 });
+  }
+
+  /** Whether a test has failed on this cluster, and the user wants to inspect it. No cleanup removes it. */
+  get isKeptAfterTest(): boolean {
+    return findEntry(join(this.dir, 'kept-after-test')) !== undefined;
+  }
+
+  /** Turns the temporary cluster of a test into one that stays until the user removes it. */
+  keepAfterTest(): void {
+    writeFileSync(join(this.dir, 'kept-after-test'), '', { mode: 0o600 });
+    rmSync(join(this.dir, 'owner.json'), { force: true });
   }
 
   /**
