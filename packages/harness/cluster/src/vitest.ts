@@ -100,7 +100,7 @@ export {
   waitForLocalValue,
   waitUntilLeaderless,
 } from './testing/failover-steps.js';
-export { testHome } from './testing/test-cluster.js';
+export { testHome } from './testing/test-home.js';
 export type { TestSpec } from './testing/test-cluster.js';
 export { connectGrpc, getClientUrl } from './testing/node-connections.js';
 export { compactLogs, healBySnapshot, saveSnapshots } from './testing/raft-snapshots.js';

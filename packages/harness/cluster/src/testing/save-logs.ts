@@ -5,7 +5,7 @@ import { errorMessage } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
 import { exportLogs } from '../client/log-export/export-logs.js';
 import type { Environment } from '../model/runtime/provider.js';
-import { testHome } from './test-cluster.js';
+import { testHome } from './test-home.js';
 
 /**
  * Saves the logs in `resultsDir`, and returns a report line with their path. Never rejects, so that the test's

@@ -1,18 +1,16 @@
 // Boots the cluster of a test, with the runtime that the environment selects.
 import { randomBytes } from 'node:crypto';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { warnOfIgnored } from '@corral/check/internal';
 import { appendToError } from '@corral/check/internal/vitest';
-import { currentUserId } from '@corral/kit';
 import { Cluster } from '../client/cluster.js';
 import { removeAbandonedClusters } from '../client/garbage-collection.js';
 import type { Environment } from '../model/runtime/provider.js';
 import { explainSource, resolvePartialSpec, selectRuntime } from '../client/resolve-spec.js';
 import type { PartialSpec } from '../model/planner/up-options.js';
-import { updatePrograms } from './update-programs.js';
 import { announceImageBuild } from './image-build-notice.js';
 import { keepCluster, shouldKeepOnFailure } from './kept-clusters.js';
+import { testHome } from './test-home.js';
+import { updatePrograms } from './update-programs.js';
 
 /**
  * Options for a test's cluster. The default is three central nodes (or as many as the preset has)
@@ -22,9 +20,6 @@ import { keepCluster, shouldKeepOnFailure } from './kept-clusters.js';
 export type TestSpec = Omit<PartialSpec, 'name' | 'clusterFile'>;
 
 export const defaultSpec: TestSpec = {};
-
-/** The CORRAL_HOME of test clusters. All test runs of the current user share it. */
-export const testHome = join(tmpdir(), `corral-tests-${currentUserId()}`);
 
 /** Every test boots a cluster with the same warnings, so each warning is printed only once. */
 const printedWarnings = new Set<string>();

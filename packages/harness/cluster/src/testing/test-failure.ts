@@ -9,7 +9,7 @@ import {
   shouldKeepOnFailure,
 } from './kept-clusters.js';
 import { saveTestLogs } from './save-logs.js';
-import { testHome } from './test-cluster.js';
+import { testHome } from './test-home.js';
 
 /**
  * Call this before a test, and call the returned function after it. If the test has failed, or the fixture is
