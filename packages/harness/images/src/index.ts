@@ -138,6 +138,9 @@ export async function buildImages(
 ): Promise<readonly BuiltImage[]> {
   const { targets = imageTargets, signal } = options;
   const installDir = findInstallDir();
+  // Reject a missing base image before the programs are rebuilt, which may take a while.
+  if (options.base !== undefined && options.pull !== true)
+    await inspectBaseImage(engine, options.base);
   if (options.updatesPrograms === true)
     await updateOutputs(targets.flatMap(listImageOutputs), options);
   const hostNode = isLinuxHost() ? await readPortableNode(process.execPath, options) : undefined;

@@ -48,7 +48,7 @@ async function provideNodeImage(): Promise<void> {
   // Without Docker there is nothing to build, and the test skips itself.
   const { engine } = await findEngineForNodes(environment);
   if (engine === undefined) return;
-  await updatePrograms('docker', environment);
+  await updatePrograms('docker');
   if ((await findNodeImage(engine)) !== undefined) return;
   await buildNodeImage(engine, { environment, setsLatest: false, onStep: announceImageBuild });
 }

@@ -6,7 +6,8 @@ import { promisify } from 'node:util';
 import { afterAll, expect, it } from 'vitest';
 import { Cluster } from '../../src/client/cluster.js';
 import { removeAbandonedClusters } from '../../src/client/garbage-collection.js';
-import { bootTestCluster, testHome } from '../../src/testing/test-cluster.js';
+import { bootTestCluster } from '../../src/testing/test-cluster.js';
+import { testHome } from '../../src/testing/test-home.js';
 import { runStoryBeforeAll } from './run-story.js';
 
 const { dir, findResult } = runStoryBeforeAll('kept-clusters.story.ts', {
