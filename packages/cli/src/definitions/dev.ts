@@ -1,7 +1,7 @@
-// Defines `corral dev`. The implementation is in commands/dev.ts.
+// Defines `corral dev`. The implementation is in commands/dev/.
 import { componentLabels } from '@corral/kit/own-programs';
 import type { Command } from 'commander';
-import type { DevFlags } from '../commands/dev.js';
+import type { DevFlags } from '../commands/dev/options.js';
 import type { Context } from '../context/context.js';
 import { addClusterOptions, addOutputOption } from './options.js';
 
@@ -48,6 +48,6 @@ to the first boot, use corral up --dev --recreate.`,
         ),
     ),
   ).action(async (component: string | undefined, nodes: readonly string[], flags: DevFlags) =>
-    (await import('../commands/dev.js')).runDev(component, nodes, flags, context, exit),
+    (await import('../commands/dev/dev.js')).runDev(component, nodes, flags, context, exit),
   );
 }

@@ -1,0 +1,31 @@
+// Formats the results of `corral dev` as text.
+import type { CodeRolloutReport } from '@corral/cluster';
+import { findComponent } from '@corral/cluster/dev';
+import type { BuiltCode } from '@corral/cluster/dev';
+
+export function describeBuild({ hash, text, modules }: BuiltCode): string {
+  return `${hash} · ${modules} modules, ${Math.round(text.length / 1024)} KiB`;
+}
+
+export function formatSummary(
+  report: CodeRolloutReport,
+  totalMs: number,
+  built: BuiltCode,
+): string {
+  const { component, nodes } = report;
+  const changed = nodes.filter((node) => node.was !== node.now || node.ms > 0);
+  const code = `${component} ${built.hash}`;
+  if (nodes.length === 0) return `no node runs ${component}\n`;
+  if (changed.length === 0) return `no change: ${code} is already on ${joinNodeNames(nodes)}\n`;
+  const isClient = findComponent(component).renewal.by === 'nothing';
+  const verb = isClient ? 'is installed on' : 'is live on';
+  return `${code} ${verb} ${joinNodeNames(changed)} · ${formatSeconds(totalMs)}, build ${formatSeconds(built.ms)}\n`;
+}
+
+export function joinNodeNames(nodes: CodeRolloutReport['nodes']): string {
+  return nodes.map(({ node }) => node).join(' ');
+}
+
+export function formatSeconds(ms: number): string {
+  return `${(ms / 1000).toFixed(ms < 1000 ? 2 : 1)} s`;
+}
