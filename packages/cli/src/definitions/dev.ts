@@ -33,7 +33,8 @@ export function addDevCommand(
 The component is built from packages/**/src and rolled out one node at a time:
 workers first, the leader last. The rollout continues only when the node is up
 and has caught up, and the cluster is as healthy as before. Otherwise that node
-is rolled back to its previous code.
+is rolled back to its previous code. The name locksmith selects both locksmithd
+and locksmithctl, and --inspect then applies to locksmithd.
 
 With --inspect, attach Chrome or VS Code to the printed address. A rollout waits
 while a program is paused there, whereas --reset disconnects the debugger. The

@@ -1,35 +1,21 @@
 // Tests `corral dev` (its output, errors, `--watch` and `--reset`) and `corral upgrade` on a small
 // cluster. They build from a copy of the sources, in which the tests change the version string.
 // Where possible the tests deploy etcdctl, which needs no restart, unlike the store.
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
-import { packageNames } from '@corral/kit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runAsSubprocess, runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
+import { copySources, repository } from './source-tree.js';
 
 // A type check takes about ten seconds, and longer on a shared machine.
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 120_000 });
 
-const repository = join(import.meta.dirname, '../../../..');
 const home = createTempHome(afterAll);
 const tree = join(createTempHome(afterAll), 'tree');
 const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 const urlsByNode = new Map<string, string>();
-
-function copyTree(): void {
-  for (const name of packageNames(repository)) {
-    mkdirSync(join(tree, 'packages', name), { recursive: true });
-    for (const part of ['src', 'package.json']) {
-      const path = join('packages', name, part);
-      cpSync(join(repository, path), join(tree, path), { recursive: true });
-    }
-  }
-  cpSync(join(repository, 'tsconfig.base.json'), join(tree, 'tsconfig.base.json'));
-  cpSync(join(repository, 'package.json'), join(tree, 'package.json'));
-  symlinkSync(join(repository, 'node_modules'), join(tree, 'node_modules'));
-}
 
 const versionFiles = {
   'kv-raft': 'packages/kv-raft/src/config/version.ts',
@@ -61,7 +47,7 @@ async function fetchVersion(node: string): Promise<string> {
 }
 
 beforeAll(async () => {
-  copyTree();
+  copySources(tree);
   const args = ['up', 'hack', '--central', '1', '--workers', '1', '-o', 'json'];
   const { code, stdout, stderr } = await corral(...args);
   expect(code, stderr).toBe(0);

@@ -51,7 +51,7 @@ export type BuiltinProgram = {
     readonly validator?: string;
     /**
      * Other names that `corral dev` accepts for the component, such as those of libraries that only
-     * this program uses.
+     * this program uses. If several components share an alias, `corral dev` deploys them all.
      */
     readonly aliases?: readonly string[];
   };
@@ -195,6 +195,7 @@ export const builtinPrograms = [
       name: 'locksmithd',
       renewal: { by: 'unit', unit: 'locksmithd.service', end: 'stop' },
       validator: 'locksmithd/check-options',
+      aliases: ['locksmith'],
     },
   },
   {

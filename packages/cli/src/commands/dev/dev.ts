@@ -1,6 +1,7 @@
 // Implements `corral dev`, which builds a component from the working tree and rolls it out to
 // running nodes, once or after every change. `--reset` restores the installed code.
 import { TypeChecker, components, findComponent, findWorkingTree } from '@corral/cluster/dev';
+import { selectComponents } from '@corral/cluster/internal';
 import type { Context } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { readOutputFormat } from '../../options/output-format.js';
@@ -29,16 +30,18 @@ export async function runDev(
   if (componentName === 'cli')
     throw new UsageError('the cli runs on no node; to rebuild it: npm run package');
   const component = findComponent(componentName);
+  const selection = selectComponents(componentName);
   const tree = findWorkingTree(flags.from ?? import.meta.dirname);
   const cluster = await openCluster(undefined, flags, context);
   const nodes = await resolveNodeNames(cluster, component, targets);
   const shouldCheckTypes = flags.check ?? flags.watch === true;
   const checker = shouldCheckTypes
-    ? new TypeChecker(component, tree, { isAwaited: flags.watch !== true })
+    ? new TypeChecker(selection, tree, { isAwaited: flags.watch !== true })
     : undefined;
   const session = new DevSession({
     cluster,
-    component,
+    name: selection.length > 1 ? componentName : component.name,
+    components: selection,
     tree,
     nodes,
     checker,

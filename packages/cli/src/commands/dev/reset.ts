@@ -1,8 +1,9 @@
 // Implements `corral dev --reset`, which restores the installed code.
 import { requestedSettings } from '@corral/cluster';
 import type { Cluster, CodeRolloutReport } from '@corral/cluster';
-import { components, lookUpComponent } from '@corral/cluster/dev';
+import { components } from '@corral/cluster/dev';
 import type { Component } from '@corral/cluster/dev';
+import { selectComponents } from '@corral/cluster/internal';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
@@ -23,7 +24,8 @@ export async function reset(
 ): Promise<void> {
   if (flags.watch === true) throw new UsageError('--reset and --watch cannot be used together');
   if (flags.inspect === true) throw new UsageError('--reset and --inspect cannot be used together');
-  const namedComponent = componentName === undefined ? undefined : lookUpComponent(componentName);
+  const namedComponents = componentName === undefined ? [] : selectComponents(componentName);
+  const [namedComponent] = namedComponents;
   const nodeTargets =
     componentName === undefined || namedComponent !== undefined
       ? targets
@@ -35,7 +37,7 @@ export async function reset(
     const selected =
       namedComponent === undefined
         ? components.filter(appliesToTargets(nodeTargets))
-        : [namedComponent];
+        : namedComponents;
     const nodes = await resolveNodeNames(cluster, namedComponent, nodeTargets);
     for (const [i, component] of selected.entries()) {
       const laterBootComponents = selected

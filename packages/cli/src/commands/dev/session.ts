@@ -1,7 +1,8 @@
-// Builds a component, rolls it out, and prints the result.
+// Builds the selected components, rolls them out, and prints the result.
 import type { Cluster, CodeRolloutReport } from '@corral/cluster';
 import { buildComponent } from '@corral/cluster/dev';
 import type { BuiltCode, Component, TypeChecker, TypeReport } from '@corral/cluster/dev';
+import { runsOn } from '@corral/cluster/internal';
 import type { Context } from '../../context/context.js';
 import { printOut } from '../../context/context.js';
 import { printObject } from '../../render/objects.js';
@@ -19,7 +20,10 @@ const leadershipWarning =
 
 type DevSessionOptions = {
   readonly cluster: Cluster;
-  readonly component: Component;
+  /** The name of the selection, for the progress output. */
+  readonly name: string;
+  /** One component, or a client and its daemon. */
+  readonly components: readonly Component[];
   readonly tree: string;
   readonly nodes: readonly string[] | undefined;
   readonly checker: TypeChecker | undefined;
@@ -27,6 +31,8 @@ type DevSessionOptions = {
   readonly format: ResultFormat;
   readonly context: Context;
 };
+
+type Progress = ReturnType<typeof createProgress>;
 
 export class DevSession {
   readonly #options: DevSessionOptions;
@@ -36,46 +42,87 @@ export class DevSession {
     this.#options = options;
   }
 
-  /** Builds the component and rolls it out. The type check, if any, runs concurrently. */
+  /** Builds the components and rolls them out. The type check, if any, runs concurrently. */
   deploy(): Promise<void> {
     return withRolloutTimeout(this.#options, (signal) => this.#deploy(signal));
   }
 
   async #deploy(signal: AbortSignal): Promise<void> {
-    const { cluster, component, tree, nodes, checker, flags, format, context } = this.#options;
+    const { name, nodes, checker, flags, format, context } = this.#options;
     const startedAt = performance.now();
-    const progress = createProgress(flags, context, `corral dev ${component.name}`);
+    const elapsedMs = (): number => Math.round(performance.now() - startedAt);
+    const progress = createProgress(flags, context, `corral dev ${name}`);
     try {
       checker?.cancel();
-      progress.on({ kind: 'step', name: 'build', state: 'started' });
-      const built = await buildComponent(component, tree);
-      progress.on({
-        kind: 'step',
-        name: 'build',
-        state: 'done',
-        ms: built.ms,
-        text: describeBuild(built),
-      });
+      const builds = await this.#build(progress);
       const typeCheck = checker?.check();
-      const report = await cluster.dev({
-        component: component.name,
-        text: built.text,
-        inspect: flags.inspect,
-        nodes,
-        onProgress: progress.on,
-        signal,
-      });
-      const totalMs = Math.round(performance.now() - startedAt);
-      if (format === 'table') printOut(context, formatSummary(report, totalMs, built));
-      await this.#announceInspectors(report, progress);
+      const reports: CodeRolloutReport[] = [];
+      // Start with the daemon, which comes last, so that its client stays unchanged if it is rolled back.
+      for (const built of builds.toReversed()) {
+        const report = await this.#rollOut(built, nodes, progress, signal);
+        reports.unshift(report);
+        if (format === 'table' && (nodes === undefined || report.nodes.length > 0))
+          printOut(context, formatSummary(report, elapsedMs(), built));
+        await this.#announceInspectors(report, progress);
+      }
+      const totalMs = elapsedMs();
       // In watch mode, do not wait for the type check, so that it does not delay the next rebuild.
       const reportingTypes =
         typeCheck === undefined ? undefined : reportTypeCheck(typeCheck, flags, context, signal);
       const typeReport = flags.watch === true ? undefined : await reportingTypes;
-      await this.#print({ ...report, built, totalMs, typeReport });
+      await this.#print({ builds, reports, totalMs, typeReport });
     } finally {
       progress.close();
     }
+  }
+
+  async #build(progress: Progress): Promise<readonly BuiltCode[]> {
+    const { components, tree } = this.#options;
+    const builds: BuiltCode[] = [];
+    progress.on({ kind: 'step', name: 'build', state: 'started' });
+    for (const component of components) builds.push(await buildComponent(component, tree));
+    const text = builds.map(describeBuild).join('; ');
+    progress.on({ kind: 'step', name: 'build', state: 'done', ms: sumMs(builds), text });
+    return builds;
+  }
+
+  async #rollOut(
+    { component, text }: BuiltCode,
+    nodes: readonly string[] | undefined,
+    progress: Progress,
+    signal: AbortSignal,
+  ): Promise<CodeRolloutReport> {
+    const { cluster, components, flags } = this.#options;
+    const skipped = nodes === undefined ? [] : await this.#findNodesToSkip(component, nodes);
+    for (const { node, why } of skipped)
+      progress.on({ kind: 'warning', text: `${node} ${why}: skipped` });
+    const isDebugTarget = component === components.at(-1);
+    const report = await cluster.dev({
+      component: component.name,
+      text,
+      inspect: isDebugTarget && flags.inspect,
+      nodes: nodes?.filter((name) => !skipped.some(({ node }) => node === name)),
+      onProgress: progress.on,
+      signal,
+    });
+    return { ...report, skipped: [...skipped, ...report.skipped] };
+  }
+
+  /**
+   * Returns the named nodes to leave out, because the rollout would reject them. A node that does not run a
+   * daemon still gets the daemon's client.
+   */
+  async #findNodesToSkip(
+    component: Component,
+    names: readonly string[],
+  ): Promise<CodeRolloutReport['skipped']> {
+    const { cluster, components } = this.#options;
+    if (component === components[0]) return [];
+    const { nodes } = await cluster.status();
+    return nodes
+      .filter((node) => names.includes(node.name) && node.state === 'running')
+      .filter((node) => !runsOn(component, node))
+      .map(({ name }) => ({ node: name, why: `does not run ${component.program}` }));
   }
 
   /**
@@ -84,13 +131,13 @@ export class DevSession {
    */
   async #announceInspectors(
     { component, inspectors = [] }: CodeRolloutReport,
-    progress: ReturnType<typeof createProgress>,
+    progress: Progress,
   ): Promise<void> {
     const { cluster, format, context } = this.#options;
     const text = inspectors
       .map(({ node, address }) => `the inspector of ${node} listens on ${address}\n`)
       .join('');
-    if (text === this.#inspectorsText) return;
+    if (text === '' || text === this.#inspectorsText) return;
     this.#inspectorsText = text;
     if (format === 'table') printOut(context, `${text}${attachInstructions}`);
     if (component !== 'kv-raft') return;
@@ -100,24 +147,30 @@ export class DevSession {
       progress.on({ kind: 'warning', text: leadershipWarning });
   }
 
-  async #print(
-    result: CodeRolloutReport & {
-      readonly built: BuiltCode;
-      readonly totalMs: number;
-      readonly typeReport: TypeReport | undefined;
-    },
-  ): Promise<void> {
+  /** Prints one document, which describes the first component. Any further components are under `others`. */
+  async #print(result: {
+    readonly builds: readonly BuiltCode[];
+    readonly reports: readonly CodeRolloutReport[];
+    readonly totalMs: number;
+    readonly typeReport: TypeReport | undefined;
+  }): Promise<void> {
     const { format, context, cluster } = this.#options;
     if (format !== 'json' && format !== 'yaml') return;
-    const { built, totalMs, typeReport, ms, ...report } = result;
-    const timings = { build: built.ms, roll: ms, total: totalMs };
-    const types = typeReport ?? null;
+    const { builds, reports, totalMs, typeReport } = result;
+    const [first, ...others] = reports.map(({ ms: _ms, ...report }) => report);
+    const inspectors = reports.at(-1)?.inspectors;
     await printObject(context, format, {
       schema: 1,
       cluster: cluster.name,
-      ...report,
-      timings,
-      types,
+      ...first,
+      ...(inspectors && { inspectors }),
+      ...(others.length > 0 && { others }),
+      timings: { build: sumMs(builds), roll: sumMs(reports), total: totalMs },
+      types: typeReport ?? null,
     });
   }
+}
+
+function sumMs(steps: readonly { readonly ms: number }[]): number {
+  return steps.reduce((sum, { ms }) => sum + ms, 0);
 }

@@ -21,18 +21,22 @@ export type TypeReport =
 
 const linePattern = /^(.+?)\((\d+),(\d+)\): error (TS\d+: .*)$/;
 
-/** Type-checks one component with tsc. Checks after the first are incremental, and therefore faster. */
+/** Type-checks components with tsc. Checks after the first are incremental, and therefore faster. */
 export class TypeChecker {
-  readonly #component: Component;
+  readonly #components: readonly Component[];
   readonly #tree: string;
   readonly #tempDir: string;
   readonly #isAwaited: boolean;
   #running: ChildProcess | undefined;
 
   /** Set `isAwaited` if the caller waits for the result. Otherwise tsc runs at a lower priority. */
-  constructor(component: Component, tree: string, options: { readonly isAwaited: boolean }) {
+  constructor(
+    components: Component | readonly Component[],
+    tree: string,
+    options: { readonly isAwaited: boolean },
+  ) {
     this.#isAwaited = options.isAwaited;
-    this.#component = component;
+    this.#components = [components].flat();
     this.#tree = tree;
     this.#tempDir = makeTempDir();
   }
@@ -109,7 +113,7 @@ export class TypeChecker {
           ...Object.fromEntries(packagePaths),
         },
       },
-      files: [locateSource(this.#tree, this.#component.entry)],
+      files: this.#components.map(({ entry }) => locateSource(this.#tree, entry)),
     };
   }
 }

@@ -55,10 +55,16 @@ export function findUnit({ renewal }: Component): string | undefined {
   return renewal.by === 'unit' ? renewal.unit : undefined;
 }
 
-export function lookUpComponent(nameOrAlias: string): Component | undefined {
-  return components.find(
+/** Returns every component with this name or alias. `locksmith` selects two. */
+export function selectComponents(nameOrAlias: string): readonly Component[] {
+  return components.filter(
     ({ name, aliases }) => name === nameOrAlias || aliases.includes(nameOrAlias),
   );
+}
+
+/** Returns the first component with this name or alias. */
+export function lookUpComponent(nameOrAlias: string): Component | undefined {
+  return selectComponents(nameOrAlias)[0];
 }
 
 /** Like `lookUpComponent`, but throws ClusterError E_USAGE with a list of the valid names. */

@@ -1,0 +1,111 @@
+// Tests that `corral dev --watch` follows a changing working tree and nodes that come and go, and that
+// `corral dev locksmith` deploys both of its programs.
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Cluster } from '@corral/cluster';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { createTempHome, runInProcess } from '../run-cli.js';
+import type { RunResult } from '../run-cli.js';
+import { copySources } from './source-tree.js';
+
+vi.setConfig({ testTimeout: 180_000, hookTimeout: 120_000 });
+
+const home = createTempHome(afterAll);
+const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
+const pollOptions = { timeout: 60_000, interval: 250 };
+
+function createTree(): string {
+  return copySources(join(createTempHome(onTestFinished), 'tree'));
+}
+
+/** Runs `corral dev --watch` until the test ends. Returns a function that reads its output so far. */
+function startWatch(tree: string, ...args: readonly string[]): () => string {
+  const interrupt = new AbortController();
+  let output = '';
+  const append = (text: string): void => void (output += text);
+  const result = runInProcess(['dev', ...args, '--watch', '--no-check', '--from', tree], {
+    home,
+    signal: interrupt.signal,
+    onStdout: append,
+    onStderr: append,
+  });
+  onTestFinished(async () => {
+    interrupt.abort();
+    await result;
+    await corral('start');
+    await corral('fault', 'heal', '--all');
+    await corral('dev', '--reset');
+  });
+  return () => output;
+}
+
+/** Changes the program whose source is `file`, so that it prints `text` when it starts. */
+function printAtStart(tree: string, file: string, text: string): void {
+  appendFileSync(join(tree, file), `console.log('${text}');\n`);
+}
+
+beforeAll(async () => {
+  const config = join(home, 'central.yaml');
+  writeFileSync(
+    config,
+    `#cloud-config
+coreos:
+  update:
+    reboot-strategy: etcd-lock
+  units:
+    - name: etcd2.service
+      command: start
+`,
+  );
+  const args = ['--central', '1', '--workers', '1', '--cloud-config', `central=${config}`];
+  const { code, stderr } = await corral('up', 'watched', ...args);
+  expect(code, stderr).toBe(0);
+});
+
+afterAll(async () => {
+  await corral('down', '--all');
+});
+
+describe('corral dev locksmith', () => {
+  const readPrograms = async (): Promise<readonly string[]> =>
+    Object.keys((await Cluster.attach(home, 'watched').resolve('n1')).dev);
+
+  it('deploys and resets both programs, and describes locksmithctl at the top of its JSON', async () => {
+    const { code, stdout, stderr } = await corral('dev', 'locksmith', 'n1', '-o', 'json');
+    const deployedPrograms = await readPrograms();
+    await corral('dev', '--reset', 'locksmith');
+
+    expect(code, stderr).toBe(0);
+    expect(deployedPrograms).toEqual(['locksmithctl', 'locksmithd']);
+    expect(JSON.parse(stdout)).toMatchObject({
+      schema: 1,
+      component: 'locksmithctl',
+      program: 'locksmithctl',
+      nodes: [{ node: 'n1' }],
+      others: [{ component: 'locksmithd', nodes: [{ node: 'n1' }] }],
+    });
+    expect(await readPrograms()).toEqual([]);
+  });
+
+  it('installs locksmithctl on a named node that does not run the daemon', async () => {
+    const { code, stdout, stderr } = await corral('dev', 'locksmith', 'w1');
+    await corral('dev', '--reset', 'locksmith');
+
+    expect(code, stderr).toBe(0);
+    expect(stdout).toMatch(/^locksmithctl \w+ is installed on w1 .*\n$/);
+    expect(stderr).toContain('w1 does not run locksmithd: skipped');
+  });
+
+  it('deploys an edit to the daemon with --watch, and opens its inspector with --inspect', async () => {
+    const tree = createTree();
+    const readOutput = startWatch(tree, 'locksmith', '--inspect');
+    await expect.poll(readOutput, pollOptions).toMatch(/the inspector of n1 listens|E_USAGE/);
+    expect(readOutput()).toContain('the inspector of n1 listens');
+
+    printAtStart(tree, 'packages/coreos/locksmith/src/locksmithd/main.ts', 'edited daemon');
+
+    await expect
+      .poll(async () => (await corral('logs', '--unit', 'locksmithd')).stdout, pollOptions)
+      .toContain('edited daemon');
+  });
+});
