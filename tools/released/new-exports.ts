@@ -2,4 +2,6 @@
 // A name that only Corral's own packages need belongs in `@corral/NAME/internal` instead.
 
 /** By entry point, under the package's current name. Empty it after recording a release. */
-export const intendedNewExports: Readonly<Record<string, readonly string[]>> = {};
+export const intendedNewExports: Readonly<Record<string, readonly string[]>> = {
+  '@corral/cluster/dev': ['watchTree'],
+};

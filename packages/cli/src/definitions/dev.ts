@@ -17,7 +17,7 @@ export function addDevCommand(
         .description('build a component from the working tree and roll it out to the running nodes')
         .argument('[component]', componentLabels.join(', '))
         .argument('[nodes...]', 'node names or roles (default: all nodes that run the component)')
-        .option('-w, --watch', 'rebuild and roll out whenever a source file changes, until Ctrl-C')
+        .option('-w, --watch', 'rebuild and roll out whenever the sources change, until Ctrl-C')
         .option('--inspect', 'accept a debugger on 127.0.0.1 (for long-running programs)')
         .option('--reset', 'restore the installed code: dev --reset [component] [nodes...]')
         .option(

@@ -6,13 +6,14 @@ import { Cluster } from '@corral/cluster';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
-import { copySources } from './source-tree.js';
+import { copySources, writeSource } from './source-tree.js';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 120_000 });
 
 const home = createTempHome(afterAll);
 const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 const pollOptions = { timeout: 60_000, interval: 250 };
+const etcdctlMain = 'packages/etcd/etcd-client/src/etcdctl/main.ts';
 
 function createTree(): string {
   return copySources(join(createTempHome(onTestFinished), 'tree'));
@@ -64,6 +65,24 @@ coreos:
 
 afterAll(async () => {
   await corral('down', '--all');
+});
+
+describe('corral dev --watch', () => {
+  it('recovers from a failed build when a package is added, and deploys edits to that package', async () => {
+    const tree = createTree();
+    const runEtcdctl = async () => (await corral('exec', 'n1', '--', 'etcdctl', '-v')).stdout;
+    appendFileSync(join(tree, etcdctlMain), `import '@corral/added';\n`);
+    const readOutput = startWatch(tree, 'etcdctl');
+    await expect.poll(readOutput, pollOptions).toContain('E_DEV_BUILD');
+
+    const exports = { '.': { '@corral/source': './src/index.ts' } };
+    writeSource(tree, 'packages/etcd/added/src/index.ts', `console.log('first');\n`);
+    writeSource(tree, 'packages/etcd/added/package.json', JSON.stringify({ exports }));
+    await expect.poll(runEtcdctl, pollOptions).toContain('first');
+    printAtStart(tree, 'packages/etcd/added/src/index.ts', 'second');
+
+    await expect.poll(runEtcdctl, pollOptions).toContain('second');
+  });
 });
 
 describe('corral dev locksmith', () => {

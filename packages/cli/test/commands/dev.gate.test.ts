@@ -334,7 +334,7 @@ describe('corral dev --watch', () => {
     });
 
     expect(code, stderr).toBe(130);
-    expect(stderr).toContain(`watching ${tree}/packages/**/src; press Ctrl-C to stop`);
+    expect(stderr).toContain(`watching ${tree}; press Ctrl-C to stop`);
     expect(stdout.match(/is installed on n1/g)).toHaveLength(2);
     expect(buildErrors).toHaveLength(1);
     const { stdout: version } = await corral('exec', 'n1', '--', 'etcdctl', '--version');

@@ -1,5 +1,5 @@
 // Implements `corral dev --watch`, which deploys again after every change to the working tree.
-import { Coalescer, listSourceDirs, watchSources } from '@corral/cluster/dev';
+import { Coalescer, watchTree } from '@corral/cluster/dev';
 import { errorMessage, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
@@ -25,14 +25,13 @@ export async function watchUntilInterrupted(
     }
   };
   const coalescer = new Coalescer({ clock: systemClock, quietMs: debounceMs, run });
-  const watcher = watchSources(
-    listSourceDirs(tree),
+  const watcher = watchTree(
+    tree,
     () => coalescer.poke(),
     (error) => printErr(context, `warning: some changes will be missed: ${errorMessage(error)}\n`),
   );
   await watcher.ready;
-  if (flags.quiet !== true)
-    printErr(context, `watching ${tree}/packages/**/src; press Ctrl-C to stop\n`);
+  if (flags.quiet !== true) printErr(context, `watching ${tree}; press Ctrl-C to stop\n`);
   coalescer.poke();
   await new Promise<void>((resolve) => {
     if (context.signal.aborted) resolve();

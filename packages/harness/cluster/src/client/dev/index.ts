@@ -6,5 +6,5 @@ export { lookUpComponent, components, findComponent } from '../../daemon/dev/com
 export type { Component, ComponentName } from '../../daemon/dev/components.js';
 export { TypeChecker } from './type-check.js';
 export type { TypeReport } from './type-check.js';
-export { Coalescer, listSourceDirs, watchSources } from './watch.js';
+export { Coalescer, listSourceDirs, watchSources, watchTree } from './watch.js';
 export * from './deprecated.js';

@@ -1,23 +1,33 @@
 // Tests which source changes the watcher reports, and how changes are coalesced into runs.
+import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Coalescer, listSourceDirs, watchSources } from '../../../src/client/dev/watch.js';
+import {
+  Coalescer,
+  listSourceDirs,
+  watchSources,
+  watchTree,
+} from '../../../src/client/dev/watch.js';
 import { createTestTree } from '../../daemon/dev/test-tree.js';
 
 /** `next()` waits for a new change, or resolves at once if one has arrived since the previous call. */
-async function recordChanges(dirs: readonly string[]): Promise<{
+async function recordChanges(treeOrDirs: string | readonly string[]): Promise<{
   next(): Promise<void>;
   readonly paths: readonly string[];
 }> {
   const paths: string[] = [];
   let consumedCount = 0;
   let wake = (): void => undefined;
-  const watcher = watchSources(dirs, (path) => {
+  const onChange = (path: string): void => {
     paths.push(path);
     wake();
-  });
+  };
+  const watcher =
+    typeof treeOrDirs === 'string'
+      ? watchTree(treeOrDirs, onChange, assert.ifError)
+      : watchSources(treeOrDirs, onChange);
   onTestFinished(() => watcher.close());
   await watcher.ready;
   return {
@@ -89,7 +99,7 @@ describe('watching sources', () => {
       it.each(['deleted', 'moved away'])('reports changes if the original was %s', async (fate) => {
         const { dir, write } = createTestTree();
         write('packages/kit/src/deep/old.ts', '');
-        const { paths } = await recordChanges(listSourceDirs(dir));
+        const { paths } = await recordChanges(dir);
         const [original, copy] = [join(dir, replaced), join(dir, 'copy')];
         const restored = join(dir, 'packages/kit/src/deep/restored.ts');
         cpSync(original, copy, { recursive: true });
@@ -117,6 +127,89 @@ describe('watching sources', () => {
     await changes.next();
 
     expect(new Set(changes.paths)).toEqual(new Set([join(dir, 'packages/kit/src/greeting.ts')]));
+  });
+});
+
+describe('watching a working tree', () => {
+  const lockFile = 'node_modules/.package-lock.json';
+
+  it.each([
+    'packages/kit/package.json',
+    'packages/kit/data/table.json',
+    'packages/kit/src/page.tsx',
+    'packages/kit/src/helper.js',
+    'packages/kit/src/banner.txt',
+    'packages/kit/src/dist/index.ts',
+    'packages/added/src/index.ts',
+    'packages/group/added/src/deep/index.ts',
+    lockFile,
+  ])('reports each write to %s', async (file) => {
+    const { dir, write } = createTestTree();
+    const changes = await recordChanges(dir);
+
+    write(file, 'first');
+    await changes.next();
+    write(file, 'the second');
+    await changes.next();
+
+    expect(new Set(changes.paths)).toEqual(new Set([join(dir, file)]));
+  });
+
+  it('follows a package that moves, and reports its removal', async () => {
+    const { dir, write } = createTestTree();
+    const { paths } = await recordChanges(dir);
+    const moved = join(dir, 'packages/group/kit');
+    const countReports = (): number => paths.filter((path) => path.endsWith('late.ts')).length;
+
+    mkdirSync(join(dir, 'packages/group'));
+    renameSync(join(dir, 'packages/kit'), moved);
+    await expect.poll(() => paths).toContain(join(moved, 'src/index.ts'));
+    write('packages/group/kit/src/late.ts', '');
+    await expect.poll(countReports).toBeGreaterThan(0);
+    const countBeforeRemoval = countReports();
+    rmSync(moved, { recursive: true });
+
+    await expect.poll(countReports).toBeGreaterThan(countBeforeRemoval);
+  });
+
+  it('reports the end of an installation that replaces node_modules, but not its start', async () => {
+    const { dir, write } = createTestTree();
+    write(lockFile, '{}');
+    const changes = await recordChanges(dir);
+
+    rmSync(join(dir, 'node_modules'), { recursive: true });
+    write('node_modules/dependency/index.js', '');
+    write('packages/kit/src/marker.ts', '');
+    await changes.next();
+    const pathsBeforeEnd = [...changes.paths];
+    write(lockFile, '{ "packages": {} }');
+
+    await expect.poll(() => changes.paths).toContain(join(dir, lockFile));
+    expect(pathsBeforeEnd).not.toContain(join(dir, lockFile));
+  });
+
+  it('ignores build output, tests and temporary files', async () => {
+    const { dir, write } = createTestTree();
+    const ignoredFiles = [
+      'dist/index.js',
+      '.cache/build.json',
+      'node_modules/.cache/build.json',
+      ...['dist/index.js', 'dist-test/a.js', '.cache/a.json', 'test/a.ts', 'a.tsbuildinfo'].map(
+        (file) => `packages/kit/${file}`,
+      ),
+      ...['a.test.ts', '.a.ts.swp', 'a.ts~', 'a.ts___jb_tmp___', 'a.ts.tmp.12', 'sedX1b2c3'].map(
+        (file) => `packages/kit/src/${file}`,
+      ),
+    ];
+    // Create the directories first, so that an event for an ignored file would precede the marker's.
+    for (const file of ignoredFiles) write(file, '');
+    const changes = await recordChanges(dir);
+
+    for (const file of ignoredFiles) write(file, 'changed');
+    write('packages/kit/src/marker.ts', '');
+    await changes.next();
+
+    expect(new Set(changes.paths)).toEqual(new Set([join(dir, 'packages/kit/src/marker.ts')]));
   });
 });
 
