@@ -1,6 +1,6 @@
 // Tests that `corral dev --watch` follows a changing working tree and nodes that come and go, and that
 // `corral dev locksmith` deploys both of its programs.
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -14,6 +14,7 @@ const home = createTempHome(afterAll);
 const corral = (...args: readonly string[]): Promise<RunResult> => runInProcess(args, { home });
 const pollOptions = { timeout: 60_000, interval: 250 };
 const etcdctlMain = 'packages/etcd/etcd-client/src/etcdctl/main.ts';
+const storeMain = 'packages/kv-raft/src/main.ts';
 
 function createTree(): string {
   return copySources(join(createTempHome(onTestFinished), 'tree'));
@@ -42,8 +43,16 @@ function startWatch(tree: string, ...args: readonly string[]): () => string {
 
 /** Changes the program whose source is `file`, so that it prints `text` when it starts. */
 function printAtStart(tree: string, file: string, text: string): void {
-  appendFileSync(join(tree, file), `console.log('${text}');\n`);
+  writeSource(tree, file, `console.log('${text}');\n${readFileSync(join(tree, file), 'utf8')}`);
 }
+
+async function readHashes(program: string): Promise<Readonly<Record<string, unknown>>> {
+  const { nodes } = await Cluster.attach(home, 'watched').status({ units: false });
+  return Object.fromEntries(nodes.map(({ name, dev }) => [name, dev[program]]));
+}
+
+const listBuilds = (output: string): readonly string[] =>
+  [...output.matchAll(/ok build +([0-9a-f]{12})/g)].map(([, hash = '']) => hash);
 
 beforeAll(async () => {
   const config = join(home, 'central.yaml');
@@ -83,6 +92,34 @@ describe('corral dev --watch', () => {
 
     await expect.poll(runEtcdctl, pollOptions).toContain('second');
   });
+
+  it.each([
+    { down: 'fault kill w1', up: 'fault heal --all', nodes: [] },
+    { down: 'fault pause w1', up: 'fault heal --all', nodes: ['w1', 'n1'] },
+    { down: 'node stop w1', up: 'node start w1', nodes: ['w1'] },
+    { down: 'fault kill n1', up: 'node start n1', nodes: [] },
+    { down: 'stop', up: 'start', nodes: [] },
+  ])(
+    'deploys the last working build after $down and $up, to the nodes $nodes',
+    async ({ down, up, nodes }) => {
+      const tree = createTree();
+      const readOutput = startWatch(tree, 'kv-raft', ...nodes);
+      await expect.poll(readOutput, pollOptions).toContain('is live on');
+      expect((await corral(...down.split(' '))).code).toBe(0);
+      printAtStart(tree, storeMain, 'edited');
+      await expect.poll(() => listBuilds(readOutput()), pollOptions).toHaveLength(2);
+      appendFileSync(join(tree, storeMain), 'const = 1;\n');
+      await expect.poll(readOutput, pollOptions).toContain('E_DEV_BUILD');
+
+      const { code, stderr } = await corral(...up.split(' '));
+
+      expect(code, stderr).toBe(0);
+      const hash = listBuilds(readOutput())[1];
+      await expect
+        .poll(() => readHashes('etcd2'), pollOptions)
+        .toEqual({ n1: nodes.length === 1 ? undefined : hash, w1: hash });
+    },
+  );
 });
 
 describe('corral dev locksmith', () => {

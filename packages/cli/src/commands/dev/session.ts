@@ -3,11 +3,13 @@ import type { Cluster, CodeRolloutReport } from '@corral/cluster';
 import { buildComponent } from '@corral/cluster/dev';
 import type { BuiltCode, Component, TypeChecker, TypeReport } from '@corral/cluster/dev';
 import { runsOn } from '@corral/cluster/internal';
+import { hasErrorCode, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printOut } from '../../context/context.js';
 import { printObject } from '../../render/objects.js';
 import type { ResultFormat } from '../../options/output-format.js';
 import { createProgress } from '../../options/options.js';
+import { Backlog, hasQuorum } from './backlog.js';
 import { withRolloutTimeout } from './options.js';
 import type { DevFlags } from './options.js';
 import { describeBuild, formatSummary } from './summary.js';
@@ -37,6 +39,7 @@ type Progress = ReturnType<typeof createProgress>;
 export class DevSession {
   readonly #options: DevSessionOptions;
   #inspectorsText = '';
+  #backlog = new Backlog([]);
 
   constructor(options: DevSessionOptions) {
     this.#options = options;
@@ -47,20 +50,37 @@ export class DevSession {
     return withRolloutTimeout(this.#options, (signal) => this.#deploy(signal));
   }
 
-  async #deploy(signal: AbortSignal): Promise<void> {
-    const { name, nodes, checker, flags, format, context } = this.#options;
+  /** Rolls out the last build that did not fail to the nodes that missed it and are back. */
+  async catchUp(): Promise<void> {
+    const backlog = this.#backlog;
+    if (backlog.isEmpty) return;
+    // Ignore an error, because the cluster may be restarting, and the caller tries again.
+    const status = await this.#options.cluster.status().catch(() => undefined);
+    const nodes = status === undefined ? [] : backlog.takeReturnedNodes(status, systemClock.now());
+    if (nodes.length === 0) return;
+    await withRolloutTimeout(this.#options, (signal) => this.#deploy(signal, nodes));
+  }
+
+  /** With `returnedNodes`, rolls out the backlog's code to those nodes instead of building. */
+  async #deploy(signal: AbortSignal, returnedNodes?: readonly string[]): Promise<void> {
+    const { name, flags, format, context } = this.#options;
+    const nodes = returnedNodes ?? this.#options.nodes;
+    const checker = returnedNodes === undefined ? this.#options.checker : undefined;
+    const previousBacklog = this.#backlog;
     const startedAt = performance.now();
     const elapsedMs = (): number => Math.round(performance.now() - startedAt);
     const progress = createProgress(flags, context, `corral dev ${name}`);
     try {
       checker?.cancel();
-      const builds = await this.#build(progress);
+      if (returnedNodes === undefined) this.#backlog = new Backlog(await this.#build(progress));
+      const { builds } = this.#backlog;
       const typeCheck = checker?.check();
       const reports: CodeRolloutReport[] = [];
       // Start with the daemon, which comes last, so that its client stays unchanged if it is rolled back.
       for (const built of builds.toReversed()) {
         const report = await this.#rollOut(built, nodes, progress, signal);
         reports.unshift(report);
+        for (const { node } of report.skipped) this.#backlog.add(node, built.component);
         if (format === 'table' && (nodes === undefined || report.nodes.length > 0))
           printOut(context, formatSummary(report, elapsedMs(), built));
         await this.#announceInspectors(report, progress);
@@ -71,9 +91,27 @@ export class DevSession {
         typeCheck === undefined ? undefined : reportTypeCheck(typeCheck, flags, context, signal);
       const typeReport = flags.watch === true ? undefined : await reportingTypes;
       await this.#print({ builds, reports, totalMs, typeReport });
+    } catch (error) {
+      // Do not give code that was rolled back to the nodes that return later.
+      if (hasErrorCode(error, 'E_DEV_WORSE')) this.#backlog = previousBacklog;
+      else if (returnedNodes !== undefined || this.#backlog !== previousBacklog)
+        await this.#postponeIfDown(nodes);
+      throw error;
     } finally {
       progress.close();
     }
+  }
+
+  /** Adds the nodes of a failed rollout to the backlog, if a node that is down may have caused the failure. */
+  async #postponeIfDown(names: readonly string[] | undefined): Promise<void> {
+    const { cluster, components, flags, context } = this.#options;
+    if (flags.watch !== true || context.signal.aborted) return;
+    const status = await cluster.status({ units: false }).catch(() => undefined);
+    if (status === undefined) return;
+    const nodes = status.nodes.filter(({ name }) => names?.includes(name) ?? true);
+    if (hasQuorum(status) && nodes.every(({ state }) => state === 'running')) return;
+    for (const { name } of nodes)
+      for (const component of components) this.#backlog.add(name, component);
   }
 
   async #build(progress: Progress): Promise<readonly BuiltCode[]> {
@@ -110,19 +148,22 @@ export class DevSession {
 
   /**
    * Returns the named nodes to leave out, because the rollout would reject them. A node that does not run a
-   * daemon still gets the daemon's client.
+   * daemon still gets the daemon's client. With `--watch`, a node that is down does not hold up the others.
    */
   async #findNodesToSkip(
     component: Component,
     names: readonly string[],
   ): Promise<CodeRolloutReport['skipped']> {
-    const { cluster, components } = this.#options;
-    if (component === components[0]) return [];
-    const { nodes } = await cluster.status();
-    return nodes
-      .filter((node) => names.includes(node.name) && node.state === 'running')
-      .filter((node) => !runsOn(component, node))
-      .map(({ name }) => ({ node: name, why: `does not run ${component.program}` }));
+    const { cluster, components, flags } = this.#options;
+    const [isOptional, skipsDownNodes] = [component !== components[0], flags.watch === true];
+    if (!isOptional && !skipsDownNodes) return [];
+    const { nodes } = await cluster.status({ units: isOptional });
+    return nodes.flatMap(({ name, state, units }) => {
+      if (!names.includes(name)) return [];
+      if (state !== 'running') return skipsDownNodes ? [{ node: name, why: `is ${state}` }] : [];
+      if (!isOptional || runsOn(component, { units })) return [];
+      return [{ node: name, why: `does not run ${component.program}` }];
+    });
   }
 
   /**

@@ -1,4 +1,5 @@
-// Implements `corral dev --watch`, which deploys again after every change to the working tree.
+// Implements `corral dev --watch`, which deploys again after every change to the working tree, and
+// brings a node up to date when it returns.
 import { Coalescer, watchTree } from '@corral/cluster/dev';
 import { errorMessage, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
@@ -9,6 +10,8 @@ import type { DevSession } from './session.js';
 
 /** How long `--watch` waits for further changes before it builds. Editors write a file in several steps. */
 const debounceMs = 20;
+/** How often `--watch` checks whether a node that has missed a rollout is back. */
+const catchUpIntervalMs = 1_000;
 
 export async function watchUntilInterrupted(
   session: DevSession,
@@ -16,9 +19,12 @@ export async function watchUntilInterrupted(
   flags: DevFlags,
   context: Context,
 ): Promise<void> {
+  let needsBuild = true;
   const run = async (): Promise<void> => {
+    const shouldBuild = needsBuild;
+    needsBuild = false;
     try {
-      await session.deploy();
+      await (shouldBuild ? session.deploy() : session.catchUp());
     } catch (error) {
       if (context.signal.aborted) return;
       await reportError(error, context, { format: flags.output, verbose: flags.verbose === true });
@@ -27,16 +33,19 @@ export async function watchUntilInterrupted(
   const coalescer = new Coalescer({ clock: systemClock, quietMs: debounceMs, run });
   const watcher = watchTree(
     tree,
-    () => coalescer.poke(),
+    () => {
+      needsBuild = true;
+      coalescer.poke();
+    },
     (error) => printErr(context, `warning: some changes will be missed: ${errorMessage(error)}\n`),
   );
   await watcher.ready;
   if (flags.quiet !== true) printErr(context, `watching ${tree}; press Ctrl-C to stop\n`);
-  coalescer.poke();
-  await new Promise<void>((resolve) => {
-    if (context.signal.aborted) resolve();
-    context.signal.addEventListener('abort', () => resolve(), { once: true });
-  });
+  const { signal } = context;
+  while (!signal.aborted) {
+    coalescer.poke();
+    await systemClock.sleep(catchUpIntervalMs, { signal }).catch(() => undefined);
+  }
   watcher.close();
   await coalescer.close();
 }
