@@ -36,6 +36,8 @@ export type ProcessRequest = {
    * detect that its parent has exited.
    */
   readonly onReady: (() => void) | undefined;
+  /** Receives each notification that the process writes to the readiness pipe, such as STATUS=text. */
+  readonly onNotification?: ((text: string) => void) | undefined;
   /**
    * If set, the process runs inside the node's root directory as this account. The request's paths
    * and environment are then relative to that root.
@@ -114,8 +116,8 @@ const descriptorsPerStart = 16;
 
 export const hostProcessManager: ProcessManager = {
   start(request) {
-    const { onReady } = request;
-    return startProcess(request, onReady && ((pipe) => watchForReady(pipe, onReady)));
+    const { onReady, onNotification } = request;
+    return startProcess(request, onReady && ((pipe) => watchPipe(pipe, onReady, onNotification)));
   },
   signalGroup: (group, signal) => sendSignal(-group, signal),
   signalProcess: (pid, signal) => sendSignal(pid, signal),
@@ -239,11 +241,16 @@ function buildCommand({
   };
 }
 
-function watchForReady(pipe: Duplex, onReady: () => void): void {
+function watchPipe(
+  pipe: Duplex,
+  onReady: () => void,
+  onNotification?: (text: string) => void,
+): void {
   let text = '';
   pipe.on('error', () => undefined);
   pipe.on('data', (data: Buffer) => {
     text = (text + data.toString()).slice(-256);
+    onNotification?.(data.toString());
     if (text.includes('READY=1')) onReady();
   });
 }

@@ -31,6 +31,8 @@ type MainProcessOptions = {
   readonly onExit: (exit: ProcessExit) => void;
   /** Receives the service's STATUS= text. */
   readonly onStatus: (text: string) => void;
+  /** Called when the service requests at least this much more time to start (EXTEND_TIMEOUT_USEC=). */
+  readonly onExtendTimeout: (delayMs: number) => void;
   readonly onWatchdogTimeout: () => void;
 };
 
@@ -115,7 +117,9 @@ export class MainProcess {
       pid,
       exited,
       begun: programStarted,
-    } = commands.spawn(line, isCorralServer ? markReady : undefined);
+    } = commands.spawn(line, isCorralServer ? markReady : undefined, {}, (text) =>
+      this.#onNotification(text),
+    );
     const reportFailure = (exit: ProcessExit): CommandFailedError => {
       commands.logExit(exit);
       return new CommandFailedError(line.path, exit);
@@ -173,10 +177,12 @@ export class MainProcess {
   }
 
   #onNotification(text: string): void {
-    const { processes, onExit, onStatus } = this.#options;
+    const { processes, onExit, onStatus, onExtendTimeout } = this.#options;
     const notification = parseNotification(text);
     const status = notification.get('STATUS');
     if (status !== undefined) onStatus(status);
+    const extensionUs = Number(notification.get('EXTEND_TIMEOUT_USEC'));
+    if (Number.isSafeInteger(extensionUs)) onExtendTimeout(extensionUs / 1000);
     const mainPid = Number(notification.get('MAINPID') ?? NaN);
     const main = Number.isInteger(mainPid) ? processes.find(mainPid) : undefined;
     if (

@@ -59,6 +59,8 @@ export class RunningService {
   #killCause: { readonly result: ServiceResult; readonly description: string } | undefined;
   /** The service's last STATUS= text. */
   #status: string | undefined;
+  /** Postpones the timeout of the start in progress. Undefined if the service is not starting. */
+  #extendStartTimeout: ((delayMs: number) => void) | undefined;
   #stopping: Promise<void> | undefined;
   /** The cleanup after an exit, which the next start waits for. */
   #cleanup: Promise<void> = Promise.resolve();
@@ -86,6 +88,7 @@ export class RunningService {
           this.state.set(active, sub, { reason: this.#status });
         }
       },
+      onExtendTimeout: (delayMs) => this.#extendStartTimeout?.(delayMs),
       onWatchdogTimeout: () => this.#killWithResult('watchdog', service.watchdogSignal),
     });
   }
@@ -126,13 +129,21 @@ export class RunningService {
     this.#exitDuringStart = undefined;
     this.#killCause = undefined;
     this.#status = undefined;
-    const deadline = clock.setTimer(service.timeoutStartMs, () => {
+    const onTimeout = (): void => {
       startup.isTimedOut = true;
       this.#startController.abort();
       // KillMode= may leave the start command running, and the start would wait for it forever.
       // Follow up with SIGKILL.
       void this.#processes.terminate().then(() => this.#processes.signalAll('SIGKILL'));
-    });
+    };
+    let timeoutAt = clock.now() + service.timeoutStartMs;
+    let deadline = clock.setTimer(service.timeoutStartMs, onTimeout);
+    this.#extendStartTimeout = (delayMs) => {
+      if (clock.now() + delayMs <= timeoutAt) return;
+      timeoutAt = clock.now() + delayMs;
+      deadline.cancel();
+      deadline = clock.setTimer(delayMs, onTimeout);
+    };
     try {
       if (!(await this.#runCommands())) return 'done';
     } catch (error) {
@@ -149,6 +160,7 @@ export class RunningService {
       return startup.isTimedOut ? 'timeout' : 'failed';
     } finally {
       deadline.cancel();
+      this.#extendStartTimeout = undefined;
       this.#isStarting = false;
     }
     if (!this.#shouldRun()) return 'canceled';

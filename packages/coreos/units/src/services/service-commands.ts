@@ -131,19 +131,15 @@ export class ServiceCommands {
     line: ExecLine,
     onReady: (() => void) | undefined,
     extraEnvironment: Environment = {},
+    onNotification?: (text: string) => void,
   ): StartedProcess {
     const { builder, processes } = this.#options;
     if (this.#isClosed) throw new Error('canceled');
     const main = processes.program?.inside ?? processes.mainPid;
     const mainPidVariable = main === undefined ? {} : { MAINPID: String(main) };
     try {
-      return processes.start(
-        builder.build(line, onReady, {
-          ...this.#sharedEnvironment,
-          ...mainPidVariable,
-          ...extraEnvironment,
-        }),
-      );
+      const environment = { ...this.#sharedEnvironment, ...mainPidVariable, ...extraEnvironment };
+      return processes.start({ ...builder.build(line, onReady, environment), onNotification });
     } catch (error) {
       if (!(error instanceof ExecError)) throw error;
       const exit = { code: error.exitCode, signal: null, problem: error.message };

@@ -127,6 +127,22 @@ describe('services that use sd_notify', () => {
   });
 
   it.each([
+    [60, 60],
+    [1, 10],
+  ])('applies EXTEND_TIMEOUT_USEC= of %i s, and times out after %i s', async (extension, limit) => {
+    await using node = nodeWithService('Type=notify\nTimeoutStartSec=10\nExecStart=/a');
+
+    const start = node.supervisor.start('a.service');
+    await node.advance(0);
+    node.processes.notify('/a', `EXTEND_TIMEOUT_USEC=${extension * 1_000_000}`);
+    await node.advance(limit * 1_000 - 1);
+    const stateBefore = node.stateOf('a.service');
+    await node.advance(1);
+
+    expect([stateBefore, await start]).toEqual(['activating', 'timeout']);
+  });
+
+  it.each([
     [{ code: 0 }, 'protocol'],
     [{ signal: 'SIGSEGV' }, 'core-dump'],
   ] as const)('fails if the process exits with %j before it is ready', async (exit, result) => {
