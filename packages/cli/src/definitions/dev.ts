@@ -19,6 +19,7 @@ export function addDevCommand(
         .argument('[nodes...]', 'node names or roles (default: all nodes that run the component)')
         .option('-w, --watch', 'rebuild and roll out whenever the sources change, until Ctrl-C')
         .option('--inspect', 'accept a debugger on 127.0.0.1 (for long-running programs)')
+        .option('--inspect-brk', 'like --inspect, but wait for the debugger before any code runs')
         .option('--reset', 'restore the installed code: dev --reset [component] [nodes...]')
         .option(
           '--from <dir>',
@@ -40,6 +41,9 @@ With --inspect, attach Chrome or VS Code to the printed address. A rollout waits
 while a program is paused there, whereas --reset disconnects the debugger. The
 inspector stays open, also across restarts, until --reset, or a rollout of that
 component to that node without --inspect.
+
+With --inspect-brk, the program restarts and waits for a debugger, so its health
+is not checked. Later restarts do not wait. Name a node to keep the quorum.
 
 With --check or --watch, type errors are reported but do not stop the rollout.
 To see which code each node runs, use corral status -o wide.

@@ -120,6 +120,22 @@ describe('corral dev --watch', () => {
         .toEqual({ n1: nodes.length === 1 ? undefined : hash, w1: hash });
     },
   );
+
+  it('restarts a waiting member with --inspect-brk only if its code has changed', async () => {
+    const tree = createTree();
+    const readOutput = startWatch(tree, 'kv-raft', 'n1', '--inspect-brk');
+    const listResults = () =>
+      readOutput().match(/is waiting for a debugger on n1|no change|E_\w+/g);
+    const waiting = 'is waiting for a debugger on n1';
+    await expect.poll(readOutput, pollOptions).toMatch(/the inspector of n1 listens on 127/);
+
+    printAtStart(tree, etcdctlMain, 'unrelated');
+    await expect.poll(listResults, pollOptions).toEqual([waiting, 'no change']);
+    printAtStart(tree, storeMain, 'edited');
+
+    await expect.poll(listResults, pollOptions).toEqual([waiting, 'no change', waiting]);
+    expect((await corral('dev', '--reset')).code).toBe(0);
+  });
 });
 
 describe('corral dev locksmith', () => {

@@ -284,6 +284,8 @@ describe('corral dev', () => {
     ],
     [['dev', 'etcdctl', '--inspect'], 2, /only long-running programs can be/],
     [['dev', '--reset', '--inspect'], 2, /--reset and --inspect cannot be used together/],
+    [['dev', 'etcdctl', '--inspect-brk'], 2, /only long-running programs can be/],
+    [['dev', '--reset', '--inspect-brk'], 2, /--reset and --inspect-brk cannot be used together/],
     [['dev', '--reset', '--watch'], 2, /--reset and --watch cannot be used together/],
   ] as const)('rejects %j', async (args, exitCode, message) => {
     const { code, stdout, stderr } = await corral(...args);

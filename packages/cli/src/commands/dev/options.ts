@@ -10,6 +10,7 @@ import { findNode, splitNodeList } from '../../options/options.js';
 export type DevFlags = CommonOptions & {
   readonly watch?: boolean;
   readonly inspect?: boolean;
+  readonly inspectBrk?: boolean;
   readonly reset?: boolean;
   readonly from?: string;
   /** Whether to run the type checker. By default it runs only with `watch`, in the background. */

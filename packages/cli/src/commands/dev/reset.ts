@@ -24,6 +24,8 @@ export async function reset(
 ): Promise<void> {
   if (flags.watch === true) throw new UsageError('--reset and --watch cannot be used together');
   if (flags.inspect === true) throw new UsageError('--reset and --inspect cannot be used together');
+  if (flags.inspectBrk === true)
+    throw new UsageError('--reset and --inspect-brk cannot be used together');
   const namedComponents = componentName === undefined ? [] : selectComponents(componentName);
   const [namedComponent] = namedComponents;
   const nodeTargets =

@@ -1,5 +1,5 @@
 // Builds the selected components, rolls them out, and prints the result.
-import type { Cluster, CodeRolloutReport } from '@corral/cluster';
+import type { Cluster, CodeRolloutReport, DevOptions } from '@corral/cluster';
 import { buildComponent } from '@corral/cluster/dev';
 import type { BuiltCode, Component, TypeChecker, TypeReport } from '@corral/cluster/dev';
 import { runsOn } from '@corral/cluster/internal';
@@ -39,6 +39,8 @@ type Progress = ReturnType<typeof createProgress>;
 export class DevSession {
   readonly #options: DevSessionOptions;
   #inspectorsText = '';
+  /** The code that was last started with `--inspect-brk`. */
+  #debuggedText: string | undefined;
   #backlog = new Backlog([]);
 
   constructor(options: DevSessionOptions) {
@@ -78,11 +80,13 @@ export class DevSession {
       const reports: CodeRolloutReport[] = [];
       // Start with the daemon, which comes last, so that its client stays unchanged if it is rolled back.
       for (const built of builds.toReversed()) {
-        const report = await this.#rollOut(built, nodes, progress, signal);
+        const debugging = this.#chooseDebugging(built, returnedNodes !== undefined);
+        const report = await this.#rollOut(built, { nodes, ...debugging, signal }, progress);
+        if (debugging.inspectBrk) this.#debuggedText = built.text;
         reports.unshift(report);
         for (const { node } of report.skipped) this.#backlog.add(node, built.component);
         if (format === 'table' && (nodes === undefined || report.nodes.length > 0))
-          printOut(context, formatSummary(report, elapsedMs(), built));
+          printOut(context, formatSummary(report, elapsedMs(), built, debugging.inspectBrk));
         await this.#announceInspectors(report, progress);
       }
       const totalMs = elapsedMs();
@@ -124,24 +128,35 @@ export class DevSession {
     return builds;
   }
 
+  /**
+   * Applies `--inspect` and `--inspect-brk` to the daemon, and not to its client. With `--watch`, a save that
+   * leaves the daemon's code unchanged does not make it wait again.
+   */
+  #chooseDebugging(
+    { component, text }: BuiltCode,
+    isCatchUp: boolean,
+  ): { readonly inspect: boolean; readonly inspectBrk: boolean } {
+    const { components, flags } = this.#options;
+    const { inspect = false, inspectBrk = false } = component === components.at(-1) ? flags : {};
+    const needsRestart = isCatchUp || text !== this.#debuggedText;
+    return { inspect: inspect || inspectBrk, inspectBrk: inspectBrk && needsRestart };
+  }
+
   async #rollOut(
     { component, text }: BuiltCode,
-    nodes: readonly string[] | undefined,
+    { nodes, ...options }: Pick<DevOptions, 'nodes' | 'inspect' | 'inspectBrk' | 'signal'>,
     progress: Progress,
-    signal: AbortSignal,
   ): Promise<CodeRolloutReport> {
-    const { cluster, components, flags } = this.#options;
+    const { cluster } = this.#options;
     const skipped = nodes === undefined ? [] : await this.#findNodesToSkip(component, nodes);
     for (const { node, why } of skipped)
       progress.on({ kind: 'warning', text: `${node} ${why}: skipped` });
-    const isDebugTarget = component === components.at(-1);
     const report = await cluster.dev({
       component: component.name,
       text,
-      inspect: isDebugTarget && flags.inspect,
       nodes: nodes?.filter((name) => !skipped.some(({ node }) => node === name)),
       onProgress: progress.on,
-      signal,
+      ...options,
     });
     return { ...report, skipped: [...skipped, ...report.skipped] };
   }

@@ -11,6 +11,7 @@ export function formatSummary(
   report: CodeRolloutReport,
   totalMs: number,
   built: BuiltCode,
+  waitsForDebugger: boolean,
 ): string {
   const { component, nodes } = report;
   const changed = nodes.filter((node) => node.was !== node.now || node.ms > 0);
@@ -18,7 +19,8 @@ export function formatSummary(
   if (nodes.length === 0) return `no node runs ${component}\n`;
   if (changed.length === 0) return `no change: ${code} is already on ${joinNodeNames(nodes)}\n`;
   const isClient = findComponent(component).renewal.by === 'nothing';
-  const verb = isClient ? 'is installed on' : 'is live on';
+  const serviceVerb = waitsForDebugger ? 'is waiting for a debugger on' : 'is live on';
+  const verb = isClient ? 'is installed on' : serviceVerb;
   return `${code} ${verb} ${joinNodeNames(changed)} · ${formatSeconds(totalMs)}, build ${formatSeconds(built.ms)}\n`;
 }
 

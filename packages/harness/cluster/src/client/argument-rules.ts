@@ -162,6 +162,7 @@ export const clusterRules = {
       text: true,
       nodes: true,
       inspect: true,
+      inspectBrk: true,
       bootLater: true,
       onProgress: true,
       signal: true,

@@ -37,6 +37,11 @@ export type DevOptions = {
    * has the addresses. Only for long-running programs.
    */
   readonly inspect?: boolean | undefined;
+  /**
+   * Like `inspect`, but restarts the program, which then waits for a debugger before any of its code runs.
+   * The deployment resolves once the program is waiting, without a health check. Later restarts do not wait.
+   */
+  readonly inspectBrk?: boolean | undefined;
   /** Nodes that are about to boot anyway. They are not restarted, and run the code from their next boot. */
   readonly bootLater?: readonly NodeRef[];
   readonly onProgress?: ((event: RolloutEvent) => void) | undefined;
@@ -56,18 +61,28 @@ export async function deployCode(
   const { component, onProgress: onEvent, signal } = options;
   const nodes = options.nodes && toNodeNames(options.nodes);
   const bootLater = toNodeNames(options.bootLater ?? []);
-  const inspect = options.inspect === true && options.text !== undefined;
-  if (inspect) requireInspectable(findComponent(component));
+  const call = chooseDevCall(options);
+  if (call !== 'dev') requireInspectable(findComponent(component));
   const [text, sourceMap = ''] = options.text === undefined ? [] : splitAtSourceMap(options.text);
   const sourceMapFile = sourceMap === '' ? undefined : join(state.dir, `map-${randomUUID()}`);
   const params = { component, text, sourceMapFile, nodes, bootLater };
   try {
     if (sourceMapFile !== undefined) writeFileSync(sourceMapFile, sourceMap);
-    const rollout = daemon.call(inspect ? 'devWithInspector' : 'dev', params, { onEvent, signal });
+    const rollout = daemon.call(call, params, { onEvent, signal });
     return await awaitRollout(daemon, rollout, signal);
   } finally {
     if (sourceMapFile !== undefined) rmSync(sourceMapFile, { force: true });
   }
+}
+
+function chooseDevCall({
+  text,
+  inspect,
+  inspectBrk,
+}: DevOptions): 'dev' | 'devWithInspector' | 'devWithInspectorBrk' {
+  if (text === undefined) return 'dev';
+  if (inspectBrk === true) return 'devWithInspectorBrk';
+  return inspect === true ? 'devWithInspector' : 'dev';
 }
 
 /** Rolls out the settings of `spec` that the running cluster lacks. Throws as `deployCode` does. */

@@ -256,8 +256,10 @@ const handlers: CallHandlers = {
     await removeNode(controller, node, warningEmitter(context), user);
     return controller.nodes.status();
   },
-  dev: (params, context) => deployCode(params, context, false),
-  devWithInspector: (params, context) => deployCode(params, context, true),
+  dev: (params, context) => deployCode(params, context, {}),
+  devWithInspector: (params, context) => deployCode(params, context, { inspect: true }),
+  devWithInspectorBrk: (params, context) =>
+    deployCode(params, context, { inspect: true, inspectBrk: true }),
   async set({ settings }, context) {
     await changeSettings(
       controller,
@@ -313,11 +315,17 @@ function withRolloutEvent(text: string, context: CallContext): CallContext {
 function deployCode(
   { component, text: code, sourceMapFile, nodes, bootLater }: DaemonCalls['dev']['words'],
   context: CallContext,
-  inspect: boolean,
+  debugging: { readonly inspect?: boolean; readonly inspectBrk?: boolean },
 ): Promise<DaemonCalls['dev']['answer']> {
   const sourceMap = sourceMapFile === undefined ? '' : readFileSync(sourceMapFile, 'utf8');
   const text = code === undefined ? undefined : `${code}${sourceMap}`;
-  const request = { component: findComponent(component), text, names: nodes, bootLater, inspect };
+  const request = {
+    component: findComponent(component),
+    text,
+    names: nodes,
+    bootLater,
+    ...debugging,
+  };
   return changeCode(controller, request, withRolloutEvent(`new code for ${component}`, context));
 }
 

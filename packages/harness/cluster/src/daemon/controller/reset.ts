@@ -5,6 +5,11 @@ import { clearStore } from '../../model/store-adapters/contents.js';
 import { bootTimeoutMs, withProgressTimeout } from '../../model/runtime/boot-timeout.js';
 import { assessHealth, leaderOf, votersOf } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
+import { opensInspector } from '../../model/installation/inspector-code.js';
+import type { NodeHandle } from '../../model/runtime/runtime.js';
+import { toUnitStatus } from '../../model/status/unit-status.js';
+import { storeUnit } from '../../model/store-settings/store-unit.js';
+import { isStoreWaitingForDebugger } from '../dev/start-for-debugger.js';
 import { BootTracker } from './boot-tracker.js';
 import { verifyCluster } from './boot.js';
 import { unreachableError } from './membership.js';
@@ -32,7 +37,7 @@ export async function resetCluster(context: ResetContext): Promise<readonly Pres
     isRemoved: () => false,
     start: async (name) => {
       const { state } = await getHandle(name).inspect({ units: false });
-      if (state !== 'running') await context.start(name);
+      await (state === 'running' ? endWaitForDebugger(getHandle(name)) : context.start(name));
     },
   });
   await tracker.waitForStarts(plan.nodes, 'the nodes to start').finally(() => healing);
@@ -57,6 +62,14 @@ export async function resetCluster(context: ResetContext): Promise<readonly Pres
   await verifiedNodes.refresh();
   await verifyCluster(context, verifiedNodes);
   return spared;
+}
+
+/** Restarts a store that is waiting for a debugger. Only the start that `corral dev` causes waits. */
+async function endWaitForDebugger(node: NodeHandle): Promise<void> {
+  if (!opensInspector(node.devDir, 'etcd2')) return;
+  const { units } = await node.inspect({ units: true, fresh: true });
+  if (isStoreWaitingForDebugger({ units: units.map(toUnitStatus) }))
+    await node.restartUnit(storeUnit);
 }
 
 /**

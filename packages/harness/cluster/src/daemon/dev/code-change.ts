@@ -1,5 +1,6 @@
 // The `NodeChange` that deploys new code for one program.
 import { ClusterError } from '@corral/kit';
+import type { Clock } from '@corral/kit';
 import type { NodeChange, Version } from '../rollout/node-change.js';
 import type { DiscoveryHandle, NodeHandle, NodeState } from '../../model/runtime/runtime.js';
 import type { NodeStatus } from '../../model/status/status.js';
@@ -10,9 +11,10 @@ import {
   removeCode,
   writeCode,
 } from '../../model/installation/code-files.js';
-import { withInspector } from '../../model/installation/inspector-code.js';
+import { waitingStatus, withInspector } from '../../model/installation/inspector-code.js';
 import { runsOn } from './components.js';
 import type { Component } from './components.js';
+import { isStoreWaitingForDebugger, startForDebugger } from './start-for-debugger.js';
 
 /** How long etcd must stay healthy after a restart, to catch code that crashes on its first heartbeats. */
 export const storeMinHealthyMs = 100;
@@ -30,6 +32,8 @@ export type CodeChangeOptions = {
   readonly text: string | undefined;
   /** Whether the program opens an inspector. */
   readonly inspect?: boolean | undefined;
+  /** Whether the restarted program waits for a debugger before it runs. Requires `inspect`. */
+  readonly inspectBrk?: boolean | undefined;
   /** Nodes that are about to boot anyway, and are therefore not restarted. */
   readonly bootLater?: readonly string[] | undefined;
 };
@@ -42,13 +46,17 @@ export class CodeChange implements NodeChange {
   readonly unit: string | undefined;
   readonly bootUnit: string | undefined;
   readonly minHealthyMs: number;
+  readonly leavesUnitDown: boolean;
   readonly #options: CodeChangeOptions;
+  readonly #clock: Clock;
   /** The code that each node had before the change, by node name. `undo` restores it. */
   readonly #previousCode = new Map<string, string | undefined>();
 
-  constructor(options: CodeChangeOptions) {
+  constructor(options: CodeChangeOptions, clock: Clock) {
     const { component, text } = options;
     this.#options = options;
+    this.#clock = clock;
+    this.leavesUnitDown = options.inspectBrk === true;
     this.version = toCodeVersion(text);
     this.title = `${component.name} ${this.version ?? 'the installed code'}`;
     this.unit = findWatchedUnit(component);
@@ -61,16 +69,22 @@ export class CodeChange implements NodeChange {
     return runsOn(component, node) ? undefined : `does not run ${component.program}`;
   }
 
+  /** A member that waits for a debugger may be the reason for a missing quorum, and its restart ends the wait. */
+  mayRestoreQuorum(node: NodeStatus): boolean {
+    return this.unit === storeUnit && isStoreWaitingForDebugger(node);
+  }
+
   getVersion({ devDir }: NodeHandle): Version {
     return toCodeVersion(readCode(devDir, this.#options.component.program));
   }
 
   /**
    * Whether the node already has this code. Compares the whole text, because a new comment changes the source
-   * map but not the hash.
+   * map but not the hash. A program that is to wait for a debugger always needs a restart.
    */
   isAppliedTo(node: NodeHandle): boolean {
     const options = this.#options;
+    if (options.inspectBrk === true) return false;
     return readCode(node.devDir, options.component.program) === prepareCode(node, options);
   }
 
@@ -79,15 +93,28 @@ export class CodeChange implements NodeChange {
     state: NodeState,
     units: NodeStatus['units'],
   ): Promise<string | undefined> {
-    const { component, bootLater = [] } = this.#options;
+    const { component, bootLater = [], inspectBrk = false } = this.#options;
+    const { inspectorAccess: access } = node;
+    const text = prepareCode(node, this.#options);
     this.#previousCode.set(node.plan.name, readCode(node.devDir, component.program));
-    await this.#install(node, prepareCode(node, this.#options));
+    await this.#install(node, text);
     if (state !== 'running') return state;
     if (component.renewal.by === 'nothing' || !runsOn(component, { units }))
       return `applies at the next start of ${component.program}`;
     if (bootLater.includes(node.plan.name)) return 'applies at the next boot';
-    await this.#restart(node);
-    return undefined;
+    if (!inspectBrk || text === undefined || access === undefined) {
+      await this.#restart(node);
+      return undefined;
+    }
+    await startForDebugger({
+      program: component.program,
+      text,
+      access,
+      install: (code) => this.#install(node, code),
+      start: () => this.#restart(node),
+      clock: this.#clock,
+    });
+    return waitingStatus;
   }
 
   async undo(node: NodeHandle): Promise<void> {

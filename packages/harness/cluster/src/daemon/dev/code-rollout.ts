@@ -12,6 +12,7 @@ import { discoveryName } from './components.js';
 import type { Component } from './components.js';
 import type { Inspector } from './inspector-relays.js';
 import { restartDiscovery } from './restart-discovery.js';
+import { startForDebugger } from './start-for-debugger.js';
 import type { DiscoveryHandle } from '../../model/runtime/runtime.js';
 import { readCode, removeCode, writeCode } from '../../model/installation/code-files.js';
 
@@ -38,7 +39,7 @@ export async function rollOutCode(
   rolloutEnv: RolloutEnvironment,
 ): Promise<CodeRolloutReport> {
   const { component, text, names } = request;
-  const change = new CodeChange(request);
+  const change = new CodeChange(request, rolloutEnv.clock);
   // When removing deployed code (`text` is undefined), accept nodes in any state, even those that are down.
   const result = await runRollout(change, { names, inAnyState: text === undefined }, rolloutEnv);
   const { nodes, skipped, ms } = result;
@@ -57,9 +58,9 @@ export async function rollOutDiscovery(
   rolloutEnv: Pick<RolloutEnvironment, 'clock' | 'emit' | 'debuggers' | 'signal'>,
 ): Promise<CodeRolloutReport> {
   if (await waitForDebuggers(rolloutEnv)) rolloutEnv.signal.throwIfAborted();
-  const { component } = request;
+  const { component, inspectBrk = false } = request;
   const text = prepareCode(discovery, request);
-  const { devDir } = discovery;
+  const { devDir, inspectorAccess: access } = discovery;
   const { program } = component;
   const report = { component: component.name, program, code: toCodeVersion(text), skipped: [] };
   if (devDir === undefined) {
@@ -72,7 +73,8 @@ export async function rollOutDiscovery(
     was: toCodeVersion(previousCode),
     now: toCodeVersion(text),
   };
-  if (previousCode === text) return { ...report, nodes: [{ ...versions, ms: 0 }], ms: 0 };
+  if (previousCode === text && !inspectBrk)
+    return { ...report, nodes: [{ ...versions, ms: 0 }], ms: 0 };
   const install = (code: string | undefined): void =>
     code === undefined ? removeCode(devDir, program) : writeCode(devDir, program, code);
   const change = {
@@ -80,6 +82,11 @@ export async function rollOutDiscovery(
     noun: 'code',
     summary: `${versions.was ?? 'installed code'} → ${versions.now ?? 'installed code'}`,
     apply: () => install(text),
+    start: () => {
+      if (!inspectBrk || text === undefined || access === undefined) return discovery.start();
+      const start = (): Promise<void> => discovery.start({ waitsForDebugger: true });
+      return startForDebugger({ program, text, access, install, start, clock: rolloutEnv.clock });
+    },
     undo: () => install(previousCode),
   } as const;
   const ms = await restartDiscovery(change, discovery, rolloutEnv);

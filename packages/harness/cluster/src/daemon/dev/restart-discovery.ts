@@ -10,6 +10,8 @@ type DiscoveryChange = Pick<NodeChange, 'title' | 'noun'> & {
   /** The text of the progress step, as "BEFORE → AFTER". */
   readonly summary: string;
   apply(): Promise<void> | void;
+  /** Replaces `DiscoveryHandle.start` for the start after `apply`. */
+  readonly start?: () => Promise<void>;
   undo(): Promise<void> | void;
 };
 
@@ -25,15 +27,15 @@ export async function restartDiscovery(
 ): Promise<number> {
   const startedAt = clock.now();
   const wasRunning = discovery.url !== undefined;
-  const restart = (): Promise<void> =>
+  const restart = (start = (): Promise<void> => discovery.start()): Promise<void> =>
     debuggers.whileDetached(discoveryName, async () => {
       await discovery.stop();
-      if (wasRunning) await discovery.start();
+      if (wasRunning) await start();
     });
   await change.apply();
   emit({ kind: 'step', name: discoveryName, state: 'started' });
   try {
-    await restart();
+    await restart(change.start);
   } catch (error) {
     await change.undo();
     const rollbackText = await restart().then(

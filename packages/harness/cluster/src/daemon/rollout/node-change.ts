@@ -23,6 +23,10 @@ export interface NodeChange {
   readonly minHealthyMs: number;
   /** Set if the entire node reboots. The units that were running must then not fail. */
   readonly rebootsNode?: boolean;
+  /** Set if `unit` does not serve after the change, because its program waits for a debugger. */
+  readonly leavesUnitDown?: boolean;
+  /** Whether changing the node may bring a missing quorum back. The rollout then does not require one. */
+  mayRestoreQuorum?(node: NodeStatus): boolean;
   /** Returns the reason why the change does not apply to a running node, or undefined if it applies. */
   skipReason(node: NodeStatus): string | undefined;
   getVersion(node: NodeHandle): Version;

@@ -64,8 +64,9 @@ export async function runRollout(
     ? nodesToChange.filter(({ state }) => state === 'running')
     : [];
   for (const { name } of nodesToReboot) rolloutEnv.requireBootable(name);
+  const describeOutage = change.leavesUnitDown === true ? describeLostQuorum : describeWriteOutage;
   const outageWarning =
-    change.unit === storeUnit ? describeWriteOutage(baseline, nodesToChange) : undefined;
+    change.unit === storeUnit ? describeOutage(baseline, nodesToChange) : undefined;
   if (outageWarning !== undefined) emit({ kind: 'warning', text: outageWarning });
   const rollout = new Rollout(change, rolloutEnv, baseline);
   for (const node of nodes) {
@@ -114,6 +115,18 @@ export function describeWriteOutage(
   return centralCount === 1
     ? 'only 1 central node: writes block while it restarts'
     : `${centralCount < 3 ? centralCount : 'only just enough'} central nodes: writes block while one of them restarts`;
+}
+
+/** Returns a warning if the cluster has no quorum while all of `nodes` wait for a debugger. */
+function describeLostQuorum(
+  baseline: ClusterStatus,
+  nodes: readonly NodeStatus[],
+): string | undefined {
+  const names = votersOf(nodes).map(({ name }) => name);
+  const voters = votersOf(baseline.nodes);
+  const remaining = voters.filter(({ name, raft }) => raft !== null && !names.includes(name));
+  if (names.length === 0 || remaining.length > voters.length / 2) return undefined;
+  return `no quorum while waiting for a debugger on ${names.join(' ')}: writes block until you attach and resume`;
 }
 
 class Rollout {

@@ -21,10 +21,11 @@ export type NodeSelection = {
  */
 export function selectNodes(
   status: ClusterStatus,
-  change: Pick<NodeChange, 'noun' | 'skipReason'>,
+  change: Pick<NodeChange, 'noun' | 'skipReason' | 'mayRestoreQuorum'>,
   names: readonly string[] | undefined,
 ): NodeSelection {
-  if (!canCheckHealth(status)) {
+  const candidates = status.nodes.filter((node) => names?.includes(node.name) ?? true);
+  if (!canCheckHealth(status) && !candidates.some((node) => change.mayRestoreQuorum?.(node))) {
     throw new ClusterError(
       'E_NO_QUORUM',
       `"${status.name}" has no quorum, so Corral could not verify that the new ${change.noun} works`,
@@ -42,7 +43,6 @@ export function selectNodes(
     if (node.damage !== undefined && !mayBeRepaired) return `is damaged (${node.damage.cause})`;
     return node.state === 'running' ? change.skipReason(node) : `is ${node.state}`;
   };
-  const candidates = status.nodes.filter((node) => names?.includes(node.name) ?? true);
   const skipped = candidates.flatMap((node) => {
     const reason = findSkipReason(node);
     return reason === undefined ? [] : [{ node: node.name, why: reason }];

@@ -131,6 +131,8 @@ export type DaemonCalls = {
    * unknown parameter of `dev`.
    */
   readonly devWithInspector: DaemonCalls['dev'];
+  /** Like `devWithInspector`, but each restarted program waits for a debugger. */
+  readonly devWithInspectorBrk: DaemonCalls['dev'];
   /** Rolls out `--set` options. */
   readonly set: CallSignature<
     { readonly settings: Readonly<Record<string, string>> },
@@ -233,6 +235,7 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
       bootLater: params.optionalTexts('bootLater') ?? [],
     }),
     devWithInspector: (params) => paramParsers.dev(params),
+    devWithInspectorBrk: (params) => paramParsers.dev(params),
     set(params) {
       const values = params.inner('settings');
       const names = Object.keys(params.any('settings') as object);

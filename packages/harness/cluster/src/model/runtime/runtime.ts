@@ -276,7 +276,8 @@ export interface DiscoveryHandle {
   setOptions?(options: ClusterPlan['discoveryOptions']): Promise<void>;
   /** Does the part of `start` that must precede the nodes' start. */
   prepare?(): Promise<void>;
-  start(): Promise<void>;
+  /** Resolves when the service responds. With `waitsForDebugger`, resolves once its process runs. */
+  start(options?: { readonly waitsForDebugger?: boolean }): Promise<void>;
   stop(): Promise<void>;
 }
 

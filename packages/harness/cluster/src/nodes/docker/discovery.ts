@@ -144,8 +144,8 @@ export class DockerDiscovery {
     await this.#creation?.then(({ created }) => created).catch(() => undefined);
   }
 
-  /** Resolves once the service passes its health check. */
-  async start(): Promise<void> {
+  /** Resolves once the service passes its health check, which is skipped with `waitsForDebugger`. */
+  async start({ waitsForDebugger = false } = {}): Promise<void> {
     const { engine, plan, ensureNetwork, clock } = this.#options;
     await Promise.all([ensureNetwork(), this.#ensureCreation().then(({ created }) => created)]);
     if (plan.isEngineInVm === true && (await this.inspect())?.State.Status === 'exited')
@@ -159,6 +159,7 @@ export class DockerDiscovery {
       .catch((error: unknown) => {
         if (engineStatusCode(error) !== 304) throw discoveryError('started', error);
       });
+    if (waitsForDebugger) return;
     const healthUrl = `http://127.0.0.1:${plan.discoveryPort}/health`;
     const checkHealth = async (): Promise<true | undefined> => {
       if ((await httpProbe(healthUrl))?.status === 200) return true;

@@ -116,7 +116,7 @@ export class DockerRuntime implements NodeRuntime {
         await ensureNetwork();
         await reconnectContainers(options.engine, options.key);
       },
-      start: () => this.#startDiscovery(),
+      start: ({ waitsForDebugger = false } = {}) => this.#startDiscovery(waitsForDebugger),
       stop: async () => {
         this.#isDiscoveryUp = false;
         await this.#discovery.stop();
@@ -323,10 +323,10 @@ export class DockerRuntime implements NodeRuntime {
     );
   }
 
-  async #startDiscovery(): Promise<void> {
+  async #startDiscovery(waitsForDebugger = false): Promise<void> {
     // Creating the network is slow, so start it now and prepare the rest in parallel.
     this.#ensureNetwork().catch(() => undefined);
-    await this.#discovery.start();
+    await this.#discovery.start({ waitsForDebugger });
     this.#isDiscoveryUp = true;
   }
 

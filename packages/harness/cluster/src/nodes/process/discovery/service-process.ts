@@ -56,6 +56,7 @@ export async function startServiceProcess({
     const timer = clock.setTimer(timeoutMs, () => child.kill('SIGKILL'));
     return work.finally(() => timer.cancel());
   };
+  // Any notification ends the start, including the status of a service that waits for a debugger.
   const ready = new Promise<undefined>((resolve) => {
     ownerPipe?.on('data', () => resolve(undefined)).on('error', () => undefined);
   });
