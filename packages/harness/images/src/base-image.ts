@@ -24,15 +24,7 @@ const nodePaths = ['/usr/bin/node', '/usr/local/bin/node'];
  * if the image is absent, and E_IMAGE_BUILD if it has no Node.
  */
 export async function inspectBaseImage(engine: Engine, name: string): Promise<BaseImage> {
-  const image = await inspectImage(engine, name);
-  if (image === undefined) {
-    throw new ClusterError('E_IMAGE_MISSING', `the base image ${name} is not on this machine`, {
-      remedies: [
-        `corral image build --base ${shellQuote(name)} --pull`,
-        isLinuxHost() ? 'corral image build  # needs mmdebstrap, but no registry' : loadImageRemedy,
-      ],
-    });
-  }
+  const image = await requireBaseImage(engine, name);
   const container = await createContainer(engine, { Image: name, Cmd: ['true'] });
   try {
     for (const nodePath of nodePaths) {
@@ -46,6 +38,21 @@ export async function inspectBaseImage(engine: Engine, name: string): Promise<Ba
     `the base image ${name} does not contain Node: ${nodePaths.join(' and ')} do not exist`,
     { remedies: [`corral image build --base ${defaultBaseImage} --pull`] },
   );
+}
+
+/** Throws ClusterError E_IMAGE_MISSING if the Docker daemon lacks the image. */
+export async function requireBaseImage(
+  engine: Engine,
+  name: string,
+): Promise<{ readonly id: string }> {
+  const image = await inspectImage(engine, name);
+  if (image !== undefined) return image;
+  throw new ClusterError('E_IMAGE_MISSING', `the base image ${name} is not on this machine`, {
+    remedies: [
+      `corral image build --base ${shellQuote(name)} --pull`,
+      isLinuxHost() ? 'corral image build  # needs mmdebstrap, but no registry' : loadImageRemedy,
+    ],
+  });
 }
 
 /**

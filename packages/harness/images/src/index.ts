@@ -3,7 +3,12 @@
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
-import { pullBaseImage, inspectBaseImage, requireNativeImage } from './base-image.js';
+import {
+  pullBaseImage,
+  inspectBaseImage,
+  requireBaseImage,
+  requireNativeImage,
+} from './base-image.js';
 import type { BaseImage } from './base-image.js';
 import { writeBuildContext } from './build-context.js';
 import { listImageOutputs, openBundles, updateOutputs } from './programs.js';
@@ -138,11 +143,12 @@ export async function buildImages(
 ): Promise<readonly BuiltImage[]> {
   const { targets = imageTargets, signal } = options;
   const installDir = findInstallDir();
-  // Reject a missing base image before the programs are rebuilt, which may take a while.
-  if (options.base !== undefined && options.pull !== true)
-    await inspectBaseImage(engine, options.base);
-  if (options.updatesPrograms === true)
+  if (options.updatesPrograms === true) {
+    // Reject a missing base image first, because the programs may take a while.
+    if (options.base !== undefined && options.pull !== true)
+      await requireBaseImage(engine, options.base);
     await updateOutputs(targets.flatMap(listImageOutputs), options);
+  }
   const hostNode = isLinuxHost() ? await readPortableNode(process.execPath, options) : undefined;
   const base = await prepareBaseImage(engine, installDir, options, hostNode !== undefined);
   const proxy = base === undefined ? undefined : await prepareProxy(engine, options);
