@@ -71,13 +71,11 @@ it('reports a type error until it is fixed, unless told to ignore it', async () 
   expect(await tree.build()).toMatchObject({ code: 0 });
 });
 
-it('builds every program for the first cluster, and rejects an unknown output', async () => {
+it('rejects an unknown output', async () => {
   const tree = SmallTree.create();
 
   expect(await tree.build('etcd3')).toMatchObject({
     code: 1,
     output: expect.stringMatching(/^unknown output "etcd3"\. Choose from: .*etcd2/) as string,
   });
-  expect(await tree.build('cluster')).toMatchObject({ code: 0 });
-  expect(tree.has('dist/programs/discovery-service/main.cjs')).toBe(true);
 });

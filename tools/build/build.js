@@ -1,7 +1,7 @@
 // Brings outputs of the build up to date, and rebuilds only the stale ones. outputs.js has their names.
 //
 //   node tools/build/build.js [--ignore-type-errors] [OUTPUT_OR_GROUP...]     by default, the group `package`
-import { existsSync, readFileSync, readdirSync, rmSync, rmdirSync, statSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync, rmdirSync, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -17,12 +17,7 @@ const { values: flags, positionals } = parseArgs({
 });
 const requested = (positionals.length === 0 ? ['package'] : positionals).flatMap(expand);
 const isComplete = groups.package.every((name) => requested.includes(name));
-// Build what has never been built too, because an installation must have all its programs.
-const names = groups.package.filter(
-  (name) =>
-    requested.includes(name) ||
-    (positionals.includes('cluster') && !existsSync(join(root, kit.toRecordPath(name)))),
-);
+const names = groups.package.filter((name) => requested.includes(name));
 const scripts = kit.listFiles(import.meta.dirname).filter((file) => file.endsWith('.js'));
 const codeHash = kit.hashContent(
   [kitCode, ...scripts.map((file) => readFileSync(join(import.meta.dirname, file)))].join(),

@@ -42,10 +42,7 @@ const programs = {
         'isCompiled' in program
           ? cachedProgram(name)
           : singleFile(`packages/${dir}/src/${main}.ts`, `dist/programs/${name}.mjs`);
-      return [
-        name,
-        { ...output, needs: pages.filter((page) => dir === `web/${page.slice(0, -5)}`) },
-      ];
+      return [name, { ...output, needs: dir === 'web/validator' ? ['validator-page'] : [] }];
     }),
   ),
   // A daemon loads these by path, possibly after a rebuild. If one of them moves, increase the revision in
@@ -88,13 +85,11 @@ const modules = ['compiled', ...pages];
 export const groups = {
   /** What `@corral/NAME` resolves to in a clone. */
   modules,
-  /** What a cluster of process nodes runs if the library boots it. Its daemon contains the discovery service. */
+  /** What a cluster runs if the library boots it. */
   cluster: [
     ...modules,
     'daemon',
-    ...kit
-      .programNamesIn('everywhere', 'process nodes')
-      .filter((name) => name !== 'discovery-service'),
+    ...kit.programNamesIn('everywhere', 'process nodes'),
     'client-proxies',
     'machine-faults',
     'delay-program',

@@ -27,6 +27,10 @@ for (const program of kit.builtinPrograms) {
       start: `packages/${program.package}/src/${program.main}.ts`,
     };
 }
+/** The daemon of a process cluster loads this entry, which has no launcher. */
+Object.assign(entriesByProgram['discovery-service'] ?? {}, {
+  library: 'packages/discovery-service/src/index.ts',
+});
 const harnessPrograms = ['corral', 'daemon'];
 /** These load their modules lazily, because they usually exit before they need TLS, child processes or YAML. */
 const shortLivedPrograms = ['coreos-cloudinit', 'etcdctl'];
@@ -89,13 +93,13 @@ function bundleForCodeCache(name) {
   const entry = entries.map(([launcher, path]) =>
     entries.length === 1
       ? `import ${path};`
-      : `if (bundleEntry === '${launcher}') import(${path});`,
+      : `if (bundleEntry.name === '${launcher}') bundleEntry.exports = import(${path});`,
   );
   // The harness looks for its other files in the directory of its own module.
   const ownPath = harnessPrograms.includes(name) ? `../../${name}.js` : `../${name}.mjs`;
   return bundle({
     entry: entry.join('\n'),
-    plugins: [rewriteModuleSyntax(ownPath)],
+    plugins: [loadDiscoveryFromItsBundle, rewriteModuleSyntax(ownPath)],
     // Compile `import()` to `require()`, because the bundle's loader provides `require`.
     output: { format: 'cjs', codeSplitting: false, dynamicImportInCjs: false },
   });
@@ -124,6 +128,7 @@ export const launchersOutput = {
     for (const [name, entries] of Object.entries(entriesByProgram)) {
       const dir = `dist/programs/${name}`;
       for (const [launcher, path] of Object.entries(entries)) {
+        if (launcher === 'library') continue;
         const settings = {
           entry: launcher,
           usesLocalCache: locallyCachedPrograms.includes(name) && launcher === 'start',
@@ -138,6 +143,30 @@ export const launchersOutput = {
       }
     }
     return { inputs: cjs.inputs, files };
+  },
+};
+
+/**
+ * Keeps the discovery service, and the store that it contains, out of the daemon's bundle. An edit to the store
+ * would otherwise rebuild the daemon too.
+ *
+ * @type {import('rolldown').Plugin}
+ */
+const loadDiscoveryFromItsBundle = {
+  name: 'load-discovery-from-its-bundle',
+  resolveId: {
+    order: 'pre',
+    filter: { id: /^@corral\/discovery-service$/ },
+    handler: () => '\0discovery-loader',
+  },
+  load: {
+    filter: { id: /discovery-loader$/ },
+    handler: () => `import { readBundle } from '@corral/kit/bundled';
+      let library;
+      export async function startDiscoveryService(options) {
+        library ??= readBundle(new URL('programs/discovery-service/', import.meta.url)).run('library');
+        return (await library).startDiscoveryService(options);
+      }`,
   },
 };
 

@@ -19,6 +19,7 @@ const copiedPaths = ['tools/build', 'tsconfig.base.json', 'packages/cli/bin/corr
 );
 const entriesByPackage: Readonly<Record<string, readonly string[]>> = {
   cli: ['main'],
+  'discovery-service': ['index'],
   'harness/cluster': [
     'index',
     'vitest',

@@ -10,8 +10,8 @@ export { encodeCodeCache };
 export type LoadedBundle = {
   readonly source: Buffer;
   readonly script: Script;
-  /** `entry` selects the program, if the bundle contains several. */
-  readonly run: (entry?: string) => void;
+  /** If the bundle has several entry modules, runs the one named `entry`, and returns a promise of its exports. */
+  readonly run: (entry?: string) => unknown;
 };
 
 type ModuleMeta = { readonly url: string; readonly dirname: string };
@@ -19,7 +19,7 @@ type BundleMain = (
   require: NodeJS.Require,
   importBundled: (url: string) => Promise<unknown>,
   metaOfBundled: (module: string) => ModuleMeta,
-  bundleEntry: string | undefined,
+  bundleEntry: { readonly name: string | undefined; exports?: unknown },
 ) => void;
 
 /**
@@ -63,7 +63,11 @@ export function readBundle(
   return {
     source,
     script,
-    run: (entry) => program(createRequire(file), importModule, resolveModuleMeta, entry),
+    run(name) {
+      const entry = { name, exports: undefined };
+      program(createRequire(file), importModule, resolveModuleMeta, entry);
+      return entry.exports;
+    },
   };
 
   /**

@@ -144,7 +144,12 @@ export class DevSession {
 
   async #rollOut(
     { component, text }: BuiltCode,
-    { nodes, ...options }: Pick<DevOptions, 'nodes' | 'inspect' | 'inspectBrk' | 'signal'>,
+    {
+      nodes,
+      ...options
+    }: Pick<DevOptions, 'inspect' | 'inspectBrk' | 'signal'> & {
+      readonly nodes: readonly string[] | undefined;
+    },
     progress: Progress,
   ): Promise<CodeRolloutReport> {
     const { cluster } = this.#options;

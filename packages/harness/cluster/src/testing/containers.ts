@@ -8,7 +8,6 @@ import type { RuntimeKind } from '../model/plan/cluster-plan.js';
 import { findEngineForNodes } from '../nodes/docker/engine/usable-engine.js';
 import { buildNodeImage } from '../nodes/docker/images/node-image.js';
 import { announceImageBuild } from './image-build-notice.js';
-import { updatePrograms } from './update-programs.js';
 
 const buildTimeoutMs = 1_800_000;
 
@@ -47,8 +46,6 @@ async function provideNodeImage(): Promise<void> {
   const environment = process.env;
   // Without Docker there is nothing to build, and the test skips itself.
   const { engine } = await findEngineForNodes(environment);
-  if (engine === undefined) return;
-  await updatePrograms('docker');
-  if ((await findNodeImage(engine)) !== undefined) return;
+  if (engine === undefined || (await findNodeImage(engine)) !== undefined) return;
   await buildNodeImage(engine, { environment, setsLatest: false, onStep: announceImageBuild });
 }

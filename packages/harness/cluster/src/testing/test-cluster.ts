@@ -33,7 +33,7 @@ export async function bootTestCluster(
   const keepOnFailure = shouldKeepOnFailure(environment);
   const name = `test-${randomBytes(4).toString('hex')}`;
   const resolved = await resolvePartialSpec('fixture', { ...testSpec, name }, environment);
-  await updatePrograms(resolved.spec.runtime ?? 'process');
+  await updatePrograms();
   await removeAbandonedClusters(testHome);
   return Cluster.up({
     home: testHome,

@@ -2,23 +2,18 @@
 // builds nothing.
 import { findInstallation } from '../model/installation/installation.js';
 import { findWorkingTreeDir } from '../model/installation/store-code.js';
-import type { RuntimeKind } from '../model/plan/cluster-plan.js';
 
-/** Each runtime is updated once, so that an edit does not change the programs in the middle of a run. */
-const updates = new Map<RuntimeKind, Promise<void>>();
+let update: Promise<void> | undefined;
 
-export function updatePrograms(runtime: RuntimeKind): Promise<void> {
-  const update = updates.get(runtime) ?? runBuild(runtime);
-  updates.set(runtime, update);
-  return update;
+/** Builds only once, so that an edit does not change the programs between the tests of a file. */
+export function updatePrograms(): Promise<void> {
+  return (update ??= runBuild());
 }
 
-async function runBuild(runtime: RuntimeKind): Promise<void> {
+async function runBuild(): Promise<void> {
   const tree = findWorkingTreeDir(findInstallation());
-  // The clone's own vitest configuration builds what process nodes need before the run.
-  const isBuilt = runtime === 'process' && process.env['CORRAL_BUILT_TREE'] === tree;
-  if (tree === undefined || isBuilt) return;
-  const { listImageOutputs, updateOutputs } = await import('@corral/images/internal/programs');
-  const imageOutputs = runtime === 'docker' ? listImageOutputs('node') : [];
-  await updateOutputs(['cluster', ...imageOutputs], { installDir: tree });
+  // The clone's own vitest configuration has built the programs before the run.
+  if (tree === undefined || process.env['CORRAL_BUILT_TREE'] === tree) return;
+  const { updateOutputs } = await import('@corral/images/internal/programs');
+  await updateOutputs(['cluster'], { installDir: tree });
 }

@@ -82,7 +82,7 @@ export async function listOutdatedCode(
         return file === undefined ? [] : [{ node, file }];
       }
       const isCurrent = !isRebuilt || hasCurrentBuild(component, node);
-      const runsInDaemon = status.runtime === 'process' && component.library !== undefined;
+      const runsInDaemon = status.runtime === 'process' && component.renewal.by === 'boot';
       const { inputs = {} } =
         (isCurrent ? currentRecords : bootRecords)[runsInDaemon ? 'daemon' : program] ?? {};
       // A member may have restarted with a build that is neither that of the boot nor the current one.

@@ -39,9 +39,6 @@ vi.mock('../../../../src/nodes/docker/engine/reachability.js', () => ({
 vi.mock('../../../../src/client/garbage-collection.js', () => ({
   removeAbandonedClusters: () => Promise.resolve(),
 }));
-vi.mock('../../../../src/testing/update-programs.js', () => ({
-  updatePrograms: () => Promise.resolve(),
-}));
 vi.spyOn(DockerProvider.prototype, 'choose').mockResolvedValue(undefined as never);
 
 afterEach(() => {
