@@ -152,7 +152,7 @@ async function withEdit(tree, [path, from, to], measure) {
 
 /** Includes the boot and the removal of the test's cluster. @param {string} output */
 function readTestSeconds(output) {
-  return Number(/Duration .* tests ([\d.]+)s/.exec(output)?.[1]);
+  return Number(/cannot become leader +(\d+)ms/.exec(output)?.[1]) / 1000;
 }
 
 /** @param {string} tree */

@@ -4,6 +4,7 @@
 import { readFileSync, readdirSync, rmSync, rmdirSync, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { kit, kitCode, root } from './kit.js';
 import { lockBuild } from './lock.js';
@@ -27,6 +28,7 @@ let workspaceHash = kit.hashWorkspace(root);
 const updates = new Map();
 /** @type {string[]} */
 const rebuilt = [];
+let lastTurn = Promise.resolve();
 const queue = createQueue(availableParallelism() + 1);
 
 // Take no lock if there is nothing to do, so that a read-only clone works.
@@ -82,6 +84,8 @@ function update(name) {
 async function buildIfStale(name) {
   const output = findOutput(name);
   await Promise.all((output.needs ?? []).map(update));
+  // Pause between the checks of outputs, because a bundle that has started needs this thread for its plugins.
+  await (lastTurn = lastTurn.then(() => sleep(1)));
   const key = computeKey(name);
   const previous = kit.readRecord(root, name);
   if (kit.isCurrent(root, previous, key)) return;

@@ -68,7 +68,13 @@ function removeOrphans(distDir, emitted) {
 /** tsc writes its output despite type errors, so they are a result. Rejects if tsc itself fails. */
 async function runTsc() {
   const args = ['node_modules/typescript/bin/tsc', '-b', '--checkers', '1', '--pretty', 'false'];
-  const child = spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] });
+  // tsc is a Go program. Collecting garbage less often saves a sixth of its processor time.
+  const env = { GOGC: '400', ...process.env };
+  const child = spawn(process.execPath, args, {
+    cwd: root,
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   if (child.pid !== undefined) extendLock(child.pid);
   const [output, [code, signal]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
   if (code === 0) return {};

@@ -95,8 +95,9 @@ export function hashWorkspace(tree: string): string {
   return hashContent(paths.map((path) => `${path} ${hashPath(tree, path)}`).join('\n'));
 }
 
+/** Uses SHA-1 because it is fast, and nobody chooses these files to collide. */
 export function hashContent(content: string | Buffer): string {
-  return createHash('sha256').update(content).digest('hex').slice(0, 24);
+  return createHash('sha1').update(content).digest('hex').slice(0, 24);
 }
 
 /** Lists the files below `dir`, relative to it and sorted. Hidden files are left out, such as those of editors. */
