@@ -79,3 +79,45 @@ it('rejects an unknown output', async () => {
     output: expect.stringMatching(/^unknown output "etcd3"\. Choose from: .*etcd2/) as string,
   });
 });
+
+it('notices a missing source file that is added without any other change', async () => {
+  const tree = SmallTree.create();
+  tree.write('packages/etcd/raft/src/unused.ts', `export { added } from './added.js';\n`);
+  expect(await tree.build('compiled')).toMatchObject({ code: 1 });
+
+  tree.write('packages/etcd/raft/src/added.ts', 'export const added = 1;\n');
+
+  expect(await tree.build('compiled')).toMatchObject({ code: 0 });
+});
+
+it('builds the CLI for the first cluster too, because the launchers start it', async () => {
+  const tree = SmallTree.create();
+
+  expect(await tree.build('cluster')).toMatchObject({ code: 0 });
+
+  expect(await tree.start(['dist/programs/corral/start.cjs']).result).toEqual({
+    code: 0,
+    output: '',
+  });
+});
+
+it('accepts another commit in a read-only clone, but no edit', async () => {
+  const tree = await createBuiltTree();
+  tree.write('tools/build/archived-commit.txt', '0'.repeat(40));
+  // Root may write anywhere, so the permission check is replaced.
+  const readOnly = `import fs from 'node:fs'; import { syncBuiltinESMExports } from 'node:module';
+    fs.accessSync = () => { throw new Error('EACCES'); }; syncBuiltinESMExports();`;
+  const build = () =>
+    tree.start([
+      `--import=data:text/javascript,${encodeURIComponent(readOnly)}`,
+      'tools/build/build.js',
+    ]).result;
+  expect(await build()).toEqual({ code: 0, output: '' });
+
+  tree.edit(wordFile, 'first', 'other');
+
+  expect(await build()).toEqual({
+    code: 1,
+    output: expect.stringContaining('is stale, but you cannot write to') as string,
+  });
+});

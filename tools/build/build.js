@@ -1,7 +1,16 @@
 // Brings outputs of the build up to date, and rebuilds only the stale ones. outputs.js has their names.
 //
 //   node tools/build/build.js [--ignore-type-errors] [OUTPUT_OR_GROUP...]     by default, the group `package`
-import { readFileSync, readdirSync, rmSync, rmdirSync, statSync } from 'node:fs';
+import {
+  accessSync,
+  chmodSync,
+  constants,
+  existsSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  rmdirSync,
+} from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,14 +25,17 @@ const { values: flags, positionals } = parseArgs({
   options: { 'ignore-type-errors': { type: 'boolean' } },
   allowPositionals: true,
 });
-const requested = (positionals.length === 0 ? ['package'] : positionals).flatMap(expand);
-const isComplete = groups.package.every((name) => requested.includes(name));
-const names = groups.package.filter((name) => requested.includes(name));
 const scripts = kit.listFiles(import.meta.dirname).filter((file) => file.endsWith('.js'));
 const codeHash = kit.hashContent(
   [kitCode, ...scripts.map((file) => readFileSync(join(import.meta.dirname, file)))].join(),
 );
 let workspaceHash = kit.hashWorkspace(root);
+const requested = (positionals.length === 0 ? ['package'] : positionals).flatMap(expand);
+// The launchers start every program, so they must not be from another version of the build than the CLI.
+const needsEverything =
+  requested.includes('launchers') && !hasCommonKey(kit.readRecord(root, 'corral'));
+const names = groups.package.filter((name) => needsEverything || requested.includes(name));
+const isComplete = names.length === groups.package.length;
 /** @type {Map<string, Promise<void>>} */
 const updates = new Map();
 /** @type {string[]} */
@@ -31,8 +43,15 @@ const rebuilt = [];
 let lastTurn = Promise.resolve();
 const queue = createQueue(availableParallelism() + 1);
 
-// Take no lock if there is nothing to do, so that a read-only clone works.
-if (!names.every(isCurrent) || listLeftovers().length > 0) {
+if (!isWritable()) {
+  // Another user's git may not tell the commit, and another Node only starts the programs more slowly.
+  const stale = names.find((name) => {
+    const record = kit.readRecord(root, name);
+    return !hasCommonKey(record) || !kit.isCurrent(root, record, record?.key ?? '');
+  });
+  if (stale !== undefined)
+    fail(`${stale} is stale, but you cannot write to ${root}. Have its owner run: npm run package`);
+} else if (!names.every(isCurrent) || listLeftovers().length > 0) {
   await lockBuild();
   workspaceHash = kit.hashWorkspace(root);
   const results = await Promise.allSettled(names.map(update));
@@ -66,6 +85,20 @@ function findOutput(name) {
 /** @param {string} name */
 function computeKey(name) {
   return `${codeHash} ${workspaceHash} ${findOutput(name).key?.() ?? ''}`;
+}
+
+/** @param {{ readonly key: string } | undefined} record */
+function hasCommonKey(record) {
+  return record?.key.startsWith(`${codeHash} ${workspaceHash} `) === true;
+}
+
+function isWritable() {
+  try {
+    accessSync(root, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** @param {string} name */
@@ -104,10 +137,9 @@ async function buildIfStale(name) {
 /** Leaves an identical file alone, so that nothing mistakes it for a new one. */
 function publish(/** @type {string} */ path, /** @type {string | Buffer} */ content) {
   const file = join(root, path);
-  const isCommand = /^dist\/bin\/[^.]+$/.test(path);
-  const stats = statSync(file, { throwIfNoEntry: false });
-  if (stats === undefined || !readFileSync(file).equals(Buffer.from(content)))
-    kit.replaceFile(file, content, isCommand ? 0o755 : undefined);
+  if (!existsSync(file) || !readFileSync(file).equals(Buffer.from(content)))
+    kit.replaceFile(file, content);
+  if (/^dist\/bin\/[^.]+$/.test(path)) chmodSync(file, 0o755);
 }
 
 /** Lists the files in dist/ that no output has written, except the code caches that programs write. */

@@ -1,7 +1,7 @@
 // Tests that an incremental build equals a clean one, after every change in a random sequence.
 // CORRAL_SEED repeats a sequence, and CORRAL_BUILD_ROUNDS says how often it has each kind of change.
 import { randomInt } from 'node:crypto';
-import { copyFileSync, renameSync, utimesSync, watch } from 'node:fs';
+import { chmodSync, copyFileSync, renameSync, utimesSync, watch } from 'node:fs';
 import { seededPrng } from '@corral/kit/internal/prng';
 import { expect, it } from 'vitest';
 import { SmallTree } from './small-tree.js';
@@ -68,6 +68,7 @@ const changes: Readonly<Record<string, (step: Step) => unknown>> = {
     ),
   'a changed build script': ({ tree, name }) =>
     tree.edit('tools/build/package.js', /LICENCES-OF-\w+/, `LICENCES-OF-${name}`),
+  'a lost executable bit': ({ tree }) => chmodSync(tree.path('dist/bin/corral'), 0o644),
   'damaged output'({ tree, name }) {
     tree.write('dist/programs/etcd2/main.cjs', name);
     tree.write(`dist/${name}/stray.js`, '');

@@ -117,7 +117,9 @@ export const launchersOutput = {
       if (moduleUrl && process.getBuiltinModule('node:fs').existsSync(moduleUrl)) import(moduleUrl.href);
       else {
         const options = { usesLocalCache, nodeOptions: process.env.NODE_OPTIONS };
-        readBundle(new URL(dir, import.meta.url), options).run(entry);
+        const bundle = readBundle(new URL(dir, import.meta.url), options);
+        if (bundle === undefined) throw new Error('this program is not built. In a clone, run: npm run package');
+        bundle.run(entry);
       }`;
     const [cjs, esm] = await Promise.all([
       bundle({ entry, output: { format: 'cjs' } }),

@@ -121,6 +121,22 @@ describe('corral dev --watch', () => {
     },
   );
 
+  it('deploys the last working build to a returning node after a later build was rolled back', async () => {
+    const tree = createTree();
+    const readOutput = startWatch(tree, 'kv-raft');
+    await expect.poll(readOutput, pollOptions).toContain('is live on');
+    expect((await corral('fault', 'kill', 'w1')).code).toBe(0);
+    printAtStart(tree, storeMain, 'edited');
+    await expect.poll(() => readOutput().match(/is live on/g), pollOptions).toHaveLength(2);
+    writeSource(tree, storeMain, 'process.exit(1);\n');
+    await expect.poll(readOutput, pollOptions).toContain('E_DEV_WORSE');
+
+    expect((await corral('fault', 'heal', '--all')).code).toBe(0);
+
+    const hash = listBuilds(readOutput())[1];
+    await expect.poll(() => readHashes('etcd2'), pollOptions).toEqual({ n1: hash, w1: hash });
+  });
+
   it('restarts a waiting member with --inspect-brk only if its code has changed', async () => {
     const tree = createTree();
     const readOutput = startWatch(tree, 'kv-raft', 'n1', '--inspect-brk');

@@ -3,19 +3,21 @@ import type { ESTree } from 'rolldown/utils';
 
 export type CodeEdit = { readonly start: number; readonly end: number; readonly text: string };
 
-/** Applies the edits that `findEdit` returns for the nodes of `program`. They must not overlap. */
+/** Applies the edits that `findEdit` returns for the nodes of `program`, except those inside another edit. */
 export function editCode(
   code: string,
   program: ESTree.Program,
   findEdit: (node: ESTree.Node) => CodeEdit | undefined,
 ): string {
-  return listNodes(program)
-    .flatMap((node) => findEdit(node) ?? [])
-    .sort((a, b) => b.start - a.start)
-    .reduce(
-      (result, { start, end, text }) => result.slice(0, start) + text + result.slice(end),
-      code,
-    );
+  const edits = listNodes(program).flatMap((node) => findEdit(node) ?? []);
+  let result = '';
+  let position = 0;
+  for (const { start, end, text } of edits.sort((a, b) => a.start - b.start)) {
+    if (start < position) continue;
+    result += code.slice(position, start) + text;
+    position = end;
+  }
+  return result + code.slice(position);
 }
 
 export function isImportMeta(node: ESTree.Node): boolean {

@@ -2,6 +2,8 @@
 // is, the bundle embeds the files of its library, and writes them to a temporary directory when the module
 // loads. The build fails if that cannot work.
 import { readFileSync, statSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import { dirname } from 'node:path';
 import type { Plugin } from 'rolldown';
 import type { ESTree } from 'rolldown/utils';
 import { editCode, isImportMeta, listNodes } from './edit-code.js';
@@ -14,7 +16,9 @@ const unchangedLibraries = ['pino', 'thread-stream', 'real-require', 'fastify'];
 const libraryPattern = /^(.*\/node_modules\/((?:@[^/]+\/)?[^/]+)\/)(.*)$/;
 const locationPattern = /\b(__dirname|__filename|import\.meta|require\.resolve)\b/;
 const filesPrefix = '\0corral-files:';
-const unusedFilePattern = /\.(map|[cm]?ts|md)$/;
+/** Names a virtual CommonJS module, beside its importer, that requires the package whose encoded name follows. */
+const requirePattern = /\/corral-require:(.*)\.cjs$/;
+const unusedFilePattern = /\.(map|d\.[cm]?ts)$/;
 const embeddedMiBMax = 8;
 const advice =
   'Choose another library, or, if that code never runs, add this one to unchangedLibraries in packages/kit/src/build/library-files.ts';
@@ -24,9 +28,9 @@ export function embedLibraryFiles(readPaths: Set<string>): Plugin {
   return {
     name: 'corral-library-files',
     resolveId: {
-      filter: { id: /corral-files:|\.node$/ },
+      filter: { id: /corral-(files|require):|\.node$/ },
       handler(id, importer = '') {
-        if (id.startsWith(filesPrefix)) return id;
+        if (id.startsWith(filesPrefix) || requirePattern.test(id)) return id;
         const [, , name] = libraryPattern.exec(importer) ?? [];
         if (name === undefined) return null;
         if (unchangedLibraries.includes(name)) return { id, external: true };
@@ -34,8 +38,12 @@ export function embedLibraryFiles(readPaths: Set<string>): Plugin {
       },
     },
     load: {
-      filter: { id: /corral-files:/ },
-      handler: (id) => renderFilesModule(id.slice(filesPrefix.length), readPaths),
+      filter: { id: /corral-(files|require):/ },
+      handler(id) {
+        const [, name] = requirePattern.exec(id) ?? [];
+        if (name === undefined) return renderFilesModule(id.slice(filesPrefix.length), readPaths);
+        return `module.exports = () => require(${JSON.stringify(decodeURIComponent(name))});`;
+      },
     },
     transform: {
       filter: {
@@ -50,20 +58,26 @@ export function embedLibraryFiles(readPaths: Set<string>): Plugin {
         const [, dir = '', name = '', path = ''] = libraryPattern.exec(id) ?? [];
         if (unchangedLibraries.includes(name)) return null;
         const program = this.parse(code);
-        const edited = editCode(code, program, (node) =>
-          redirectToOwnFiles(node, code, `${name}/${path}`, name),
-        );
+        const isEsm =
+          id.endsWith('.mjs') || program.body.some(({ type }) => /^(Import|Export)/.test(type));
+        const imports: string[] = [];
+        const edited = editCode(code, program, (node) => {
+          const required = isEsm ? findRequiredPackage(node, code) : undefined;
+          if (required === undefined) return redirectToOwnFiles(node, code, id);
+          // The bundler does not follow a function from `createRequire`, so a virtual module takes its place.
+          const module = `${dirname(id)}/corral-require:${encodeURIComponent(required)}.cjs`;
+          imports.push(`import __require${imports.length} from ${JSON.stringify(module)};`);
+          return { start: node.start, end: node.end, text: `__require${imports.length - 1}()` };
+        });
         if (
           edited === code &&
           !listNodes(program).some((node) => isLocationVariable(node) || loadsAddon(node))
         )
           return null;
         const [module, file] = [filesPrefix + dir, path].map((text) => JSON.stringify(text));
-        const isEsm = program.body.some(({ type }) => /^(Import|Export)/.test(type));
-        const prelude =
-          isEsm || id.endsWith('.mjs')
-            ? `import __locate from ${module}; const __own = __locate(${file});`
-            : `var __own = require(${module})(${file}), __dirname = __own.dirname, __filename = __own.filename;`;
+        const prelude = isEsm
+          ? `${imports.join('')}import __locate from ${module}; const __own = __locate(${file});`
+          : `var __own = require(${module})(${file}), __dirname = __own.dirname, __filename = __own.filename;`;
         // The prelude shares the first line, so that line numbers stay valid.
         return { code: prelude + edited.replace(/^#!/, '//'), map: null };
       },
@@ -71,13 +85,20 @@ export function embedLibraryFiles(readPaths: Set<string>): Plugin {
   };
 }
 
-/** Throws if `node` loads a module by a computed name that may be outside the library. */
-function redirectToOwnFiles(
-  node: ESTree.Node,
-  code: string,
-  file: string,
-  library: string,
-): CodeEdit | undefined {
+/** Returns the package that `node` loads through `createRequire`, if its name is a literal. */
+function findRequiredPackage(node: ESTree.Node, code: string): string | undefined {
+  if (node.type !== 'CallExpression') return undefined;
+  const [argument] = node.arguments;
+  const callee = code.slice(node.callee.start, node.callee.end);
+  if (argument?.type !== 'Literal' || !/^_*require\d*$|createRequire\([^()]*\)$/.test(callee))
+    return undefined;
+  const name = String(argument.value);
+  return name.startsWith('.') || isBuiltin(name) ? undefined : name;
+}
+
+/** Throws if `node` loads a module that may need a package outside the library. */
+function redirectToOwnFiles(node: ESTree.Node, code: string, id: string): CodeEdit | undefined {
+  const [, dir = '', library = '', path = ''] = libraryPattern.exec(id) ?? [];
   const { start, end } = node;
   if (isImportMeta(node)) return { start, end, text: '__own' };
   const slice = (part: ESTree.Node): string => code.slice(part.start, part.end);
@@ -88,9 +109,19 @@ function redirectToOwnFiles(
     return undefined;
   if (/^(['"`])[^'"`$]*\1$/.test(slice(argument)) && callee !== 'require.resolve') return undefined;
   const isOwnFile = locationPattern.test(slice(argument)) || /^['"`]\./.test(slice(argument));
-  if (isCall && isOwnFile) return { start, end: start, text: '__own.' };
+  // The embedded copy of a script cannot import the library's dependencies.
+  const isSelfContained =
+    callee !== 'require' || /\.json\b/.test(slice(argument)) || !hasDependencies(dir);
+  if (isCall && isOwnFile && isSelfContained) return { start, end: start, text: '__own.' };
   const line = code.slice(0, start).split('\n').length;
-  throw createLibraryError(library, `${file}:${line} looks up a module at run time`);
+  throw createLibraryError(library, `${library}/${path}:${line} looks up a module at run time`);
+}
+
+function hasDependencies(dir: string): boolean {
+  const manifest = readFileSync(`${dir}package.json`, 'utf8');
+  return (
+    Object.keys((JSON.parse(manifest) as { dependencies?: object }).dependencies ?? {}).length > 0
+  );
 }
 
 function isLocationVariable(node: ESTree.Node): boolean {

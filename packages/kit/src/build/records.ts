@@ -145,7 +145,10 @@ function readChangeTime(tree: string, path: string): number {
 
 function hashPath(tree: string, path: string): string {
   if (path.endsWith('/')) return hashContent(listFiles(join(tree, path)).join('\n'));
-  return tryOrUndefined(() => hashContent(readFileSync(join(tree, path)))) ?? 'missing';
+  const file = join(tree, path);
+  const hashFile = (): string =>
+    hashContent(readFileSync(file)) + (statSync(file).mode & 0o100 ? 'x' : '');
+  return tryOrUndefined(hashFile) ?? 'missing';
 }
 
 /** Uses the change time, because programs such as `mv` and `cp -p` keep the modification time. */

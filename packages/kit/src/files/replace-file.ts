@@ -3,9 +3,9 @@ import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
 /** Writes a file atomically, so that readers see either the old text or the new. Creates the parent directory. */
-export function replaceFile(path: string, text: string | Buffer, mode?: number): void {
+export function replaceFile(path: string, text: string | Buffer): void {
   const tempPath = join(dirname(path), `.${basename(path)}.${process.pid}`);
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(tempPath, text, { mode });
+  writeFileSync(tempPath, text);
   renameSync(tempPath, path);
 }

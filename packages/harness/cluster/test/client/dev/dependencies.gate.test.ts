@@ -22,6 +22,11 @@ function createTree(code: string, files: Readonly<Record<string, string>> = {}) 
     'package.json': manifest,
     [main]: code,
     'data/word.txt': 'found',
+    'data/word.md': 'found',
+    'data/word.ts': 'found',
+    'data/word.tsv': 'found',
+    'data/word.map.json': 'found',
+    '../other/index.js': `module.exports = 'found';`,
     'data/found.json': '"found"',
     ...files,
   };
@@ -57,6 +62,11 @@ it.each([
   `${esm}const __dirname = path.dirname(fileURLToPath(import.meta.url));
     export const value = fs.readFileSync(__dirname + '/../data/word.txt');`,
   `${esm}export const value = createRequire(import.meta.url)('../data/found.json');`,
+  `${esm}const require = createRequire(import.meta.url); export const value = require('@my/other');`,
+  `${esm}export const value = createRequire(import.meta.url)('@my/other');`,
+  ...['md', 'ts', 'tsv', 'map.json'].map(
+    (end) => `${commonJs}fs.readFileSync(__dirname + '/../data/word.${end}')`,
+  ),
 ])('gives dependency %# its own files', async (code) => {
   const { dir } = createTree(code);
 
@@ -97,6 +107,11 @@ it.each([
     'it reads its own files, which exceed 8 MiB',
     '__dirname',
     { 'large.bin': ' '.repeat(9 * 2 ** 20) },
+  ],
+  [
+    '@my/library/lib/index.js:3 looks up a module at run time',
+    `require(__dirname + '/plugin.js')`,
+    { 'package.json': '{ "main": "lib/index.js", "dependencies": { "@my/other": "1" } }' },
   ],
 ])('names the dependency if %s (%s)', async (reason, code, files) => {
   const { dir } = createTree(commonJs + code, files);

@@ -1,5 +1,5 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { findInstallation } from '../../../src/model/installation/installation.js';
 import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
@@ -59,8 +59,8 @@ it('explains why each etcd on PATH is unsuitable and suggests remedies', async (
 it.each(['etcd2', 'etcd'])(
   "recognizes Corral's own `%s` program by its version output",
   async (name) => {
-    const corralEtcd = findInstallation().programs['etcd2'] ?? '';
-    const program = join(dirname(corralEtcd), `${name}.js`);
+    const { etcd, programs } = findInstallation();
+    const program = programs[name] ?? etcd;
     const dir = createEtcdDir(`exec '${process.execPath}' '${program}' "$@"`);
 
     await expect(findEtcd(realEtcdSpec, { PATH: dir })).rejects.toThrow(

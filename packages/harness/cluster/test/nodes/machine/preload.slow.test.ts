@@ -395,12 +395,15 @@ describe('the undo records', () => {
   });
 });
 
-it("is not part of any of Corral's programs", () => {
+it('is not part of any program that runs on a node', () => {
   const dist = join(findInstallation().folder!, 'dist');
   const hasFaultCode = (name: string): boolean =>
     /\.[cm]?js$/.test(name) &&
     /syncDelayMs|clockOffsetMs/.test(readFileSync(join(dist, name), 'utf8'));
-  const programFiles = readdirSync(join(dist, 'programs'), { recursive: true, encoding: 'utf8' });
+  const programFiles = readdirSync(join(dist, 'programs'), {
+    recursive: true,
+    encoding: 'utf8',
+  }).filter((name) => !/^(corral|daemon)\//.test(name));
 
   expect(hasFaultCode('machine-faults.cjs')).toBe(true);
   expect(programFiles).toEqual(expect.arrayContaining(['etcd/main.cjs', 'etcd2/main.cjs']));
