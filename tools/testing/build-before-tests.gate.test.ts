@@ -58,7 +58,7 @@ it('builds what the selected tests need first, with any reporter and despite typ
 it('reruns the test in watch mode after every save, also after a failed build', async () => {
   const tree = await createTree();
   const child = spawn(process.execPath, [vitest, 'run', 'words', '--watch'], { cwd: tree.dir });
-  const exited = once(child, 'exit');
+  const exited = once(child, 'close');
   onTestFinished(async () => {
     child.kill();
     await exited;
@@ -79,4 +79,8 @@ it('reruns the test in watch mode after every save, also after a failed build', 
   await waitForRun('the build exited with 1');
   tree.write(wordFile, `export const word = 'second';\n`);
   await waitForRun('WORDS second second');
+
+  child.kill();
+  await exited;
+  expect(output).toContain('1 passed, 0 failed');
 });

@@ -45,6 +45,8 @@ export default class SummaryReporter {
 
   /** @param {readonly TestModule[]} testModules @param {readonly SerializedError[]} unhandledErrors */
   onTestRunEnd(testModules, unhandledErrors) {
+    // In watch mode, the summary describes the last run.
+    Object.assign(this.#result, { passed: 0, skipped: 0, failures: [], proven: [] });
     const result = this.#result;
     for (const error of unhandledErrors) this.#addFailure('unhandled error', error);
     for (const testModule of testModules) {

@@ -1,6 +1,6 @@
 // Tests that `corral dev --watch` follows a changing working tree and nodes that come and go, and that
 // `corral dev locksmith` deploys both of its programs.
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -152,6 +152,25 @@ describe('corral dev --watch', () => {
     await expect.poll(listResults, pollOptions).toEqual([waiting, 'no change', waiting]);
     expect((await corral('dev', '--reset')).code).toBe(0);
   });
+});
+
+it("deploys a program with a large dependency, whose files stay in the node's directory", async () => {
+  const tree = createTree();
+  const library = 'packages/kv-raft/node_modules/large';
+  writeSource(tree, `${library}/package.json`, '{}');
+  writeSource(
+    tree,
+    `${library}/index.js`,
+    `console.log('unpacked in', require('fs').realpathSync(__dirname));`,
+  );
+  writeSource(tree, `${library}/words.txt`, 'word\n'.repeat(1_000_000));
+  appendFileSync(join(tree, storeMain), `import 'large';\n`);
+  onTestFinished(async () => void (await corral('dev', '--reset')));
+
+  const { code, stderr } = await corral('dev', 'kv-raft', 'w1', '--from', tree);
+
+  expect(code, stderr).toBe(0);
+  expect((await corral('logs', 'w1')).stdout).toContain(`unpacked in ${realpathSync(home)}/`);
 });
 
 describe('corral dev locksmith', () => {

@@ -133,7 +133,11 @@ function loadsAddon(node: ESTree.Node): boolean {
   return node.type === 'Literal' && (node.value === 'bindings' || node.value === 'node-gyp-build');
 }
 
-/** The module exports a function that returns the `import.meta` and the `require` of a file in the library. */
+/**
+ * The module exports a function that returns the `import.meta` and the `require` of a file in the library. A
+ * killed program leaves its files behind. Process nodes share the host's /tmp, so they use the directory of their
+ * control socket, which is removed with the node.
+ */
 function renderFilesModule(dir: string, readPaths: Set<string>): string {
   const [, , name = ''] = libraryPattern.exec(dir) ?? [];
   const paths = listFiles(dir).filter((path) => !unusedFilePattern.test(path));
@@ -152,7 +156,8 @@ function renderFilesModule(dir: string, readPaths: Set<string>): string {
     let root;
     module.exports = (file) => {
       if (root === undefined) {
-        const parent = require('node:os').tmpdir();
+        const { CORRAL_UNITS: socket } = process.env;
+        const parent = socket === undefined ? require('node:os').tmpdir() : dirname(socket);
         fs.mkdirSync(parent, { recursive: true });
         root = fs.mkdtempSync(join(parent, 'corral-library-'));
         process.once('exit', () => fs.rmSync(root, { recursive: true, force: true }));

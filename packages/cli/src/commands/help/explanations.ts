@@ -379,10 +379,12 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     meaning: 'A component could not be built from the working tree. No node was changed.',
     causes: [
       'corral dev found a syntax error, or an import of a file or name that does not exist.',
+      'A dependency cannot be bundled, for example because it has a native addon.',
       'Type errors do not cause this error: they are reported, and the code is deployed anyway.',
     ],
     remedies: [
       'correct the code at the file, line and column shown in the message',
+      'replace the dependency that the message names',
       'dev --watch rebuilds automatically after the next change',
     ],
   },

@@ -10,7 +10,6 @@ import { ClusterError } from '@corral/kit';
 import { findWorkingTree } from './dev/build.js';
 import { buildPrograms } from './dev/cluster-code.js';
 import { listUncheckedSettings } from './dev/outdated-code.js';
-import { splitAtSourceMap } from '../model/installation/code-files.js';
 import { components, findComponent, requireInspectable } from '../daemon/dev/components.js';
 import type { ComponentName } from '../daemon/dev/components.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
@@ -63,15 +62,16 @@ export async function deployCode(
   const bootLater = toNodeNames(options.bootLater ?? []);
   const call = chooseDevCall(options);
   if (call !== 'dev') requireInspectable(findComponent(component));
-  const [text, sourceMap = ''] = options.text === undefined ? [] : splitAtSourceMap(options.text);
-  const sourceMapFile = sourceMap === '' ? undefined : join(state.dir, `map-${randomUUID()}`);
-  const params = { component, text, sourceMapFile, nodes, bootLater };
+  // The code may exceed the size limit of a call, so all of it goes into the file.
+  const { text: code } = options;
+  const file = join(state.dir, `code-${randomUUID()}`);
+  const params = { component, nodes, bootLater, text: code && '', sourceMapFile: code && file };
   try {
-    if (sourceMapFile !== undefined) writeFileSync(sourceMapFile, sourceMap);
+    if (code !== undefined) writeFileSync(file, code);
     const rollout = daemon.call(call, params, { onEvent, signal });
     return await awaitRollout(daemon, rollout, signal);
   } finally {
-    if (sourceMapFile !== undefined) rmSync(sourceMapFile, { force: true });
+    rmSync(file, { force: true });
   }
 }
 

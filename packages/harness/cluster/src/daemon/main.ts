@@ -317,8 +317,8 @@ function deployCode(
   context: CallContext,
   debugging: { readonly inspect?: boolean; readonly inspectBrk?: boolean },
 ): Promise<DaemonCalls['dev']['answer']> {
-  const sourceMap = sourceMapFile === undefined ? '' : readFileSync(sourceMapFile, 'utf8');
-  const text = code === undefined ? undefined : `${code}${sourceMap}`;
+  const rest = sourceMapFile === undefined ? '' : readFileSync(sourceMapFile, 'utf8');
+  const text = code === undefined ? undefined : `${code}${rest}`;
   const request = {
     component: findComponent(component),
     text,

@@ -116,8 +116,8 @@ export type DaemonCalls = {
       readonly component: ComponentName;
       readonly text: string | undefined;
       /**
-       * A file with the source map, which the daemon appends to `text`. The map is too large to send in the
-       * call.
+       * A file whose content the daemon appends to `text`, because a call has a size limit. Earlier releases put
+       * only the source map there.
        */
       readonly sourceMapFile?: string | undefined;
       readonly nodes: readonly string[] | undefined;
