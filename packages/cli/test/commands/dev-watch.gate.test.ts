@@ -165,7 +165,9 @@ it("deploys a program with a large dependency, whose files stay in the node's di
   );
   writeSource(tree, `${library}/words.txt`, 'word\n'.repeat(1_000_000));
   appendFileSync(join(tree, storeMain), `import 'large';\n`);
-  onTestFinished(async () => void (await corral('dev', '--reset')));
+  onTestFinished(async () => {
+    await corral('dev', '--reset');
+  });
 
   const { code, stderr } = await corral('dev', 'kv-raft', 'w1', '--from', tree);
 
