@@ -54,14 +54,14 @@ export function copyWorkingTree(tree: string): void {
 }
 
 /**
- * Applies `edits` in `tree` and updates its build. Returns the reason if the code does not build.
- * Types are not checked, as with `corral dev`.
+ * Applies `edits` in `tree` and updates its build. Returns the reason if the code does not build, or if a program
+ * crashes in the build's warm-up run. Types are not checked, as with `corral dev`.
  */
 export async function plantAndBuild(
   tree: string,
   edits: readonly Edit[],
   sandbox: Sandbox,
-): Promise<string | undefined> {
+): Promise<{ readonly message: string; readonly isCrash: boolean } | undefined> {
   const plantedFiles = new Set(edits.map(({ file }) => join('packages', file)));
   for (const file of plantedFiles) {
     const text = readFileSync(join(tree, file), 'utf8');
@@ -69,7 +69,10 @@ export async function plantAndBuild(
   }
   const build = [join(tree, 'tools/build/build.js'), '--ignore-type-errors'];
   const { exitCode, stderr } = await sandbox.runNode(build);
-  return exitCode === 0 ? undefined : summarizeBuildError(stderr);
+  if (exitCode === 0) return undefined;
+  const [, crash] = /^(.* in the warm-up run) /m.exec(stderr) ?? [];
+  if (crash === undefined) return { message: summarizeBuildError(stderr), isCrash: false };
+  return { message: `${crash}\n${stderr}`, isCrash: true };
 }
 
 /**

@@ -71,14 +71,27 @@ export async function runLive(
     const tree = join(buildSandbox.dir, 'tree');
     copyWorkingTree(tree);
     const edits = bug === undefined ? [] : listEdits(bug);
-    const buildError = await plantAndBuild(tree, edits, buildSandbox);
-    if (buildError !== undefined)
-      return [{ outcome: 'no-build', found: firstLine(buildError), message: buildError, ms: 0 }];
-    if (hasContainers === true) removeImage = await buildPlantedImage(tree, environment);
+    const failure = await plantAndBuild(tree, edits, buildSandbox);
+    const failedRun = failure && {
+      found: firstLine(failure.message),
+      message: failure.message,
+      ms: 0,
+    };
+    if (failedRun !== undefined && failure?.isCrash !== true)
+      return [{ outcome: 'no-build', ...failedRun }];
+    if (hasContainers === true && failure === undefined)
+      removeImage = await buildPlantedImage(tree, environment);
     const makesAllRuns = bug === undefined || fresh !== undefined;
     while (makesAllRuns ? runs.length < options.runs : !isDecided(runs, options.runs)) {
       const seed = fresh === undefined ? undefined : fresh.firstSeed + runs.length;
-      const result = await runOnce(tree, bug?.name ?? controlName, seed, options);
+      // After a crash in the warm-up run, the tree still has the programs without the bug, so nothing may boot.
+      const result: LiveRun =
+        failedRun === undefined
+          ? await runOnce(tree, bug?.name ?? controlName, seed, options)
+          : {
+              ...failedRun,
+              ...(seed === undefined ? { outcome: 'no-boot' } : { outcome: 'error', seed }),
+            };
       const run = bug && options.control ? await options.control.confirm(result) : result;
       if (signal.aborted) break;
       runs.push(run);
