@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { SmallTree } from '../build/small-tree.js';
 
 const root = join(import.meta.dirname, '../..');
@@ -13,6 +13,8 @@ const vitest = 'node_modules/vitest/vitest.mjs';
 
 /** The test prints the word that it imports, and the words in the built store and in the built library. */
 async function createTree(): Promise<SmallTree> {
+  // The inner vitest would otherwise inherit this run's selection of tiers.
+  vi.stubEnv('CORRAL_TESTS', 'all');
   const tree = SmallTree.create();
   for (const path of ['vitest.config.ts', 'tools/testing'])
     cpSync(join(root, path), tree.path(path), { recursive: true });

@@ -29,7 +29,7 @@ describe.runIf(engine !== undefined && canBuild)('the `cli` image', () => {
     return output;
   }
 
-  it('contains only a minimal Debian, Corral and its runtime dependencies', async () => {
+  it('contains only a minimal Debian and the code of the npm package', async () => {
     const dpkgStatusPath = '/var/lib/dpkg/status';
     const files = await listImageFiles(engine!, imageRef('cli'), (path) => path === dpkgStatusPath);
 
@@ -38,8 +38,7 @@ describe.runIf(engine !== undefined && canBuild)('the `cli` image', () => {
     const debianPackages = [...(files.get(dpkgStatusPath) ?? '').matchAll(/^Package: (.+)$/gm)].map(
       ([, name]) => name,
     );
-    const packages = matchPathSegments(/^\/opt\/corral\/packages\/(?:[^/]+\/)?([^/]+)\/dist\//);
-    const libraries = matchPathSegments(/^\/opt\/corral\/node_modules\/([^/]+)\//);
+    const entries = matchPathSegments(/^\/opt\/corral\/(node_modules\/[^/]+|[^/]+)/);
     expect(debianPackages).toContain('dash');
     expect(debianPackages, 'Node 26 links libatomic').toContain('libatomic1');
     expect(
@@ -47,13 +46,7 @@ describe.runIf(engine !== undefined && canBuild)('the `cli` image', () => {
         /^(systemd|docker|openssh|sudo|git|vim|curl)/.test(name ?? ''),
       ),
     ).toEqual([]);
-    expect(['cli', 'kv-raft', 'sim', 'mutants'].filter((name) => packages.has(name))).toEqual([
-      'cli',
-      'kv-raft',
-    ]);
-    expect(['dockerode', 'node-etcd', 'vitest'].filter((name) => libraries.has(name))).toEqual([
-      'dockerode',
-    ]);
+    expect([...entries].sort()).toEqual(['dist', 'docker', 'node_modules/.bin', 'package.json']);
   });
 
   it.runIf(engine?.address.startsWith('unix://'))(
