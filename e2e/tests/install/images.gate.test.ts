@@ -88,7 +88,7 @@ describe.runIf(engine !== undefined)('the component images', () => {
       // The bundler writes each module's path in a comment above its code.
       const modules = [...files.values()]
         .join('\n')
-        .matchAll(/^\/\/ \S*packages\/(?:\w+\/)?([\w-]+)\/dist\//gm);
+        .matchAll(/^\/\/ \S*packages\/(?:\w+\/)?([\w-]+)\/src\//gm);
       expect(config.Entrypoint).toEqual([expected.entry]);
       expect(componentFiles.sort()).toEqual([expected.entry, ...expected.files].sort());
       expect(new Set([...modules].map(([, name]) => name))).toEqual(new Set(expected.packages));
