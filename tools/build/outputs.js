@@ -59,6 +59,10 @@ const programs = {
     `${cluster}/nodes/docker/links/delay-program/main.ts`,
     'dist/delay-program.cjs',
   ),
+  'layer-program': singleFile(
+    `${cluster}/nodes/docker/layer-program/main.ts`,
+    'dist/layer-program.cjs',
+  ),
   'envtest-shim': singleFile(
     'packages/try/kubernetes/src/envtest/shim-main.ts',
     'dist/stand-in.js',
@@ -93,6 +97,7 @@ export const groups = {
     'client-proxies',
     'machine-faults',
     'delay-program',
+    'layer-program',
     'launchers',
     'commands',
   ],

@@ -28,6 +28,7 @@ const entriesByPackage: Readonly<Record<string, readonly string[]>> = {
     'nodes/client-proxy/client-proxies.worker',
     'nodes/machine/preload/main',
     'nodes/docker/links/delay-program/main',
+    'nodes/docker/layer-program/main',
   ],
   'try/kubernetes': ['envtest/shim-main'],
   'web/dashboard': ['main', 'container-main', 'page/main'],

@@ -335,6 +335,7 @@ describe('the source code', () => {
       'try/test-environment/src/temporary-cluster/output-variables.ts': 1,
       'harness/cluster/src/client/export/member-dirs.ts': 2,
       'harness/cluster/src/nodes/docker/container/change-image.ts': 1,
+      'harness/cluster/src/nodes/docker/layer-program/store-directory.ts': 1,
       'harness/cluster/src/nodes/docker/runtime.ts': 1,
       'harness/cluster/src/nodes/machine/preload/undo-log.ts': 1,
       'harness/cluster/src/nodes/process/configure.ts': 1,

@@ -2,7 +2,7 @@
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import type { ClusterPlan, Garbage } from '@corral/cluster';
 import { findProject, readProjectName } from '@corral/cluster/internal';
-import { ClusterError, shellQuote } from '@corral/kit';
+import { ClusterError, errorMessage, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr, printOut } from '../context/context.js';
@@ -210,8 +210,28 @@ export async function runGc(
   const dryRun = flags.dryRun === true;
   const { environment } = context;
   const garbage = await collectGarbage(context.home, { dryRun, environment });
-  if (format !== 'table') return printObject(context, format, { ...garbage, dryRun });
+  // The layers come second, because the clusters that were just removed may have used some.
+  const layerBytes = await removeStaleLayers(dryRun, context);
+  if (format !== 'table') return printObject(context, format, { ...garbage, layerBytes, dryRun });
   printOut(context, describeGarbage(garbage, dryRun));
+  if (layerBytes === 0) return;
+  const verb = dryRun ? 'would remove' : 'removed';
+  printOut(context, `${verb} ${formatBytes(layerBytes)} of image layers that no cluster uses\n`);
+}
+
+/** Returns the size of the removed layers. A failure is only a warning, so that the other results are printed. */
+async function removeStaleLayers(dryRun: boolean, context: Context): Promise<number> {
+  const { findEngine, removeSharedLayers } = await import('@corral/cluster/internal/layers');
+  const { environment, signal } = context;
+  const { engine } = await findEngine(environment);
+  if (engine === undefined) return 0;
+  try {
+    return (await removeSharedLayers(engine, 'stale', { dryRun, signal })).freedBytes;
+  } catch (error) {
+    signal.throwIfAborted();
+    printNotice(context, `warning: ${errorMessage(error)}`);
+    return 0;
+  }
 }
 
 export function describeGarbage(garbage: Garbage, dryRun: boolean): string {

@@ -10,7 +10,15 @@ import {
   loadImage,
   removeImages,
 } from '@corral/cluster/images';
-import type { BuiltImage, ImageTarget, StoredImage } from '@corral/cluster/images';
+import type {
+  BuiltImage,
+  Engine,
+  ImageTarget,
+  RemovedImage,
+  StoredImage,
+} from '@corral/cluster/images';
+import { listSharedLayers, removeSharedLayers } from '@corral/cluster/internal/layers';
+import type { SharedImage, SharedLayers } from '@corral/cluster/internal/layers';
 import { formatAge } from '@corral/cluster';
 import { ClusterError, errorMessage, openInput, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
@@ -18,7 +26,8 @@ import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { formatBytes, formatTable } from '../render/table.js';
+import { printNotice } from '../render/progress.js';
+import { formatBytes, formatTable, pluralize } from '../render/table.js';
 import { listFormats, readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { createProgress } from '../options/options.js';
@@ -30,7 +39,12 @@ export type BuildFlags = CommonOptions & {
   readonly latest?: boolean;
 };
 
+export type ListFlags = CommonOptions & { readonly layers?: boolean };
+
 export type RemoveFlags = CommonOptions & { readonly all?: boolean };
+
+/** The name that stands for the layer store among the images. */
+const layersName = 'layers';
 
 export async function runImageBuild(
   args: readonly string[],
@@ -92,9 +106,11 @@ export async function runImageLoad(
   }
 }
 
-export async function runImageList(flags: CommonOptions, context: Context): Promise<void> {
+export async function runImageList(flags: ListFlags, context: Context): Promise<void> {
   const format = readOutputFormat(flags, listFormats);
-  const images = await listImages(await connectEngine(context.environment));
+  const engine = await connectEngine(context.environment);
+  if (flags.layers === true) return printSharedImages(engine, format, context);
+  const images = await listImages(engine);
   if (format === 'json' || format === 'yaml') return printObject(context, format, images);
   if (format === 'name') {
     for (const image of images) context.streams.stdout(`${image.references[0] ?? ''}\n`);
@@ -103,6 +119,8 @@ export async function runImageList(flags: CommonOptions, context: Context): Prom
   const wide = format === 'wide';
   const header = ['IMAGE', 'TAGS', 'SIZE', 'AGE', ...(wide ? ['ID'] : []), ''];
   const rows = images.map((image) => toImageRow(image, wide));
+  const layers = await listSharedLayers(engine);
+  if (layers !== undefined) rows.push(toLayersRow(layers, wide));
   printOut(context, `${formatTable([header, ...rows])}\n`);
   if (images.length === 0 && flags.quiet !== true) {
     printErr(context, 'no images yet; to build them: corral image build\n' satisfies Hint);
@@ -121,11 +139,59 @@ export async function runImageRemove(
   }
   const engine = await connectEngine(context.environment);
   const progress = createProgress(flags, context, 'corral image rm');
-  const removal = removeImages(engine, isAll ? { all: isAll } : { names });
-  const removed = await progress.during('removing', removal);
+  const imageNames = names.filter((name) => name !== layersName);
+  const remove = async (): Promise<readonly RemovedImage[]> => [
+    // Remove the layers first, because that needs a node image.
+    ...(isAll || names.includes(layersName) ? await removeLayers(engine, context) : []),
+    ...(await removeImages(engine, isAll ? { all: isAll } : { names: imageNames })),
+  ];
+  const removed = await progress.during('removing', remove());
   if (format !== 'table') return printObject(context, format, removed);
   for (const { references } of removed) printOut(context, `removed ${references.join(' ')}\n`);
   if (removed.length === 0) printOut(context, 'no images\n');
+}
+
+async function printSharedImages(
+  engine: Engine,
+  format: (typeof listFormats)[number],
+  context: Context,
+): Promise<void> {
+  const { images = [] } = (await listSharedLayers(engine)) ?? {};
+  if (format === 'json' || format === 'yaml') return printObject(context, format, images);
+  if (format === 'name') {
+    for (const { name } of images) printOut(context, `${name}\n`);
+    return;
+  }
+  const rows = images.map(({ name, id, bytes, usedAt, clusters }) => [
+    name,
+    shortenId(id),
+    formatBytes(bytes),
+    formatAge(usedAt, systemClock.wallTime()),
+    clusters.join(' '),
+  ]);
+  printOut(context, `${formatTable([['IMAGE', 'ID', 'SIZE', 'USED', 'CLUSTERS'], ...rows])}\n`);
+}
+
+/** Removes the layers that no cluster uses, and names the images that stay. */
+async function removeLayers(engine: Engine, context: Context): Promise<readonly RemovedImage[]> {
+  const { signal } = context;
+  const { freedBytes, removed, kept } = await removeSharedLayers(engine, 'all', { signal });
+  for (const image of kept) printNotice(context, describeKeptImage(image));
+  if (freedBytes === 0 && removed.length === 0) return [];
+  return [{ references: [layersName], bytes: freedBytes }];
+}
+
+function describeKeptImage({ name, clusters }: SharedImage): string {
+  return `kept the layers of ${name}, which these clusters use: ${clusters.join(', ')}`;
+}
+
+function toLayersRow({ bytes, images }: SharedLayers, wide: boolean): readonly string[] {
+  const note = `of ${pluralize(images.length, 'loaded image')}, which --layers lists`;
+  return [layersName, '', formatBytes(bytes), '', ...(wide ? [''] : []), note];
+}
+
+function shortenId(id: string): string {
+  return id.replace(/^sha256:/, '').slice(0, 12);
 }
 
 function toImageRow(image: StoredImage, wide: boolean): readonly string[] {
@@ -135,7 +201,7 @@ function toImageRow(image: StoredImage, wide: boolean): readonly string[] {
     tags.join(' '),
     formatBytes(image.bytes),
     formatAge(image.createdAt, systemClock.wallTime()),
-    ...(wide ? [image.id.replace(/^sha256:/, '').slice(0, 12)] : []),
+    ...(wide ? [shortenId(image.id)] : []),
     image.current ? 'current' : '',
   ];
 }

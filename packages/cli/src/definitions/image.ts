@@ -1,7 +1,7 @@
 // Defines `corral image build`, `load`, `ls` and `rm`. The implementation is in commands/image.ts.
 import { componentImages } from '@corral/kit/own-programs';
 import type { Command } from 'commander';
-import type { BuildFlags, RemoveFlags } from '../commands/image.js';
+import type { BuildFlags, ListFlags, RemoveFlags } from '../commands/image.js';
 import type { CommonOptions } from '../options/output-format.js';
 import type { Context } from '../context/context.js';
 import {
@@ -45,17 +45,29 @@ export function addImageCommands(program: Command, context: Context): void {
   ).action(async (file: string, flags: CommonOptions) =>
     (await import('../commands/image.js')).runImageLoad(file, flags, context),
   );
-  addVerbosityOptions(addListOutputOption(addListCommand(image, "list Corral's images"))).action(
-    async (flags: CommonOptions) =>
-      (await import('../commands/image.js')).runImageList(flags, context),
+  addVerbosityOptions(
+    addListOutputOption(
+      addListCommand(image, "list Corral's images").option(
+        '--layers',
+        'list the images from --load-image whose layers the nodes share',
+      ),
+    ),
+  ).action(async (flags: ListFlags) =>
+    (await import('../commands/image.js')).runImageList(flags, context),
   );
   addVerbosityOptions(
     addOutputOption(
       image
         .command('rm')
         .description('remove images by target, tag or reference')
-        .argument('[names...]', 'the images to remove')
-        .option('--all', "remove all of Corral's images, including their Debian base image"),
+        .argument(
+          '[names...]',
+          'the images to remove; "layers" names the shared layers that no cluster uses',
+        )
+        .option(
+          '--all',
+          "remove all of Corral's images, including their Debian base image and the unused layers",
+        ),
     ),
   ).action(async (names: readonly string[], flags: RemoveFlags) =>
     (await import('../commands/image.js')).runImageRemove(names, flags, context),

@@ -82,7 +82,9 @@ export function addLifecycleCommands(program: Command, context: Context, exit: E
   );
   const gc = program
     .command('gc')
-    .description('remove processes, containers and directories left by killed commands')
+    .description(
+      'remove processes, containers and directories left by killed commands, and stale image layers',
+    )
     .option('--dry-run', 'show what would be removed, without removing it');
   addVerbosityOptions(addOutputOption(gc)).action(
     async (flags: CommonOptions & { readonly dryRun?: boolean }) =>

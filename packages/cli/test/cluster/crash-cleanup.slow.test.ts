@@ -264,8 +264,10 @@ describe('a running cluster', () => {
       .poll(() => readProc('cmdline') + readProc('environ'), { timeout: 10_000 })
       .toMatch(/^sleep.*CORRAL_NODE/s);
 
-    const dryRun = await corral('gc', '--dry-run');
-    const collected = await corral('gc');
+    // Hide Docker, in which other tests leave image layers for `corral gc`.
+    const options = { home, environment: { DOCKER_HOST: 'unix:///nowhere/docker.sock' } };
+    const dryRun = await runInProcess(['gc', '--dry-run'], options);
+    const collected = await runInProcess(['gc'], options);
 
     expect(dryRun.stdout).toBe('would kill 1 process; no partly created clusters\n');
     expect(collected.stdout).toBe('killed 1 process; no partly created clusters\n');

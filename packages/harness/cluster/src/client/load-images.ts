@@ -12,6 +12,8 @@ import type { UpOptions } from '../model/planner/up-options.js';
 import type { ClusterStatus } from '../model/status/status.js';
 import { copyImage, prepareCopy } from '../nodes/docker/images/copy-image.js';
 import { requireHostImages } from '../nodes/docker/images/host-images.js';
+import { withImageExports } from '../nodes/docker/images/partial-export.js';
+import type { SendImage } from '../nodes/docker/images/partial-export.js';
 
 export type ImageLoad = {
   readonly image: string;
@@ -80,13 +82,13 @@ export async function loadImages(
   for (const { text } of await requireHostImages(engine, rules))
     onProgress?.({ kind: 'warning', text });
   const { nodes } = await cluster.status({ units: false });
-  const load = async (image: string, node: string): Promise<ImageLoad> => {
+  const load = async (image: string, node: string, send: SendImage): Promise<ImageLoad> => {
     const { state = 'stopped', container } = nodes.find(({ name }) => name === node) ?? {};
     if (state !== 'running' || typeof container !== 'string') {
       onProgress?.({ kind: 'warning', text: `${node} is ${state}, so it did not get ${image}` });
       return { image, node, result: 'not-running' };
     }
-    const isCopied = await copyImage({ engine, node, container }, image, signal);
+    const isCopied = await copyImage({ engine, node, container }, image, send, signal);
     return { image, node, result: isCopied ? 'loaded' : 'up-to-date' };
   };
 
@@ -96,7 +98,9 @@ export async function loadImages(
     const startedAt = systemClock.now();
     onProgress?.({ ...step, state: 'started' });
     const receivers = plan.nodes.filter((node) => selectRules([rule], node).length > 0);
-    const loads = await Promise.all(receivers.map(({ name }) => load(rule.image, name)));
+    const loads = await withImageExports(engine, (send) =>
+      Promise.all(receivers.map(({ name }) => load(rule.image, name, send))),
+    );
     const ms = Math.round(systemClock.now() - startedAt);
     const summary = loads.map(({ node, result }) => `${node} ${result}`).join(', ') || 'no nodes';
     onProgress?.({ ...step, state: 'done', ms, text: `${rule.image} · ${summary}` });

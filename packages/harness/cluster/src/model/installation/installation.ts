@@ -42,6 +42,8 @@ export type Installation = {
   readonly machineFaults: string;
   /** The bundle that delays the packets between container nodes. */
   readonly delayProgram: string;
+  /** The bundle that shares image layers between container nodes. */
+  readonly layerProgram: string;
   /** Corral's standalone `etcd` command, which is not installed on nodes. */
   readonly etcd: string;
   /** Lists the bundles of `programs`. */
@@ -99,6 +101,7 @@ export function findInstallation(from: string = import.meta.dirname): Installati
     standIn: join(dist, 'stand-in.js'),
     machineFaults: join(dist, 'machine-faults.cjs'),
     delayProgram: join(dist, 'delay-program.cjs'),
+    layerProgram: join(dist, 'layer-program.cjs'),
     etcd: locateScript({ name: 'etcd', isCompiled: true }),
   };
 }

@@ -2,7 +2,7 @@
 // Docker, so that a new Corral daemon can take over from a previous one.
 import { observed } from '@corral/kit/internal';
 import type { Observation } from '@corral/kit/internal';
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError } from '@corral/kit';
 import type Docker from 'dockerode';
 import { engineStatusCode } from '@corral/images/engine';
 import { shortenImageReference, processRuntimeAdvice } from '@corral/images/internal';
@@ -52,7 +52,8 @@ import type { DockerNodeOptions } from './container/node-options.js';
 import { RunningStateCache } from './container/state-cache.js';
 import type { ContainerState } from './container/state-cache.js';
 import { waitForForwardedPorts, waitForFreePorts } from './forwarded-ports.js';
-import { imageReceiverFiles, loadBootImages } from './images/boot-images.js';
+import { NodeImages } from './images/node-images.js';
+import type { ImageDelivery } from './images/node-images.js';
 import { ContainerMachine } from './machine.js';
 import { publishedUrls } from './published-ports.js';
 import { toNodeError, removeContainer, removeVolume } from './engine/removal.js';
@@ -75,13 +76,6 @@ import { ContainerUnitFaults } from './unit-faults/unit-faults.js';
 import { ContainerApplication } from './application.js';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 
-type Boot = {
-  readonly bootReport: BootReport | undefined;
-  readonly images: readonly string[];
-  readonly isHealing: boolean;
-  readonly isFirst: boolean;
-};
-
 const exitTimeoutMs = 10_000;
 const logTimeoutMs = 5_000;
 /**
@@ -102,10 +96,9 @@ export class DockerNode implements NodeHandle {
   readonly stateCache: RunningStateCache;
   readonly imagesLoaded: Promise<void>;
   plan: NodePlan;
-  isLoadingImages = false;
-  #imageWarnings: readonly string[] = [];
   #onImagesLoaded = (): void => undefined;
   readonly #factory: NodeContainerFactory;
+  readonly #images: NodeImages;
   readonly #options: DockerNodeOptions;
   readonly #unitSession: CommandSession;
   readonly #unitCache: UnitCache;
@@ -138,6 +131,7 @@ export class DockerNode implements NodeHandle {
     this.plan = options.node;
     this.imagesLoaded = new Promise((resolve) => (this.#onImagesLoaded = resolve));
     this.#factory = new NodeContainerFactory(options);
+    this.#images = new NodeImages(options);
     this.containerName = this.#factory.name;
     this.devDir = this.#factory.mountedDirs.dev;
     const containerOptions = {
@@ -158,6 +152,10 @@ export class DockerNode implements NodeHandle {
       prepareStart: () => this.#prepareStart(true, () => undefined),
       run: (script) => this.run(script),
     });
+  }
+
+  get isLoadingImages(): boolean {
+    return this.#images.isLoading;
   }
 
   get clientUrls(): readonly string[] {
@@ -361,7 +359,7 @@ export class DockerNode implements NodeHandle {
     const pid = parseMainPid(text, options?.pidOf ?? storeUnit);
     const { file } = this.plan.cloudConfig;
     const warnings = parseConfigFailures(text).map((failure) => prefixWithFile(file, failure));
-    warnings.push(...this.#imageWarnings);
+    warnings.push(...this.#images.warnings);
     const missingUnits = state === 'running' ? this.#unitCache.failure : undefined;
     return { state, ...info, pid, root: null, units: parseUnits(text), missingUnits, warnings };
   }
@@ -501,40 +499,27 @@ export class DockerNode implements NodeHandle {
       await this.unitFaults.resumePending();
       return;
     }
+    const isRunning = info?.State.Running === true;
+    const images = isRunning ? undefined : await this.#images.prepare(info, isHealing);
     throwIfCanceled();
-    if (info?.State.Running !== true) this.#unitCache.clear();
-    const imageRules = info?.State.Running === true ? [] : this.#options.imageRules();
-    const images = selectRules(imageRules, this.plan).map(({ image }) => image);
-    const containerStart = this.#startContainer(info, images.length > 0, throwIfCanceled);
+    if (!isRunning) this.#unitCache.clear();
+    const containerStart = this.#startContainer(info, images, throwIfCanceled);
     this.#containerOperation = containerStart;
     const bootReport = await containerStart;
     throwIfCanceled();
-    const boot = { bootReport, images, isHealing, isFirst: info === undefined };
-    await this.#finishBoot(boot, throwIfCanceled).catch(async (error: unknown) => {
+    await this.#finishBoot(bootReport, images, throwIfCanceled).catch(async (error: unknown) => {
       throwIfCanceled();
       throw (await this.#disks.findMountError(this.plan.name)) ?? error;
     });
   }
 
   async #finishBoot(
-    { bootReport, images, isHealing, isFirst }: Boot,
+    bootReport: BootReport | undefined,
+    images: ImageDelivery | undefined,
     throwIfCanceled: () => void,
   ): Promise<void> {
     await this.#options.onStarted(this.plan);
-    if (images.length > 0) {
-      const { engine } = this.#options;
-      const destination = { engine, node: this.plan.name, container: this.containerName };
-      this.#imageWarnings = [];
-      this.isLoadingImages = true;
-      await loadBootImages({ ...destination, keepsExisting: isHealing }, images)
-        .finally(() => (this.isLoadingImages = false))
-        .catch((error: unknown) => {
-          if (isFirst) throw error;
-          // After the first boot, only warn. A missing image must not prevent access to the node's data.
-          this.#imageWarnings = [errorMessage(error)];
-        })
-        .finally(throwIfCanceled);
-    }
+    await images?.complete().finally(throwIfCanceled);
     this.#onImagesLoaded();
     // There is no boot report if the node was already running, or if it rebooted itself. In that
     // case, run `wait-ready` on the node.
@@ -550,7 +535,7 @@ export class DockerNode implements NodeHandle {
 
   async #startContainer(
     info: Docker.ContainerInspectInfo | undefined,
-    hasImages: boolean,
+    images: ImageDelivery | undefined,
     throwIfCanceled: () => void,
   ): Promise<BootReport | undefined> {
     if (info?.State.Running === true) return undefined;
@@ -572,8 +557,8 @@ export class DockerNode implements NodeHandle {
       });
       await this.syncDevDir();
     }
-    if (hasImages) {
-      const archive = await createTar(imageReceiverFiles);
+    if (images !== undefined) {
+      const archive = await createTar(images.files);
       const action = 'prepared for its images';
       await this.#runIfPresent(action, () => this.#container.putArchive(archive, { path: '/' }));
     }

@@ -32,6 +32,7 @@ import { DockerDiscovery } from './discovery.js';
 import { watchContainerEvents } from './engine/events.js';
 import { resourceName } from './engine/labels.js';
 import type { ClusterKey } from './engine/labels.js';
+import { ImageSharer } from './images/image-sharer.js';
 import { DockerLinks } from './links/links.js';
 import { readDelayProgram } from './links/packet-delay.js';
 import { tunnelWrapper } from './links/packet-loss.js';
@@ -74,6 +75,7 @@ export class DockerRuntime implements NodeRuntime {
   readonly #options: DockerRuntimeOptions;
   readonly #discovery: DockerDiscovery;
   readonly #links: DockerLinks;
+  readonly #imageSharer: ImageSharer;
   readonly #clientProxies: ClientProxies;
   readonly #nodes = new Map<string, DockerNode>();
   readonly #tunnels = new Map<string, PortTunnel>();
@@ -98,6 +100,7 @@ export class DockerRuntime implements NodeRuntime {
     const image = (): Promise<string> => this.#findImage();
     const ensureNetwork = (): Promise<void> => this.#ensureNetwork();
     this.#discovery = new DockerDiscovery({ ...options, image, ensureNetwork });
+    this.#imageSharer = new ImageSharer({ ...options, holder: plan.createdAt, ensureNetwork });
     const isUp = (): boolean => this.#isDiscoveryUp;
     this.discovery = {
       canStartAfterNodes: true,
@@ -163,6 +166,7 @@ export class DockerRuntime implements NodeRuntime {
       node,
       nodes: () => this.#plan.nodes,
       imageRules: () => this.#plan.loadImage,
+      shareImage: (image, nodeImage) => this.#imageSharer.share(image, nodeImage),
       image: () => this.#findImage(),
       pinnedImage: this.#pinnedImages.get(node.name),
       ensureNetwork: () => this.#ensureNetwork(),
@@ -282,6 +286,7 @@ export class DockerRuntime implements NodeRuntime {
     // Wait for containers that are being created. Otherwise they could appear after the cleanup has
     // finished.
     await Promise.all([...this.#nodes.values()].map((node) => node.abortStart()));
+    await this.#imageSharer.close();
     await this.#discovery.waitForCreation();
     if (remove) await destroyCluster(this.#options.engine, this.#options.key);
     else await this.discovery.stop();

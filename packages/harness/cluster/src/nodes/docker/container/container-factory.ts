@@ -87,7 +87,9 @@ export class NodeContainerFactory {
     const copiesData = dataDir !== undefined && plan.isEngineInVm === true;
     await ensureNetwork();
     const isImagePinned = pinnedImage !== undefined;
-    const engineOptions = await buildContainerOptions(this.#options, {
+    const loadImage = this.#options.imageRules() ?? [];
+    const source = { ...this.#options, plan: { ...plan, loadImage } };
+    const engineOptions = await buildContainerOptions(source, {
       name,
       image,
       isImagePinned,
@@ -176,6 +178,8 @@ export async function buildContainerOptions(
     key,
     node,
     ...getVolumeNames(source),
+    // Image rules are never removed, so a container that replaces this one mounts the store too.
+    leaseHolder: selectRules(plan.loadImage, node).length > 0 ? plan.createdAt : undefined,
     mountedDirs: getMountedDirs(source),
     discoveryAddress: clusterNetwork(plan).discovery,
     etcd: plan.etcd?.file,

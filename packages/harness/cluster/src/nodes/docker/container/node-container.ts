@@ -10,7 +10,8 @@ import { shutdownTimeoutMs } from '../../../model/runtime/stop-node.js';
 import type { NodeState } from '../../../model/runtime/runtime.js';
 import { readOnlyMount } from './mounted-dirs.js';
 import type { MountedDirs } from './mounted-dirs.js';
-import { resourceName, pinnedImageLabel, nodeLabels } from '../engine/labels.js';
+import { layerStoreMount } from '../engine/layer-volume.js';
+import { leaseHolderLabel, resourceName, pinnedImageLabel, nodeLabels } from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
 import { limitedLogConfig } from '../engine/log-config.js';
 import { diskFilesDir, loopDeviceRules } from '../engine/disk-tool.js';
@@ -26,6 +27,8 @@ export type NodeContainerSpec = {
   readonly volume: string;
   /** The name of the volume for the files behind the node's disks, if it has any. */
   readonly diskVolume?: string | undefined;
+  /** The cluster's identity in the layer store, which the node mounts only if this is set. */
+  readonly leaseHolder?: string | undefined;
   readonly mountedDirs: MountedDirs;
   readonly discoveryAddress: string;
   /** The host path of the etcd binary, if the node runs real etcd. */
@@ -88,7 +91,7 @@ export const seccompProfile = {
 };
 
 export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerCreateOptions {
-  const { key, node, image, isImagePinned = false, name } = spec;
+  const { key, node, image, isImagePinned = false, name, leaseHolder } = spec;
   const ports = Object.entries(node.published ?? {});
   // dockerode's types lack `CgroupnsMode`.
   const cgroupConfig: Docker.HostConfig & { readonly CgroupnsMode: string } = {
@@ -98,7 +101,11 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
     name,
     Image: image,
     Hostname: node.hostname,
-    Labels: { ...nodeLabels(key, node), ...(isImagePinned && { [pinnedImageLabel]: image }) },
+    Labels: {
+      ...nodeLabels(key, node),
+      ...(isImagePinned && { [pinnedImageLabel]: image }),
+      ...(leaseHolder !== undefined && { [leaseHolderLabel]: leaseHolder }),
+    },
     StopSignal: stopSignal,
     // This timeout only applies to `docker stop` and to a shutdown of the Docker daemon. The node's
     // units have their own stop timeouts.
@@ -168,6 +175,7 @@ function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
     ...(data === undefined ? [] : [readOnlyMount(data, initialDataContainerPath)]),
     toVolumeMount(volume, '/var/lib/docker'),
     ...(diskVolume === undefined ? [] : [toVolumeMount(diskVolume, diskFilesDir)]),
+    ...(spec.leaseHolder === undefined ? [] : [layerStoreMount('read-only')]),
   ];
 }
 

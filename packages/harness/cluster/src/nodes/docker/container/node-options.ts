@@ -3,6 +3,7 @@ import type { Engine } from '@corral/images/engine';
 import type { Clock, Logger } from '@corral/kit';
 import type { ClusterPlan, ImageRule, NodePlan } from '../../../model/plan/cluster-plan.js';
 import type { ClusterKey } from '../engine/labels.js';
+import type { HostImage } from '../layer-program/protocol.js';
 
 export type DockerNodeOptions = {
   readonly engine: Engine;
@@ -15,6 +16,8 @@ export type DockerNodeOptions = {
    * rules that were added while the cluster was running.
    */
   readonly imageRules: () => readonly ImageRule[] | undefined;
+  /** Tries to put an image into the layer store, using a container from `nodeImage`. Never rejects. */
+  readonly shareImage: (image: HostImage, nodeImage: string) => Promise<void>;
   readonly clusterDir: string;
   readonly image: () => Promise<string>;
   /** If set, this image is used instead of `image`. */

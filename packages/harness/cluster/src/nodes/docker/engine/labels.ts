@@ -29,6 +29,12 @@ export const machineFaultsLabel = 'io.corral.machine-faults';
 /** Marks an image that can mount the disks from `--disk`. */
 export const disksLabel = 'io.corral.disks';
 
+/**
+ * Identifies a cluster in the leases of the layer store. Its value is the plan's `createdAt`, so that a new
+ * cluster of the same name does not keep the old one's images in the store.
+ */
+export const leaseHolderLabel = 'io.corral.lease-holder';
+
 export type ClusterKey = { readonly home: string; readonly name: string };
 
 export function toClusterKey({ dir, name }: Pick<ClusterState, 'dir' | 'name'>): ClusterKey {
@@ -46,7 +52,11 @@ export function clusterLabels({ home, name }: ClusterKey): Labels {
  * node's labels.
  */
 export function networkLabels(key: ClusterKey, plan: ClusterPlan): Labels {
-  return { ...clusterLabels(key), [planLabel]: JSON.stringify({ ...plan, nodes: [] }) };
+  return {
+    ...clusterLabels(key),
+    [planLabel]: JSON.stringify({ ...plan, nodes: [] }),
+    [leaseHolderLabel]: plan.createdAt,
+  };
 }
 
 export function nodeLabels(key: ClusterKey, node: NodePlan): Labels {

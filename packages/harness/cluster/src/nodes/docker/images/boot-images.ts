@@ -1,24 +1,35 @@
-// Loads images into a node before any of its units start. docker.service cannot receive them: it may
-// wait for flannel and etcd, and it serves units as soon as it runs. The boot therefore pauses before
-// sysinit.target, while a temporary Docker daemon writes the images to /var/lib/docker.
-import { ClusterError } from '@corral/kit';
+// Gives a node its images before any of its units start. docker.service cannot receive them: it may wait
+// for flannel and etcd, and it serves units as soon as it runs. The boot therefore links the images from the
+// layer store before sysinit.target. If that is not possible, it pauses there, while a temporary Docker daemon
+// writes copies to /var/lib/docker.
+import { ClusterError, shellQuote } from '@corral/kit';
 import type { ArchiveFile } from '../archive/tar.js';
 import { leafCgroupWrapper } from '../container/node-container.js';
 import { execInContainer } from '../exec/exec.js';
 import { copyImage } from './copy-image.js';
 import type { ImageDestination } from './copy-image.js';
+import { storeDir } from '../layer-program/protocol.js';
+import type { LinkRequest } from '../layer-program/protocol.js';
+import { readLayerProgram, lockTimeoutSeconds } from './layer-store.js';
+import { withImageExports } from './partial-export.js';
 
 const unit = 'corral-images.service';
 const scriptPath = '/usr/lib/corral/receive-images';
+const programPath = '/usr/lib/corral/layer-program.cjs';
 const runDir = '/run/corral-images';
 const socket = `${runDir}/docker.sock`;
 
-const receiveScript = `#!/bin/sh
+const renderReceiveScript = (request: LinkRequest): string => `#!/bin/sh
 # Run only once, because nobody sends images to a node that reboots by itself.
 rm "$0"
 mkdir -p ${runDir} && cd ${runDir} || exit
 trap ': >done' EXIT
 exec >log 2>&1
+# A node without the layer store gets an empty one, because it may already have its images.
+mkdir -p ${storeDir}
+is_linked=$(flock --shared --timeout ${lockTimeoutSeconds} ${storeDir} \\
+  /usr/bin/node ${programPath} link ${shellQuote(JSON.stringify(request))})
+[ "$is_linked" != true ] || exec touch linked
 # Hide the node's containers and networks, which the daemon would start or change.
 for dir in /var/lib/docker/containers /var/lib/docker/network; do
   mkdir -p $dir && mount -t tmpfs tmpfs $dir || exit
@@ -48,27 +59,32 @@ Type=oneshot
 ExecStart=/usr/bin/unshare --mount ${scriptPath}
 `;
 
+/** A script that waits until the node has linked its images, and prints `linked`, or until it needs copies. */
 const waitScript = `until [ -S ${socket} ] && docker --host unix://${socket} version >/dev/null 2>&1; do
+  [ ! -e ${runDir}/linked ] || exec echo linked
   [ ! -e ${runDir}/done ] || { tail -n 5 ${runDir}/log; exit 1; }
   sleep 0.1
 done`;
 
 /**
- * These files make the next boot wait for `loadBootImages`. They are not part of the node image,
- * so that they also work on the nodes of an older release.
+ * Returns the files that make the next boot link its images, or else wait for `loadBootImages`. They are not
+ * part of the node image, so that they also work on the nodes of an older release.
  */
-export const imageReceiverFiles: readonly ArchiveFile[] = [
-  { path: scriptPath, text: receiveScript, mode: 0o755 },
-  { path: `/usr/lib/systemd/system/${unit}`, text: unitText },
-  {
-    path: '/usr/lib/systemd/system/sysinit.target.d/corral-images.conf',
-    text: `[Unit]\nWants=${unit}\n`,
-  },
-];
+export function renderImageReceiver(request: LinkRequest): readonly ArchiveFile[] {
+  return [
+    { path: scriptPath, text: renderReceiveScript(request), mode: 0o755 },
+    { path: programPath, text: readLayerProgram() },
+    { path: `/usr/lib/systemd/system/${unit}`, text: unitText },
+    {
+      path: '/usr/lib/systemd/system/sysinit.target.d/corral-images.conf',
+      text: `[Unit]\nWants=${unit}\n`,
+    },
+  ];
+}
 
 /**
- * Copies `images` into a node whose boot is waiting for them. Then lets the boot continue, even after an
- * error. Throws ClusterError.
+ * Waits until a booting node has linked `images`, or copies them into it. Then lets the boot continue, even
+ * after an error. Throws ClusterError.
  */
 export async function loadBootImages(
   destination: ImageDestination,
@@ -77,6 +93,7 @@ export async function loadBootImages(
   const { engine, node, container } = destination;
   const exec = (...args: string[]) =>
     execInContainer(engine, container, [leafCgroupWrapper, ...args]);
+  let isLinked = false;
   try {
     const { code, stdout } = await exec('timeout', '120', 'sh', '-c', waitScript);
     if (code !== 0) {
@@ -85,9 +102,13 @@ export async function loadBootImages(
         remedies: ['use a container engine that can run Docker inside a container'],
       });
     }
-    for (const image of images) await copyImage({ ...destination, socket }, image);
+    isLinked = stdout === 'linked\n';
+    if (isLinked) return;
+    await withImageExports(engine, async (send) => {
+      for (const image of images) await copyImage({ ...destination, socket }, image, send);
+    });
   } finally {
     // Let the boot continue. Errors are ignored, because the node may have been killed in the meantime.
-    await exec('touch', `${runDir}/done`).catch(() => undefined);
+    if (!isLinked) await exec('touch', `${runDir}/done`).catch(() => undefined);
   }
 }

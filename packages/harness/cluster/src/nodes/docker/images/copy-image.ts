@@ -1,11 +1,13 @@
-// Streams an image from the host's Docker into a node's Docker, unless the node already has it.
+// Streams an image from the host's Docker into a node's Docker, unless the node already has it. Layers that
+// the node has are left out.
 import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import { leafCgroupWrapper } from '../container/node-container.js';
 import { execInContainer } from '../exec/exec.js';
-import { exportImage } from './export-image.js';
-import { inspectHostImage, missingImageError } from './host-images.js';
+import { findHostImage, missingImageError } from './host-images.js';
+import { idMapDirName } from '../layer-program/protocol.js';
+import type { SendImage } from './partial-export.js';
 
 export type ImageDestination = {
   readonly engine: Engine;
@@ -17,11 +19,7 @@ export type ImageDestination = {
   readonly keepsExisting?: boolean;
 };
 
-/**
- * A directory on the node with one file per image, which maps the image's ID on the host to its ID on the
- * node. The IDs differ if the host uses containerd's image store, as Docker Desktop does.
- */
-const idMapDir = '/var/lib/docker/corral-image-ids';
+const idMapDir = `/var/lib/docker/${idMapDirName}`;
 
 /**
  * A script that compares the node's image with the host's, and prints `same`, `different` or `absent`. Like
@@ -31,6 +29,13 @@ const compareScript = `
 timeout 60 docker version >/dev/null || { echo 'docker.service does not respond' >&2; exit 1; }
 id=$(docker image inspect --format '{{.Id}}' -- "$1") || { echo absent; exit; }
 if [ "$id" = "$2" ] || grep -qsxF "$id" "${idMapDir}/$2"; then echo same; else echo different; fi`;
+
+/**
+ * A script that prints the layers of each image on the node, one image per line. With another storage driver,
+ * it prints nothing, because containerd's image store rejects an archive that lacks layers.
+ */
+const listLayersScript = `[ "$(docker info --format '{{.Driver}}')" = overlay2 ] || exit 0
+docker images --all --quiet | xargs -r docker image inspect --format '{{range .RootFS.Layers}}{{.}} {{end}}' || :`;
 
 const loadScript = `set -e
 output=$(docker load --quiet)
@@ -42,10 +47,11 @@ docker image inspect --format '{{.Id}}' -- "$1" >"${idMapDir}/$2"`;
 export async function copyImage(
   destination: ImageDestination,
   image: string,
+  send: SendImage,
   signal?: AbortSignal,
 ): Promise<boolean> {
   const copy = await prepareCopy(destination, image, signal);
-  await copy?.();
+  await copy?.(send);
   return copy !== undefined;
 }
 
@@ -54,8 +60,8 @@ export async function prepareCopy(
   { engine, node, container, socket = '/run/docker.sock', keepsExisting = false }: ImageDestination,
   image: string,
   signal?: AbortSignal,
-): Promise<(() => Promise<void>) | undefined> {
-  const id = (await inspectHostImage(engine, image))?.Id;
+): Promise<((send: SendImage) => Promise<unknown>) | undefined> {
+  const hostImage = await findHostImage(engine, image);
   const fail = (error: unknown): never => {
     signal?.throwIfAborted();
     const message = `cannot load ${image} into ${node}: ${engineErrorMessage(error)}`;
@@ -74,17 +80,30 @@ export async function prepareCopy(
       script,
       'sh',
     ];
-    const args = [...shell, image, id ?? ''];
+    const args = [...shell, image, hostImage?.id ?? ''];
     const result = await execInContainer(engine, container, args, input, signal).catch(fail);
     if (result.code !== 0) fail(new Error(result.stderr.trim() || `exit code ${result.code}`));
     return result.stdout.trim();
   };
 
   const comparison = await run(compareScript);
-  if (id === undefined && comparison === 'absent') throw missingImageError(engine, image);
+  if (hostImage === undefined && comparison === 'absent') throw missingImageError(engine, image);
   // If only the node has the image, keep it. The node must be able to restart after the image was removed
   // from the host.
-  if (id === undefined || comparison === 'same') return undefined;
+  if (hostImage === undefined || comparison === 'same') return undefined;
   if (keepsExisting && comparison === 'different') return undefined;
-  return () => exportImage(engine, { image, id }, (archive) => run(loadScript, archive));
+  return async (send) => {
+    const presentCount = countPresentLayers(hostImage.diffIds, await run(listLayersScript));
+    return send(hostImage, presentCount, (archive) => run(loadScript, archive));
+  };
+}
+
+/** Counts the lowest layers that the node has. A layer counts only on top of the same layers as in `diffIds`. */
+function countPresentLayers(diffIds: readonly string[], nodeImages: string): number {
+  const counts = nodeImages.split('\n').map((line) => {
+    const layers = line.split(' ');
+    const firstMissing = diffIds.findIndex((diffId, index) => diffId !== layers[index]);
+    return firstMissing === -1 ? diffIds.length : firstMissing;
+  });
+  return Math.max(...counts);
 }

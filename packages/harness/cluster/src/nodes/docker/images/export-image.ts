@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
+import type { HostImage } from '../layer-program/protocol.js';
 
 const tailLength = 4096;
 
@@ -10,11 +11,11 @@ const tailLength = 4096;
  * Passes the image to `receive` as a tar stream. Throws ClusterError E_FAILED if the export fails. Other
  * errors of `receive` are rethrown.
  */
-export async function exportImage(
+export async function exportImage<T>(
   engine: Engine,
-  { image, id }: { readonly image: string; readonly id: string },
-  receive: (archive: Readable) => Promise<unknown>,
-): Promise<void> {
+  { name: image, id }: Pick<HostImage, 'name' | 'id'>,
+  receive: (archive: Readable) => Promise<T>,
+): Promise<T> {
   const fail = (cause: unknown): never => {
     const message = `the Docker daemon at ${engine.address} cannot export ${image}: ${engineErrorMessage(cause)}`;
     throw new ClusterError('E_FAILED', message, {
@@ -33,7 +34,7 @@ export async function exportImage(
     tail = `${tail}${chunk.subarray(-tailLength).toString()}`.slice(-tailLength);
   });
   try {
-    await receive(archive);
+    return await receive(archive);
   } catch (error) {
     const exportError = findAppendedError(tail) ?? archive.errored;
     if (exportError !== null) fail(exportError);

@@ -4,6 +4,7 @@ import { engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import type { ImageRule, PlanWarning } from '../../../model/plan/cluster-plan.js';
+import type { HostImage } from '../layer-program/protocol.js';
 
 /**
  * Returns a warning for each image that is for another architecture. Throws ClusterError unless every
@@ -40,7 +41,13 @@ export async function requireHostImages(
   return warnings;
 }
 
-export async function inspectHostImage(
+/** Returns the host's current build of an image, or undefined if there is none. Throws ClusterError E_FAILED. */
+export async function findHostImage(engine: Engine, name: string): Promise<HostImage | undefined> {
+  const info = await inspectHostImage(engine, name);
+  return info && { name, id: info.Id, diffIds: info.RootFS.Layers ?? [] };
+}
+
+async function inspectHostImage(
   engine: Engine,
   image: string,
 ): Promise<Docker.ImageInspectInfo | undefined> {

@@ -17,7 +17,7 @@ async function exportWith(respond: (response: ServerResponse) => unknown): Promi
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
   const engine = await connectEngine({ DOCKER_HOST: `tcp://127.0.0.1:${port}` });
-  await exportImage(engine, { image: 'app:1', id: 'sha256:1' }, async (archive) => {
+  await exportImage(engine, { name: 'app:1', id: 'sha256:1' }, async (archive) => {
     throw new Error(`the node rejects ${await text(archive)}`);
   });
 }

@@ -1,0 +1,225 @@
+// Tests the files of the layer store and of a node's data root, with a fake in place of `docker load`.
+// shared-layers.slow.test.ts checks them against the real Docker.
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import {
+  DataRoot,
+  digest,
+  toHex,
+  toLayers,
+} from '../../../../src/nodes/docker/layer-program/data-root.js';
+import { linkImages } from '../../../../src/nodes/docker/layer-program/link-images.js';
+import type { HostImage } from '../../../../src/nodes/docker/layer-program/protocol.js';
+import { StoreDirectory } from '../../../../src/nodes/docker/layer-program/store-directory.js';
+import { createTempDir } from '../../../support/temp-dir.js';
+
+const holder = 'cluster';
+
+const renderConfig = (diffIds: readonly string[]): string =>
+  JSON.stringify({ rootfs: { diff_ids: diffIds } });
+
+/** Each word is the content of one layer. */
+function describeImage(words: string, name = 'app:1'): HostImage {
+  const diffIds = words.split(' ').map(digest);
+  return { name, id: digest(renderConfig(diffIds)), diffIds };
+}
+
+function write(path: string, text: string): void {
+  fs.mkdirSync(join(path, '..'), { recursive: true });
+  fs.writeFileSync(path, text);
+}
+
+/** Writes the image's missing layers as Docker does, and returns how many those were. */
+function loadLikeDocker({ dir }: DataRoot, { id, diffIds }: HostImage): number {
+  const missing = toLayers(diffIds)
+    .map(({ chainId, diffId }) => ({ hex: toHex(chainId), diffId }))
+    .filter(({ hex }) => !fs.existsSync(join(dir, 'image/overlay2/layerdb/sha256', hex)));
+  for (const { hex, diffId } of missing) {
+    const metadata = { 'cache-id': `own-${hex}`, size: '10', 'tar-split.json.gz': 'split' };
+    for (const [name, text] of Object.entries(metadata))
+      write(join(dir, 'image/overlay2/layerdb/sha256', hex, name), text);
+    write(join(dir, 'overlay2', `own-${hex}`, 'diff/content'), diffId);
+    write(join(dir, 'overlay2', `own-${hex}`, 'link'), `OWN${hex.slice(0, 8)}`);
+    fs.mkdirSync(join(dir, 'overlay2/l'), { recursive: true });
+    fs.symlinkSync(`../own-${hex}/diff`, join(dir, 'overlay2/l', `OWN${hex.slice(0, 8)}`));
+  }
+  write(join(dir, 'image/overlay2/imagedb/content/sha256', toHex(id)), renderConfig(diffIds));
+  return missing.length;
+}
+
+function createFixture() {
+  const dir = createTempDir();
+  const storeDir = join(dir, 'store');
+  const store = new StoreDirectory(storeDir);
+  const root = new DataRoot(join(dir, 'node'));
+  /** Returns the number of layers that were unpacked. */
+  const add = (image: HostImage, sync = (): void => undefined): number => {
+    let count = 0;
+    store.lease({ holder, imageId: image.id });
+    store.fill(image, { load: (target) => void (count = loadLikeDocker(target, image)), sync });
+    return count;
+  };
+  const link = (image: { name: string; id: string | undefined }, keepsExisting = false): boolean =>
+    linkImages(store, root, { holder, images: [image], keepsExisting });
+  /** Reads the layers that Docker would mount for the image, starting with the lowest. */
+  const readMountedLayers = ({ diffIds }: HostImage): readonly string[] => {
+    const read = (...names: string[]): string => fs.readFileSync(join(root.dir, ...names), 'utf8');
+    const top = toHex(toLayers(diffIds).at(-1)!.chainId);
+    const cacheId = read('image/overlay2/layerdb/sha256', top, 'cache-id');
+    const links = `l/${read('overlay2', cacheId, 'link')}:${read('overlay2', cacheId, 'lower')}`;
+    return links
+      .split(':')
+      .map((path) => read('overlay2', path, 'content'))
+      .reverse();
+  };
+  return { storeDir, store, root, add, link, readMountedLayers };
+}
+
+describe('filling the store', () => {
+  it('unpacks only the layers that it lacks', () => {
+    const { store, add } = createFixture();
+    const builds = ['base lib v1', 'base lib v1', 'base lib v2', 'other lib v2'];
+
+    expect(builds.map((words) => add(describeImage(words)))).toEqual([3, 0, 1, 3]);
+    expect(Object.keys(store.list().layerBytes)).toHaveLength(7);
+  });
+
+  it('publishes nothing before the files are on the disk', () => {
+    const { store, add } = createFixture();
+    const failSync = (): never => {
+      throw new Error('I/O error');
+    };
+
+    expect(() => add(describeImage('base v1'), failSync)).toThrow('I/O error');
+
+    expect(store.list()).toMatchObject({ images: [], unfinishedBytes: 0 });
+    expect(store.list().layerBytes).toEqual({});
+  });
+
+  it('ignores and replaces the files of a fill that was killed', () => {
+    const { storeDir, store, add, link, readMountedLayers } = createFixture();
+    const image = describeImage('base v1');
+    store.lease({ holder, imageId: image.id });
+    loadLikeDocker(new DataRoot(join(storeDir, 'work/docker')), image);
+    expect(store.list().unfinishedBytes).toBeGreaterThan(0);
+    expect(link(image)).toBe(false);
+
+    expect(add(image)).toBe(2);
+
+    expect(link(image)).toBe(true);
+    expect(readMountedLayers(image)).toEqual(image.diffIds);
+  });
+
+  it('counts a new lease as a use of the image', () => {
+    const { storeDir, store, add } = createFixture();
+    const image = describeImage('base');
+    add(image);
+    fs.utimesSync(join(storeDir, 'images', toHex(image.id)), 1, 1);
+
+    store.lease({ holder: 'another', imageId: image.id });
+
+    expect(store.list().images[0]?.usedAt).toBeGreaterThan(1_000);
+    expect(store.list().leases).toHaveLength(2);
+  });
+});
+
+describe('removing an image', () => {
+  it('keeps the layers that another image has', () => {
+    const { store, add, link, readMountedLayers } = createFixture();
+    const [old, current] = [describeImage('base v1'), describeImage('base v2')];
+    for (const image of [old, current]) add(image);
+
+    store.remove({ imageIds: [old.id], leases: [{ holder, imageId: old.id }] });
+
+    expect(Object.keys(store.list().layerBytes)).toHaveLength(2);
+    expect(store.list().leases).toEqual([{ holder, imageId: current.id }]);
+    expect([link(old), link(current)]).toEqual([false, true]);
+    expect(readMountedLayers(current)).toEqual(current.diffIds);
+  });
+});
+
+describe('linking an image into a node', () => {
+  it('stacks shared layers on those that the node has copied', () => {
+    const { root, add, link, readMountedLayers } = createFixture();
+    const image = describeImage('base lib v2');
+    loadLikeDocker(root, describeImage('base'));
+    add(image);
+
+    expect(link(image)).toBe(true);
+
+    expect(readMountedLayers(image)).toEqual(image.diffIds);
+    expect(root.findImage('app:1')).toBe(image.id);
+  });
+
+  it('refuses an image whose lease was removed, because its layers could disappear', () => {
+    const { store, root, add, link } = createFixture();
+    const image = describeImage('base');
+    add(image);
+    store.remove({ imageIds: [], leases: [{ holder, imageId: image.id }] });
+
+    expect(link(image)).toBe(false);
+    expect(root.findImage('app:1')).toBeUndefined();
+  });
+
+  it('leaves a node with another storage driver to the copy', () => {
+    const { root, add, link } = createFixture();
+    const image = describeImage('base');
+    add(image);
+    fs.mkdirSync(join(root.dir, 'image/vfs'), { recursive: true });
+
+    expect(link(image)).toBe(false);
+    expect(root.listDrivers()).toEqual(['vfs']);
+  });
+
+  it('moves the name to a new build, unless the node is being healed', () => {
+    const { root, add, link } = createFixture();
+    const [old, current] = [describeImage('base v1'), describeImage('base v2')];
+    for (const image of [old, current]) add(image);
+    link(old);
+
+    expect([link(current, true), root.findImage('app:1')]).toEqual([true, old.id]);
+    expect([link(current), root.findImage('app:1')]).toEqual([true, current.id]);
+  });
+
+  it('accepts an image that the host lacks only if the node has it', () => {
+    const { add, link } = createFixture();
+    const image = describeImage('base');
+    add(image);
+    expect(link({ name: image.name, id: undefined })).toBe(false);
+
+    link(image);
+
+    expect(link({ name: image.name, id: undefined })).toBe(true);
+  });
+
+  it("recognizes its image by the host's ID, which differs with containerd's image store", () => {
+    const { store, root, link } = createFixture();
+    const image = describeImage('base');
+    const hostImage = { ...image, id: digest('index') };
+    const lease = { holder, imageId: hostImage.id };
+    store.lease(lease);
+    store.fill(hostImage, { load: (target) => void loadLikeDocker(target, image), sync() {} });
+    link(hostImage);
+    store.remove({ imageIds: [], leases: [lease] });
+
+    expect([link(hostImage), root.findImage('app:1')]).toEqual([true, image.id]);
+  });
+
+  it.each([
+    ['app', 'app', 'app:latest'],
+    ['docker.io/library/app:1', 'app', 'app:1'],
+    ['index.docker.io/team/app', 'team/app', 'team/app:latest'],
+    ['library/team/app:1', 'library/team/app', 'library/team/app:1'],
+    ['localhost:5000/app', 'localhost:5000/app', 'localhost:5000/app:latest'],
+  ])('records the name %s as Docker does', (name, repository, reference) => {
+    const { root, add, link } = createFixture();
+    const image = describeImage('base', name);
+    add(image);
+
+    link(image);
+
+    const text = fs.readFileSync(join(root.dir, 'image/overlay2/repositories.json'), 'utf8');
+    expect(JSON.parse(text)).toEqual({ Repositories: { [repository]: { [reference]: image.id } } });
+  });
+});
