@@ -226,6 +226,7 @@ describe('a set workload', () => {
     [{ read: undefined }, 'read must be a function'],
     [{ clients: 0 }, 'clients must be an integer'],
     [{ timeoutMs: '3s' }, "timeoutMs must be a positive number, not '3s'"],
+    [{ readTimeoutMs: 0 }, 'readTimeoutMs must be a positive number'],
     [{ keys: 5 }, "not 'keys'"],
   ])('rejects the options %o', ([options, message]) => {
     expect(() => createLoad([], options)).toThrow(message);

@@ -108,6 +108,13 @@ export class ClientPool {
     }
   }
 
+  /** Ends the processes that are still working on a request that has timed out. */
+  async killAbandoned(): Promise<void> {
+    const clients = [...this.#abandoned];
+    for (const client of clients) client.kill();
+    await Promise.all(clients.map(({ exited }) => exited));
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     const clients = [...this.#processes.keys()];

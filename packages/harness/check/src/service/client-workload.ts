@@ -47,13 +47,16 @@ export async function prepareWorkload(
   const declares = (feature: string): boolean =>
     Array.isArray(features) && features.includes(feature);
   const isSet = options.workload === 'set';
+  // The clients of a register read it all the time.
+  const isReadRepeatable = !isSet || declares('repeatable-read');
   const workload = await (isSet ? prepareSet(pool, options) : prepareRegister(pool, options));
   const findPrimary = (context: CallContext) =>
     call(pool, { op: 'primary' }, context) as Promise<string | null>;
   const calls = {
     ...workload.calls,
-    // The clients of a register read it all the time.
-    isReadRepeatable: !isSet || declares('repeatable-read'),
+    isReadRepeatable,
+    // A read that drains a queue cannot start over, so it gets all the time at once.
+    ...(!isReadRepeatable && { readTimeoutMs: Math.max(options.timeoutMs, options.withinMs) }),
     findPrimary: declares('primary') ? findPrimary : undefined,
   };
   return { ...workload, calls };

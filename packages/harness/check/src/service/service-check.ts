@@ -14,6 +14,7 @@ import { ContractError } from '../workload/service-calls.js';
 import { defaultTimeoutMs } from '../workload/service-options.js';
 import type { ClientOptions } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
+import { hasUnknownRead } from '../workload/set-reader.js';
 import { ClientPool } from './client-pool.js';
 import type { NodeAddresses } from './client-pool.js';
 import type { ClientCommand } from './client-process.js';
@@ -117,7 +118,7 @@ export async function runServiceCheck(
     finishRead?.(`after ${workload.counts.acknowledged} acknowledged writes`);
   const runError = violation
     ? toUndecided(violation)
-    : attributeError(faultRun.runError ?? asFailedRecovery(readError), signal, pool);
+    : attributeError(faultRun.runError ?? explainReadError(readError), signal, pool);
   return {
     ...faultRun,
     manualRecoveries,
@@ -174,6 +175,8 @@ async function startWorkload(
     }).catch(rejectStart);
     if (prepared.hasOldData && options.needsEmptyService === true)
       throw new ClusterError('E_FAILED', 'the service still has the data of an earlier run');
+    // A read of the setup that is still draining a queue would consume the first writes.
+    await pool.killAbandoned();
     // Sync the disks, so that an early power loss cannot undo the setup. A real service would have been
     // installed long before a fault.
     await service.syncDisks();
@@ -217,7 +220,13 @@ function findUnreadableCopies({ set }: History): ClusterError | undefined {
   return problems.length === 0 ? undefined : new ClusterError('E_TIMEOUT', problems.join('; '));
 }
 
-function asFailedRecovery(error: ClusterError | undefined): ClusterError | undefined {
+function explainReadError(error: ClusterError | undefined): ClusterError | undefined {
+  if (error !== undefined && hasUnknownRead(error))
+    return new ClusterError(
+      'E_FAILED',
+      `${error.message}; increase --recovery-time if the read is slow, or declare "repeatable-read" if it changes nothing`,
+      { cause: error },
+    );
   if (error?.code !== 'E_TIMEOUT') return error;
   return new ClusterError('E_TIMEOUT', `the service did not recover: ${error.message}`, {
     cause: error,

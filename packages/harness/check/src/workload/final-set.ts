@@ -2,18 +2,22 @@
 // each node's own copy differs from them. A node may lag, so a difference counts only if it persists.
 import type { History, NodeCopy } from '@corral/history-checker';
 import { backoff, systemClock } from '@corral/kit';
-import { callService, retryCall } from './service-calls.js';
-import type { CallContext } from './service-calls.js';
+import { callService } from './service-calls.js';
+import type { CallContext, RetryOptions } from './service-calls.js';
+import type { SetReader } from './set-reader.js';
 
 type ReadIds = (context: CallContext) => Promise<readonly string[]>;
 
 type FinalReadOptions = {
-  readonly read: ReadIds;
+  readonly reader: SetReader;
+  /** The limits of each read of `reader`. */
+  readonly readLimits: RetryOptions;
   readonly readCopy: ReadIds | undefined;
   readonly nodes: readonly string[];
   readonly acknowledged: readonly string[];
+  /** The timeout for reading a copy. */
   readonly timeoutMs: number;
-  /** The time limit for `read` to succeed. The nodes' copies then get the same time again to catch up. */
+  /** The time that the nodes' copies get to catch up. */
   readonly withinMs: number;
   readonly signal: AbortSignal;
   /**
@@ -27,34 +31,54 @@ type FinalReadOptions = {
 const confirmationMs = 3_000;
 const rereadBackoff = { firstMs: 250, maxMs: 8_000 };
 
+/** Reads the set once, without the nodes' copies. Rejects like `readFinalSet`. */
+export async function readSetOnce({
+  reader,
+  readLimits,
+  acknowledged,
+}: Pick<FinalReadOptions, 'reader' | 'readLimits' | 'acknowledged'>): Promise<History['set']> {
+  const finalRead = await reader.read(readLimits);
+  const { length: missingCount } = subtract(acknowledged, finalRead);
+  if (missingCount > 0) await reader.confirmLoss(missingCount, readLimits);
+  return { finalRead };
+}
+
 /**
  * Reads the set and the nodes' copies of it. While acknowledged IDs are missing or a copy differs, it reads
- * again, up to a time limit. Rejects with `ClusterError` E_TIMEOUT if `read` does not succeed.
+ * again, up to a time limit. Rejects with `ClusterError` E_TIMEOUT if `read` does not succeed, and with E_FAILED
+ * if `read` itself may have removed the missing IDs.
  */
 export async function readFinalSet(options: FinalReadOptions): Promise<History['set']> {
-  const { read, readCopy, nodes, acknowledged, withinMs, signal } = options;
+  const { reader, readLimits, readCopy, nodes, acknowledged, withinMs, signal } = options;
   const delays = backoff(rereadBackoff);
-  let finalRead = await retryCall(read, options);
+  let finalRead = await reader.read(readLimits);
   const startedAt = systemClock.now();
+  let progress = { missingCount: Infinity, elapsedMs: 0 };
   const copyReaders = readCopy && nodes.map((node) => createCopyReader(readCopy, node, options));
   for (;;) {
     // Measure the elapsed time before reading the copies, so that a slow read does not use up the time that
     // the copies have to catch up.
     const elapsedMs = systemClock.now() - startedAt;
-    const ids = finalRead;
-    const lacksIds = subtract(acknowledged, ids).length > 0;
-    if (lacksIds && elapsedMs >= confirmationMs) options.onLoss(ids);
-    const copies = copyReaders && (await Promise.all(copyReaders.map((compare) => compare(ids))));
-    signal.throwIfAborted();
-    const limitMs = Math.max(
-      lacksIds ? Math.min(confirmationMs, withinMs) : 0,
-      copies?.every(matchesFinalRead) === false ? withinMs : 0,
-    );
-    if (elapsedMs >= limitMs) return { finalRead, ...(copies && { copies }) };
+    const { length: missingCount } = subtract(acknowledged, finalRead);
+    // A queue may hand out its backlog over many reads, so the time starts again whenever a missing ID arrives.
+    if (missingCount < progress.missingCount) progress = { missingCount, elapsedMs };
+    let limitMs = missingCount > 0 ? Math.min(progress.elapsedMs + confirmationMs, withinMs) : 0;
+    // The copies wait until a loss is certain, because reading one may also drain a queue.
+    if (elapsedMs >= limitMs) {
+      if (missingCount > 0) {
+        await reader.confirmLoss(missingCount, readLimits);
+        if (elapsedMs >= confirmationMs) options.onLoss(finalRead);
+      }
+      const copies =
+        copyReaders && (await Promise.all(copyReaders.map((compare) => compare(reader.latest))));
+      signal.throwIfAborted();
+      limitMs = copies?.every(matchesFinalRead) === false ? withinMs : 0;
+      if (elapsedMs >= limitMs) return { finalRead, ...(copies && { copies }) };
+    }
     await systemClock.sleep(Math.min(delays.next(), limitMs - elapsedMs), { signal });
     // Read the set again, so that the copies are compared with its current state. An add that timed out may
     // have taken effect in the meantime.
-    finalRead = await retryCall(read, options);
+    finalRead = await reader.read(readLimits);
   }
 }
 

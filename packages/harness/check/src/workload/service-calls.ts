@@ -77,7 +77,7 @@ function createContext(signal: AbortSignal, node: string | undefined): CallConte
   });
 }
 
-type RetryOptions = {
+export type RetryOptions = {
   /** How the timeout error names the call. Default: "the final read". */
   readonly what?: string;
   /** The attempts go to these nodes in turn. */
@@ -87,6 +87,8 @@ type RetryOptions = {
   readonly withinMs: number;
   /** This many attempts run to their end even after `withinMs`. Default: one for each of `nodes`. */
   readonly attemptsMin?: number | undefined;
+  /** Lets every attempt run to its end, because one that is cut short may have had an effect. */
+  readonly finishesAttempts?: boolean;
   /** Called after each failed attempt, with the distinct errors that the nodes last returned. */
   readonly onFailure?: ((failure: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -110,7 +112,7 @@ export async function retryCall<T>(
     for (let i = 0; i < attemptsMin || !untilTimeUp.aborted; i += 1) {
       signal?.throwIfAborted();
       const node = nodes?.[i % nodes.length];
-      const endOfWait = i < attemptsMin ? signal : untilTimeUp;
+      const endOfWait = i < attemptsMin || options.finishesAttempts === true ? signal : untilTimeUp;
       const result = await callService(call, timeoutMs, endOfWait, node);
       if (result.kind === 'ok') return result.value;
       if (endOfWait?.aborted === true) break;

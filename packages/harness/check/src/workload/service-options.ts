@@ -30,8 +30,13 @@ export type SetWorkloadOptions = ClientOptions & {
    * throws or times out, the write's outcome is unknown.
    */
   readonly add: (id: number, context: CallContext) => Promise<unknown>;
-  /** Returns all stored IDs, including duplicates. It is retried if it throws or times out. */
+  /**
+   * Returns all stored IDs, including duplicates. It is retried if it throws or times out. It may remove the IDs, as
+   * from a queue, but missing IDs then prove no loss after an attempt that threw or timed out.
+   */
   readonly read: ReadIds;
+  /** The timeout for `read`, which may need long to drain a queue. Default: `timeoutMs`. */
+  readonly readTimeoutMs?: number | undefined;
   /** Returns the IDs in the local copy of the data on `context.node`. This option requires the `nodes` option. */
   readonly readCopy?: ReadIds | undefined;
 };
@@ -71,15 +76,17 @@ export function isForService(
 export function resolveSetOptions(
   options: SetWorkloadOptions,
 ): Omit<SetWorkloadOptions, 'nodes'> & ResolvedClientOptions {
-  const { add, read, readCopy, ...others } = options;
+  const { add, read, readCopy, readTimeoutMs, ...others } = options;
   if (typeof add !== 'function') reject('add must be a function that stores one ID', add);
   if (typeof read !== 'function') reject('read must be a function that returns all IDs', read);
   if (readCopy !== undefined && typeof readCopy !== 'function')
     reject("readCopy must be a function that returns the IDs of one node's copy", readCopy);
   if (readCopy !== undefined && others.nodes === undefined)
     reject('with readCopy, nodes must list the nodes that have a copy', others.nodes);
-  const rule = 'with add and read, the other options are readCopy';
-  return { add, read, readCopy, ...resolveClientOptions(others, rule) };
+  if (readTimeoutMs !== undefined && !(Number.isFinite(readTimeoutMs) && readTimeoutMs > 0))
+    reject('readTimeoutMs must be a positive number', readTimeoutMs);
+  const rule = 'with add and read, the other options are readCopy, readTimeoutMs';
+  return { add, read, readCopy, readTimeoutMs, ...resolveClientOptions(others, rule) };
 }
 
 /** Validates the options of a register workload, and applies the defaults. Throws `ClusterError` E_USAGE. */

@@ -3,21 +3,24 @@
 import type { History } from '@corral/history-checker';
 import { checkSet } from '@corral/history-checker/internal';
 import { ClusterError } from '@corral/kit';
-import { readFinalSet } from './final-set.js';
+import { readFinalSet, readSetOnce } from './final-set.js';
 import type { IdSequence } from './id-sequence.js';
 import { parseIds, requireSuccess, retryCall } from './service-calls.js';
-import type { CallContext } from './service-calls.js';
+import type { RetryOptions } from './service-calls.js';
 import { resolveSetOptions } from './service-options.js';
 import type { ResolvedClientOptions, SetWorkloadOptions } from './service-options.js';
 import { ServiceWorkload, probe } from './service-workload.js';
 import type { ServiceEnvironment, ServiceRequest, WorkloadProbe } from './service-workload.js';
 import { confirmSetAnomaly } from './set-anomalies.js';
+import { SetReader } from './set-reader.js';
 
 const acknowledgedOutcome = { kind: 'ok', node: undefined, previous: undefined } as const;
 
 export class SetWorkload extends ServiceWorkload {
   readonly #options: Omit<SetWorkloadOptions, 'nodes'> & ResolvedClientOptions;
   readonly #ids: IdSequence;
+  /** It outlives a failed `stop`, whose reads may have drained IDs. */
+  #reader: SetReader | undefined;
   #finalState: History['set'];
   #hasAnomaly = false;
 
@@ -29,7 +32,7 @@ export class SetWorkload extends ServiceWorkload {
   }
 
   get [probe](): WorkloadProbe {
-    const { read, readCopy, isReadRepeatable, ...options } = this.#options;
+    const { read, readCopy, isReadRepeatable, readTimeoutMs, ...options } = this.#options;
     // Such reads may drain a queue, or never end while clients write.
     if (isReadRepeatable !== true) return options;
     const hasAnomaly = async (withinMs: number, signal: AbortSignal): Promise<boolean> => {
@@ -40,6 +43,7 @@ export class SetWorkload extends ServiceWorkload {
         return retryCall(async (context) => parseIds(await read(context)), {
           ...options,
           nodes,
+          timeoutMs: readTimeoutMs ?? options.timeoutMs,
           what: 'a read',
           attemptsMin: nodes?.length ?? 1,
           withinMs,
@@ -75,31 +79,60 @@ export class SetWorkload extends ServiceWorkload {
 
   protected async readFinalState(withinMs: number, signal: AbortSignal): Promise<void> {
     if (this.#finalState !== undefined) return;
-    const { nodes, readCopy, timeoutMs } = this.#options;
+    const { add, read, readCopy, nodes, timeoutMs, isReadRepeatable = false } = this.#options;
     const { operations } = this.history;
     const addedIds = new Set(operations.map(({ key }) => key));
-    const omitOtherWorkloads = (call: SetWorkloadOptions['read']) => async (context: CallContext) =>
-      parseIds(await call(context)).filter((id) => addedIds.has(id) || !this.#ids.has(id));
-    const read = omitOtherWorkloads(this.#options.read);
-    const limits = { timeoutMs, withinMs, signal };
+    // Any other ID of the sequence is a marker, or belongs to another workload.
+    const isOwnId = (id: string): boolean => addedIds.has(id) || !this.#ids.has(id);
+    this.#reader ??= new SetReader({
+      read: async (context) => parseIds(await read(context)),
+      isOwnId,
+      addMarker: async (context) => {
+        const id = this.#ids.next();
+        requireSuccess(await add(id, context));
+        return String(id);
+      },
+      isRepeatable: isReadRepeatable,
+    });
+    const options = {
+      reader: this.#reader,
+      readLimits: { ...this.#getReadLimits(), withinMs, signal },
+      acknowledged: operations.flatMap(({ key, outcome }) => (outcome.kind === 'ok' ? key : [])),
+    };
     // After a confirmed anomaly, waiting for the nodes' copies would only delay the verdict.
     this.#finalState =
       nodes === undefined || this.#hasAnomaly
-        ? { finalRead: await retryCall(read, { ...limits, nodes }) }
+        ? await readSetOnce(options)
         : await readFinalSet({
-            ...limits,
+            ...options,
             nodes,
-            read,
-            readCopy: readCopy && omitOtherWorkloads(readCopy),
+            timeoutMs,
+            withinMs,
+            signal,
+            readCopy:
+              readCopy && (async (context) => parseIds(await readCopy(context)).filter(isOwnId)),
             onLoss: (finalRead) => (this.#finalState = { finalRead }),
-            acknowledged: operations.flatMap(({ key, outcome }) =>
-              outcome.kind === 'ok' ? key : [],
-            ),
           });
     if (this.#hasAnomaly && checkSet(this.history).kind === 'complete')
       throw new ClusterError(
         'E_FAILED',
         'the run ended early because reads were wrong for several seconds, but the final read is right; make read fail on a node whose data may be stale',
       );
+  }
+
+  #getReadLimits(): Omit<RetryOptions, 'withinMs'> {
+    const { nodes, timeoutMs, readTimeoutMs } = this.#options;
+    if (readTimeoutMs === undefined) return { nodes, timeoutMs };
+    const { operations } = this.history;
+    const isWriter = (node: string): boolean =>
+      operations.findLast((request) => request.node === node)?.outcome.kind === 'ok';
+    return {
+      // A node that does not acknowledge writes may let the read hang for all of its time.
+      nodes: nodes?.toSorted((a, b) => Number(isWriter(b)) - Number(isWriter(a))),
+      timeoutMs: readTimeoutMs,
+      // So may a dead connection, which needs a second attempt.
+      attemptsMin: Math.max(2, nodes?.length ?? 0),
+      finishesAttempts: true,
+    };
   }
 }

@@ -223,6 +223,18 @@ it('kills a process that stays silent after its timeout', async () => {
   expect(pool.crashes).toBe(0);
 });
 
+it('can end a process that is still working on a request that has timed out', async () => {
+  installFakeClock();
+  const timeout = new AbortController();
+  await using pool = new ClientPool(createClient('*) ;;'), {});
+  const outcome = pool.send({ op: 'read' }, { node: 'w1', signal: timeout.signal }).catch(String);
+  timeout.abort();
+
+  await pool.killAbandoned();
+
+  expect(await outcome).toContain('SIGKILL');
+});
+
 it('replaces the process that timed out first, instead of adding a third for one client', async () => {
   installFakeClock();
   await using pool = new ClientPool(createClient('*) ;;'), {});

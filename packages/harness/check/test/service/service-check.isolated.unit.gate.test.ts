@@ -333,6 +333,61 @@ describe('a client that declares no features', () => {
   });
 });
 
+describe('a read that drains a queue', () => {
+  const queue = { features: [], isQueue: true };
+  const crash = replay(toRound('power-loss w1,w2,w3'));
+  /** Delays the first read after the faults. */
+  const delayFinalRead = (delayMs: number): SimulationOptions => {
+    const delays = [delayMs];
+    return {
+      getLatencyMs: (_, { injected }, op) =>
+        op === 'read' && injected.length > 0 ? (delays.pop() ?? 0) : 0,
+    };
+  };
+
+  it('may take much longer than a write', async () => {
+    const run = await check({ ...queue, ...delayFinalRead(40_000) }, crash);
+
+    expect(run).toMatchObject({ result: { verdict: 'passed' }, runError: undefined });
+  });
+
+  it('leaves the check undecided if it outlasts the recovery time', async () => {
+    const run = await check({ ...queue, ...delayFinalRead(70_000) }, crash);
+
+    expect(run).toMatchObject({ result: { verdict: 'undecided' }, anomalies: [] });
+    expect(run.runError?.message).toMatch(/may have drained them; increase --recovery-time/);
+  });
+
+  it('leaves the check undecided if the outcome of every attempt is unknown', async () => {
+    const run = await check(
+      {
+        ...queue,
+        intercept: (op, _, { injected }) =>
+          op === 'read' && injected.length > 0 ? { type: 'unknown' } : undefined,
+      },
+      crash,
+    );
+
+    expect(run).toMatchObject({ anomalies: [], runError: { code: 'E_FAILED' } });
+  });
+
+  it('shows exactly the messages that the queue has lost', async () => {
+    const run = await check({ ...queue, ...delayFinalRead(40_000), bug: 'no-sync' }, crash);
+
+    expect(run).toMatchObject({ anomalies: ['lost'], result: { lost: { length: 1 } } });
+  });
+
+  it('passes although the copies are empty afterward', async () => {
+    expect((await check({ ...queue, readsCopies: true }, crash)).result.verdict).toBe('passed');
+  });
+
+  it('is not assumed of a set whose first read hangs', async () => {
+    const run = await check({ features: [], ...delayFinalRead(600_000), bug: 'no-sync' }, crash);
+
+    expect(run).toMatchObject({ anomalies: ['lost'], result: { lost: { length: 1 } } });
+  });
+});
+
 it.for([
   [{ type: 'ok', value: 'db-1' }, "the primary must be null or one of w1, w2, w3, not 'db-1'"],
   [{ type: 'unsupported' }, 'the client lists "primary" in its features'],

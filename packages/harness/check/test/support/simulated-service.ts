@@ -26,7 +26,7 @@ export type SimulationOptions = {
   readonly isQueue?: boolean;
   readonly readsCopies?: boolean;
   /** Returns how long a response of `node` takes. Default: no time. */
-  readonly getLatencyMs?: (node: string, service: SimulatedService) => number;
+  readonly getLatencyMs?: (node: string, service: SimulatedService, op: string) => number;
   /** Replaces the response to a request, unless it returns undefined. */
   readonly intercept?: (
     op: string,
@@ -99,7 +99,7 @@ export class SimulatedService implements CheckedService {
     this.requests.push(op);
     const response = this.#options.intercept?.(op, node, this) ?? this.#respond(op, node, value);
     if (response === 'hang') return new Promise(() => undefined);
-    return hold(this.#options.getLatencyMs?.(node, this) ?? 0, undefined).then(() => ({
+    return hold(this.#options.getLatencyMs?.(node, this, op) ?? 0, undefined).then(() => ({
       id: 0,
       ...response,
     }));

@@ -197,6 +197,55 @@ describe('a set workload with nodes', () => {
     },
   );
 
+  it('adds up the reads that drain a queue', async () => {
+    const { verdict } = await runSet((ids) => ({ read: () => Promise.resolve(ids.splice(0, 2)) }));
+
+    expect(verdict).toBe('passed');
+  });
+
+  describe.for([nodes, undefined].map((list) => ({ list })))(
+    'after an error on $list',
+    ({ list }) => {
+      /** The first read removes `count` IDs and then fails. */
+      const runAfterError = (count: number, read: (ids: number[]) => number[]) => {
+        const errors = [new Error('reset')];
+        return runSet((ids) => ({
+          nodes: list,
+          read() {
+            const error = errors.pop();
+            if (error === undefined) return Promise.resolve(read(ids));
+            ids.splice(0, count);
+            return Promise.reject(error);
+          },
+        }));
+      };
+
+      it.for([5, Infinity])('does not count %d IDs of a queue as lost', async (count) => {
+        await expect(runAfterError(count, (ids) => ids.splice(0))).rejects.toThrow(
+          'an unknown outcome (reset) may have drained them',
+        );
+      });
+
+      it.for([5, Infinity])('counts %d IDs as lost if read changes nothing', async (count) => {
+        const { lost, acknowledged, set } = await runAfterError(count, (ids) => ids);
+
+        expect(set?.anomalies).toEqual(['lost']);
+        expect(lost).toHaveLength(Math.min(count, acknowledged));
+      });
+    },
+  );
+
+  it('does not take a set that loses everything between two reads for a queue', async () => {
+    const { verdict } = await runSet((ids) => ({
+      readCopy() {
+        ids.splice(0);
+        return Promise.resolve([]);
+      },
+    }));
+
+    expect(verdict).toBe('violation');
+  });
+
   it('tries the final read on each node, and records the adds that a replica rejects', async () => {
     const onPrimary = <T>(node: string, call: () => T) =>
       node === 'w3' ? Promise.resolve(call()) : Promise.reject(new NoEffectError('read-only'));
