@@ -9,7 +9,7 @@ import type { ClientCommand, ClientResponse } from './client-process.js';
 import type { ClientTrial } from './client-trial.js';
 
 /** The host's `address:port` for each published port of each node. */
-export type NodeAddresses = Readonly<Record<string, Readonly<Record<number, string>>>>;
+export type PublishedAddresses = Readonly<Record<string, Readonly<Record<number, string>>>>;
 
 type PoolOptions = {
   /** The number of clients that use each node. Default: 1. */
@@ -17,6 +17,8 @@ type PoolOptions = {
   /** Raises the time that a process gets to start while no start has been measured. */
   readonly firstStartMs?: number;
   readonly trial?: ClientTrial | undefined;
+  /** Each node's own IP address, with which a client can map a redirect to a published port. */
+  readonly nodeAddresses?: Readonly<Record<string, string>>;
 };
 
 /** A process that is only slow is used again if it responds this soon after a timeout. */
@@ -28,7 +30,7 @@ const startAllowance = { msMin: 5_000, msUnmeasured: 30_000, factor: 4 };
 
 export class ClientPool {
   readonly #command: ClientCommand;
-  readonly #addresses: NodeAddresses;
+  readonly #addresses: PublishedAddresses;
   readonly #options: PoolOptions;
   /** All processes, with their nodes. */
   readonly #processes = new Map<ClientProcess, string>();
@@ -46,7 +48,7 @@ export class ClientPool {
   #crashes = 0;
   #isClosed = false;
 
-  constructor(command: ClientCommand, addresses: NodeAddresses, options: PoolOptions = {}) {
+  constructor(command: ClientCommand, addresses: PublishedAddresses, options: PoolOptions = {}) {
     this.#options = options;
     this.#command = command;
     this.#addresses = addresses;
@@ -93,7 +95,12 @@ export class ClientPool {
     };
     signal.addEventListener('abort', abandon);
     try {
-      const response = await client.send({ ...request, node, addresses: this.#addresses });
+      const response = await client.send({
+        ...request,
+        node,
+        addresses: this.#addresses,
+        nodeAddresses: this.#options.nodeAddresses,
+      });
       this.#hasResponse = true;
       if (client !== idleClient && client !== trialClient)
         this.#fastestStartMs = Math.min(this.#fastestStartMs, systemClock.now() - sentAt);

@@ -16,7 +16,7 @@ import type { ClientOptions } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
 import { hasUnknownRead } from '../workload/set-reader.js';
 import { ClientPool } from './client-pool.js';
-import type { NodeAddresses } from './client-pool.js';
+import type { PublishedAddresses } from './client-pool.js';
 import type { ClientCommand } from './client-process.js';
 import type { ClientTrial } from './client-trial.js';
 import { prepareWorkload } from './client-workload.js';
@@ -29,7 +29,9 @@ import type { FaultableService } from './service-target.js';
 import { monitorSetup } from './setup-monitor.js';
 
 export interface CheckedService extends FaultableService {
-  readonly addresses: NodeAddresses;
+  readonly addresses: PublishedAddresses;
+  /** Each node's own IP address. */
+  readonly nodeAddresses: Readonly<Record<string, string>>;
   /** Returns an error with the unit's log if the unit has failed or is being restarted on some node. */
   findUnitFailure(environment: ClientCommand['environment']): Promise<ClusterError | undefined>;
   /** Writes all cached data to the disks of the service's nodes. */
@@ -78,6 +80,7 @@ export async function runServiceCheck(
     clientsPerNode: Math.ceil(clients / nodes.length),
     firstStartMs: withinMs / 2,
     trial,
+    nodeAddresses: service.nodeAddresses,
   });
   const signal = AbortSignal.any([pool.broken, options.signal ?? []].flat());
   // End the requests in flight at once, because their limits may be long.

@@ -1,5 +1,5 @@
 // Tests checks with client programs that misbehave. The "service" is a file to which a shell script appends.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -49,6 +49,7 @@ function check(
       heal: () => writeFile(join(client.cwd, 'healed'), ''),
     }),
     addresses: {},
+    nodeAddresses: { w1: '10.0.0.1' },
     findUnitFailure: () => Promise.resolve(unitFailure),
     syncDisks: () => Promise.resolve(),
     workload: (calls: object) =>
@@ -172,6 +173,17 @@ it.for([
     expect(run.result.acknowledged).toBeGreaterThan(0);
   },
 );
+
+it("sends the nodes' own addresses beside the published ones", async () => {
+  const client = createClient('setup:*) echo "$line" >request; respond ok ;;');
+
+  await check(client);
+
+  expect(JSON.parse(readFileSync(join(client.cwd, 'request'), 'utf8'))).toMatchObject({
+    addresses: {},
+    nodeAddresses: { w1: '10.0.0.1' },
+  });
+});
 
 it('ignores the data of an earlier run, unless it needs an empty service', async () => {
   const client = createClient('');

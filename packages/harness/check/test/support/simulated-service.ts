@@ -38,6 +38,7 @@ export type SimulationOptions = {
 export class SimulatedService implements CheckedService {
   readonly layout = layout;
   readonly addresses = {};
+  readonly nodeAddresses = {};
   /** The `op` of every request. */
   readonly requests: string[] = [];
   readonly injected: Fault[] = [];

@@ -57,6 +57,7 @@ export async function openService(
   return {
     layout,
     addresses,
+    nodeAddresses: Object.fromEntries(plan.nodes.map(({ name, address }) => [name, address])),
     ...(await findUserPrograms(cluster)),
     async findUnitFailure(environment) {
       const failure = await findUnitFailure(cluster, layout, environment);

@@ -14,6 +14,7 @@ function createCluster({ runtime = 'docker', code = 0, isTemporary = true } = {}
     name,
     role: name === 'n1' ? 'central' : 'worker',
     number: Number(name[1]) + (name === 'n1' ? 0 : 100),
+    address: `address of ${name}`,
     state: 'running',
     userUnits: [
       name === 'n1'
@@ -187,6 +188,12 @@ it('finds each exit once, except for a kill and a requested stop', async () => {
     'code=exited, status=0',
   ]);
   expect(await service.readExits('w1')).toEqual([]);
+});
+
+it("knows each node's own address", async () => {
+  const { nodeAddresses } = await openService(createCluster().cluster, {});
+
+  expect(nodeAddresses).toMatchObject({ n1: 'address of n1', w3: 'address of w3' });
 });
 
 it('rules out partitions on process nodes', async () => {
