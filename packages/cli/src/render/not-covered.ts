@@ -10,10 +10,11 @@ const innermostParentheses = / ?\([^()]*\)/g;
 /** `text` has entries such as "kill, pause (not requested)". It is parsed, because saved results have only this form. */
 export function summarizeNotCovered(text: string): string {
   if (text.length <= fullLengthMax) return text;
-  const subjects = removeReasons(text.replaceAll(routineReasons, routineMarker))
+  const allSubjects = removeReasons(text.replaceAll(routineReasons, routineMarker))
     .split('; ')
     .sort((a, b) => Number(a.endsWith(routineMarker)) - Number(b.endsWith(routineMarker)))
     .flatMap((entry) => entry.replaceAll(` ${routineMarker}`, '').split(', '));
+  const subjects = [...new Set(allSubjects)];
   let count = 1;
   while (
     count < subjects.length &&

@@ -131,3 +131,13 @@ it('summarizes what was not covered, starting with the unusual entries', () => {
   });
   expect(report(passed, { notCovered }, true).rows['not covered']).toBe(notCovered);
 });
+
+it('names each subject once in the summary of a released run', () => {
+  const notCovered = ['a', 'b']
+    .map((name) => `part of a power-loss (the fault misses the files of container ${name} on w1)`)
+    .join('; ');
+
+  expect(report(passed, { notCovered }).rows['not covered']).toBe(
+    'part of a power-loss; --verbose has the details',
+  );
+});

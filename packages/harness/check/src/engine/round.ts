@@ -30,11 +30,13 @@ export type RoundContext = Pick<Target, 'layout' | 'clients'> & {
 /** Why a round's situation did not arise. A round that has already waited in vain is not worth repeating. */
 export type Miss = { readonly reason: string; readonly isRepeatable: boolean };
 
+/** A fault, or a part of one, that did not reach the target. */
+export type Gap = { readonly subject: string; readonly reason: string };
+
 export class RoundExecution {
   /** The injected faults with the times that they really had, by their index in the round. */
   readonly injected = new Map<number, ScheduledFault>();
-  /** The faults, or parts of them, that did not reach the target. */
-  readonly gaps: string[] = [];
+  readonly gaps: Gap[] = [];
   readonly damage: string[] = [];
   /** The time spent holding and waiting. Injections do not count, so that a slow host does not shorten the faults. */
   elapsedMs = 0;
@@ -211,7 +213,12 @@ export class RoundExecution {
         const record = await control.inject(spec, {
           forMs: isInstant(fault) ? 0 : forMs,
           onReach: ({ missed }) =>
-            this.gaps.push(...missed.map(({ message }) => `part of a ${fault.kind} (${message})`)),
+            this.gaps.push(
+              ...missed.map(({ message }) => ({
+                subject: `part of a ${fault.kind}`,
+                reason: message,
+              })),
+            ),
         });
         this.damage.push(...(record?.damage ?? []).map(describeDamage));
         if (record !== undefined) records.push(record);
@@ -229,7 +236,10 @@ export class RoundExecution {
     // Never skip a fault in a replay, because the run could then pass as if the bug were fixed.
     if (!isInjected && isReplay) throw toError(misses[0]);
     for (const miss of misses)
-      this.gaps.push(`${isInjected ? 'part of ' : ''}${text} (${errorMessage(miss)})`);
+      this.gaps.push({
+        subject: `${isInjected ? 'part of ' : ''}${text}`,
+        reason: errorMessage(miss),
+      });
     return isInjected;
   }
 }

@@ -6,7 +6,7 @@ import { formatSeconds } from '@corral/kit/internal';
 import { resolveRoles, usesRoles } from './layout.js';
 import { startStep } from './progress.js';
 import { RoundExecution, writeGapMsMax } from './round.js';
-import type { Miss } from './round.js';
+import type { Gap, Miss } from './round.js';
 import { describeRounds } from './schedule.js';
 import type { Round, Schedule } from './schedule.js';
 import type { Target } from './target.js';
@@ -37,7 +37,10 @@ export type Period = { readonly from: number; readonly to: number };
 export type RoundsRun = {
   /** Replays this run. A round that aims at a situation is saved whole, even if it ended early. */
   readonly schedule: Schedule;
-  /** What each round of `schedule` really injected, on which nodes and for how long. */
+  /**
+   * What each round of `schedule` really injected, on which nodes and for how long. A round has its `name` only if
+   * that situation arose.
+   */
   readonly injected: readonly Round[];
   /** The situations that arose, and the steps that reached theirs. */
   readonly situations: readonly string[];
@@ -115,7 +118,7 @@ class Runner {
   readonly #misses = new Map<string, string>();
   /** How often each situation has run without a known primary. */
   readonly #turns = new Map<string | undefined, number>();
-  readonly #gaps: string[] = [];
+  readonly #gaps: Gap[] = [];
   readonly #damage: string[] = [];
   #healedAt = -Infinity;
   #hasAnomaly = false;
@@ -135,9 +138,13 @@ class Runner {
       (round) => round.step ?? round.faults.map(({ kind }) => kind),
     ))
       faults[name] = (faults[name] ?? 0) + 1;
-    const misses = [...this.#misses].filter(([name]) => !this.#situations.has(name));
+    // The verdict names a step that has found a failure, even if the step did not reach its situation.
+    const hasFailed = this.#hasAnomaly || runError?.code === 'E_TIMEOUT';
+    const isCovered = (name: string): boolean =>
+      this.#situations.has(name) || (hasFailed && name === injected.at(-1)?.step);
+    const misses = [...this.#misses].filter(([name]) => !isCovered(name));
     const unreached = (this.#plan.expected ?? []).filter(
-      (name) => !this.#situations.has(name) && !this.#misses.has(name),
+      (name) => !isCovered(name) && !this.#misses.has(name),
     );
     if (unreached.length > 0)
       misses.push([
@@ -157,7 +164,7 @@ class Runner {
       tookTurns: this.#turns.size > 0,
       hasAnomaly: this.#hasAnomaly,
       notCovered: [
-        ...new Set(this.#gaps),
+        ...describeGaps(this.#gaps),
         ...misses.map(([name, reason]) => `${name} (${reason})`),
       ],
       damage: this.#damage,
@@ -281,7 +288,9 @@ class Runner {
     } finally {
       const { injected, elapsedMs } = execution;
       const faults = [...injected.values()];
-      record.injected = { ...round, holdMs: elapsedMs, faults };
+      const { name: _name, ...unnamed } = round;
+      const hasArisen = execution.isComplete && execution.miss === undefined;
+      record.injected = { ...(hasArisen ? round : unnamed), holdMs: elapsedMs, faults };
       if (round.name === undefined && !isReplay)
         record.saved = {
           ...record.saved,
@@ -304,6 +313,14 @@ class Runner {
     this.#turns.set(situation, turn + 1);
     return targets[(this.#options.seed + turn) % targets.length];
   }
+}
+
+/** Returns one entry for each subject, with all its reasons. */
+function describeGaps(gaps: readonly Gap[]): readonly string[] {
+  return [...new Set(gaps.map(({ subject }) => subject))].map((subject) => {
+    const reasons = gaps.filter((gap) => gap.subject === subject).map(({ reason }) => reason);
+    return `${subject} (${[...new Set(reasons)].join('; ')})`;
+  });
 }
 
 export function asClusterError(error: unknown): ClusterError {

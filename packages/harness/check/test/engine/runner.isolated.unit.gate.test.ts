@@ -2,7 +2,7 @@
 import { systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { readSchedule } from '../../src/engine/parse-schedule.js';
-import { planReplay, runRounds } from '../../src/engine/runner.js';
+import { describeLastRound, planReplay, runRounds } from '../../src/engine/runner.js';
 import type { RoundPlan, RunnerOptions } from '../../src/engine/runner.js';
 import type { Round } from '../../src/engine/schedule.js';
 import {
@@ -71,6 +71,56 @@ it('saves a valid schedule if the deadline cuts off the second fault of a round'
   );
 
   expect(readSchedule(schedule).rounds).toEqual([{ ...toRound('kill w1'), holdMs: 500 }]);
+});
+
+it('lists a fault once, whatever its repetitions have missed', async () => {
+  const containers = ['a', 'b', 'a'];
+  const target = createFakeTarget(
+    {},
+    {
+      inject(_, { onReach }) {
+        const message = `misses ${containers.shift()}`;
+        const miss = {
+          node: 'w1',
+          cause: 'outside-disk',
+          units: [],
+          message,
+          remedy: 'add a disk',
+        } as const;
+        onReach({ reached: [], missed: [miss] });
+        return Promise.resolve(undefined);
+      },
+    },
+  );
+
+  const { notCovered } = await run(target, {
+    first: containers.map(() => toRound('power-loss w1')),
+  });
+
+  expect(notCovered).toEqual(['part of a power-loss (misses a; misses b)']);
+});
+
+describe('a round that finds an anomaly', () => {
+  const hasAnomaly = () => Promise.resolve(true);
+
+  it('is not named after a situation that did not arise', async () => {
+    const result = await run(createFakeTarget({ hasAnomaly }, { isReplaced: deny }), {
+      first: [isolation],
+    });
+
+    expect(describeLastRound(result)).toBe('round 1: partition w2 -x- the others for 45 s');
+  });
+
+  it('does not list its step as not covered', async () => {
+    const steps = { compaction: () => Promise.resolve({ text: 'ran', missed: 'too slow' }) };
+
+    const { notCovered } = await run(createFakeTarget({ hasAnomaly, steps }), {
+      first: [{ ...toRound(), step: 'compaction' }],
+      expected: ['compaction'],
+    });
+
+    expect(notCovered).toEqual([]);
+  });
 });
 
 describe('healing in order', () => {
