@@ -68,8 +68,10 @@ export function createEtcdTarget(
         return async (node) => ((await fetchRaft(node))?.applied ?? -1) >= applied;
       },
     },
-    findPrimary: async () =>
-      (await cluster.settle({ withinMs: recoveryTimeoutMs, signal })).leader ?? undefined,
+    async findPrimaries() {
+      const { leader } = await cluster.settle({ withinMs: recoveryTimeoutMs, signal });
+      return [leader ?? []].flat();
+    },
     async waitUntilReady(after) {
       const since = systemClock.now();
       await cluster.waitFor.healthy({ within: recoveryTimeoutMs, signal });

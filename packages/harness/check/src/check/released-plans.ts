@@ -73,7 +73,7 @@ export function runCheck(
         clients: [],
         hasAnomaly,
         steps,
-        findPrimary: skip,
+        findPrimaries: () => Promise.resolve([]),
         waitUntilReady: skip,
       },
       plan: {

@@ -58,13 +58,18 @@ export function usesRoles({ nodes = [], faults }: Round, { targets, others }: La
   return names.some((name) => !targets.includes(name) && !others.includes(name));
 }
 
-/** Replaces the round's roles by names. A node's name takes precedence over a role. */
+/**
+ * Replaces the round's roles by names. A node's name takes precedence over a role. The primaries of other shards
+ * among `primaries` get the last roles.
+ */
 export function resolveRoles(
   round: Round,
   { targets, others }: Layout,
   primary: string | undefined,
+  primaries: readonly string[] = [],
 ): Round {
-  const order = targets.toSorted((a, b) => Number(b === primary) - Number(a === primary));
+  const rank = (node: string): number => (node === primary ? -1 : Number(primaries.includes(node)));
+  const order = targets.toSorted((a, b) => rank(a) - rank(b));
   const resolve = (names: readonly string[]): readonly string[] =>
     names.map((name) =>
       [...targets, ...others].includes(name)

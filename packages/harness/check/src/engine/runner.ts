@@ -116,12 +116,13 @@ class Runner {
   readonly #situations = new Set<string>();
   /** Why each situation last failed to arise. */
   readonly #misses = new Map<string, string>();
-  /** How often each situation has run without a known primary. */
+  /** How often each situation has had to choose among several nodes for the role of the primary. */
   readonly #turns = new Map<string | undefined, number>();
   readonly #gaps: Gap[] = [];
   readonly #damage: string[] = [];
   #healedAt = -Infinity;
   #hasAnomaly = false;
+  #hasGuessed = false;
 
   constructor(target: Target, plan: RoundPlan, options: RunnerOptions) {
     this.#target = target;
@@ -151,7 +152,7 @@ class Runner {
         unreached.join(', '),
         runError || this.#isOver() ? endedEarlyReason : tooShortReason,
       ]);
-    if (this.#turns.size > 0)
+    if (this.#hasGuessed)
       misses.push(['faults aimed at the primary', 'no primary was known, so the nodes took turns']);
     if (this.#plan.isReplay === true)
       misses.push(['all other faults', 'the run replayed a schedule']);
@@ -161,7 +162,7 @@ class Runner {
       periods: this.#records.map(({ period }) => period),
       faults,
       situations: [...this.#situations],
-      tookTurns: this.#turns.size > 0,
+      tookTurns: this.#hasGuessed,
       hasAnomaly: this.#hasAnomaly,
       notCovered: [
         ...describeGaps(this.#gaps),
@@ -219,15 +220,20 @@ class Runner {
       this.#hasAnomaly = await target.hasAnomaly();
     }
     const isAimed = usesRoles(plan, layout);
-    const primary = isAimed ? await target.findPrimary() : undefined;
+    const primaries = isAimed ? await target.findPrimaries() : [];
     if (isCanceled()) {
       finishStep('skipped, because the run has ended');
       return;
     }
-    const round = isAimed ? resolveRoles(plan, layout, primary ?? this.#takeTurn(situation)) : plan;
+    const isGuess = isAimed && primaries.length === 0;
+    const primary = isAimed
+      ? this.#takeTurn(situation, isGuess ? layout.targets : primaries)
+      : undefined;
+    const round = isAimed ? resolveRoles(plan, layout, primary, primaries) : plan;
     const period = { from: systemClock.now(), to: Infinity };
-    const record = { saved: primary === undefined ? round : plan, injected: round, period };
+    const record = { saved: isGuess ? round : plan, injected: round, period };
     this.#records.push(record);
+    this.#hasGuessed ||= isGuess;
 
     const { text, isComplete, miss } = await this.#execute(round, record, signal);
     if (miss !== undefined) this.#misses.set(situation ?? describeRounds([plan]), miss.reason);
@@ -239,7 +245,9 @@ class Runner {
     this.#hasAnomaly = await target.hasAnomaly();
     const notes = [
       label === undefined ? situation : undefined,
-      primary && `${layout.unit === undefined ? 'leader' : 'primary'} ${primary}`,
+      isGuess
+        ? undefined
+        : primary && `${layout.unit === undefined ? 'leader' : 'primary'} ${primary}`,
       text,
       miss && `not covered: ${miss.reason}`,
       this.#hasAnomaly
@@ -306,12 +314,12 @@ class Runner {
     return { text, isComplete: execution.isComplete, miss: execution.miss };
   }
 
-  /** Returns the node that stands for the primary. Each situation goes through all nodes. */
-  #takeTurn(situation: string | undefined): string | undefined {
-    const { targets } = this.#target.layout;
+  /** Returns the node that stands for the primary. Each situation goes through all `candidates`. */
+  #takeTurn(situation: string | undefined, candidates: readonly string[]): string | undefined {
+    if (candidates.length === 1) return candidates[0];
     const turn = this.#turns.get(situation) ?? 0;
     this.#turns.set(situation, turn + 1);
-    return targets[(this.#options.seed + turn) % targets.length];
+    return candidates[(this.#options.seed + turn) % candidates.length];
   }
 }
 

@@ -41,8 +41,8 @@ export interface Target {
   readonly control?: NodeControl;
   readonly clients: Clients;
   readonly steps?: Readonly<Record<string, NamedStep>>;
-  /** Returns the primary of a target that is ready, or undefined if that cannot be observed. */
-  findPrimary(): Promise<string | undefined>;
+  /** Returns the primary of a target that is ready, those of all its shards, or none if that cannot be observed. */
+  findPrimaries(): Promise<readonly string[]>;
   /** Rejects with `ClusterError` E_TIMEOUT if the target does not recover from the round that `after` describes. */
   waitUntilReady(after: string): Promise<unknown>;
   /** Checks the writes that have been acknowledged so far, and returns true for a confirmed anomaly. */

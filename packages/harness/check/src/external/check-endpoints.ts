@@ -111,7 +111,7 @@ async function checkExternalCluster(
       clients,
       hasAnomaly,
       steps: nemesis === undefined ? {} : { nemesis: nemesis.toStep(violated) },
-      findPrimary: async () => (await nemesis?.waitUntilHealthy(violated))?.leader ?? undefined,
+      findPrimaries: async () => [(await nemesis?.waitUntilHealthy(violated))?.leader ?? []].flat(),
       async waitUntilReady(after) {
         const since = systemClock.now();
         await nemesis?.waitUntilHealthy(violated);

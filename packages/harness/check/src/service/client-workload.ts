@@ -51,7 +51,7 @@ export async function prepareWorkload(
   const isReadRepeatable = !isSet || declares('repeatable-read');
   const workload = await (isSet ? prepareSet(pool, options) : prepareRegister(pool, options));
   const findPrimary = (context: CallContext) =>
-    call(pool, { op: 'primary' }, context) as Promise<string | null>;
+    call(pool, { op: 'primary' }, context) as Promise<string | readonly string[] | null>;
   const calls = {
     ...workload.calls,
     isReadRepeatable,

@@ -65,7 +65,7 @@ export type PreparedOptions = FaultRunOptions & {
   /** Runs every situation in full, even if that takes longer than `forMs`. */
   readonly runsAllSituations?: boolean;
   /** Called before the first round, with the nodes that acknowledge writes. */
-  readonly onReady?: (writers: readonly string[], primary: string | undefined) => void;
+  readonly onReady?: (writers: readonly string[], primaries: readonly string[]) => void;
 };
 
 /** The rest before the first round. A service may accept writes before its nodes have all found each other. */
@@ -107,9 +107,9 @@ export function prepareFaults(
   return async (workloads) => {
     const target = new ServiceTarget(service, workloads, options);
     const writers = await target.observeBaseline();
-    const primary = await target.findPrimary();
-    options.onReady?.(writers, primary);
-    const run = await runRounds(target, planRounds(primary !== undefined), { ...options, timeMs });
+    const primaries = await target.findPrimaries();
+    options.onReady?.(writers, primaries);
+    const run = await runRounds(target, planRounds(primaries.length > 0), { ...options, timeMs });
     let { runError } = run;
     if (signal?.aborted === true) runError ??= asClusterError(signal.reason);
     if (isGenerated && Object.keys(run.faults).length === 0)

@@ -86,11 +86,9 @@ export async function runServiceCheck(
   // End the requests in flight at once, because their limits may be long.
   signal.addEventListener('abort', () => void pool[Symbol.asyncDispose]());
   let startedAt = 0;
-  const onReady = (writers: readonly string[], primary: string | undefined): void => {
+  const onReady = (writers: readonly string[], primaries: readonly string[]): void => {
     const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
-    finishSetup(
-      `${unit} accepts writes${via} · ${primary === undefined ? 'no primary is known' : `primary ${primary}`}`,
-    );
+    finishSetup(`${unit} accepts writes${via} · ${describePrimaries(primaries)}`);
     startedAt = systemClock.now();
   };
   const runFaults = prepareFaults(service, { ...options, signal, onReady });
@@ -196,6 +194,11 @@ async function startWorkload(
   } finally {
     monitor[Symbol.dispose]();
   }
+}
+
+function describePrimaries(primaries: readonly string[]): string {
+  if (primaries.length === 0) return 'no primary is known';
+  return `${primaries.length === 1 ? 'primary' : 'primaries'} ${primaries.join(' ')}`;
 }
 
 /** A mistake of the client is not a verdict on the service. */

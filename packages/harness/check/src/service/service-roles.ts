@@ -1,4 +1,4 @@
-// Finds the primary of a service: the node that its client names, or else the only one that acknowledges writes.
+// Finds the primaries of a service: the nodes that its client names, or else the only one that acknowledges writes.
 import { isNodeRef, toNodeName } from '../arguments/node-arguments.js';
 import { systemClock } from '@corral/kit';
 import { listSentSince, listWriters } from '../engine/traffic.js';
@@ -18,7 +18,7 @@ export class ServiceRoles {
   readonly #targets: readonly string[];
   readonly #signal: AbortSignal | undefined;
   /** The result of the last search. */
-  #primary: string | undefined;
+  #primaries: readonly string[] = [];
   #isNamed = false;
   #isFirstSearch = true;
 
@@ -33,34 +33,39 @@ export class ServiceRoles {
   }
 
   /** Waits a while for a primary if the last search found one, and in the first search if the client can name one. */
-  async findPrimary(signal = this.#signal): Promise<string | undefined> {
-    if (this.#targets.length === 1) return this.#targets[0];
+  async findPrimaries(signal = this.#signal): Promise<readonly string[]> {
+    if (this.#targets.length === 1) return this.#targets;
     const canName =
       this.#isFirstSearch &&
       this.#workloads.some((workload) => workload[probe].findPrimary !== undefined);
     this.#isFirstSearch = false;
-    const deadline = systemClock.now() + (canName || this.#primary !== undefined ? agreementMs : 0);
+    const deadline = systemClock.now() + (canName || this.#primaries.length > 0 ? agreementMs : 0);
     for (;;) {
-      const named = await this.#query(this.#targets);
-      this.#isNamed = named.length > 0;
-      const candidates = this.#isNamed ? named : await this.observeWriters();
-      this.#primary = candidates.length === 1 ? candidates[0] : undefined;
+      const views = await this.#query(this.#targets);
+      this.#isNamed = views.length > 0;
+      const candidates = this.#isNamed
+        ? views
+        : (await this.observeWriters()).map((node) => [node]);
+      this.#primaries = candidates.length === 1 ? candidates.flat() : [];
       const isOver = systemClock.now() >= deadline || signal?.aborted === true;
-      if (this.#primary !== undefined || isOver) return this.#primary;
+      if (this.#primaries.length > 0 || isOver) return this.#primaries;
       await hold(queryIntervalMs, this.#signal);
     }
   }
 
   /**
-   * Whether another node has taken over from the primary, which must be among `nodes`. That the old primary
+   * Whether another node has taken over from a primary, which must be among `nodes`. That the old primary
    * acknowledges writes proves nothing, and neither does a write via a node that could always forward it.
    */
   async isReplaced(nodes: readonly string[], since: number): Promise<boolean> {
-    if (this.#primary === undefined || !nodes.includes(this.#primary)) return false;
-    const writers = listWriters(this.#workloads, since).filter((node) => !nodes.includes(node));
+    const isHit = (node: string): boolean => nodes.includes(node);
+    if (!this.#primaries.some(isHit)) return false;
+    const writers = listWriters(this.#workloads, since).filter((node) => !isHit(node));
     if (writers.length === 0 || !this.#isNamed) return writers.length > 0;
     await hold(queryIntervalMs, this.#signal);
-    return (await this.#query(writers)).some((node) => !nodes.includes(node));
+    const views = (await this.#query(writers)).filter((view) => !view.some(isHit));
+    // A list that has only become shorter may lack a shard that has no primary yet.
+    return views.flat().some((node) => !this.#primaries.includes(node));
   }
 
   /** Returns the targets that acknowledge writes now. It is empty unless every target has a client. */
@@ -82,8 +87,8 @@ export class ServiceRoles {
     return listWriters(workloads, since).filter((node) => targets.includes(node));
   }
 
-  /** Returns the distinct primaries that the client names when it uses `nodes`. */
-  async #query(nodes: readonly string[]): Promise<readonly string[]> {
+  /** Returns the distinct lists of primaries that the client names when it uses `nodes`. */
+  async #query(nodes: readonly string[]): Promise<readonly (readonly string[])[]> {
     const calls = this.#workloads.flatMap(
       ({ [probe]: { findPrimary, timeoutMs, nodes: served = [] } }) =>
         served.flatMap((node) =>
@@ -92,13 +97,21 @@ export class ServiceRoles {
             : [],
         ),
     );
-    const names = (await Promise.all(calls))
-      .flatMap((result) => (result.kind === 'ok' ? (result.value ?? []) : []))
-      .map((primary) => (isNodeRef(primary) ? toNodeName(primary) : primary));
+    const views = (await Promise.all(calls))
+      .map((result) => (result.kind === 'ok' ? this.#parseView(result.value) : []))
+      .filter((view) => view.length > 0);
+    return [...new Map(views.map((view) => [view.join(), view])).values()];
+  }
+
+  #parseView(response: unknown): readonly string[] {
+    const names = [response]
+      .flat()
+      .map((primary) => (isNodeRef(primary) ? toNodeName(primary) : (primary ?? '')));
+    const valid: readonly unknown[] = ['', ...this.#targets];
     for (const name of names) {
-      if (name !== '' && !this.#targets.includes(name))
+      if (!valid.includes(name))
         reject(`the primary must be null or one of ${this.#targets.join(', ')}`, name);
     }
-    return [...new Set(names)].filter((name) => name !== '');
+    return this.#targets.filter((node) => names.includes(node));
   }
 }

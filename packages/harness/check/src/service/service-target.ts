@@ -121,8 +121,8 @@ export class ServiceTarget implements Target {
     return writers;
   }
 
-  findPrimary(): Promise<string | undefined> {
-    return this.#roles.findPrimary();
+  findPrimaries(): Promise<readonly string[]> {
+    return this.#roles.findPrimaries();
   }
 
   /** Also resolves if an anomaly is confirmed in the meantime. */
@@ -229,7 +229,7 @@ export class ServiceTarget implements Target {
         `a recovery within ${this.#recoveryMs / 1_000} s (the clients saw it only later, but too few requests failed to blame the service)`,
       );
     // A replaced primary discards its writes only when it steps down, so a read before that proves little.
-    await this.#roles.findPrimary(signal);
+    await this.#roles.findPrimaries(signal);
   }
 
   /**

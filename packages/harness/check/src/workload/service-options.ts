@@ -18,8 +18,13 @@ export type ClientOptions = {
   readonly rate?: number | undefined;
   /** Lets `runFaults` verify each round. `read` must then change nothing, and work while other calls write. */
   readonly isReadRepeatable?: boolean | undefined;
-  /** Returns the node that `context.node` regards as the primary, or null. This option requires `nodes`. */
-  readonly findPrimary?: ((context: CallContext) => Promise<NodeRef | null>) | undefined;
+  /**
+   * Returns the node that `context.node` regards as the primary, those of all shards, or null. This option
+   * requires `nodes`.
+   */
+  readonly findPrimary?:
+    | ((context: CallContext) => Promise<NodeRef | readonly NodeRef[] | null>)
+    | undefined;
 };
 
 type ReadIds = (context: CallContext) => Promise<Iterable<number | string | bigint>>;

@@ -51,7 +51,7 @@ it('replays all faults of a round whose first fault came after the writes had st
 });
 
 it('lets the nodes take turns without a primary, says so, and saves their names', async () => {
-  const target = createFakeTarget({ findPrimary: () => Promise.resolve(undefined) });
+  const target = createFakeTarget({ findPrimaries: () => Promise.resolve([]) });
 
   const { schedule, notCovered } = await run(target, { first: [isolation, isolation, isolation] });
 

@@ -51,7 +51,7 @@ async function injectWith(command: string, lostMember?: string) {
   const target = createFakeTarget({
     layout: { targets: ['a', 'b'], diskTargets: [], others: [], central: [] },
     steps: { nemesis: commandNemesis.toStep(signal) },
-    findPrimary: () => Promise.resolve('b'),
+    findPrimaries: () => Promise.resolve(['b']),
     waitUntilReady: () => commandNemesis.waitUntilHealthy(signal),
   });
   const first = [{ step: 'nemesis', nodes: ['primary'], restMs: 0, holdMs: 1, faults: [] }];

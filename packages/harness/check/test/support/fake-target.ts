@@ -19,7 +19,7 @@ export function createFakeTarget(
       createCatchUpTest: () => Promise.resolve(confirm),
       ...control,
     },
-    findPrimary: () => Promise.resolve('w2'),
+    findPrimaries: () => Promise.resolve(['w2']),
     waitUntilReady: () => Promise.resolve(),
     hasAnomaly: () => Promise.resolve(false),
     ...overrides,
