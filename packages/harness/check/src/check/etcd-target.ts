@@ -51,7 +51,7 @@ export function createEtcdTarget(
     control: {
       inject: (spec, { forMs }) => cluster.inject(spec, withoutWarnings(forMs)),
       heal: (faults) => unlessAborted(cluster.heal(faults), endOfHealing),
-      async isReplaced(nodes, since) {
+      async isReplaced({ nodes, since }) {
         const { leader } = await fetchStatus();
         return leader !== null && !nodes.includes(leader) && listWriters(clients, since).length > 0;
       },

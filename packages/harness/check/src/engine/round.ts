@@ -4,7 +4,7 @@ import { describeDamage } from '../faults.js';
 import type { FaultRecord } from '../faults.js';
 import { toFaultSpecs } from './layout.js';
 import { describeScheduledFault, isInstant } from './schedule.js';
-import type { Round, ScheduledFault } from './schedule.js';
+import type { Round, ScheduledFault, ScheduledKind } from './schedule.js';
 import type { NodeControl, Target } from './target.js';
 import { isAcknowledgedWrite, listEndedSince, listSentSince } from './traffic.js';
 import { eventually, hold } from './waits.js';
@@ -16,6 +16,7 @@ export const writeGapMsMax = 1_000;
 /** A node that returns before the others may be unable to start alone, so the round continues after this time. */
 const headStartMsMax = 30_000;
 const missedWritesMin = 10;
+const downKinds: ReadonlySet<ScheduledKind> = new Set(['kill', 'pause', 'stop', 'power-loss']);
 /** Faults heal by themselves this long after their planned end, in case this process dies first. */
 export const autoHealMarginMs = { etcd: 20_000, service: 120_000 };
 
@@ -134,7 +135,7 @@ export class RoundExecution {
       };
     if (until === 'replaced')
       await this.#expect(
-        () => control.isReplaced(fault.nodes, since),
+        () => control.isReplaced({ nodes: fault.nodes, since, areDown: downKinds.has(fault.kind) }),
         'no other node was seen to take over',
       );
     if (until === 'behind')

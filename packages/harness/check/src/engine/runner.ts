@@ -44,7 +44,7 @@ export type RoundsRun = {
   readonly injected: readonly Round[];
   /** The situations that arose, and the steps that reached theirs. */
   readonly situations: readonly string[];
-  /** Whether nodes took turns as the target of a round, because no primary was known. */
+  /** Whether a round may have missed the primary, because none was known and the nodes took turns. */
   readonly tookTurns: boolean;
   /** Whether the verification of the last round confirmed an anomaly. */
   readonly hasAnomaly: boolean;
@@ -233,9 +233,12 @@ class Runner {
     const period = { from: systemClock.now(), to: Infinity };
     const record = { saved: isGuess ? round : plan, injected: round, period };
     this.#records.push(record);
-    this.#hasGuessed ||= isGuess;
 
     const { text, isComplete, miss } = await this.#execute(round, record, signal);
+    // A takeover shows that the guess was right.
+    const wasReplaced =
+      isComplete && miss === undefined && round.faults.some(({ until }) => until === 'replaced');
+    this.#hasGuessed ||= isGuess && !wasReplaced;
     if (miss !== undefined) this.#misses.set(situation ?? describeRounds([plan]), miss.reason);
     else if (situation !== undefined && isComplete) this.#situations.add(situation);
 

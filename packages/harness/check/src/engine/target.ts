@@ -17,6 +17,14 @@ export type NamedStep = (
   },
 ) => Promise<{ readonly text: string; readonly missed?: string | undefined }>;
 
+/** A fault that keeps `nodes` from the others. */
+export type Isolation = {
+  readonly nodes: readonly string[];
+  readonly since: number;
+  /** Whether the nodes cannot respond at all, unlike in a partition, where clients still reach them. */
+  readonly areDown: boolean;
+};
+
 export interface FaultInjector {
   inject(
     spec: FaultSpec,
@@ -27,8 +35,8 @@ export interface FaultInjector {
 
 /** Injects faults, and observes their effects. The engine polls the functions that return a boolean. */
 export interface NodeControl extends FaultInjector {
-  /** Whether a node other than `nodes` has visibly become the primary, and taken writes after `since`. */
-  isReplaced(nodes: readonly string[], since: number): Promise<boolean>;
+  /** Whether another node has visibly taken over from the isolated ones, and has taken writes since the fault. */
+  isReplaced(isolation: Isolation): Promise<boolean>;
   /** Whether the node's program runs, although it may not be ready. `isHealed` is true once its healing has ended. */
   isUp(node: string, isHealed: boolean): Promise<boolean>;
   /** Returns a test of whether a node has every write that has been acknowledged by now. */

@@ -4,6 +4,7 @@ import { longHoldMs } from '../engine/round.js';
 import type { RoundsRun } from '../engine/runner.js';
 import { hitsNodes } from '../engine/schedule.js';
 import type { Round } from '../engine/schedule.js';
+import { isIsolation } from '../engine/situations.js';
 import { listGroupSizes } from './generate-schedule.js';
 import { identifyShape, listShapes } from './partitions.js';
 import { explainExcluded, serviceFaultKinds } from './fault-kinds.js';
@@ -37,8 +38,11 @@ export function listCoverageGaps(
   };
   for (const kind of ['power-loss', 'disk'] as const)
     if (exclude(kind) === undefined) add('no disk', describeOn(kind, diskTargets));
-  const longFaults = rounds.flatMap(({ holdMs, faults }) =>
-    faults.filter(({ atMs, healAtMs = holdMs }) => healAtMs - atMs >= longHoldMs),
+  // An isolation that has ended with a takeover was long enough.
+  const longFaults = rounds.flatMap(({ name = '', holdMs, faults }) =>
+    faults.filter(
+      ({ atMs, healAtMs = holdMs }) => isIsolation(name) || healAtMs - atMs >= longHoldMs,
+    ),
   );
   const hasLongRounds = (['partition', 'kill', 'pause'] as const).some((kind) => !exclude(kind));
   if (targets.length === 1) add('the service has one node', ['failover']);

@@ -49,7 +49,7 @@ export function listSituations(
         ]
       : [];
   const isolations = listIsolations(layout, kinds);
-  // Without a known primary, an isolation takes its full time and may hit a replica, so the crash comes first.
+  // Without a known primary, an isolation may hit a replica and take its full time, so the crash comes first.
   return [
     ...(isPrimaryKnown ? [...isolations, ...crashes] : [...crashes, ...isolations]),
     ...restarts,

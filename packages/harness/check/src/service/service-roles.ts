@@ -1,10 +1,12 @@
 // Finds the primaries of a service: the nodes that its client names, or else the only one that acknowledges writes.
 import { isNodeRef, toNodeName } from '../arguments/node-arguments.js';
 import { systemClock } from '@corral/kit';
+import type { Isolation } from '../engine/target.js';
 import { listSentSince, listWriters } from '../engine/traffic.js';
 import { eventually, hold } from '../engine/waits.js';
 import { callService, reject } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
+import { haveWritesMoved } from './moved-writes.js';
 import type { RunningWorkload } from './node-readiness.js';
 
 /** How long the nodes get to agree on a primary. A replaced primary may take seconds to step down. */
@@ -54,18 +56,21 @@ export class ServiceRoles {
   }
 
   /**
-   * Whether another node has taken over from a primary, which must be among `nodes`. That the old primary
+   * Whether another node has taken over. A known primary must be among the isolated nodes. That the old primary
    * acknowledges writes proves nothing, and neither does a write via a node that could always forward it.
    */
-  async isReplaced(nodes: readonly string[], since: number): Promise<boolean> {
+  async isReplaced(isolation: Isolation): Promise<boolean> {
+    const { nodes, since } = isolation;
+    if (this.#primaries.length === 0) return haveWritesMoved(this.#workloads, isolation);
     const isHit = (node: string): boolean => nodes.includes(node);
     if (!this.#primaries.some(isHit)) return false;
     const writers = listWriters(this.#workloads, since).filter((node) => !isHit(node));
     if (writers.length === 0 || !this.#isNamed) return writers.length > 0;
     await hold(queryIntervalMs, this.#signal);
     const views = (await this.#query(writers)).filter((view) => !view.some(isHit));
+    if (views.flat().some((node) => !this.#primaries.includes(node))) return true;
     // A list that has only become shorter may lack a shard that has no primary yet.
-    return views.flat().some((node) => !this.#primaries.includes(node));
+    return views.length > 0 && haveWritesMoved(this.#workloads, isolation);
   }
 
   /** Returns the targets that acknowledge writes now. It is empty unless every target has a client. */

@@ -93,7 +93,7 @@ export class ServiceTarget implements Target {
             cause,
           });
         }),
-      isReplaced: (nodes, since) => this.#roles.isReplaced(nodes, since),
+      isReplaced: (isolation) => this.#roles.isReplaced(isolation),
       isUp: async (node, isHealed) =>
         isHealed && (await service.restoreUnit(node, unitCheckMs, this.#signal)) === undefined,
       createCatchUpTest: () => Promise.resolve(this.#createCatchUpTest()),

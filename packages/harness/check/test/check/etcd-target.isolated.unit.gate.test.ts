@@ -42,7 +42,7 @@ it.for([
       writers,
     );
 
-    expect(await control.isReplaced(['n2'], 0)).toBe(expected);
+    expect(await control.isReplaced({ nodes: ['n2'], since: 0, areDown: false })).toBe(expected);
   },
 );
 

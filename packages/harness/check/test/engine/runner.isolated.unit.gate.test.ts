@@ -51,16 +51,19 @@ it('replays all faults of a round whose first fault came after the writes had st
 });
 
 it('lets the nodes take turns without a primary, says so, and saves their names', async () => {
-  const target = createFakeTarget({ findPrimaries: () => Promise.resolve([]) });
+  const target = createFakeTarget(
+    { findPrimaries: () => Promise.resolve([]) },
+    { isReplaced: deny },
+  );
 
   const { schedule, notCovered } = await run(target, { first: [isolation, isolation, isolation] });
 
   expect(schedule.rounds.flatMap(({ faults }) => faults[0]?.nodes ?? []).toSorted()).toEqual(
     layout.targets,
   );
-  expect(notCovered).toEqual([
+  expect(notCovered).toContain(
     'faults aimed at the primary (no primary was known, so the nodes took turns)',
-  ]);
+  );
 });
 
 it('saves a valid schedule if the deadline cuts off the second fault of a round', async () => {

@@ -38,7 +38,7 @@ async function run({ write, primary }: Script, ...rounds: readonly Round[]) {
     {
       nodes: layout.targets,
       clients: 3,
-      rate: 60,
+      rate: 30,
       add(_, { node }) {
         const result = write?.(toRequest(node)) ?? true;
         if (result === 'hang') return new Promise(() => undefined);
@@ -96,4 +96,86 @@ describe('a sharded service that names its primaries', () => {
       expect(situations).toEqual(['isolated-primary']);
     },
   );
+});
+
+const isBefore = ({ seconds }: Request, limit: number): boolean => seconds >= 0 && seconds < limit;
+const isIsolated = (request: Request): boolean => request.node === 'w1' && request.seconds >= 0;
+
+describe.for([8, 30])('without a known primary, and with a failover of %i s', (failover) => {
+  const isOutage = (request: Request): boolean => isBefore(request, failover);
+
+  it.for<[string, Script['write'] & {}, Round?]>([
+    ['all writes fail', (request) => !isIsolated(request) && !isOutage(request)],
+    ['all writes hang', (request) => (isIsolated(request) || isOutage(request) ? 'hang' : true)],
+    [
+      "one shard's writes fail",
+      (request) => !isIsolated(request) && !(isOutage(request) && request.shard === 0),
+    ],
+    [
+      "one shard's writes hang",
+      (request) =>
+        !isIsolated(request) && (isOutage(request) && request.shard === 0 ? 'hang' : true),
+    ],
+    [
+      'another shard fails over sooner',
+      (request) => !isIsolated(request) && !isBefore(request, [failover, 4, 0][request.shard] ?? 0),
+    ],
+    [
+      'the isolated node keeps acknowledging',
+      (request) => isIsolated(request) || !isOutage(request),
+    ],
+    [
+      "a replica rejects writes until it takes over one shard's",
+      (request) => (request.node === 'w3' ? request.seconds >= failover : !isIsolated(request)),
+    ],
+    [
+      'every client finds its way around a paused node',
+      (request) => !(isOutage(request) && request.shard === 0),
+      isolatePrimary('pause', 1_000),
+    ],
+  ])('an isolation ends soon after the failover if %s', async ([, write, round = isolation]) => {
+    const { heldSeconds, situations, tookTurns } = await run({ write }, round);
+
+    expect(heldSeconds).toBeGreaterThan(failover);
+    expect(heldSeconds).toBeLessThan(failover + 10);
+    expect({ situations, tookTurns }).toEqual({ situations: [round.name], tookTurns: false });
+  });
+});
+
+it.for<[string, Script['write'] & {}]>([
+  ['no write stops', () => true],
+  ["only the isolated node's writes stop", (request) => !isIsolated(request)],
+  ['the errors continue', ({ seconds }) => seconds < 0],
+  ["one shard's errors continue", ({ seconds, shard }) => seconds < 0 || shard > 0],
+  [
+    "one node's errors continue",
+    (request) => request.seconds < 0 || (request.node === 'w2' && !isBefore(request, 8)),
+  ],
+  [
+    'the other nodes fail only for a moment',
+    (request) => !isIsolated(request) && !isBefore(request, 0.3),
+  ],
+  [
+    'the other nodes have rare errors',
+    (request) => !isIsolated(request) && !(request.seconds > 0 && request.seconds % 6 < 0.1),
+  ],
+  [
+    'all writes may have resumed on the isolated node',
+    (request) => !isBefore(request, 10) || 'hang',
+  ],
+])('without a known primary, an isolation lasts 45 s if %s', async ([, write]) => {
+  expect(await run({ write }, isolation)).toMatchObject({ heldSeconds: 45, situations: [] });
+});
+
+it('ends an isolation when a primary of another shard has taken over, and the writes have resumed', async () => {
+  const { heldSeconds } = await run(
+    {
+      primary: ({ seconds }) => (seconds < 0 ? ['w1', 'w2'] : ['w2']),
+      write: (request) => !isIsolated(request) && !(isBefore(request, 8) && request.shard === 0),
+    },
+    isolation,
+  );
+
+  expect(heldSeconds).toBeGreaterThan(8);
+  expect(heldSeconds).toBeLessThan(18);
 });

@@ -177,9 +177,9 @@ describe('an isolation', () => {
 
   it.for<[string, SimulationOptions]>([
     ['no node takes over', { failoverMs: 600_000 }],
-    ['a proxy hides the primary', { hasProxy: true }],
+    ['a proxy hides the primary, and the turn falls on a replica', { hasProxy: true }],
   ])('lasts 45 s, and does not count, if %s', async ([, simulation]) => {
-    const run = await check(simulation, replay(isolation));
+    const run = await check(simulation, { ...replay(isolation), seed: 0 });
 
     expect(run).toMatchObject({
       injected: [{ holdMs: 45_000 }],
