@@ -6,7 +6,7 @@ import type { Round, Schedule } from './schedule.js';
 import { shrinkSchedule } from './shrink.js';
 import type { RerunResult, ShrinkResult } from './shrink.js';
 
-export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'periods' | 'runError'> & {
+export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'injected' | 'periods' | 'runError'> & {
   readonly result: { readonly verdict: string };
   /** Set if a correct history proves nothing, for example because it has too few writes. */
   readonly lacksEvidence?: boolean;

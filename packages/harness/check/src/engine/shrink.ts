@@ -2,7 +2,9 @@
 // minute, so the search tries the likeliest candidates first. It confirms each result before it reduces
 // further, and never trades reliability for size.
 import { systemClock } from '@corral/kit';
+import { longHoldMs } from './round.js';
 import type { Period } from './runner.js';
+import { isInstant } from './schedule.js';
 import type { Round } from './schedule.js';
 
 /** An undecided rerun shows neither that its rounds cause the anomaly, nor that they do not. */
@@ -10,6 +12,8 @@ export type RerunResult<Evidence> = { readonly evidence: Evidence } | 'absent' |
 
 export type ShrinkOptions<Evidence> = {
   readonly rounds: readonly Round[];
+  /** What each of `rounds` really injected. */
+  readonly injected: readonly Round[];
   /** When each of `rounds` ran. */
   readonly periods: readonly Period[];
   /** When the anomaly occurred, if that is known. */
@@ -51,6 +55,8 @@ type Candidate<Evidence> = {
 
 const rerunsPerResult = 3;
 const undecidedRerunsMax = 2;
+/** Shortening a shorter hold is not worth its reruns. */
+const reducibleHoldMsMin = 4_000;
 
 export async function shrinkSchedule<Evidence>(
   options: ShrinkOptions<Evidence>,
@@ -93,24 +99,75 @@ class Search<Evidence> {
 
   async run(): Promise<void> {
     const ranking = rankRounds(this.#options);
+    // A wait in vain takes most of a rerun's time, so the search starts without it.
+    const [shortened] = ranking
+      .slice(0, 1)
+      .filter((round) => this.#hasWaitedInVain(round))
+      .flatMap((round) => this.#listWithShorterHolds([round]));
+    if (shortened !== undefined) await this.#try(shortened, 1, 1);
     for (const [i, rounds] of listSuspects(this.#options.rounds, ranking).entries()) {
+      if (this.#best?.failures === rerunsPerResult) break;
       // The nearest round gets two attempts, because a failure may depend on timing.
       await this.#try(rounds, (this.#best?.failures ?? 0) + 1, i === 0 ? 2 : 1);
-      if (this.#best?.failures === rerunsPerResult) break;
     }
-    while (this.#best !== undefined && (await this.#reduce(this.#best, ranking)));
+    for (const candidate of this.#undecided)
+      if (this.#best !== undefined && candidate !== this.#best) this.#undecided.delete(candidate);
+    await this.#reduceWith((rounds) => [
+      ...listWithFewerFaults(rounds, ranking),
+      ...listWithFewerNodes(rounds),
+    ]);
+    // The holds come last, because a hold that is just long enough would make further reductions unreliable.
+    await this.#reduceWith((rounds) => this.#listWithShorterHolds(rounds));
   }
 
-  /** Returns whether a smaller schedule fails as reliably. */
-  async #reduce(
-    { rounds, failures }: Candidate<Evidence>,
-    ranking: readonly Round[],
-  ): Promise<boolean> {
-    for (const candidate of this.#undecided)
-      if (candidate !== this.#best) this.#undecided.delete(candidate);
-    for (const smaller of [...listWithFewerFaults(rounds, ranking), ...listWithFewerNodes(rounds)])
-      if (await this.#try(smaller, failures, 1)) return true;
+  async #reduceWith(
+    listSmaller: (rounds: readonly Round[]) => readonly (readonly Round[])[],
+  ): Promise<void> {
+    while (
+      this.#best !== undefined &&
+      (await this.#reduce(this.#best.failures, listSmaller(this.#best.rounds)))
+    );
+  }
+
+  /** Returns whether one of the smaller `schedules` fails as reliably, and makes it the result. */
+  async #reduce(failures: number, schedules: readonly (readonly Round[])[]): Promise<boolean> {
+    for (const smaller of schedules) {
+      if (!(await this.#try(smaller, failures, 1))) continue;
+      // The undecided candidates were parts of the previous result.
+      this.#undecided.clear();
+      return true;
+    }
     return false;
+  }
+
+  /** Whether the round's only fault lasted so long because no takeover was seen. */
+  #hasWaitedInVain(round: Round): boolean {
+    const { rounds, injected } = this.#options;
+    const [fault, other] = round.faults;
+    const { holdMs = 0 } = injected[rounds.indexOf(round)] ?? {};
+    return (
+      other === undefined &&
+      fault?.until === 'replaced' &&
+      fault.healAtMs === undefined &&
+      holdMs === fault.atMs + longHoldMs
+    );
+  }
+
+  /** Cuts the time after the last change of one round to a quarter, or else to a half. */
+  #listWithShorterHolds(rounds: readonly Round[]): readonly (readonly Round[])[] {
+    return rounds.flatMap((original, i) => {
+      const round = this.#hasWaitedInVain(original) ? withFixedHold(original) : original;
+      const { faults, holdMs } = round;
+      const changedAtMs = Math.max(...faults.map(({ atMs, healAtMs = atMs }) => healAtMs));
+      const tailMs = holdMs - changedAtMs;
+      if (faults.every(isInstant) || tailMs < reducibleHoldMsMin) return [];
+      return [4, 2].map((divisor) =>
+        rounds.with(i, {
+          ...withFaults(round, faults),
+          holdMs: changedAtMs + Math.round(tailMs / divisor / 1_000) * 1_000,
+        }),
+      );
+    });
   }
 
   /**
@@ -214,6 +271,12 @@ function listWithFewerNodes(rounds: readonly Round[]): readonly (readonly Round[
       }),
     ),
   );
+}
+
+/** Replaces the wait of the round's only fault by the time that it took. */
+function withFixedHold(round: Round): Round {
+  const faults = round.faults.map(({ until: _until, ...fault }) => fault);
+  return { ...round, faults, holdMs: (faults[0]?.atMs ?? 0) + longHoldMs };
 }
 
 /** Drops the round's name, because a part of its faults no longer creates that situation. */

@@ -1,9 +1,11 @@
 // Tests the search for the smallest schedule, with reruns that take ten simulated seconds each.
 import { ClusterError, systemClock } from '@corral/kit';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { findSmallestSchedule } from '../../src/engine/reruns.js';
 import { describeRounds } from '../../src/engine/schedule.js';
+import type { Round } from '../../src/engine/schedule.js';
 import type { EvaluatedRun, Rerun } from '../../src/engine/reruns.js';
+import { isolatePrimary } from '../../src/engine/situations.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { toRound } from '../support/fake-service.js';
 
@@ -12,17 +14,18 @@ const rounds = [
   toRound('pause w3', 'power-loss w1,w2,w3'),
   toRound('kill-unit w2'),
   toRound('pause w1'),
-];
+].map((round) => ({ ...round, holdMs: 3_000 }));
 const failedRun = {
   schedule: { version: 1, rounds },
+  injected: rounds,
   periods: rounds.map((_, i) => ({ from: i * 10, to: i * 10 + 7 })),
   anomalies: ['lost', 'diverged'],
   anomalyAt: 9,
 } as const;
 
-/** `findAnomaly` gets the description of a rerun's schedule, and the number of the rerun. */
+/** `findAnomaly` gets the description of a rerun's schedule, the number of the rerun, and its first hold. */
 async function shrink(
-  findAnomaly: (text: string, count: number) => string | false,
+  findAnomaly: (text: string, count: number, holdMs: number) => string | false,
   budgetMs = 1_000_000,
   overrides: Partial<EvaluatedRun> = {},
 ) {
@@ -30,7 +33,7 @@ async function shrink(
   const rerun: Rerun<EvaluatedRun> = async (schedule, signal) => {
     const text = describeRounds(schedule.rounds).replaceAll(/ for \d s/g, '');
     await systemClock.sleep(10_000, { signal }).catch(() => undefined);
-    const anomaly = findAnomaly(text, tried.push(text));
+    const anomaly = findAnomaly(text, tried.push(text), schedule.rounds[0]?.holdMs ?? 0);
     return {
       ...failedRun,
       anomalies: anomaly === 'lost' || anomaly === 'diverged' ? [anomaly] : [],
@@ -163,7 +166,11 @@ it.for([
 ] as const)(
   "keeps roles, and a situation's name only with all its faults: %s",
   async ([needed, name]) => {
-    const round = { ...toRound('pause primary', 'kill replica-1'), name: 'situation' };
+    const round = {
+      ...toRound('pause primary', 'kill replica-1'),
+      holdMs: 3_000,
+      name: 'situation',
+    };
 
     const { summary, smallest } = await shrink(
       (text) => text.includes(needed) && 'lost',
@@ -187,4 +194,44 @@ it('reduces a schedule to a named step', async () => {
   });
 
   expect(summary).toBe('compaction: 3 of 3');
+});
+
+describe('a long hold', () => {
+  const isolation = isolatePrimary('partition', 2_000);
+  /** Reduces a round that was held for `heldMs`, and that fails if it waits or is held for `neededMs`. */
+  const shrinkHold = (round: Round, heldMs: number, neededMs: number) =>
+    shrink(
+      (text, _, holdMs) =>
+        text !== 'no fault' && (text.includes('until') || holdMs >= neededMs) && 'lost',
+      undefined,
+      { schedule: { version: 1, rounds: [round] }, injected: [{ ...round, holdMs: heldMs }] },
+    );
+
+  it.for([
+    [0, 3_000],
+    [8_000, 10_000],
+    [30_000, 40_000],
+  ] as const)('is shortened if %i ms are enough', async ([neededMs, holdMs]) => {
+    const round = { ...toRound('pause w1'), holdMs: 40_000 };
+
+    const { smallest } = await shrinkHold(round, 40_000, neededMs);
+
+    expect(smallest).toMatchObject({ rounds: [{ holdMs }], failures: 3 });
+  });
+
+  it('replaces a wait in vain from the first rerun on', async () => {
+    const { smallest, tried } = await shrinkHold(isolation, 45_000, 8_000);
+
+    expect(describeRounds(smallest?.rounds ?? [])).toBe(
+      'partition primary -x- the others for 11 s',
+    );
+    expect(tried.join()).not.toContain('until');
+  });
+
+  it.for([
+    ['has seen a takeover', 12_000, 0],
+    ['is needed in full', 45_000, 30_000],
+  ] as const)('keeps a wait that %s', async ([, heldMs, neededMs]) => {
+    expect((await shrinkHold(isolation, heldMs, neededMs)).smallest?.rounds).toEqual([isolation]);
+  });
 });
