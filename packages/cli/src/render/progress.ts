@@ -53,7 +53,7 @@ export class ProgressReporter {
       else this.#stepProgress = progress.progress;
     } else {
       this.#clearStep();
-      this.#printOutcome('ok', progress.name, progress.text, progress.ms);
+      this.#printOutcome(progress.outcome ?? 'ok', progress.name, progress.text, progress.ms);
     }
   };
 
@@ -140,7 +140,7 @@ export class ProgressReporter {
   }
 
   #printOutcome(
-    outcome: 'ok' | 'failed' | 'interrupted',
+    outcome: 'ok' | 'failed' | 'inconclusive' | 'interrupted',
     name: string,
     text: string,
     ms: number,
@@ -156,7 +156,12 @@ export class ProgressReporter {
       );
       return;
     }
-    const symbol = { ok: c.green('✓'), failed: c.red('✗'), interrupted: c.yellow('-') }[outcome];
+    const symbol = {
+      ok: c.green('✓'),
+      failed: c.red('✗'),
+      inconclusive: c.yellow('?'),
+      interrupted: c.yellow('-'),
+    }[outcome];
     const duration = formatSeconds(ms);
     const textWidth = context.terminal.width - padded.length - duration.length - 8;
     this.#printLine(

@@ -87,6 +87,14 @@ describe('progress output without a terminal', () => {
     );
   });
 
+  it.for(['failed', 'inconclusive'] as const)('prints the outcome %s in place of ok', (outcome) => {
+    const { progress, text } = createFixture({});
+
+    progress.on({ ...done, outcome });
+
+    expect(text()).toBe(`2026-01-01T00:00:00.000Z ${outcome} proof          read back  1.2 s\n`);
+  });
+
   it('reports a step as interrupted, not failed, after Ctrl-C', async () => {
     const interrupt = new AbortController();
     const { clock, progress, text } = createFixture({}, { signal: interrupt.signal });

@@ -5,7 +5,7 @@ export type Step =
       readonly kind: 'step';
       readonly name: string;
       readonly state: 'started';
-      /** Such as "12 of 50". An event that has it updates the step that has already started. */
+      /** Such as "12 of 50", or what the step waits for. An event that has it updates the step that has already started. */
       readonly progress?: string;
     }
   | {
@@ -14,4 +14,6 @@ export type Step =
       readonly state: 'done';
       readonly ms: number;
       readonly text: string;
+      /** `failed` if the step has found a failure, and `inconclusive` if it proves nothing. Absent after a success. */
+      readonly outcome?: 'failed' | 'inconclusive';
     };

@@ -2,19 +2,30 @@
 import { systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 
-/** Reports the start of a step, and returns the function that reports its end. */
+export type StepOutcome = Extract<Step, { state: 'done' }>['outcome'];
+
+export type RunningStep = {
+  /** Says what the step is doing or waiting for. */
+  readonly update: (progress: string) => void;
+  readonly finish: (text: string, outcome?: StepOutcome) => void;
+};
+
 export function startStep(
   name: string,
   { onProgress }: { readonly onProgress?: ((step: Step) => void) | undefined },
-): (text: string) => void {
+): RunningStep {
   const startedAt = systemClock.now();
   onProgress?.({ kind: 'step', name, state: 'started' });
-  return (text) =>
-    onProgress?.({
-      kind: 'step',
-      name,
-      state: 'done',
-      ms: Math.round(systemClock.now() - startedAt),
-      text,
-    });
+  return {
+    update: (progress) => onProgress?.({ kind: 'step', name, state: 'started', progress }),
+    finish: (text, outcome) =>
+      onProgress?.({
+        kind: 'step',
+        name,
+        state: 'done',
+        ms: Math.round(systemClock.now() - startedAt),
+        text,
+        ...(outcome && { outcome }),
+      }),
+  };
 }

@@ -1,5 +1,6 @@
 // Reruns parts of a failed check for the search in shrink.ts, and decides whether each fails in the same way.
 import { startStep } from './progress.js';
+import type { StepOutcome } from './progress.js';
 import type { RoundsRun, RunnerOptions } from './runner.js';
 import { describeRounds } from './schedule.js';
 import type { Round, Schedule } from './schedule.js';
@@ -35,14 +36,25 @@ export function findSmallestSchedule<Run extends EvaluatedRun>(
     signal: AbortSignal,
   ): Promise<RerunResult<Run>> => {
     rerunCount += 1;
-    const finishStep = startStep(`rerun ${rerunCount}`, options);
-    const run = await replay({ version: 1, rounds }, signal);
-    signal.throwIfAborted();
-    const isReproduced = run.anomalies.includes(anomaly);
-    finishStep(
-      `${isReproduced ? 'reproduced' : describeOtherResult(run)}: ${describeRounds(rounds)}`,
-    );
-    if (isReproduced) return { evidence: run };
+    const step = startStep(`rerun ${rerunCount}`, options);
+    const finish = (result: string, outcome: StepOutcome): void =>
+      step.finish(`${result}: ${describeRounds(rounds)}`, outcome);
+    let run: Run;
+    try {
+      run = await replay({ version: 1, rounds }, signal);
+      signal.throwIfAborted();
+    } catch (error) {
+      // The progress output shows an unfinished step as failed, or as interrupted after Ctrl-C.
+      if (!options.signal.aborted)
+        finish(signal.aborted ? 'out of time' : 'could not run', 'inconclusive');
+      throw error;
+    }
+    if (run.anomalies.includes(anomaly)) {
+      finish('reproduced', 'failed');
+      return { evidence: run };
+    }
+    const hasPassed = run.anomalies.length === 0 && !isUndecided(run);
+    finish(describeOtherResult(run), hasPassed ? undefined : 'inconclusive');
     return isUndecided(run) ? 'undecided' : 'absent';
   };
   return shrinkSchedule({ ...options, ...failedRun, rounds: failedRun.schedule.rounds, rerun });
@@ -54,7 +66,7 @@ function isUndecided({ runError, result, lacksEvidence = false }: EvaluatedRun):
 
 function describeOtherResult(run: EvaluatedRun): string {
   const { anomalies, runError } = run;
-  if (anomalies.length > 0) return `failed differently (${anomalies.join(', ')})`;
+  if (anomalies.length > 0) return `another anomaly (${anomalies.join(', ')})`;
   if (runError !== undefined) return `undecided (${runError.message})`;
   return isUndecided(run) ? 'undecided' : 'passed';
 }

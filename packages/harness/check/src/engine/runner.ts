@@ -212,7 +212,7 @@ class Runner {
     if (isCanceled()) return;
     const situation = plan.name ?? plan.step;
     const label = layout.unit === undefined ? (situation ?? plan.faults[0]?.kind) : undefined;
-    const finishStep = startStep(label ?? `round ${this.#records.length + 1}`, this.#options);
+    const step = startStep(label ?? `round ${this.#records.length + 1}`, this.#options);
     if (!listEndedSince(clients, systemClock.now() - writeGapMsMax).some(isAcknowledgedWrite)) {
       await target.waitUntilReady(
         describeRounds(this.#records.slice(-1).map(({ injected }) => injected)),
@@ -222,7 +222,7 @@ class Runner {
     const isAimed = usesRoles(plan, layout);
     const primaries = isAimed ? await target.findPrimaries() : [];
     if (isCanceled()) {
-      finishStep('skipped, because the run has ended');
+      step.finish('skipped, because the run has ended', 'inconclusive');
       return;
     }
     const isGuess = isAimed && primaries.length === 0;
@@ -257,7 +257,10 @@ class Runner {
         ? 'found an anomaly'
         : `recovered ${formatSeconds(period.to - healedAt)} later`,
     ];
-    finishStep(notes.filter((note) => note !== undefined).join(' · '));
+    step.finish(
+      notes.filter((note) => note !== undefined).join(' · '),
+      this.#hasAnomaly ? 'failed' : undefined,
+    );
     if (miss?.isRepeatable === true && !isRepeat) await this.#runRound(plan, signal, true);
   }
 

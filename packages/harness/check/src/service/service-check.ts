@@ -88,12 +88,12 @@ export async function runServiceCheck(
   let startedAt = 0;
   const onReady = (writers: readonly string[], primaries: readonly string[]): void => {
     const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
-    finishSetup(`${unit} accepts writes${via} · ${describePrimaries(primaries)}`);
+    setup.finish(`${unit} accepts writes${via} · ${describePrimaries(primaries)}`);
     startedAt = systemClock.now();
   };
   const runFaults = prepareFaults(service, { ...options, signal, onReady });
 
-  const finishSetup = startStep('setup', options);
+  const setup = startStep('setup', options);
   const started = await startWorkload(service, pool, { ...options, withinMs, signal });
   await using workload = started.workload;
 
@@ -102,7 +102,7 @@ export async function runServiceCheck(
 
   // Report no new step after a failed round, because the progress output shows the last step as the failed
   // one.
-  const finishRead = faultRun.runError ? undefined : startStep('final read', options);
+  const readStep = faultRun.runError ? undefined : startStep('final read', options);
   const manualRecoveries = [...faultRun.manualRecoveries];
   const readError = await withRecoveryCommand(() => workload.stop(withinMs, signal), {
     // After a failed recovery, the command has already run in vain.
@@ -115,11 +115,16 @@ export async function runServiceCheck(
     (error) => error instanceof ContractError,
   );
   if (violation !== undefined && Object.keys(faultRun.faults).length === 0) throw violation;
-  if (readError === undefined)
-    finishRead?.(`after ${workload.counts.acknowledged} acknowledged writes`);
   const runError = violation
     ? toUndecided(violation)
     : attributeError(faultRun.runError ?? explainReadError(readError), signal, pool);
+  const evaluation = evaluate(workload.history, runError);
+  const readText = `after ${workload.counts.acknowledged} acknowledged writes`;
+  if (evaluation.result.verdict === 'violation')
+    readStep?.finish(`${readText} · found an anomaly`, 'failed');
+  else if (readError === undefined) readStep?.finish(readText);
+  else if (evaluation.anomalies.length === 0 && !signal.aborted)
+    readStep?.finish(readText, 'inconclusive');
   return {
     ...faultRun,
     manualRecoveries,
@@ -127,7 +132,7 @@ export async function runServiceCheck(
       violation !== undefined || (faultRun.hasAnomaly && faultRun.isRecovered)
         ? []
         : listSilentNodes(workload.history, nodes, faultRun.healedAt),
-    ...evaluate(workload.history, runError),
+    ...evaluation,
     // If every round was verified, the search for the smallest schedule starts with the last.
     ...(faultRun.hasAnomaly &&
       workload.counts.operations <= shortHistoryMax && { anomalyAt: undefined }),

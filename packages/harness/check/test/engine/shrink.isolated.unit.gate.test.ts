@@ -1,5 +1,6 @@
 // Tests the search for the smallest schedule, with reruns that take ten simulated seconds each.
 import { ClusterError, systemClock } from '@corral/kit';
+import type { Step } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { findSmallestSchedule } from '../../src/engine/reruns.js';
 import { describeRounds } from '../../src/engine/schedule.js';
@@ -42,7 +43,11 @@ async function shrink(
       runError: anomaly === 'error' ? new ClusterError('E_FAILED', 'cannot inject') : undefined,
     };
   };
-  const options = { budgetMs, signal: new AbortController().signal };
+  const outcomes: string[] = [];
+  const onProgress = (step: Step): void => {
+    if (step.state === 'done') outcomes.push(`${step.outcome ?? 'ok'} ${step.text.split(':')[0]}`);
+  };
+  const options = { budgetMs, onProgress, signal: new AbortController().signal };
   const result = await installFakeClock().settle(
     findSmallestSchedule(rerun, { ...failedRun, ...overrides }, options),
   );
@@ -50,7 +55,7 @@ async function shrink(
   const summary =
     smallest &&
     `${describeRounds(smallest.rounds).replaceAll(/ for \d s/g, '')}: ${smallest.failures} of ${smallest.reruns}`;
-  return { ...result, summary, tried };
+  return { ...result, summary, tried, outcomes };
 }
 
 it('starts with the nearest round, and removes the faults and nodes that are not needed', async () => {
@@ -140,6 +145,20 @@ it('spends the last of its time on confirmation, and does not count a rerun that
     isOutOfTime: true,
   });
   expect(systemClock.now()).toBe(25_000);
+});
+
+it('reports a rerun as failed only if it has reproduced the anomaly', async () => {
+  const results = ['lost', 'diverged', 'undecided', false] as const;
+
+  const { outcomes } = await shrink((_, count) => results[count - 1] ?? 'lost', 45_000);
+
+  expect(outcomes).toEqual([
+    'failed reproduced',
+    'inconclusive another anomaly (diverged)',
+    'inconclusive undecided',
+    'ok passed',
+    'inconclusive out of time',
+  ]);
 });
 
 it('keeps its result after an error', async () => {

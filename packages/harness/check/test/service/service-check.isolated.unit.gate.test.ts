@@ -32,6 +32,7 @@ async function check(simulation: SimulationOptions, options: Partial<ServiceChec
     .mockImplementation((request, context) => service.send(request, context));
   onTestFinished(() => send.mockRestore());
   const texts: unknown[] = [];
+  const outcomes: Record<string, string> = {};
   const run = await installFakeClock().settle(
     runServiceCheck(service, {
       client: { command: '', cwd: '', environment: {}, log: () => undefined },
@@ -42,12 +43,14 @@ async function check(simulation: SimulationOptions, options: Partial<ServiceChec
       clients: 3,
       rate: 15,
       onProgress: (step) => {
-        if ('text' in step) texts.push(step.text);
+        if (step.state !== 'done') return;
+        texts.push(step.text);
+        outcomes[step.name] = step.outcome ?? 'ok';
       },
       ...options,
     }),
   );
-  return { ...run, service, texts };
+  return { ...run, service, texts, outcomes };
 }
 
 describe('a correct service', () => {
@@ -235,6 +238,15 @@ describe('verification', () => {
       ]);
     },
   );
+
+  it.for([
+    [{}, { 'round 1': 'failed', 'final read': 'failed' }],
+    [{ features: [] }, { 'round 1': 'ok', 'final read': 'failed' }],
+  ] as const)('marks the steps that find an anomaly, with %j', async ([client, outcomes]) => {
+    const run = await check({ ...client, bug: 'replays-log' }, replay(kill));
+
+    expect(run.outcomes).toEqual({ setup: 'ok', ...outcomes });
+  });
 
   it('reports lost writes without waiting for a node that never gets ready', async () => {
     const run = await check(
