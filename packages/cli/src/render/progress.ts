@@ -1,6 +1,6 @@
 // Reports progress on stderr. On a terminal, the current step is a single line that is redrawn with
 // the elapsed time and replaced when the step ends. Otherwise each finished step prints one
-// timestamped line, and a slow step prints a heartbeat every five seconds so that it does not look
+// timestamped line, and a slow step prints heartbeats at growing intervals so that it does not look
 // hung.
 import type { Progress } from '@corral/cluster';
 import type { Clock, Timer } from '@corral/kit';
@@ -10,7 +10,8 @@ import { createColors, controlCode, printErr } from '../context/context.js';
 import { truncate } from './table.js';
 
 const redrawMs = 100;
-const heartbeatMs = 5_000;
+/** The interval between heartbeats doubles from `min` to `max`. A new reason for a wait is printed within `min`. */
+const heartbeatMs = { min: 5_000, max: 60_000 };
 const spinnerFrames = { unicode: ['⠋', '⠙', '⠸', '⠴', '⠦', '⠇'], ascii: ['|', '/', '-', '\\'] };
 const eraseLine = controlCode('\r\u001b[K');
 
@@ -33,9 +34,20 @@ export type ProgressOptions = {
   readonly interruptedLabel?: 'undoing' | 'finishing' | undefined;
 };
 
+type RunningStep = {
+  readonly name: string;
+  readonly startedAt: number;
+  readonly timer: Timer;
+  /** The labels that heartbeats have printed, without their numbers. */
+  readonly printedLabels: Set<string>;
+  heartbeatIntervalMs: number;
+  /** The time that is left until the next heartbeat. */
+  heartbeatDueMs: number;
+};
+
 export class ProgressReporter {
   readonly #options: ProgressOptions;
-  #step: { readonly name: string; readonly startedAt: number; readonly timer: Timer } | undefined;
+  #step: RunningStep | undefined;
   #stepProgress: string | undefined;
   #frame = 0;
   #isGroupOpen = false;
@@ -58,8 +70,9 @@ export class ProgressReporter {
   };
 
   /** Shows a step while `work` is pending, and prints no line when it ends. */
-  async during<T>(name: string, work: Promise<T>): Promise<T> {
+  async during<T>(name: string, work: Promise<T>, progress?: string): Promise<T> {
     this.#startStep(name);
+    this.#stepProgress = progress;
     try {
       return await work;
     } finally {
@@ -96,22 +109,36 @@ export class ProgressReporter {
   #startStep(name: string): void {
     const { clock, quiet } = this.#options;
     this.#clearStep();
-    const intervalMs = this.#isLive ? redrawMs : heartbeatMs;
+    const intervalMs = this.#isLive ? redrawMs : heartbeatMs.min;
     const timer = clock.every(intervalMs, () => this.#tick(), { background: true });
-    this.#step = { name, startedAt: clock.now(), timer };
+    this.#step = {
+      name,
+      startedAt: clock.now(),
+      timer,
+      printedLabels: new Set(),
+      heartbeatIntervalMs: heartbeatMs.min,
+      heartbeatDueMs: heartbeatMs.min,
+    };
     this.#stepProgress = undefined;
     if (this.#isLive && !quiet) this.#draw();
   }
 
   #tick(): void {
-    const { clock, quiet } = this.#options;
-    if (quiet || this.#step === undefined) return;
-    if (this.#isLive) {
-      this.#draw();
-      return;
-    }
-    const seconds = Math.round((clock.now() - this.#step.startedAt) / 1000);
-    this.#printLine(`${this.#timestamp()} .. ${this.#stepLabel(this.#step)}  ${seconds} s so far`);
+    if (this.#options.quiet || this.#step === undefined) return;
+    if (this.#isLive) this.#draw();
+    else this.#printHeartbeatIfDue(this.#step);
+  }
+
+  #printHeartbeatIfDue(step: RunningStep): void {
+    const label = this.#stepLabel(step);
+    const pattern = label.replaceAll(/\d+/g, '');
+    step.heartbeatDueMs -= heartbeatMs.min;
+    if (step.heartbeatDueMs > 0 && step.printedLabels.has(pattern)) return;
+    step.printedLabels.add(pattern);
+    step.heartbeatIntervalMs = Math.min(2 * step.heartbeatIntervalMs, heartbeatMs.max);
+    step.heartbeatDueMs = step.heartbeatIntervalMs;
+    const seconds = Math.round((this.#options.clock.now() - step.startedAt) / 1000);
+    this.#printLine(`${this.#timestamp()} .. ${label}  ${seconds} s so far`);
   }
 
   #stepLabel({ name }: { readonly name: string }): string {

@@ -40,20 +40,40 @@ const done = { kind: 'step', name: 'proof', state: 'done', ms: 1234, text: 'read
 const warning = { kind: 'warning', text: 'taken as "off"' } as const;
 
 describe('progress output without a terminal', () => {
-  it('prints a timestamped line per step, and a heartbeat every five seconds', async () => {
+  it('prints a timestamped line per step, and heartbeats at growing intervals', async () => {
     const { clock, progress, text } = createFixture({});
 
     progress.on(started);
-    await clock.advance(11_000);
+    await clock.advance(200_000);
     progress.on(done);
-    await clock.advance(10_000);
+    await clock.advance(100_000);
     progress.close();
 
     expect(text()).toBe(
       '2026-01-01T00:00:05.000Z .. proof  5 s so far\n' +
-        '2026-01-01T00:00:10.000Z .. proof  10 s so far\n' +
-        '2026-01-01T00:00:11.000Z ok proof          read back  1.2 s\n',
+        '2026-01-01T00:00:15.000Z .. proof  15 s so far\n' +
+        '2026-01-01T00:00:35.000Z .. proof  35 s so far\n' +
+        '2026-01-01T00:01:15.000Z .. proof  75 s so far\n' +
+        '2026-01-01T00:02:15.000Z .. proof  135 s so far\n' +
+        '2026-01-01T00:03:15.000Z .. proof  195 s so far\n' +
+        '2026-01-01T00:03:20.000Z ok proof          read back  1.2 s\n',
     );
+  });
+
+  it('prints a new reason for a wait early, but not a new count', async () => {
+    const { clock, progress, text } = createFixture({});
+
+    progress.on(started);
+    for (const reason of ['1 of 50', '2 of 50', '3 of 50', 'waiting for w1']) {
+      progress.on({ ...started, progress: reason });
+      await clock.advance(5_000);
+    }
+
+    expect(text().match(/proof .*/g)).toEqual([
+      'proof 1 of 50  5 s so far',
+      'proof 3 of 50  15 s so far',
+      'proof waiting for w1  20 s so far',
+    ]);
   });
 
   it("shows a step's progress without restarting its clock", async () => {

@@ -60,10 +60,12 @@ export async function createServiceTarget(
           .join('\n  '),
       ),
   });
-  const service = await progress.during('service', opening).catch(async (error: unknown) => {
-    await close();
-    throw error;
-  });
+  const service = await progress
+    .during('service', opening, 'waiting for its units to run')
+    .catch(async (error: unknown) => {
+      await close();
+      throw error;
+    });
   const { unit, nodesByUnit } = service.layout;
   const writeLogs = (runDir: string): Promise<void> =>
     writeUnitLogs(runDir, host.cluster, environment, (node) =>

@@ -8,6 +8,7 @@ import type { ClusterError, Step } from '@corral/kit';
 import type { CheckedCluster } from './checked-cluster.js';
 import type { ApiName } from '../store/store-apis.js';
 import { joinHistories, shiftToZero } from './histories.js';
+import { startStep } from '../engine/progress.js';
 import { asClusterError, describeLastRound, runRounds } from '../engine/runner.js';
 import type { RoundPlan, RoundsRun } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
@@ -134,7 +135,7 @@ export async function runClients(
   const violated = AbortSignal.any([monitor.signal, diverged.signal, others.violated ?? []].flat());
   setMaxListeners(0, violated);
   const onProgress = (step: Step): void => {
-    monitor.onStep();
+    if (!('progress' in step)) monitor.onStep();
     options.onProgress?.(step);
   };
   let failure: ClusterError | undefined;
@@ -161,7 +162,9 @@ export async function runClients(
   // cluster is used. Skip this after a failure, so that the failed step stays last in the progress
   // output.
   if (failure === undefined && !violated.aborted) {
-    onProgress({ kind: 'step', name: 'recovery', state: 'started' });
+    startStep('recovery', { onProgress }).update(
+      'waiting for writes, and for the members to converge',
+    );
     await forEachWorkload((workload) =>
       workload.progress(clients, others.resumeTimeoutMs ?? recoveryTimeoutMs, violated),
     ).catch(recordFailedWait);

@@ -37,6 +37,7 @@ export function findSmallestSchedule<Run extends EvaluatedRun>(
   ): Promise<RerunResult<Run>> => {
     rerunCount += 1;
     const step = startStep(`rerun ${rerunCount}`, options);
+    step.update(`replaying ${describeRounds(rounds)}`);
     const finish = (result: string, outcome: StepOutcome): void =>
       step.finish(`${result}: ${describeRounds(rounds)}`, outcome);
     let run: Run;

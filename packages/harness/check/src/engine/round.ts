@@ -24,6 +24,8 @@ export type RoundContext = Pick<Target, 'layout' | 'clients'> & {
   readonly control: NodeControl;
   readonly seed: number;
   readonly isReplay: boolean;
+  /** Receives what the round is doing or waiting for. */
+  readonly onProgress: (progress: string) => void;
   /** Heals the faults, and ends the round. */
   readonly signal: AbortSignal | undefined;
 };
@@ -68,10 +70,11 @@ export class RoundExecution {
       ])
       .filter(({ atMs }) => atMs <= holdMs)
       .sort((a, b) => a.atMs - b.atMs);
-    const { signal, isReplay } = this.#context;
+    const { signal, isReplay, onProgress } = this.#context;
     let scheduledMs = 0;
     for (const { atMs, run } of [...events, { atMs: holdMs, run: undefined }]) {
       const startedAt = systemClock.now();
+      if (atMs > scheduledMs) onProgress(this.#describeHold());
       await hold(atMs - scheduledMs, signal);
       const isAborted = signal?.aborted === true;
       this.elapsedMs += isAborted ? Math.round(systemClock.now() - startedAt) : atMs - scheduledMs;
@@ -113,7 +116,11 @@ export class RoundExecution {
       listSentSince(clients, since).filter(isAcknowledgedWrite).length;
     if (
       when === 'writing' &&
-      !(await this.#expect(() => countWrites() > 0, 'no write was acknowledged'))
+      !(await this.#expect(
+        () => countWrites() > 0,
+        'an acknowledged write',
+        'no write was acknowledged',
+      ))
     )
       return;
     if (when === 'caught-up') {
@@ -122,7 +129,8 @@ export class RoundExecution {
         await Promise.all(this.#healings);
         return isTrueForAll(fault.nodes, hasCaughtUp);
       };
-      if (!(await this.#expect(areBack, `${names} did not catch up`))) return;
+      if (!(await this.#expect(areBack, `${names} to catch up`, `${names} did not catch up`)))
+        return;
     }
     const requestedAt = systemClock.now();
     if (!(await this.#inject(fault, index))) return;
@@ -136,13 +144,22 @@ export class RoundExecution {
     if (until === 'replaced')
       await this.#expect(
         () => control.isReplaced({ nodes: fault.nodes, since, areDown: downKinds.has(fault.kind) }),
+        `another node to take over from ${names}`,
         'no other node was seen to take over',
       );
     if (until === 'behind')
       await this.#expect(
         () => countWrites() >= missedWritesMin,
+        `writes without ${names}`,
         `writes did not continue without ${names}`,
       );
+  }
+
+  #describeHold(): string {
+    const faults = [...this.#active.keys()].flatMap((index) => this.injected.get(index) ?? []);
+    return faults.length === 0
+      ? 'running without faults'
+      : `holding ${faults.map(describeScheduledFault).join(' + ')}`;
   }
 
   /** An injection can take seconds, so this uses the time at which the cluster recorded the fault. */
@@ -170,20 +187,33 @@ export class RoundExecution {
       ),
     );
     const areUp = () => isTrueForAll(fault.nodes, (node) => control.isUp(node, isHealed));
-    if ((await this.#wait(areUp, headStartMsMax)) || awaitsCatchUp) return;
+    if (
+      (await this.#wait(areUp, `${fault.nodes.join(' ')} to start`, headStartMsMax)) ||
+      awaitsCatchUp
+    )
+      return;
     const reason = `${fault.nodes.join(' ')} was not seen to start within ${headStartMsMax / 1_000} s while other nodes were down`;
     this.#lateStart ??= { reason, isRepeatable: false };
   }
 
-  async #expect(holds: () => boolean | Promise<boolean>, failure: string): Promise<boolean> {
-    if (await this.#wait(holds, longHoldMs)) return true;
+  async #expect(
+    holds: () => boolean | Promise<boolean>,
+    what: string,
+    failure: string,
+  ): Promise<boolean> {
+    if (await this.#wait(holds, what, longHoldMs)) return true;
     if (this.#context.signal?.aborted !== true)
       this.miss = { reason: `${failure} within ${longHoldMs / 1_000} s`, isRepeatable: false };
     return false;
   }
 
-  async #wait(holds: () => boolean | Promise<boolean>, limitMs: number): Promise<boolean> {
-    const { signal } = this.#context;
+  async #wait(
+    holds: () => boolean | Promise<boolean>,
+    what: string,
+    limitMs: number,
+  ): Promise<boolean> {
+    const { signal, onProgress } = this.#context;
+    onProgress(`waiting for ${what}`);
     const startedAt = systemClock.now();
     const isMet = await eventually(holds, limitMs, signal);
     this.elapsedMs +=
@@ -196,6 +226,7 @@ export class RoundExecution {
     const { control, layout, seed, isReplay } = this.#context;
     const { holdMs, faults } = this.#round;
     const text = describeScheduledFault(fault);
+    this.#context.onProgress(`injecting ${text}`);
     const waits = faults
       .flatMap(({ when, until, healAtMs }) => [when, until, healAtMs])
       .filter((wait) => wait !== undefined);

@@ -212,14 +212,17 @@ class Runner {
     if (isCanceled()) return;
     const situation = plan.name ?? plan.step;
     const label = layout.unit === undefined ? (situation ?? plan.faults[0]?.kind) : undefined;
+    const primaryName = layout.unit === undefined ? 'leader' : 'primary';
     const step = startStep(label ?? `round ${this.#records.length + 1}`, this.#options);
     if (!listEndedSince(clients, systemClock.now() - writeGapMsMax).some(isAcknowledgedWrite)) {
+      step.update('waiting for writes to resume');
       await target.waitUntilReady(
         describeRounds(this.#records.slice(-1).map(({ injected }) => injected)),
       );
       this.#hasAnomaly = await target.hasAnomaly();
     }
     const isAimed = usesRoles(plan, layout);
+    if (isAimed) step.update(`looking for the ${primaryName}`);
     const primaries = isAimed ? await target.findPrimaries() : [];
     if (isCanceled()) {
       step.finish('skipped, because the run has ended', 'inconclusive');
@@ -234,7 +237,7 @@ class Runner {
     const record = { saved: isGuess ? round : plan, injected: round, period };
     this.#records.push(record);
 
-    const { text, isComplete, miss } = await this.#execute(round, record, signal);
+    const { text, isComplete, miss } = await this.#execute(round, record, step.update, signal);
     // A takeover shows that the guess was right.
     const wasReplaced =
       isComplete && miss === undefined && round.faults.some(({ until }) => until === 'replaced');
@@ -243,14 +246,14 @@ class Runner {
     else if (situation !== undefined && isComplete) this.#situations.add(situation);
 
     const healedAt = systemClock.now();
+    step.update('waiting for the recovery');
     await target.waitUntilReady(describeRounds([record.injected]));
     period.to = systemClock.now();
+    step.update('verifying the history');
     this.#hasAnomaly = await target.hasAnomaly();
     const notes = [
       label === undefined ? situation : undefined,
-      isGuess
-        ? undefined
-        : primary && `${layout.unit === undefined ? 'leader' : 'primary'} ${primary}`,
+      isGuess ? undefined : primary && `${primaryName} ${primary}`,
       text,
       miss && `not covered: ${miss.reason}`,
       this.#hasAnomaly
@@ -268,11 +271,13 @@ class Runner {
   async #execute(
     round: Round,
     record: RoundRecord,
+    onProgress: (progress: string) => void,
     signal: AbortSignal | undefined,
   ): Promise<RoundResult> {
     const { layout, clients, control, steps } = this.#target;
     const step = round.step === undefined ? undefined : steps?.[round.step];
     if (step !== undefined) {
+      onProgress('running');
       const { text, missed } = await step(round, {
         deadline: this.#deadline,
         hold: (ms) => hold(ms, signal),
@@ -284,6 +289,7 @@ class Runner {
       };
     }
     if (control === undefined) {
+      onProgress('running without faults');
       await hold(round.holdMs, signal);
       return { text: describeRounds([]), isComplete: false, miss: undefined };
     }
@@ -294,6 +300,7 @@ class Runner {
       control,
       seed: this.#options.seed,
       isReplay,
+      onProgress,
       signal,
     });
     let heldUntil: number;
@@ -313,6 +320,7 @@ class Runner {
       this.#gaps.push(...execution.gaps);
       this.#damage.push(...execution.damage);
       heldUntil = systemClock.now();
+      onProgress('waiting for the faults to heal');
       await execution.heal();
       if (faults.length > 0) this.#healedAt = systemClock.now();
     }

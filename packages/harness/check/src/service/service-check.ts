@@ -103,6 +103,7 @@ export async function runServiceCheck(
   // Report no new step after a failed round, because the progress output shows the last step as the failed
   // one.
   const readStep = faultRun.runError ? undefined : startStep('final read', options);
+  readStep?.update('waiting for the client to read all data');
   const manualRecoveries = [...faultRun.manualRecoveries];
   const readError = await withRecoveryCommand(() => workload.stop(withinMs, signal), {
     // After a failed recovery, the command has already run in vain.

@@ -51,7 +51,9 @@ it.each([
       nameOf: () => 'nemesis',
       strike: () => Promise.reject(error),
     } as const;
-    const onProgress = (step: Step): void => void steps.push(`${step.name} ${step.state}`);
+    const onProgress = (step: Step): void => {
+      if (!('progress' in step)) steps.push(`${step.name} ${step.state}`);
+    };
     const options = { workload: 'register', timeMs: 1, seed: 1, clients: 1, onProgress } as const;
     const run = await runCheck(cluster, options, plan);
 

@@ -50,6 +50,28 @@ it('replays all faults of a round whose first fault came after the writes had st
   expect(result.faults).toEqual({ kill: 2, pause: 2 });
 });
 
+it('says what a round is waiting for', async () => {
+  const reasons: unknown[] = [];
+
+  await run(
+    createFakeTarget(),
+    { first: [isolation] },
+    {
+      onProgress: (step) => void reasons.push(...('progress' in step ? [step.progress] : [])),
+    },
+  );
+
+  expect(reasons).toEqual([
+    'looking for the primary',
+    'injecting partition w2 -x- the others',
+    'waiting for another node to take over from w2',
+    'holding partition w2 -x- the others',
+    'waiting for the faults to heal',
+    'waiting for the recovery',
+    'verifying the history',
+  ]);
+});
+
 it('lets the nodes take turns without a primary, says so, and saves their names', async () => {
   const target = createFakeTarget(
     { findPrimaries: () => Promise.resolve([]) },
