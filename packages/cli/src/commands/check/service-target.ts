@@ -1,9 +1,14 @@
 // Checks the user's own service, with their `--client` program.
 import { join } from 'node:path';
-import { listUnitsOn, runServiceCheck, startClientTrial } from '@corral/check/internal/service';
+import {
+  formatUnitFailure,
+  listUnitsOn,
+  runServiceCheck,
+  startClientTrial,
+} from '@corral/check/internal/service';
 import type { CheckedService, ClientCommand, ServiceRun } from '@corral/check/internal/service';
 import { openService, runRecoveryCommand, writeUnitLogs } from '@corral/cluster/internal/check';
-import { ClusterError, errorMessage, escapeControls } from '@corral/kit';
+import { ClusterError, errorMessage } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
@@ -48,17 +53,20 @@ export async function createServiceTarget(
     recoveryCommand === undefined
       ? undefined
       : createRecovery(host, { ...client, command: recoveryCommand }, dir, announce);
-  const options = { ...params, client, trial, recover, signal, onProgress: progress.on };
+  const options = {
+    ...params,
+    client,
+    trial,
+    recover,
+    signal,
+    onProgress: progress.on,
+    onNotice: announce,
+  };
   const opening = openService(host.cluster, {
     ...options,
     unit: flags.unit,
     environment,
-    onUnitFailure: ({ unit, node, log }) =>
-      announce(
-        [`waiting for ${unit}, which has exited on ${node}:`, ...log]
-          .map((line) => escapeControls(line))
-          .join('\n  '),
-      ),
+    onUnitFailure: (failure) => announce(formatUnitFailure(failure)),
   });
   const service = await progress
     .during('service', opening, 'waiting for its units to run')
@@ -67,12 +75,7 @@ export async function createServiceTarget(
       throw error;
     });
   const { unit, nodesByUnit } = service.layout;
-  const writeLogs = (runDir: string): Promise<void> =>
-    writeUnitLogs(runDir, host.cluster, environment, (node) =>
-      listUnitsOn(service.layout, node),
-    ).catch((error: unknown) =>
-      printErr(context, `warning: cannot save the logs of ${unit}: ${errorMessage(error)}\n`),
-    );
+  const writeLogs = (runDir: string) => saveUnitLogs(runDir, host, service, context);
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
     ...run,
     parts: [run],
@@ -110,6 +113,7 @@ export async function createServiceTarget(
           schedule,
           needsEmptyService: true,
           onProgress: undefined,
+          onNotice: undefined,
           signal: rerunSignal,
         };
         const emptyService = await openService(host.cluster, { ...rerunOptions, unit });
@@ -118,6 +122,19 @@ export async function createServiceTarget(
     writeLogs,
     close,
   };
+}
+
+function saveUnitLogs(
+  dir: string,
+  { cluster }: ServiceHost,
+  { layout }: CheckedService,
+  context: Context,
+): Promise<void> {
+  return writeUnitLogs(dir, cluster, context.environment, (node) =>
+    listUnitsOn(layout, node),
+  ).catch((error: unknown) =>
+    printErr(context, `warning: cannot save the logs of ${layout.unit}: ${errorMessage(error)}\n`),
+  );
 }
 
 function createRecovery(

@@ -6,6 +6,8 @@ export { recoveryTimeoutMs } from '../engine/target.js';
 export { startClientTrial } from '../service/client-trial.js';
 export type { ClientCommand } from '../service/client-process.js';
 export { serviceWorkloadNames } from '../service/client-workload.js';
+export { formatUnitFailure } from '../service/problem-monitor.js';
+export type { UnitFailure } from '../service/problem-monitor.js';
 export { prepareFaults } from '../service/run-faults.js';
 export type { FaultReport, FaultRunOptions } from '../service/run-faults.js';
 export { serviceFaultKinds } from '../service/fault-kinds.js';

@@ -4,7 +4,7 @@ import type { CallContext } from '../workload/service-calls.js';
 import type { RegisterWorkloadOptions, SetWorkloadOptions } from '../workload/service-options.js';
 import type { ClientPool } from './client-pool.js';
 import type { ClientResponse } from './client-process.js';
-import { summarizeError } from './error-summary.js';
+import { describeResponseError } from './error-summary.js';
 
 export const serviceWorkloadNames = ['set', 'register'] as const;
 
@@ -24,7 +24,6 @@ type PrepareOptions = {
   /** The limit for each of the first requests, including its retries. */
   readonly withinMs: number;
   readonly timeoutMs: number;
-  readonly onFailure: (failure: string) => void;
   readonly signal?: AbortSignal | undefined;
 };
 
@@ -159,11 +158,11 @@ function retryFirst<T>(
     what,
     // The first attempt alone may use up the time, because it includes the client's start.
     attemptsMin: options.nodes.length + 1,
-    onFailure: (failure) => options.onFailure(`"${op}": ${failure}`),
   });
 }
 
-function unwrap({ op }: Request, { type, value, error = `"${type}"` }: ClientResponse): unknown {
+function unwrap({ op }: Request, response: ClientResponse): unknown {
+  const { type, value } = response;
   if (type === 'ok') return value;
   if (type === 'unsupported' && op === 'primary')
     throw new ContractError(
@@ -181,6 +180,6 @@ function unwrap({ op }: Request, { type, value, error = `"${type}"` }: ClientRes
       },
     );
   }
-  const message = typeof error === 'string' ? summarizeError(error) : JSON.stringify(error);
+  const message = describeResponseError(response);
   throw type === 'fail' ? new NoEffectError(message) : new Error(message);
 }

@@ -16,3 +16,13 @@ export function summarizeError(output: string): string {
     .trim();
   return end.includes(message) ? end.slice(end.indexOf(message)) : `${message} … ${end}`;
 }
+
+export function describeResponseError({
+  type,
+  error = `"${type}"`,
+}: {
+  readonly type: string;
+  readonly error?: unknown;
+}): string {
+  return typeof error === 'string' ? summarizeError(error) : JSON.stringify(error);
+}

@@ -7,6 +7,8 @@ export type RecoveryOptions = {
   readonly recoveryMs?: number | undefined;
   /** Runs the user's recovery command, if the service has not recovered by itself. */
   readonly recover?: ((signal: AbortSignal) => unknown) | undefined;
+  /** Called when a wait for the service starts. The result is disposed when that wait ends. */
+  readonly watchRecovery?: (() => Disposable) | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
@@ -16,7 +18,8 @@ export async function withRecoveryCommand<T>(
   options: RecoveryOptions & { readonly signal: AbortSignal; readonly onCommand: () => void },
 ): Promise<T> {
   const { recover, recoveryMs = recoveryTimeoutMs, signal } = options;
-  if (recover === undefined) return wait();
+  using _ = options.watchRecovery?.();
+  if (recover === undefined) return await wait();
   let problem: string;
   try {
     return await wait();
@@ -41,7 +44,7 @@ export async function withRecoveryCommand<T>(
   } finally {
     timer.cancel();
   }
-  return wait();
+  return await wait();
 }
 
 /** Returns the message of a timeout, and throws any other error. */

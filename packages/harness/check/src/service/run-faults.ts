@@ -62,6 +62,7 @@ export type FaultRun = RoundsRun &
 
 export type PreparedOptions = FaultRunOptions & {
   readonly recover?: RecoveryOptions['recover'];
+  readonly watchRecovery?: RecoveryOptions['watchRecovery'];
   /** Runs every situation in full, even if that takes longer than `forMs`. */
   readonly runsAllSituations?: boolean;
   /** Called before the first round, with the nodes that acknowledge writes. */
@@ -106,8 +107,11 @@ export function prepareFaults(
   };
   return async (workloads) => {
     const target = new ServiceTarget(service, workloads, options);
-    const writers = await target.observeBaseline();
-    const primaries = await target.findPrimaries();
+    const observe = async () => {
+      using _ = options.watchRecovery?.();
+      return { writers: await target.observeBaseline(), primaries: await target.findPrimaries() };
+    };
+    const { writers, primaries } = await observe();
     options.onReady?.(writers, primaries);
     const run = await runRounds(target, planRounds(primaries.length > 0), { ...options, timeMs });
     let { runError } = run;

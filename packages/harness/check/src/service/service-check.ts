@@ -15,6 +15,7 @@ import { defaultTimeoutMs } from '../workload/service-options.js';
 import type { ClientOptions } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
 import { hasUnknownRead } from '../workload/set-reader.js';
+import { ClientErrors } from './client-errors.js';
 import { ClientPool } from './client-pool.js';
 import type { PublishedAddresses } from './client-pool.js';
 import type { ClientCommand } from './client-process.js';
@@ -23,17 +24,18 @@ import { prepareWorkload } from './client-workload.js';
 import type { ClientWorkload, ServiceWorkloadName } from './client-workload.js';
 import { withRecoveryCommand } from './manual-recovery.js';
 import { waitForWrites } from './overtime.js';
+import { ProblemMonitor } from './problem-monitor.js';
+import type { UnitFailure } from './problem-monitor.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
 import type { FaultableService } from './service-target.js';
-import { monitorSetup } from './setup-monitor.js';
 
 export interface CheckedService extends FaultableService {
   readonly addresses: PublishedAddresses;
   /** Each node's own IP address. */
   readonly nodeAddresses: Readonly<Record<string, string>>;
-  /** Returns an error with the unit's log if the unit has failed or is being restarted on some node. */
-  findUnitFailure(environment: ClientCommand['environment']): Promise<ClusterError | undefined>;
+  /** Describes the units that have failed or are being restarted, if one of the service's is among them. */
+  findUnitFailure(): Promise<UnitFailure | undefined>;
   /** Writes all cached data to the disks of the service's nodes. */
   syncDisks(): Promise<unknown>;
   workload(options: ClientWorkload['calls']): ServiceWorkload;
@@ -49,6 +51,8 @@ export type ServiceCheckOptions = PreparedOptions &
     readonly workload: ServiceWorkloadName;
     /** Makes the check throw if the service has data from an earlier run. */
     readonly needsEmptyService?: boolean;
+    /** Receives the errors of the client and of the units while the check waits for the service. */
+    readonly onNotice?: ((text: string) => void) | undefined;
   };
 
 type Anomaly = NonNullable<SetVerdict['anomalies']>[number] | 'not-linearizable' | 'not-recovered';
@@ -85,17 +89,28 @@ export async function runServiceCheck(
   const signal = AbortSignal.any([pool.broken, options.signal ?? []].flat());
   // End the requests in flight at once, because their limits may be long.
   signal.addEventListener('abort', () => void pool[Symbol.asyncDispose]());
+  const clientErrors = new ClientErrors(pool);
+  const findUnitFailure = () => service.findUnitFailure().catch(() => undefined);
+  const monitor = new ProblemMonitor({ findUnitFailure, clientErrors, onNotice: options.onNotice });
+  const watchRecovery = (): Disposable => monitor.watchRecovery();
   let startedAt = 0;
   const onReady = (writers: readonly string[], primaries: readonly string[]): void => {
     const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
     setup.finish(`${unit} accepts writes${via} · ${describePrimaries(primaries)}`);
+    monitor.ignoreCurrentErrors();
     startedAt = systemClock.now();
   };
-  const runFaults = prepareFaults(service, { ...options, signal, onReady });
+  const runFaults = prepareFaults(service, { ...options, signal, onReady, watchRecovery });
 
   const setup = startStep('setup', options);
-  const started = await startWorkload(service, pool, { ...options, withinMs, signal });
+  setup.update('waiting for the first acknowledged write');
+  const started = await startWorkload(
+    service,
+    { pool, clientErrors, monitor },
+    { ...options, withinMs, signal },
+  );
   await using workload = started.workload;
+  setup.update('looking for the primary');
 
   const faultRun = await runFaults([workload]);
   const tookMs = systemClock.now() - startedAt;
@@ -106,6 +121,7 @@ export async function runServiceCheck(
   readStep?.update('waiting for the client to read all data');
   const manualRecoveries = [...faultRun.manualRecoveries];
   const readError = await withRecoveryCommand(() => workload.stop(withinMs, signal), {
+    watchRecovery,
     // After a failed recovery, the command has already run in vain.
     recover: faultRun.runError ? undefined : options.recover,
     recoveryMs: withinMs,
@@ -147,37 +163,34 @@ export async function runServiceCheck(
 /** Sets the service up, and resolves when the workload's first write has been acknowledged. */
 async function startWorkload(
   service: CheckedService,
-  pool: ClientPool,
+  {
+    pool,
+    clientErrors,
+    monitor,
+  }: {
+    readonly pool: ClientPool;
+    readonly clientErrors: ClientErrors;
+    readonly monitor: ProblemMonitor;
+  },
   options: ServiceCheckOptions & { readonly withinMs: number; readonly signal: AbortSignal },
 ): Promise<Pick<ClientWorkload, 'notCovered'> & { readonly workload: ServiceWorkload }> {
   const { clients, rate, withinMs, requestTimeoutMs: timeoutMs = defaultTimeoutMs } = options;
   const { targets: nodes } = service.layout;
   const givenUp = new AbortController();
   const signal = AbortSignal.any([options.signal, givenUp.signal]);
-  const findUnitFailure = () =>
-    service.findUnitFailure(options.client.environment).catch(() => undefined);
   const rejectStart = async (error: unknown): Promise<never> => {
     signal.throwIfAborted();
     if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-    throw (await findUnitFailure()) ?? toStartError(error);
+    const failure = await service.findUnitFailure().catch(() => undefined);
+    throw failure?.error ?? toStartError(error);
   };
   let workload: ServiceWorkload | undefined;
-  let lastFailure: string | undefined;
-  const monitor = monitorSetup({
-    findUnitFailure,
-    // The rejections of replicas must not hide the primary's error.
-    getClientError: () =>
-      workload ? workload.failures.slice(-nodes.length).join('; ') || undefined : lastFailure,
-    onProgress: options.onProgress,
-    onGivenUp: (failure) => givenUp.abort(failure),
-  });
+  using _ = monitor.watchSetup((error) => givenUp.abort(error));
   try {
-    const onFailure = (failure: string): void => void (lastFailure = failure);
-    const prepared = await prepareWorkload(pool, {
+    const prepared = await prepareWorkload(clientErrors, {
       ...options,
       nodes,
       timeoutMs,
-      onFailure,
       signal,
     }).catch(rejectStart);
     if (prepared.hasOldData && options.needsEmptyService === true)
@@ -197,8 +210,6 @@ async function startWorkload(
   } catch (error) {
     await Promise.all([workload?.halt(), pool[Symbol.asyncDispose]()]);
     throw error;
-  } finally {
-    monitor[Symbol.dispose]();
   }
 }
 

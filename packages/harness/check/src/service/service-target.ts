@@ -54,6 +54,7 @@ export class ServiceTarget implements Target {
   /** When the recovery command was started, and after which faults. */
   readonly manualRecoveries: { readonly at: number; readonly after: string }[] = [];
   readonly #recover: RecoveryOptions['recover'];
+  readonly #watchRecovery: RecoveryOptions['watchRecovery'];
   readonly #service: FaultableService;
   readonly #workloads: readonly RunningWorkload[];
   readonly #recoveryMs: number;
@@ -77,6 +78,7 @@ export class ServiceTarget implements Target {
     this.#service = service;
     this.exits = new UnexpectedExits(service);
     this.#recover = options.recover;
+    this.#watchRecovery = options.watchRecovery;
     this.#recoveryMs = options.recoveryMs ?? recoveryTimeoutMs;
     this.#signal = AbortSignal.any([options.signal ?? []].flat());
     setMaxListeners(0, this.#signal);
@@ -185,6 +187,7 @@ export class ServiceTarget implements Target {
   #withRecoveryCommand(wait: () => Promise<void>, signal: AbortSignal): Promise<void> {
     return withRecoveryCommand(wait, {
       recover: this.#recover,
+      watchRecovery: this.#watchRecovery,
       recoveryMs: this.#recoveryMs,
       signal,
       onCommand: () =>

@@ -89,8 +89,6 @@ export type RetryOptions = {
   readonly attemptsMin?: number | undefined;
   /** Lets every attempt run to its end, because one that is cut short may have had an effect. */
   readonly finishesAttempts?: boolean;
-  /** Called after each failed attempt, with the distinct errors that the nodes last returned. */
-  readonly onFailure?: ((failure: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
@@ -123,7 +121,6 @@ export async function retryCall<T>(
       // The rejection of a replica must not hide the primary's error.
       failures.set(node, result.failure);
       lastFailure = [...new Set(failures.values())].join('; ');
-      options.onFailure?.(lastFailure);
       await systemClock.sleep(delays.next(), { signal: untilTimeUp }).catch(() => undefined);
     }
   } finally {

@@ -3,6 +3,7 @@ import { ClusterError, systemClock } from '@corral/kit';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClientPool } from '../../src/service/client-pool.js';
 import { waitForWrites } from '../../src/service/overtime.js';
+import type { UnitFailure } from '../../src/service/problem-monitor.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
 import type { ServiceCheckOptions } from '../../src/service/service-check.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
@@ -81,33 +82,107 @@ it('reads from the last of many nodes although the others hang', async () => {
   expect(await clock.settle(read)).toBe('w9');
 });
 
-it.for(['setup', 'add'])("shows the primary's error while %s keeps failing", async (failingOp) => {
+/** Runs a check that ends in any way, and returns its notices with their times in seconds. */
+async function listNotices(
+  service: SimulatedService,
+  recoveryMs = 15_000,
+): Promise<readonly string[]> {
+  const notices: string[] = [];
+  const onNotice = (text: string): void =>
+    void notices.push(`${Math.round(systemClock.now() / 1_000)} s: ${text}`);
+  await check(service, { recoveryMs, onNotice }).catch(() => undefined);
+  return notices;
+}
+
+function createFailure(hasGivenUp: boolean): UnitFailure {
+  const text = 'db does not stay up';
+  const error = new ClusterError('E_FAILED', text);
+  return { units: ['db'], text, log: ['bad directive'], hasGivenUp, error };
+}
+
+it.for(['setup', 'add'])(
+  "shows the primary's error once while %s keeps failing",
+  async (failingOp) => {
+    const service = new SimulatedService({
+      intercept: (op, node) =>
+        op === failingOp
+          ? {
+              type: 'fail',
+              error: node === 'w2' ? `typo ${systemClock.now() > 0 ? 2 : 1}` : 'read-only',
+            }
+          : undefined,
+    });
+
+    expect(await listNotices(service)).toEqual([
+      `2 s: the client's "${failingOp}" keeps failing on w1 w3: read-only`,
+      `2 s: the client's "${failingOp}" keeps failing on w2: typo 2`,
+    ]);
+  },
+);
+
+it.for(['add', 'read'])('shows within seconds that %s fails after a fault', async (failingOp) => {
   const service = new SimulatedService({
-    intercept: (op, node) =>
-      op === failingOp ? { type: 'fail', error: node === 'w2' ? 'typo' : 'read-only' } : undefined,
+    intercept: (op, node, { injected }) =>
+      op === failingOp && injected.length > 0 && (op === 'read' || node === 'w2')
+        ? { type: 'unknown', error: 'no table' }
+        : undefined,
   });
-  const steps: unknown[] = [];
 
-  await expect(
-    check(service, { recoveryMs: 3_000, onProgress: (step) => void steps.push(step) }),
-  ).rejects.toThrow('cannot start the check');
-
-  expect(JSON.stringify(steps)).toContain('typo');
+  expect(await listNotices(service)).toEqual([
+    expect.stringMatching(new RegExp(`^1\\d s: the client's "${failingOp}" .*: no table$`)),
+  ]);
 });
 
-it("shows a unit's error during the setup, and stops when systemd has given up", async () => {
-  const service = Object.assign(new SimulatedService({ intercept: () => ({ type: 'fail' }) }), {
-    findUnitFailure() {
-      const details = { log: ['bad directive'], hasGivenUp: systemClock.now() > 3_000 };
-      return Promise.resolve(new ClusterError('E_FAILED', 'db does not stay up', { details }));
-    },
+it('shows why the client names no primary', async () => {
+  const service = new SimulatedService({
+    features: ['primary'],
+    hasProxy: true,
+    intercept: (op) => (op === 'primary' ? { type: 'fail', error: 'typo' } : undefined),
   });
-  const steps: unknown[] = [];
 
-  await expect(check(service, { onProgress: (step) => void steps.push(step) })).rejects.toThrow(
-    'db does not stay up',
+  expect(await listNotices(service)).toEqual([
+    `5 s: the client's "primary" keeps failing on w1 w2 w3: typo`,
+  ]);
+});
+
+it('shows an error of the setup again if it prolongs a recovery', async () => {
+  const service = new SimulatedService({
+    hasProxy: true,
+    intercept: (op, _, { injected }) =>
+      op === 'add' && (systemClock.now() < 3_000 || injected.length > 0)
+        ? { type: 'fail', error: 'full' }
+        : undefined,
+  });
+
+  expect((await listNotices(service, 25_000)).slice(0, 2)).toEqual([
+    expect.stringMatching(/^2 s: .*full$/),
+    expect.stringMatching(/^3\d s: .*full$/),
+  ]);
+});
+
+it('shows the log of a unit that crashes during a recovery, and keeps waiting', async () => {
+  const service: SimulatedService = Object.assign(new SimulatedService({}), {
+    findUnitFailure: () =>
+      Promise.resolve(service.injected.length > 0 ? createFailure(true) : undefined),
+    restoreUnit: () => systemClock.sleep(30_000).then(() => undefined),
+  });
+
+  expect(await listNotices(service)).toEqual([
+    expect.stringMatching(/^1\d s: db does not stay up:\n {2}bad directive$/),
+  ]);
+});
+
+it("shows both a unit's and the client's error during the setup, and stops when systemd has given up", async () => {
+  const service = Object.assign(
+    new SimulatedService({ intercept: () => ({ type: 'fail', error: 'down' }) }),
+    {
+      findUnitFailure: () => Promise.resolve(createFailure(systemClock.now() > 3_000)),
+    },
   );
 
-  expect(steps[1]).toMatchObject({ progress: 'db does not stay up: bad directive' });
+  expect(await listNotices(service)).toEqual([
+    `2 s: the client's "setup" keeps failing on w1 w2 w3: down`,
+    '2 s: db does not stay up:\n  bad directive',
+  ]);
   expect(systemClock.now()).toBe(4_000);
 });

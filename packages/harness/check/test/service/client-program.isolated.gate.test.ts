@@ -50,7 +50,10 @@ function check(
     }),
     addresses: {},
     nodeAddresses: { w1: '10.0.0.1' },
-    findUnitFailure: () => Promise.resolve(unitFailure),
+    findUnitFailure: () =>
+      Promise.resolve(
+        unitFailure && { units: [], text: '', log: [], hasGivenUp: false, error: unitFailure },
+      ),
     syncDisks: () => Promise.resolve(),
     workload: (calls: object) =>
       new SetWorkload(calls as SetWorkloadOptions, { ids: new IdSequence() }),

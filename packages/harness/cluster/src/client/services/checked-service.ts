@@ -1,7 +1,7 @@
 // Wraps the user's units as a `CheckedService`, which is the target of a fault schedule.
 import { isDeepStrictEqual } from 'node:util';
 import { recoveryTimeoutMs } from '@corral/check/internal/service';
-import type { CheckedService, ServiceLayout } from '@corral/check/internal/service';
+import type { CheckedService, ServiceLayout, UnitFailure } from '@corral/check/internal/service';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -9,6 +9,7 @@ import { requirePublishedAddress } from './published-address.js';
 import type { HostCluster } from './service-cluster.js';
 import { findLayout, findUserPrograms } from './service-layout.js';
 import { UnitExitReader } from './unit-exits.js';
+import { UnitFailures } from './unit-failures.js';
 import { UnitRecovery } from './unit-recovery.js';
 
 export type ServiceSelection = {
@@ -23,18 +24,15 @@ export type ServiceSelection = {
 
 type OpenOptions = ServiceSelection & {
   readonly environment?: Environment;
-  /** Called once for each unit that exits during the wait, but that systemd still restarts. */
+  /** Called during the wait when further units have failed or are being restarted. */
   readonly onUnitFailure?: (failure: UnitFailure) => void;
 };
 
-type UnitFailure = {
-  readonly unit: string;
-  readonly node: string;
-  readonly log: readonly string[];
-  readonly hasGivenUp: boolean;
+type WaitOptions = ServiceSelection & {
+  readonly failures: UnitFailures;
+  readonly report: (failure: UnitFailure | undefined) => void;
 };
 
-const quotedLogLines = 20;
 const watchIntervalMs = 1_000;
 /** A unit counts as running only after some seconds, so a shorter wait could fail although the unit is healthy. */
 const startMsMin = 5_000;
@@ -47,7 +45,14 @@ export async function openService(
   cluster: HostCluster,
   options: OpenOptions,
 ): Promise<CheckedService> {
-  const layout = await waitForService(cluster, options);
+  const failures = new UnitFailures(cluster, options.environment ?? {});
+  const reportedUnits = new Set<string>();
+  const report = (failure: UnitFailure | undefined): void => {
+    if (failure === undefined || failure.units.every((unit) => reportedUnits.has(unit))) return;
+    for (const unit of failure.units) reportedUnits.add(unit);
+    options.onUnitFailure?.(failure);
+  };
+  const layout = await waitForService(cluster, { ...options, failures, report });
   const { plan } = cluster;
   const addresses: Record<string, Record<number, string>> = {};
   for (const { node, port } of plan.publishedPorts ?? [])
@@ -59,10 +64,7 @@ export async function openService(
     addresses,
     nodeAddresses: Object.fromEntries(plan.nodes.map(({ name, address }) => [name, address])),
     ...(await findUserPrograms(cluster)),
-    async findUnitFailure(environment) {
-      const failure = await findUnitFailure(cluster, layout, environment);
-      return failure && toStartError(failure);
-    },
+    findUnitFailure: () => failures.find(Object.keys(layout.nodesByUnit)),
     syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),
     inject: (spec, injectOptions) => exits.during(spec, () => recovery.inject(spec, injectOptions)),
     heal: (faults) => recovery.heal(faults),
@@ -73,7 +75,7 @@ export async function openService(
 }
 
 /** The default selection can change during the wait, as when a setup job completes and lets other units start. */
-async function waitForService(cluster: HostCluster, options: OpenOptions): Promise<ServiceLayout> {
+async function waitForService(cluster: HostCluster, options: WaitOptions): Promise<ServiceLayout> {
   const deadline = systemClock.now() + (options.recoveryMs ?? recoveryTimeoutMs);
   let layout = await waitForLayout(cluster, options, deadline);
   for (;;) {
@@ -95,7 +97,7 @@ async function waitForService(cluster: HostCluster, options: OpenOptions): Promi
 /** A unit that is still starting may go on to start the selected ones. */
 async function waitForLayout(
   cluster: HostCluster,
-  { unit, signal }: OpenOptions,
+  { unit, failures, report, signal }: WaitOptions,
   deadline: number,
 ): Promise<ServiceLayout> {
   for (;;) {
@@ -104,6 +106,7 @@ async function waitForLayout(
     } catch (error) {
       const isStarting = error instanceof ClusterError && error.details['isStarting'] === true;
       if (!isStarting || systemClock.now() > deadline) throw error;
+      report(await failures.find());
       await systemClock.sleep(watchIntervalMs, { signal });
     }
   }
@@ -119,47 +122,19 @@ function rejectSlowStart(cause: unknown): never {
 async function watchUnits(
   cluster: HostCluster,
   layout: ServiceLayout,
-  { unit, environment = {}, onUnitFailure, signal }: OpenOptions,
+  { unit, failures, report, signal }: WaitOptions,
 ): Promise<ServiceLayout> {
-  const reported = new Set<string>();
   for (;;) {
-    const failure = await findUnitFailure(cluster, layout, environment);
-    if (failure?.hasGivenUp === true) throw toStartError(failure);
-    if (failure !== undefined && !reported.has(failure.unit)) {
-      reported.add(failure.unit);
-      onUnitFailure?.(failure);
-    }
+    // Any unit is reported, because the selected ones may be waiting for it.
+    const failure = await failures.find();
+    const ownFailure = failure && (await failures.find(Object.keys(layout.nodesByUnit)));
+    if (ownFailure?.hasGivenUp === true) throw ownFailure.error;
+    report(failure);
     await systemClock.sleep(watchIntervalMs, { signal });
     // A service that exits with 0 leaves nothing to select. The wait then times out with that unit's log.
     const current = await findLayout(cluster, unit).catch(() => layout);
     if (!isDeepStrictEqual(current, layout)) return current;
   }
-}
-
-async function findUnitFailure(
-  cluster: HostCluster,
-  { nodesByUnit }: ServiceLayout,
-  environment: Environment,
-): Promise<UnitFailure | undefined> {
-  const { nodes } = await cluster.status({ units: true, fresh: true });
-  const units = nodes
-    .flatMap((node) => (node.userUnits ?? []).map((unit) => ({ ...unit, node })))
-    .filter(({ name }) => name in nodesByUnit);
-  const failing =
-    units.find(({ state }) => state === 'failed') ??
-    units.find(({ state, problem }) => state === 'restarting' || problem === 'restart-loop');
-  if (failing === undefined) return undefined;
-  const { name: unit, node, state } = failing;
-  const log = await cluster.access(node, environment).lastLines(unit, quotedLogLines);
-  return { unit, node: node.name, log, hasGivenUp: state === 'failed' };
-}
-
-function toStartError({ unit, node, log, hasGivenUp }: UnitFailure): ClusterError {
-  const problem = hasGivenUp ? 'has failed' : 'does not stay up';
-  return new ClusterError('E_FAILED', `cannot start the check: ${unit} ${problem} on ${node}`, {
-    details: { node, log, ...(hasGivenUp && { hasGivenUp }) },
-    remedies: ["fix the cause that the unit's log shows"],
-  });
 }
 
 /** Names each disk, because a plain `sync` would also flush the disks of other clusters on this host. */

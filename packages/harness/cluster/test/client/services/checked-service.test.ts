@@ -137,6 +137,21 @@ it("shows a unit's log while it waits, and stops when systemd has given up", asy
   expect(logs).toEqual([['no such file']]);
 });
 
+it('names every unit that is not up, because one may only be waiting for another', async () => {
+  const { cluster, addUnit } = createCluster();
+  addUnit('schema.service', 'failed');
+  addUnit('cache.service', 'restarting');
+  cluster.waitFor.unit = never;
+
+  await expect(openService(cluster, { unit: 'schema' })).rejects.toMatchObject({
+    message:
+      'cannot start the check: schema.service has failed on w3; cache.service does not stay up on w3',
+    details: {
+      log: ['schema.service on w3:', '  no such file', 'cache.service on w3:', '  no such file'],
+    },
+  });
+});
+
 it('restarts a unit that remains active only once after its kill', async () => {
   const { cluster, commands } = createCluster();
   const service = await openService(cluster, {});
@@ -213,11 +228,11 @@ it("syncs only the service's disks, and fails if that fails", async () => {
 it('quotes the log of a unit that keeps exiting', async () => {
   const { cluster, nodes } = createCluster();
   const service = await openService(cluster, {});
-  expect(await service.findUnitFailure({})).toBeUndefined();
+  expect(await service.findUnitFailure()).toBeUndefined();
 
   Object.assign(nodes[2]?.userUnits[0] ?? {}, { problem: 'restart-loop' });
 
-  expect((await service.findUnitFailure({}))?.details).toEqual({
+  expect((await service.findUnitFailure())?.error.details).toEqual({
     node: 'w2',
     log: ['no such file'],
   });

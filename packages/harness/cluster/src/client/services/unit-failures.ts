@@ -1,0 +1,94 @@
+// Explains why a service does not start. It describes all of the user's units that are not up, because a unit
+// that fails or hangs may only be waiting for another one.
+import type { UnitFailure } from '@corral/check/internal/service';
+import { ClusterError, errorMessage } from '@corral/kit';
+import type { Environment } from '../../model/runtime/provider.js';
+import type { NodeStatus, UserUnit } from '../../model/status/status.js';
+import type { HostCluster } from './service-cluster.js';
+
+/** A unit with the nodes on which it has the same problem. */
+type Suspect = {
+  readonly unit: string;
+  readonly problem: Problem;
+  readonly nodes: readonly NodeStatus[];
+};
+
+/** The likeliest cause comes first. */
+const problems = ['has failed', 'does not stay up', 'is still starting'] as const;
+
+type Problem = (typeof problems)[number];
+
+const quotedLogLines = 20;
+const quotedUnitsMax = 4;
+
+export class UnitFailures {
+  readonly #cluster: HostCluster;
+  readonly #environment: Environment;
+
+  constructor(cluster: HostCluster, environment: Environment) {
+    this.#cluster = cluster;
+    this.#environment = environment;
+  }
+
+  /** Returns undefined unless one of `units` has failed or is being restarted. By default, all units count. */
+  async find(units?: readonly string[]): Promise<UnitFailure | undefined> {
+    const suspects = await this.#listSuspects();
+    const failing = suspects.find(
+      ({ unit, problem }) => problem !== 'is still starting' && (units?.includes(unit) ?? true),
+    );
+    if (failing === undefined) return undefined;
+    const { text, log } = await this.#describe(suspects);
+    const hasGivenUp = failing.problem === 'has failed';
+    const error = new ClusterError('E_FAILED', `cannot start the check: ${text}`, {
+      details: { node: failing.nodes[0]?.name, log, ...(hasGivenUp && { hasGivenUp }) },
+      remedies: ['fix the cause that the log shows'],
+    });
+    const exited = suspects.filter(({ problem }) => problem !== 'is still starting');
+    return { units: exited.map(({ unit }) => unit), text, log, hasGivenUp, error };
+  }
+
+  /** Returns an empty text if all units are up. */
+  async describe(): Promise<Pick<UnitFailure, 'text' | 'log'>> {
+    return this.#describe(await this.#listSuspects());
+  }
+
+  async #listSuspects(): Promise<readonly Suspect[]> {
+    const { nodes } = await this.#cluster.status({ units: true, fresh: true });
+    const names = [
+      ...new Set(nodes.flatMap(({ userUnits = [] }) => userUnits.map(({ name }) => name))),
+    ];
+    return problems.flatMap((problem) =>
+      names.flatMap((unit) => {
+        const hosts = nodes.filter(({ userUnits = [] }) =>
+          userUnits.some((other) => other.name === unit && findProblem(other) === problem),
+        );
+        return hosts.length === 0 ? [] : { unit, problem, nodes: hosts };
+      }),
+    );
+  }
+
+  async #describe(suspects: readonly Suspect[]): Promise<Pick<UnitFailure, 'text' | 'log'>> {
+    const logs = suspects.slice(0, quotedUnitsMax).flatMap(({ unit, nodes }) =>
+      nodes.slice(0, 1).map(async (node) => {
+        const lines = await this.#cluster
+          .access(node, this.#environment)
+          .lastLines(unit, Math.ceil(quotedLogLines / Math.min(suspects.length, 2)))
+          .catch((error: unknown) => [errorMessage(error)]);
+        return suspects.length === 1
+          ? lines
+          : [`${unit} on ${node.name}:`, ...lines.map((line) => `  ${line}`)];
+      }),
+    );
+    const texts = suspects.map(
+      ({ unit, problem, nodes }) =>
+        `${unit} ${problem} on ${nodes.map(({ name }) => name).join(' ')}`,
+    );
+    return { text: texts.join('; '), log: (await Promise.all(logs)).flat() };
+  }
+}
+
+function findProblem({ state, problem }: UserUnit): Problem | undefined {
+  if (state === 'failed') return 'has failed';
+  if (state === 'restarting' || problem === 'restart-loop') return 'does not stay up';
+  return state === 'starting' ? 'is still starting' : undefined;
+}
