@@ -15,5 +15,6 @@ export type { ServiceLayout } from '../service/fault-kinds.js';
 export type { RunningWorkload } from '../service/node-readiness.js';
 export { runServiceCheck } from '../service/service-check.js';
 export type { CheckedService, ServiceCheckOptions, ServiceRun } from '../service/service-check.js';
+export { describeSlowness } from '../service/slow-service.js';
 export { describeSuspectedRounds } from '../service/suspected-rounds.js';
 export { listStoppedNodes } from '../service/stopped-nodes.js';

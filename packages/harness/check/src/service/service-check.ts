@@ -29,6 +29,7 @@ import type { UnitFailure } from './problem-monitor.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
 import type { FaultableService } from './service-target.js';
+import { describeSlowness } from './slow-service.js';
 
 export interface CheckedService extends FaultableService {
   readonly addresses: PublishedAddresses;
@@ -114,6 +115,7 @@ export async function runServiceCheck(
 
   const faultRun = await runFaults([workload]);
   const tookMs = systemClock.now() - startedAt;
+  const slowness = faultRun.runError && describeSlowness();
 
   // Report no new step after a failed round, because the progress output shows the last step as the failed
   // one.
@@ -134,7 +136,10 @@ export async function runServiceCheck(
   if (violation !== undefined && Object.keys(faultRun.faults).length === 0) throw violation;
   const runError = violation
     ? toUndecided(violation)
-    : attributeError(faultRun.runError ?? explainReadError(readError), signal, pool);
+    : addSlownessAdvice(
+        attributeError(faultRun.runError ?? explainReadError(readError, pool), signal, pool),
+        slowness,
+      );
   const evaluation = evaluate(workload.history, runError);
   const readText = `after ${workload.counts.acknowledged} acknowledged writes`;
   if (evaluation.result.verdict === 'violation')
@@ -182,7 +187,7 @@ async function startWorkload(
     signal.throwIfAborted();
     if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
     const failure = await service.findUnitFailure().catch(() => undefined);
-    throw failure?.error ?? toStartError(error);
+    throw toStartError(error, failure);
   };
   let workload: ServiceWorkload | undefined;
   using _ = monitor.watchSetup((error) => givenUp.abort(error));
@@ -224,9 +229,12 @@ function toUndecided(cause: ContractError): ClusterError {
 }
 
 /** A timeout before the first fault is a mistake in the setup, and not a verdict on the service. */
-function toStartError(error: unknown): ClusterError {
-  return new ClusterError('E_FAILED', `cannot start the check: ${errorMessage(error)}`, {
+function toStartError(error: unknown, unitFailure: UnitFailure | undefined): ClusterError {
+  const reasons = [unitFailure?.text ?? [], errorMessage(error)].flat();
+  const message = `cannot start the check: ${reasons.join('; ')}; the service is not ready, but ${describeSlowness()}`;
+  return new ClusterError('E_FAILED', message, {
     cause: error,
+    details: unitFailure?.error.details ?? {},
     remedies: [
       "read the service's logs for the reason",
       'check that the client flushes its stdout after each response, and that it can reach the service',
@@ -243,8 +251,11 @@ function findUnreadableCopies({ set }: History): ClusterError | undefined {
   return problems.length === 0 ? undefined : new ClusterError('E_TIMEOUT', problems.join('; '));
 }
 
-function explainReadError(error: ClusterError | undefined): ClusterError | undefined {
-  if (error !== undefined && hasUnknownRead(error))
+function explainReadError(
+  error: ClusterError | undefined,
+  pool: ClientPool,
+): ClusterError | undefined {
+  if (error !== undefined && hasUnknownRead(error) && !pool.isCrashing)
     return new ClusterError(
       'E_FAILED',
       `${error.message}; increase --recovery-time if the read is slow, or declare "repeatable-read" if it changes nothing`,
@@ -254,6 +265,15 @@ function explainReadError(error: ClusterError | undefined): ClusterError | undef
   return new ClusterError('E_TIMEOUT', `the service did not recover: ${error.message}`, {
     cause: error,
   });
+}
+
+function addSlownessAdvice(
+  error: ClusterError | undefined,
+  slowness = describeSlowness(),
+): ClusterError | undefined {
+  if (error?.code !== 'E_TIMEOUT') return error;
+  const message = `${error.message}; ${slowness}: increase --recovery-time to find out`;
+  return new ClusterError(error.code, message, { cause: error, details: error.details });
 }
 
 /** Decides whether `error` counts against the service. */

@@ -52,7 +52,13 @@ function check(
     nodeAddresses: { w1: '10.0.0.1' },
     findUnitFailure: () =>
       Promise.resolve(
-        unitFailure && { units: [], text: '', log: [], hasGivenUp: false, error: unitFailure },
+        unitFailure && {
+          units: [],
+          text: unitFailure.message,
+          log: [],
+          hasGivenUp: false,
+          error: unitFailure,
+        },
       ),
     syncDisks: () => Promise.resolve(),
     workload: (calls: object) =>
@@ -130,12 +136,12 @@ it('injects no fault until every copy can be read', async () => {
   );
 });
 
-it('blames the unit instead of the client if the unit fails during the setup', async () => {
+it("names the unit before the client's error if the unit fails during the setup", async () => {
   const failure = new ClusterError('E_FAILED', 'db.service does not stay up');
 
   await expect(
     check(createClient('setup:*) respond fail ;;'), { recoveryMs: 1 }, failure),
-  ).rejects.toBe(failure);
+  ).rejects.toThrow(/^cannot start the check: db.service does not stay up; .*last error/);
 });
 
 it('names a node whose unit runs but whose copy cannot be read', async () => {

@@ -288,6 +288,7 @@ describe('verification', () => {
     );
 
     expect(run).toMatchObject({ anomalies: ['not-recovered'], faults: { kill: 1 } });
+    expect(run.runError?.message).toMatch(/it may only be slow.*increase --recovery-time/);
   });
 
   it.for([

@@ -1,6 +1,6 @@
 // Wraps the user's units as a `CheckedService`, which is the target of a fault schedule.
 import { isDeepStrictEqual } from 'node:util';
-import { recoveryTimeoutMs } from '@corral/check/internal/service';
+import { describeSlowness, recoveryTimeoutMs } from '@corral/check/internal/service';
 import type { CheckedService, ServiceLayout, UnitFailure } from '@corral/check/internal/service';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';
@@ -86,7 +86,10 @@ async function waitForService(cluster: HostCluster, options: WaitOptions): Promi
       cluster.waitFor.unit(unit, { nodes, within, signal: AbortSignal.any([signal]) }),
     );
     const current = await Promise.race([
-      Promise.all(waits).then(() => findLayout(cluster, options.unit), rejectSlowStart),
+      Promise.all(waits).then(
+        () => findLayout(cluster, options.unit),
+        (error: unknown) => rejectSlowStart(error, options),
+      ),
       watchUnits(cluster, layout, { ...options, signal }),
     ]).finally(() => ended.abort());
     if (isDeepStrictEqual(current, layout) || systemClock.now() > deadline) return current;
@@ -97,25 +100,54 @@ async function waitForService(cluster: HostCluster, options: WaitOptions): Promi
 /** A unit that is still starting may go on to start the selected ones. */
 async function waitForLayout(
   cluster: HostCluster,
-  { unit, failures, report, signal }: WaitOptions,
+  options: WaitOptions,
   deadline: number,
 ): Promise<ServiceLayout> {
+  const { unit, failures, report, signal } = options;
   for (;;) {
     try {
       return await findLayout(cluster, unit);
     } catch (error) {
-      const isStarting = error instanceof ClusterError && error.details['isStarting'] === true;
-      if (!isStarting || systemClock.now() > deadline) throw error;
+      if (!(error instanceof ClusterError) || error.code !== 'E_CONFIG') throw error;
+      if (error.details['isStarting'] !== true) throw await addUnitFailure(error, failures);
+      if (systemClock.now() > deadline) throw await toSlowStartError(error, options);
       report(await failures.find());
       await systemClock.sleep(watchIntervalMs, { signal });
     }
   }
 }
 
-function rejectSlowStart(cause: unknown): never {
-  if (!hasErrorCode(cause, 'E_TIMEOUT')) throw cause;
-  const message = `the service does not run even without faults: ${errorMessage(cause)}`;
-  throw new ClusterError('E_FAILED', message, { cause });
+/** A unit that has failed may have kept the selected ones from starting. */
+async function addUnitFailure(error: ClusterError, failures: UnitFailures): Promise<ClusterError> {
+  const failure = await failures.find();
+  if (failure === undefined) return error;
+  const { code, message, remedies, details } = error;
+  return new ClusterError(code, `${message}; ${failure.text}`, {
+    remedies,
+    details: { ...details, log: failure.log },
+  });
+}
+
+async function rejectSlowStart(cause: unknown, options: WaitOptions): Promise<never> {
+  throw hasErrorCode(cause, 'E_TIMEOUT') ? await toSlowStartError(cause, options) : cause;
+}
+
+async function toSlowStartError(
+  cause: unknown,
+  { failures, recoveryMs = recoveryTimeoutMs }: WaitOptions,
+): Promise<ClusterError> {
+  const headline = `the service has not started within ${recoveryMs / 1_000} s, but ${describeSlowness()}`;
+  const { text, log } = await failures.describe();
+  // The error of a wait continues with its unit's state and log, which matter if that unit has simply exited.
+  const [reason = '', ...lines] = errorMessage(cause).split(/:?\n/);
+  return new ClusterError('E_FAILED', `${headline}: ${text && `${text}; `}${reason}`, {
+    cause,
+    details: { log: text === '' ? lines : log },
+    remedies: [
+      'increase --recovery-time, or the option "recoveryMs" in a test',
+      'fix the cause that the log shows',
+    ],
+  });
 }
 
 /** Throws when systemd has given up on a unit, and returns the new layout when the selected units have changed. */

@@ -2,9 +2,10 @@
 import { randomInt } from 'node:crypto';
 import { describeLastRound, readSchedule } from '@corral/check/internal/check';
 import type { Schedule } from '@corral/check/internal/check';
-import { prepareFaults, recoveryTimeoutMs } from '@corral/check/internal/service';
+import { describeSlowness, prepareFaults, recoveryTimeoutMs } from '@corral/check/internal/service';
 import type { FaultReport, FaultRunOptions, RunningWorkload } from '@corral/check/internal/service';
 import { ClusterError } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
 import { openService } from './checked-service.js';
 import type { ServiceSelection } from './checked-service.js';
@@ -88,10 +89,16 @@ export async function runFaults(
   const notes = [`seed ${seed}`, ...report.damage];
   throw new ClusterError(runError.code, [runError.message, ...notes].join('; '), {
     cause: runError,
-    remedies:
-      runError.code === 'E_TIMEOUT' && command === undefined
-        ? ['add the option "recoveryCommand" if the service needs a manual step to start again']
-        : [],
+    remedies: runError.code === 'E_TIMEOUT' ? listRecoveryRemedies(command !== undefined) : [],
     details: { ...runError.details, ...report },
   });
+}
+
+function listRecoveryRemedies(hasCommand: boolean): readonly Remedy[] {
+  const commandRemedy =
+    'add the option "recoveryCommand" if the service needs a manual step to start again';
+  return [
+    ...(hasCommand ? [] : ([commandRemedy] as const)),
+    `increase the option "recoveryMs": ${describeSlowness()}`,
+  ];
 }

@@ -152,6 +152,28 @@ it('names every unit that is not up, because one may only be waiting for another
   });
 });
 
+it('says that a service may only be slow, and names the unit for which it waits', async () => {
+  const { cluster, addUnit } = createCluster();
+  addUnit('schema.service', 'starting');
+  cluster.waitFor.unit = () => Promise.reject(new ClusterError('E_TIMEOUT', 'waited for db:\nlog'));
+
+  await expect(openService(cluster, { unit: 'db' })).rejects.toMatchObject({
+    message: expect.stringMatching(
+      /may only be slow.*: schema.service is still starting on w3; waited for db$/,
+    ) as string,
+    remedies: [expect.stringContaining('--recovery-time'), expect.anything()],
+  });
+});
+
+it('names a failed unit that may have kept the selected one from starting', async () => {
+  const { cluster, addUnit } = createCluster();
+  addUnit('schema.service', 'failed');
+
+  await expect(openService(cluster, { unit: 'app' })).rejects.toThrow(
+    'schema.service has failed on w3',
+  );
+});
+
 it('restarts a unit that remains active only once after its kill', async () => {
   const { cluster, commands } = createCluster();
   const service = await openService(cluster, {});
