@@ -35,6 +35,7 @@ export { describeClientNetwork } from './client/client-network.js';
 export { listValues } from './model/cluster-file/cluster-file.js';
 export type { ClusterFile } from './model/cluster-file/cluster-file.js';
 export { explainSource, resolveSpec } from './client/resolve-spec.js';
+export { listUpOptions } from './model/planner/up-command.js';
 export type { ResolvedSpec } from './client/resolve-spec.js';
 export { findClusterFile, readClusterFile } from './model/cluster-file/read.js';
 export { concurrentStartsMin } from './model/runtime/capacity.js';

@@ -33,6 +33,7 @@ import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
 import { readChoice } from '../../options/options.js';
 import { findCandidates, isClusterNamed, openCluster } from '../../options/select-cluster.js';
+import { adaptBootRemedies } from './boot-remedies.js';
 import { evaluateEtcdOutcome } from './results.js';
 import {
   describeUncomparedMembers,
@@ -278,6 +279,8 @@ async function openOrBootCluster(
     caller: 'check',
     request,
     environment,
+  }).catch((error: unknown) => {
+    throw adaptBootRemedies(error, { hasFile: false });
   });
   const { name, runtime, central, workers, store } = spec;
   // For the default check, validate only the `kill` fault. That check skips partitions on a single-member
@@ -298,7 +301,9 @@ async function openOrBootCluster(
     isTemporary: true,
   };
   return {
-    cluster: await Cluster.up({ ...bootOptions, signal, onProgress }),
+    cluster: await Cluster.up({ ...bootOptions, signal, onProgress }).catch((error: unknown) => {
+      throw adaptBootRemedies(error, { spec: bootOptions.spec, hasFile: false });
+    }),
     boot: (rerunSignal) => Cluster.up({ ...bootOptions, signal: rerunSignal }),
   };
 }

@@ -17,6 +17,7 @@ import { printErr } from '../../context/context.js';
 import { openCluster } from '../../options/select-cluster.js';
 import { UsageError } from '../../render/error.js';
 import { selectClusterFile } from '../up/select-file.js';
+import { adaptBootRemedies } from './boot-remedies.js';
 import type { CheckFlags } from './target.js';
 
 export interface ServiceHost extends AsyncDisposable {
@@ -63,7 +64,10 @@ async function bootHost(
   onProgress: (progress: Progress) => void,
 ): Promise<ServiceHost> {
   const { home, environment } = context;
-  const file = await selectClusterFile(undefined, flags, context);
+  const rejectBoot = (error: unknown): never => {
+    throw adaptBootRemedies(error, { hasFile: true });
+  };
+  const file = await selectClusterFile(undefined, flags, context).catch(rejectBoot);
   if (file === undefined) {
     throw new UsageError(
       '--client needs a cluster that runs your service, but this directory has no corral.yaml: add --config FILE, or name a running cluster',
@@ -73,7 +77,9 @@ async function bootHost(
     name: `check-${randomBytes(3).toString('hex')}`,
     ...parseOptions(pickOptions(flags)),
   };
-  const resolved = await resolveSpec({ caller: 'check', request, file, environment });
+  const resolved = await resolveSpec({ caller: 'check', request, file, environment }).catch(
+    rejectBoot,
+  );
   const publish =
     flags.keepPorts === true ? undefined : dropHostPorts(resolved.spec.publish, context);
   const spec = { ...resolved.spec, ...(publish && { publish }) };
@@ -86,7 +92,7 @@ async function bootHost(
   const bootOptions = { home, environment, spec, isTemporary: true };
   let cluster = await Cluster.up({ ...bootOptions, signal: context.signal, onProgress }).catch(
     (error: unknown) => {
-      throw explainSource(error, resolved);
+      throw explainSource(adaptBootRemedies(error, { spec, hasFile: true }), resolved);
     },
   );
   context.onLeave({

@@ -108,7 +108,7 @@ function formatCommand({ name, extraArgs, config, options }: BootCommand): `corr
  * Returns the `corral up` options for `spec`. Omits default values, unless they may be needed to override a
  * cluster file.
  */
-function listUpOptions(spec: ClusterSpec): RawOptions {
+export function listUpOptions(spec: ClusterSpec): RawOptions {
   const preset = inferPreset(spec);
   const userFiles = roles.flatMap((role) => {
     const file = spec.cloudConfigs[role];
