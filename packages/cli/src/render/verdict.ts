@@ -1,8 +1,8 @@
 // Renders the verdict of `corral check`: PASS, FAIL or UNDECIDED with a reason, followed by the
-// statistics.
+// statistics. Without `--verbose`, a FAIL leaves out what does not help to understand the failure.
 import { dirname, join } from 'node:path';
 import { tooShortReason } from '@corral/check/internal/check';
-import { exitCodes } from '@corral/kit';
+import { exitCodes, shellQuote } from '@corral/kit';
 import { formatSeconds } from '@corral/kit/internal';
 import { explainFailure } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
@@ -158,6 +158,9 @@ export function renderVerdict(
     metadata;
   const durationNote = tookMs === undefined ? '' : `, in ${formatSeconds(tookMs)}`;
   const isService = metadata.recovered !== undefined;
+  const isBrief = label === 'FAIL' && !isVerbose;
+  const unlessBrief = (text: string | undefined): string | undefined =>
+    isBrief ? undefined : text;
   const rows: readonly Row[] = [
     ['missing evidence', missingEvidence === finding ? undefined : missingEvidence],
     ['unexpected exits', unexpectedExits && `${unexpectedExits}; see ${join(resultsDir, 'logs')}`],
@@ -167,25 +170,48 @@ export function renderVerdict(
       'runs',
       metadata.runs === undefined ? undefined : `${metadata.passedRuns} of ${metadata.runs} passed`,
     ],
-    ['details', hasServiceLostWrites(result, metadata) ? finding : undefined],
-    ...listCheckRows(result, finding),
+    ['details', unlessBrief(hasServiceLostWrites(result, metadata) ? finding : undefined)],
+    ...listCheckRows(result, finding, isBrief),
     ['to check for lost writes', adviseRecoveryCommand(result, metadata)],
-    ['longest time without a write', gap && `${Math.round(gap.milliseconds)} ms${faultNote}`],
-    ['indeterminate writes', `${unknown}; requests that failed with no effect: ${notTaken}`],
+    [
+      'if the copies only lag',
+      isService && result.set?.anomalies?.join() === 'diverged'
+        ? 'increase --recovery-time'
+        : undefined,
+    ],
+    [
+      'longest time without a write',
+      unlessBrief(gap && `${Math.round(gap.milliseconds)} ms${faultNote}`),
+    ],
+    [
+      'indeterminate writes',
+      unlessBrief(`${unknown}; requests that failed with no effect: ${notTaken}`),
+    ],
     ['faults', faults && `${faults}${durationNote}`],
-    ['situations', metadata.situations],
+    ['situations', unlessBrief(metadata.situations)],
     ...(isService
-      ? listServiceRows(metadata, finding)
-      : [['members converged', describeConvergence(metadata, finding)] as const]),
-    ['tested', tested && `only ${tested}`],
+      ? listServiceRows(metadata, finding, isBrief)
+      : [
+          [
+            'members converged',
+            isBrief && !hasOtherTrouble(metadata, finding)
+              ? undefined
+              : describeConvergence(metadata, finding),
+          ] as const,
+        ]),
+    ['tested', unlessBrief(tested && `only ${tested}`)],
     ['not tested', notTested && `${notTested}; ${metadata.advice ?? ''}`],
     [
       'not covered',
       isVerbose || typeof notCovered !== 'string' ? notCovered : summarizeNotCovered(notCovered),
     ],
     ['its test failed with', metadata.testFailure],
-    ['tested code', metadata.code],
-    ['checked with', describeBuild(metadata)],
+    ['tested code', unlessBrief(metadata.code)],
+    ['checked with', unlessBrief(describeBuild(metadata))],
+    [
+      'all details',
+      isBrief ? `corral check report ${shellQuote(resultsDir)} --verbose` : undefined,
+    ],
     ['report', reportPath],
     [
       'reproduce',
@@ -234,20 +260,29 @@ function describePass(result: CheckResult, metadata: CheckMetadata): string {
   ].join('; ');
 }
 
-function listCheckRows(result: CheckResult, headline: string | undefined): readonly Row[] {
+/** A brief list has only the violations that `headline` does not describe. */
+function listCheckRows(
+  result: CheckResult,
+  headline: string | undefined,
+  isBrief: boolean,
+): readonly Row[] {
   const { lost, acknowledged, unread, watch, locks } = result;
   const statuses = getCheckStatuses(result);
-  const describe = (status: CheckStatus, finding: string): string => {
+  const describe = (status: CheckStatus, finding: string): string | undefined => {
+    if (isBrief && (status.kind !== 'violated' || status.reason === headline)) return undefined;
     if (status.kind !== 'skipped') return finding;
     return status.reason === headline ? 'not checked' : `not checked: ${status.reason}`;
   };
-  const yesOrNo = (status: CheckStatus, details = ''): string =>
+  const yesOrNo = (status: CheckStatus, details = ''): string | undefined =>
     describe(status, `${status.kind === 'passed' ? 'yes' : 'no'}${details}`);
   const unverifiedNote = unread === 0 ? '' : `; ${unread} could not be verified`;
   return [
     [
       'acknowledged writes lost',
-      describe(statuses.durability, `${lost.length} of ${acknowledged}${unverifiedNote}`),
+      // The finding of a set includes its lost writes.
+      isBrief && result.set?.reason === headline
+        ? undefined
+        : describe(statuses.durability, `${lost.length} of ${acknowledged}${unverifiedNote}`),
     ],
     ['final read matches the adds', statuses.set && yesOrNo(statuses.set)],
     ['linearizable', yesOrNo(statuses.linearizability)],
@@ -274,25 +309,35 @@ function adviseRecoveryCommand(
 }
 
 function listServiceRows(
-  { damage, recovered, trouble, copies, clientCrashes, silentNodes }: CheckMetadata,
+  metadata: CheckMetadata,
   headline: string | undefined,
+  isBrief: boolean,
 ): readonly Row[] {
+  const { damage, recovered, trouble, copies, clientCrashes, silentNodes } = metadata;
+  const briefRecovery = isBrief ? undefined : recovered;
   return [
     ['corrupted', damage],
     [
       'service recovered',
-      trouble === undefined || trouble === headline ? recovered : `${recovered}: ${trouble}`,
+      hasOtherTrouble(metadata, headline) ? `${recovered}: ${trouble}` : briefRecovery,
     ],
     [
       'not seen to recover',
       silentNodes && `${silentNodes}: no request has succeeded there since the last fault`,
     ],
-    ["each node's copy", copies],
+    [
+      "each node's copy",
+      isBrief && !/differs|unreadable/.test(String(copies)) ? undefined : copies,
+    ],
     [
       'client crashes',
       clientCrashes === undefined ? undefined : `${clientCrashes}; see client.log`,
     ],
   ];
+}
+
+function hasOtherTrouble({ trouble }: CheckMetadata, headline: string | undefined): boolean {
+  return trouble !== undefined && trouble !== headline;
 }
 
 function describeWatch(watch: NonNullable<CheckResult['watch']>): string {

@@ -87,7 +87,7 @@ it('reduces a loss to one fault, keeps the evidence, and removes its cluster', a
   expect(code, stdout + stderr).toBe(9);
   expect(stdout).toMatch(/^FAIL {2}\d+ of \d+ acknowledged writes were lost/);
   expect(stdout).toMatch(/\n smallest schedule +kill-unit w1, which failed in 3 of 3 reruns\n/);
-  expect(stdout).toMatch(/\n faults +pause 1, kill-unit 1, .*\n service recovered +yes\n/);
+  expect(stdout).toMatch(/\n faults +pause 1, kill-unit 1, .*\n not covered /);
   expect(JSON.parse(read('lost/schedule.json'))).toEqual({ version: 1, rounds });
   expect(JSON.parse(read('lost/smallest/schedule.json'))).toEqual({
     version: 1,

@@ -73,7 +73,7 @@ async function report(
     formatHistory(entries, { ...meta, ...(v3Entries && { apis: 'v2,v3' }) }),
   );
   if (v3Entries) writeFileSync(join(home, 'h/v3/history.ndjson'), formatHistory(v3Entries, {}));
-  const { code, stdout } = await runInProcess(['check', 'report', 'h'], { home });
+  const { code, stdout } = await runInProcess(['check', 'report', 'h', '--verbose'], { home });
   const jsonRun = await runInProcess(['check', 'report', 'h', '-o', 'json'], { home });
   const json = JSON.parse(jsonRun.stdout) as { readonly page: string };
   const [headline, ...rows] = stdout.trimEnd().split('\n');

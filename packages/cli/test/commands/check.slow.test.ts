@@ -211,7 +211,7 @@ describe('`corral check` without an existing cluster', () => {
     const file = join(home, 'corral-check-5/history.ndjson');
     const text = readFileSync(file, 'utf8').replace(/"equalAfterMs":\d+/, recoveryErrorJson);
     writeFileSync(file, text);
-    const { code, stdout } = await corral('check', 'report', 'corral-check-5');
+    const { code, stdout } = await corral('check', 'report', 'corral-check-5', '--verbose');
 
     expect(code).toBe(6);
     expect(stdout).toMatch(/^FAIL {2}waited for health\n/);
@@ -241,14 +241,14 @@ describe('`corral check` on an existing cluster', () => {
     );
     client.close();
     const { code, stdout } = await running;
-    const report = await corral('check', 'report', 'lossy');
+    const report = await corral('check', 'report', 'lossy', '--verbose');
 
     expect(code, stdout).toBe(9);
     expect(stdout).toMatch(
       new RegExp(`^FAIL {2}${deletedKey}: .*\\n acknowledged writes lost +1 of`),
     );
-    expect(stdout).toMatch(/\n linearizable +no\n/);
     expect(report.code).toBe(9);
+    expect(report.stdout).toMatch(/\n linearizable +no\n/);
     expect(report.stdout.split('\n')[0]).toBe(stdout.split('\n')[0]);
     expect(readFileSync(join(outDir, 'timeline.html'), 'utf8')).toContain('Not linearizable');
     expect(readFileSync(join(outDir, 'logs/n1.log'), 'utf8')).toContain('leader');

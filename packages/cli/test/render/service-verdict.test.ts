@@ -1,7 +1,7 @@
 // Tests the headline and the rows that only a check of a service has.
 import { evaluateHistory } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { describeMissingEvidence } from '../../src/commands/check/missing-evidence.js';
 import type { Context } from '../../src/context/context.js';
 import { renderVerdict, toVerdictJson } from '../../src/render/verdict.js';
@@ -63,13 +63,46 @@ it.for([
   ([ids, metadata, headline]) => {
     const result = evaluate(ids);
 
-    expect(report(result, metadata)).toMatchObject({
+    expect(report(result, metadata, true)).toMatchObject({
       headline: `FAIL  ${headline}`,
       rows: { details: result.set?.reason },
       json: { headline, reason: result.set?.reason },
     });
   },
 );
+
+describe('a FAIL without --verbose', () => {
+  const metadata = {
+    tested: 'db.service',
+    faults: 'kill 1',
+    situations: 'kill-during-writes',
+    copies: 'w1 matches',
+    smallest: 'kill w1',
+    notCovered: 'pause (not requested)',
+    corral: '1.0.0',
+  };
+  const listRows = (result: CheckResult, others: CheckMetadata = {}) =>
+    Object.keys(report(result, { ...metadata, ...others }).rows).filter((name) => name !== '');
+
+  it('has only the faults, the gaps and the next steps', () => {
+    expect(listRows(evaluate('3'))).toEqual([
+      'smallest schedule',
+      'faults',
+      'not covered',
+      'all details',
+      'report',
+      'reproduce',
+    ]);
+  });
+
+  it('keeps the failures that its headline does not name', () => {
+    const others = { recovered: 'no', trouble: 'w2 is down', copies: 'w1 differs' };
+
+    expect(listRows(evaluate('3'), others)).toEqual(
+      expect.arrayContaining(['service recovered', "each node's copy"]),
+    );
+  });
+});
 
 it('is undecided without evidence, unless an anomaly was proved', () => {
   const metadata = { missingEvidence: 'no traffic' };

@@ -25,7 +25,7 @@ it.each([
   'reports a check whose recovery failed with %s as exit code %i and the verdict %s',
   (troubleId, exitCode, label, converged) => {
     const metadata = { trouble: 'b is unreachable', troubleId };
-    const text = renderVerdict(passedResult, metadata, 'page', context);
+    const text = renderVerdict(passedResult, metadata, 'page', context, '.', true);
 
     expect(verdictExitCode(passedResult, metadata)).toBe(exitCode);
     expect(text.split('\n')[0]).toBe(`${label}  b is unreachable`);
