@@ -171,7 +171,9 @@ export function renderVerdict(
       metadata.runs === undefined ? undefined : `${metadata.passedRuns} of ${metadata.runs} passed`,
     ],
     ['details', unlessBrief(hasServiceLostWrites(result, metadata) ? finding : undefined)],
-    ...listCheckRows(result, finding, isBrief),
+    ...listCheckRows(result, finding, isBrief).filter(
+      ([name]) => !isBrief || name !== lostWritesRow || !hasServiceLostWrites(result, metadata),
+    ),
     ['to check for lost writes', adviseRecoveryCommand(result, metadata)],
     [
       'if the copies only lag',
@@ -226,6 +228,8 @@ export function renderVerdict(
   ].join('\n');
 }
 
+const lostWritesRow = 'acknowledged writes lost';
+
 /** One line of the statistics below the verdict. A row whose `text` is undefined is not printed. */
 type Row = readonly [name: string, text: string | undefined];
 
@@ -278,7 +282,7 @@ function listCheckRows(
   const unverifiedNote = unread === 0 ? '' : `; ${unread} could not be verified`;
   return [
     [
-      'acknowledged writes lost',
+      lostWritesRow,
       // The finding of a set includes its lost writes.
       isBrief && result.set?.reason === headline
         ? undefined

@@ -35,7 +35,7 @@ describe('interrupting commands on a running cluster', () => {
     it('stops `corral check run` cleanly and restarts the killed leader', async () => {
       const args = [...checkArgs, 'kill', '--out', join(home, 'closed')];
       const terminal = runInPty(args, { home, onCleanup: onTestFinished });
-      await terminal.waitForOutput(/ kill +[1-9]/);
+      await terminal.waitForOutput(/holding kill n\d/);
 
       terminal.close();
 

@@ -238,10 +238,8 @@ class Runner {
     this.#records.push(record);
 
     const { text, isComplete, miss } = await this.#execute(round, record, step.update, signal);
-    // A takeover shows that the guess was right.
-    const wasReplaced =
-      isComplete && miss === undefined && round.faults.some(({ until }) => until === 'replaced');
-    this.#hasGuessed ||= isGuess && !wasReplaced;
+    // A takeover does not confirm a guess, because writes also move when a synchronous replica is replaced.
+    this.#hasGuessed ||= isGuess;
     if (miss !== undefined) this.#misses.set(situation ?? describeRounds([plan]), miss.reason);
     else if (situation !== undefined && isComplete) this.#situations.add(situation);
 

@@ -61,8 +61,9 @@ export async function readFinalSet(options: FinalReadOptions): Promise<History['
     const elapsedMs = systemClock.now() - startedAt;
     const { length: missingCount } = subtract(acknowledged, finalRead);
     // A queue may hand out its backlog over many reads, so the time starts again whenever a missing ID arrives.
+    const isArriving = missingCount < progress.missingCount && progress.missingCount < Infinity;
     if (missingCount < progress.missingCount) progress = { missingCount, elapsedMs };
-    let limitMs = missingCount > 0 ? Math.min(progress.elapsedMs + confirmationMs, withinMs) : 0;
+    let limitMs = missingCount > 0 ? progress.elapsedMs + Math.min(confirmationMs, withinMs) : 0;
     // The copies wait until a loss is certain, because reading one may also drain a queue.
     if (elapsedMs >= limitMs) {
       if (missingCount > 0) {
@@ -75,7 +76,8 @@ export async function readFinalSet(options: FinalReadOptions): Promise<History['
       limitMs = copies?.every(matchesFinalRead) === false ? withinMs : 0;
       if (elapsedMs >= limitMs) return { finalRead, ...(copies && { copies }) };
     }
-    await systemClock.sleep(Math.min(delays.next(), limitMs - elapsedMs), { signal });
+    if (!isArriving)
+      await systemClock.sleep(Math.min(delays.next(), limitMs - elapsedMs), { signal });
     // Read the set again, so that the copies are compared with its current state. An add that timed out may
     // have taken effect in the meantime.
     finalRead = await reader.read(readLimits);

@@ -92,6 +92,7 @@ export class SetWorkload extends ServiceWorkload {
         requireSuccess(await add(id, context));
         return String(id);
       },
+      addTimeoutMs: timeoutMs,
       isRepeatable: isReadRepeatable,
     });
     const options = {
@@ -130,8 +131,8 @@ export class SetWorkload extends ServiceWorkload {
       // A node that does not acknowledge writes may let the read hang for all of its time.
       nodes: nodes?.toSorted((a, b) => Number(isWriter(b)) - Number(isWriter(a))),
       timeoutMs: readTimeoutMs,
-      // So may a dead connection, which needs a second attempt.
-      attemptsMin: Math.max(2, nodes?.length ?? 0),
+      // So may a dead connection, which needs a second attempt. More would multiply the wait for a service that hangs.
+      attemptsMin: 2,
       finishesAttempts: true,
     };
   }

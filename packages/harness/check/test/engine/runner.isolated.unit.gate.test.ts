@@ -73,19 +73,16 @@ it('says what a round is waiting for', async () => {
 });
 
 it('lets the nodes take turns without a primary, says so, and saves their names', async () => {
-  const target = createFakeTarget(
-    { findPrimaries: () => Promise.resolve([]) },
-    { isReplaced: deny },
-  );
+  const target = createFakeTarget({ findPrimaries: () => Promise.resolve([]) });
 
   const { schedule, notCovered } = await run(target, { first: [isolation, isolation, isolation] });
 
   expect(schedule.rounds.flatMap(({ faults }) => faults[0]?.nodes ?? []).toSorted()).toEqual(
     layout.targets,
   );
-  expect(notCovered).toContain(
+  expect(notCovered).toEqual([
     'faults aimed at the primary (no primary was known, so the nodes took turns)',
-  );
+  ]);
 });
 
 it('saves a valid schedule if the deadline cuts off the second fault of a round', async () => {

@@ -138,7 +138,7 @@ describe.for([8, 30])('without a known primary, and with a failover of %i s', (f
 
     expect(heldSeconds).toBeGreaterThan(failover);
     expect(heldSeconds).toBeLessThan(failover + 10);
-    expect({ situations, tookTurns }).toEqual({ situations: [round.name], tookTurns: false });
+    expect({ situations, tookTurns }).toEqual({ situations: [round.name], tookTurns: true });
   });
 });
 

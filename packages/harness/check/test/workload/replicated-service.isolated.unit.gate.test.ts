@@ -203,6 +203,41 @@ describe('a set workload with nodes', () => {
     expect(verdict).toBe('passed');
   });
 
+  it('adds up the reads of a queue that delivers most IDs of its first read again', async () => {
+    const firstReads = [(ids: number[]) => [...ids.splice(0, 2), ...ids.slice(0, 12)]];
+    const { verdict, acknowledged } = await runSet((ids) => ({
+      read: () => Promise.resolve(firstReads.pop()?.(ids) ?? ids.splice(0)),
+    }));
+
+    expect(acknowledged).toBeGreaterThan(14);
+    expect(verdict).toBe('passed');
+  });
+
+  it('keeps reading past the time limit while a queue hands out its backlog', async () => {
+    const { verdict } = await runSet((ids) => ({
+      timeoutMs: 10_000,
+      // The newest ID comes first, so the marker does not wait for the backlog.
+      read: () => systemClock.sleep(5_000).then(() => ids.splice(-1)),
+    }));
+
+    expect(verdict).toBe('passed');
+  });
+
+  it('does not pass a set that loses everything, and then stores nothing', async () => {
+    const result = runSet((ids) => {
+      let isWiped = false;
+      return {
+        read: () => Promise.resolve(isWiped ? [] : ids),
+        readCopy() {
+          isWiped = true;
+          return Promise.resolve([]);
+        },
+      };
+    });
+
+    await expect(result).rejects.toThrow('to tell a drained queue from a loss');
+  });
+
   describe.for([nodes, undefined].map((list) => ({ list })))(
     'after an error on $list',
     ({ list }) => {
