@@ -219,6 +219,22 @@ describe('`corral image rm` and `corral image load`', () => {
     expect(requests).toContain('DELETE /images/corral/etcd2:latest');
   });
 
+  it.each([
+    [['ls'], /^etcd2 /m],
+    [['rm', '--all'], /^removed corral\/etcd2/],
+  ])('`image %s` only warns if the shared layers cannot be opened', async (args, output) => {
+    const { environment } = await startFakeDocker({
+      '/images/json': images,
+      '/volumes/corral-layers': {},
+    });
+
+    const { code, stdout, stderr } = await run(['image', ...args], environment);
+
+    expect(stderr).toContain('warning: cannot use the shared image layers');
+    expect([code, stdout]).toEqual([0, expect.stringMatching(output)]);
+    expect((await run(['image', 'rm', 'layers'], environment)).code).toBe(1);
+  });
+
   it('warns if the loaded image belongs to another version of Corral', async () => {
     const { environment } = await startFakeDocker({
       '/images/load': { stream: 'Loaded image: corral/node:old\n' },

@@ -98,7 +98,7 @@ export async function loadImages(
     const startedAt = systemClock.now();
     onProgress?.({ ...step, state: 'started' });
     const receivers = plan.nodes.filter((node) => selectRules([rule], node).length > 0);
-    const loads = await withImageExports(engine, (send) =>
+    const loads = await withImageExports(engine, signal, (send) =>
       Promise.all(receivers.map(({ name }) => load(rule.image, name, send))),
     );
     const ms = Math.round(systemClock.now() - startedAt);

@@ -8,10 +8,11 @@ import { leafCgroupWrapper } from '../container/node-container.js';
 import { execInContainer } from '../exec/exec.js';
 import { copyImage } from './copy-image.js';
 import type { ImageDestination } from './copy-image.js';
+import { exportImage } from './export-image.js';
 import { storeDir } from '../layer-program/protocol.js';
 import type { LinkRequest } from '../layer-program/protocol.js';
 import { readLayerProgram, lockTimeoutSeconds } from './layer-store.js';
-import { withImageExports } from './partial-export.js';
+import type { SendImage } from './partial-export.js';
 
 const unit = 'corral-images.service';
 const scriptPath = '/usr/lib/corral/receive-images';
@@ -25,9 +26,9 @@ rm "$0"
 mkdir -p ${runDir} && cd ${runDir} || exit
 trap ': >done' EXIT
 exec >log 2>&1
-# A node without the layer store gets an empty one, because it may already have its images.
-mkdir -p ${storeDir}
-is_linked=$(flock --shared --timeout ${lockTimeoutSeconds} ${storeDir} \\
+# A node without the layer store has nothing to lock, but it may already have its images.
+[ -d ${storeDir} ] && lock=${storeDir} || lock=.
+is_linked=$(flock --shared --timeout ${lockTimeoutSeconds} $lock \\
   /usr/bin/node ${programPath} link ${shellQuote(JSON.stringify(request))})
 [ "$is_linked" != true ] || exec touch linked
 # Hide the node's containers and networks, which the daemon would start or change.
@@ -104,9 +105,9 @@ export async function loadBootImages(
     }
     isLinked = stdout === 'linked\n';
     if (isLinked) return;
-    await withImageExports(engine, async (send) => {
-      for (const image of images) await copyImage({ ...destination, socket }, image, send);
-    });
+    // Stream whole images. A partial export would leave the node's Docker idle, which ends it after a minute.
+    const send: SendImage = (image, _count, receive) => exportImage(engine, image, receive);
+    for (const image of images) await copyImage({ ...destination, socket }, image, send);
   } finally {
     // Let the boot continue. Errors are ignored, because the node may have been killed in the meantime.
     if (!isLinked) await exec('touch', `${runDir}/done`).catch(() => undefined);

@@ -15,8 +15,10 @@ export async function exportImage<T>(
   engine: Engine,
   { name: image, id }: Pick<HostImage, 'name' | 'id'>,
   receive: (archive: Readable) => Promise<T>,
+  signal?: AbortSignal,
 ): Promise<T> {
   const fail = (cause: unknown): never => {
+    signal?.throwIfAborted();
     const message = `the Docker daemon at ${engine.address} cannot export ${image}: ${engineErrorMessage(cause)}`;
     throw new ClusterError('E_FAILED', message, {
       cause,
@@ -26,7 +28,7 @@ export async function exportImage<T>(
     });
   };
   // Export by ID: a name without a tag would export all tags, and Podman adds a registry to names.
-  const archive = await engine.docker.getImage(id).get().catch(fail);
+  const archive = await requestArchive(engine, id, signal).catch(fail);
   if (!(archive instanceof Readable)) return fail(new Error('the response is not a stream'));
   let tail = '';
   // Without the pause, the listener would consume data before `receive` pipes the stream.
@@ -42,6 +44,26 @@ export async function exportImage<T>(
   } finally {
     archive.destroy();
   }
+}
+
+/** Docker may write the whole archive to its own disk before it responds, and dockerode's `get` takes no signal. */
+function requestArchive(
+  { docker }: Engine,
+  id: string,
+  signal: AbortSignal | undefined,
+): Promise<unknown> {
+  const request = {
+    path: `/images/${id}/get`,
+    method: 'GET',
+    isStream: true,
+    statusCodes: { 200: true, 500: 'server error' },
+    ...(signal !== undefined && { abortSignal: signal }),
+  };
+  return new Promise((resolve, reject) => {
+    docker.modem.dial(request, (error, archive) =>
+      error === null ? resolve(archive) : reject(error),
+    );
+  });
 }
 
 /**

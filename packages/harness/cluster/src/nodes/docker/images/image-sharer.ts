@@ -57,7 +57,7 @@ export class ImageSharer {
     const storeBytes = await withLayerStore({ ...access, purpose: 'fill' }, async (run) => {
       const { isStored, storedLayerCount } = await run('lease', { holder, image });
       if (isStored) return undefined;
-      return withImageExports(engine, (send) =>
+      return withImageExports(engine, signal, (send) =>
         send(image, storedLayerCount, (archive) => run('fill', image, archive)),
       );
     });

@@ -41,9 +41,12 @@ export type RunLayerCommand = <Command extends keyof LayerCommands>(
 /** How long the shared lock waits for a removal to end, and the exclusive lock for a fill. */
 export const lockTimeoutSeconds = 60;
 const fillLockTimeoutSeconds = 600;
+const lockTimeoutCode = 75;
 
 /** Holds the lock until stdin closes, so that the container also ends if Corral is killed. */
-const lockScript = `exec 9<${storeDir} && flock "$@" 9 && echo locked && exec cat`;
+const lockScript = `exec 2>&1 9<${storeDir}
+flock "$@" 9 && echo locked && exec cat
+echo 'another command is using it'`;
 
 /** The text is read only once, so that a rebuild of Corral cannot change the protocol of a running daemon. */
 let program: string | undefined;
@@ -68,9 +71,11 @@ export async function withLayerStore<T>(
       throwAccessError(new Error('the response is not a stream'));
     stream = connection;
     if (signal !== undefined) addAbortSignal(signal, stream);
-    const isLocked = printsOutput(engine, stream);
+    const firstOutput = readFirstOutput(engine, stream);
     await container.start().catch(throwAccessError);
-    if (!(await isLocked)) throwAccessError(new Error('another command is using it'));
+    const output = await firstOutput;
+    if (!output.startsWith('locked'))
+      throwAccessError(new Error(output.trim() || 'its container has exited'));
     return await use((command, request, input) =>
       runLayerCommand(access, container.id, [command, JSON.stringify(request)], input),
     );
@@ -109,13 +114,13 @@ async function createLockContainer(access: StoreAccess): Promise<Docker.Containe
   });
 }
 
-/** Resolves to true at the container's first output, and to false if the stream closes before that. */
-function printsOutput({ docker }: Engine, stream: Duplex): Promise<boolean> {
-  const output = new PassThrough();
+/** Resolves to an empty string if the stream closes before the container prints anything. */
+function readFirstOutput({ docker }: Engine, stream: Duplex): Promise<string> {
+  const output = new PassThrough({ encoding: 'utf8' });
   docker.modem.demuxStream(stream, output, output);
   return new Promise((resolve) => {
-    output.once('data', () => resolve(true));
-    for (const event of ['end', 'close', 'error']) stream.on(event, () => resolve(false));
+    output.once('data', resolve);
+    for (const event of ['end', 'close', 'error']) stream.on(event, () => resolve(''));
   });
 }
 
@@ -125,7 +130,12 @@ async function runLayerCommand<Response>(
   [command, request]: readonly [keyof LayerCommands, string],
   input: NodeJS.ReadableStream | undefined,
 ): Promise<Response> {
-  const fillLock = ['flock', `--timeout=${fillLockTimeoutSeconds}`, `${storeDir}/fill.lock`];
+  const fillLock = [
+    'flock',
+    `--timeout=${fillLockTimeoutSeconds}`,
+    `--conflict-exit-code=${lockTimeoutCode}`,
+    `${storeDir}/fill.lock`,
+  ];
   const args = ['/usr/bin/node', '--eval', readLayerProgram(), command, request];
   const { code, stdout, stderr } = await execInContainer(
     engine,
@@ -134,6 +144,8 @@ async function runLayerCommand<Response>(
     input,
     signal,
   );
+  if (code === lockTimeoutCode)
+    throwAccessError(new Error('another image is still being unpacked'));
   if (code !== 0) throwAccessError(new Error(stderr.trim() || `exit code ${code}`));
   return JSON.parse(stdout) as Response;
 }

@@ -36,19 +36,21 @@ const chunkBytes = 1024 * 1024;
 /** Runs `use` with a function that sends images. Receivers of the same image share its temporary file. */
 export async function withImageExports<T>(
   engine: Engine,
+  signal: AbortSignal | undefined,
   use: (send: SendImage) => Promise<T>,
 ): Promise<T> {
   const archives = new Map<string, Promise<SavedArchive | undefined>>();
   const save = (image: HostImage): Promise<SavedArchive | undefined> => {
     // After a failure, such as a full temporary directory, the whole image is sent.
-    const archive = archives.get(image.id) ?? saveArchive(engine, image).catch(() => undefined);
+    const archive =
+      archives.get(image.id) ?? saveArchive(engine, image, signal).catch(() => undefined);
     archives.set(image.id, archive);
     return archive;
   };
   try {
     return await use(async (image, skippedLayerCount, receive) => {
       const archive = skippedLayerCount === 0 ? undefined : await save(image);
-      if (archive === undefined) return exportImage(engine, image, receive);
+      if (archive === undefined) return exportImage(engine, image, receive, signal);
       return receive(omitLayers(archive, skippedLayerCount));
     });
   } finally {
@@ -56,15 +58,24 @@ export async function withImageExports<T>(
   }
 }
 
-async function saveArchive(engine: Engine, image: HostImage): Promise<SavedArchive> {
+async function saveArchive(
+  engine: Engine,
+  image: HostImage,
+  signal: AbortSignal | undefined,
+): Promise<SavedArchive> {
   const path = join(tmpdir(), `corral-image-${randomUUID()}.tar`);
   const file = await open(path, 'wx+', 0o600);
   try {
     // A file without a name disappears even if this process is killed.
     await unlink(path);
-    await exportImage(engine, image, async (archive) => {
-      for await (const chunk of archive) await file.appendFile(chunk as Buffer);
-    });
+    await exportImage(
+      engine,
+      image,
+      async (archive) => {
+        for await (const chunk of archive) await file.appendFile(chunk as Buffer);
+      },
+      signal,
+    );
     const index = await indexArchive(file);
     if (index.layerNames.length !== image.diffIds.length) throw new Error('unexpected manifest');
     return { file, ...index };

@@ -8,7 +8,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { exportImage } from '../../../../src/nodes/docker/images/export-image.js';
 
 /** Exports from a fake Docker daemon, to a receiver that rejects every archive. */
-async function exportWith(respond: (response: ServerResponse) => unknown): Promise<void> {
+async function exportWith(
+  respond: (response: ServerResponse) => unknown,
+  signal?: AbortSignal,
+): Promise<void> {
   const server = createServer(({ url = '' }, response) => {
     if (url.includes('/images/')) respond(response);
     else response.end(JSON.stringify({ Version: '26.1.5', ApiVersion: '1.45' }));
@@ -17,9 +20,14 @@ async function exportWith(respond: (response: ServerResponse) => unknown): Promi
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
   const engine = await connectEngine({ DOCKER_HOST: `tcp://127.0.0.1:${port}` });
-  await exportImage(engine, { name: 'app:1', id: 'sha256:1' }, async (archive) => {
-    throw new Error(`the node rejects ${await text(archive)}`);
-  });
+  await exportImage(
+    engine,
+    { name: 'app:1', id: 'sha256:1' },
+    async (archive) => {
+      throw new Error(`the node rejects ${await text(archive)}`);
+    },
+    signal,
+  );
 }
 
 it("shows the host's error if it rejects the export", async () => {
@@ -40,6 +48,14 @@ it('blames the host if it disconnects during the export', async () => {
   await expect(
     exportWith((response) => response.write('tar', () => response.destroy())),
   ).rejects.toThrow('cannot export app:1');
+});
+
+it('does not wait for the host after an abort', async () => {
+  const controller = new AbortController();
+
+  await expect(
+    exportWith(() => controller.abort(new Error('interrupted')), controller.signal),
+  ).rejects.toThrow(/^interrupted$/);
 });
 
 it("keeps the receiver's error if the export succeeds", async () => {

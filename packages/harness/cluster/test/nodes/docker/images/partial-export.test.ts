@@ -9,7 +9,7 @@ const image = { name: 'app:1', id: 'sha256:1', diffIds: ['base', 'lib', 'base'] 
 /** Exports in the format of Docker 20.10, where a repeated layer is a symlink and the manifest comes last. */
 function createEngine(layers = ['a/layer.tar', 'b/layer.tar', 'c/layer.tar']) {
   let exportCount = 0;
-  const get = (): Promise<Readable> => {
+  const dial = (_request: unknown, respond: (error: null, archive: Readable) => void): void => {
     exportCount += 1;
     const archive = pack();
     archive.entry({ name: 'a/', type: 'directory' });
@@ -19,9 +19,9 @@ function createEngine(layers = ['a/layer.tar', 'b/layer.tar', 'c/layer.tar']) {
     archive.entry({ name: 'config.json' }, '{}');
     archive.entry({ name: 'manifest.json' }, JSON.stringify([{ Layers: layers }]));
     archive.finalize();
-    return Promise.resolve(Readable.from(archive, { objectMode: false }));
+    respond(null, Readable.from(archive, { objectMode: false }));
   };
-  const engine = { docker: { getImage: () => ({ get }) } } as unknown as Engine;
+  const engine = { docker: { modem: { dial } } } as unknown as Engine;
   return { engine, countExports: () => exportCount };
 }
 
@@ -37,7 +37,7 @@ async function listFiles(archive: Readable): Promise<string> {
 it('omits the layers that each receiver has, unless a higher layer has the same content', async () => {
   const { engine, countExports } = createEngine();
 
-  const files = await withImageExports(engine, (send) =>
+  const files = await withImageExports(engine, undefined, (send) =>
     Promise.all([1, 2, 3].map((count) => send(image, count, listFiles))),
   );
 
@@ -48,7 +48,7 @@ it('omits the layers that each receiver has, unless a higher layer has the same 
 it('sends the whole image if the manifest does not match its layers', async () => {
   const { engine } = createEngine(['b/layer.tar']);
 
-  const files = await withImageExports(engine, (send) => send(image, 2, listFiles));
+  const files = await withImageExports(engine, undefined, (send) => send(image, 2, listFiles));
 
   expect(files).toBe('a b config manifest');
 });
