@@ -42,6 +42,7 @@ function createNodeOptions(
     publicKey: resolveText,
     nodes: () => plan.nodes,
     imageRules: () => undefined,
+    shareImage: noop,
     machineFiles: () => ({}),
     isNew: () => false,
     ensureNetwork: noop,
