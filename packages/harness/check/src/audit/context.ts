@@ -48,6 +48,10 @@ export type ApiAudit = {
 /** The keys are in groups, so that a request can name one key, a group or all of them. */
 export const [groupCount, keysPerGroup] = [3, 6];
 export const retryDelayMs = 50;
+/** A client gives up on a node after this time. It is about as long as an election. */
+export const writeTimeoutMs = 1_500;
+/** The timeout of the requests that must succeed once, even on an overloaded machine. */
+export const longTimeoutMs = 10_000;
 const largeValueShare = 1 / 32;
 
 export class AuditContext {
@@ -73,10 +77,6 @@ export class AuditContext {
     this.#padding = randomBytes(options.settings.valueBytesMax).toString('hex');
   }
 
-  get isFinishing(): boolean {
-    return this.#finishing.signal.aborted;
-  }
-
   /** Call this once the cluster has recovered from the last fault. */
   startFinishing(): void {
     this.#finishing.abort();
@@ -87,7 +87,7 @@ export class AuditContext {
   }
 
   isRunning(): boolean {
-    return !this.isFinishing;
+    return !this.#finishing.signal.aborted;
   }
 
   isLedgerComplete(): boolean {

@@ -2,18 +2,19 @@
 // clients must see each response, and it reads a stream only as fast as its consumer does.
 import { connect, constants } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
+import type { ResponseOf } from '@corral/etcd-client/internal';
+import type { RequestOf } from '@corral/etcd-client/v3';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
 import { errorMessage, systemClock } from '@corral/kit';
 import type { Prng, Timer } from '@corral/kit';
 import { choose, runAfterIo } from '@corral/kit/internal';
 import { rpcs } from '@corral/v3-protocol';
-import type { MessageOf, Rpc, RpcName, Sparse } from '@corral/v3-protocol';
+import type { Rpc, RpcName } from '@corral/v3-protocol';
 import { hold } from '../engine/waits.js';
 import type { StoreAddress } from '../workload/options.js';
 import { retryDelayMs } from './context.js';
 
-export type RequestOf<Name extends RpcName> = Sparse<MessageOf<(typeof rpcs)[Name]['request']>>;
-export type ResponseOf<Name extends RpcName> = MessageOf<(typeof rpcs)[Name]['response']>;
+export type { RequestOf, ResponseOf };
 
 /** An error response, a timeout or a lost connection. */
 export class CallError extends Error {}

@@ -115,10 +115,13 @@ export class Ledger {
       this.#onViolation(
         `a watch reported ${describeEntry(entry)}, but that write had already been applied, or was never sent`,
       );
-    const previous = this.#versions.get(key)?.at(-1)?.entry;
+    const findLatest = (name: string) => this.#versions.get(name)?.at(-1)?.entry;
+    const previous = findLatest(key);
     const children =
       entry === undefined
-        ? [...this.getState().keys()].filter((other) => other.startsWith(`${key}/`))
+        ? [...this.#versions.keys()].filter(
+            (other) => other.startsWith(`${key}/`) && findLatest(other) !== undefined,
+          )
         : [];
     for (const changedKey of [key, ...children]) {
       const versions = this.#versions.get(changedKey) ?? [];

@@ -4,13 +4,13 @@ import type { Prng } from '@corral/kit';
 import { choose } from '@corral/kit/internal';
 import { hold } from '../engine/waits.js';
 import type { StoreAddress } from '../workload/options.js';
-import { groupCount, retryDelayMs } from './context.js';
+import { groupCount, longTimeoutMs, retryDelayMs, writeTimeoutMs } from './context.js';
 import type { ApiAudit, AuditClient, AuditOptions } from './context.js';
 import { V2Context, clockSlackMs } from './v2-context.js';
 import { createV2Watcher } from './v2-watches.js';
 
 const [writePauseMs, readPauseMs, refreshPauseMs] = [40, 100, 400];
-const [writeTimeoutMs, readTimeoutMs, longTimeoutMs] = [1_500, 3_000, 10_000];
+const readTimeoutMs = 3_000;
 const ttlSeconds = 2;
 /** At the end, keys with a TTL may exist for this many reads, with a pause before each. */
 const [expiryReadsMax, expiryPauseMs] = [60, 200];

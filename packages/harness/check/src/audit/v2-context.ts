@@ -2,6 +2,7 @@
 // client library would hide a malformed response, and has no streaming watches.
 import { HttpTransport } from '@corral/etcd-client';
 import type { HttpRequest } from '@corral/etcd-client';
+import { parseJson } from '@corral/etcd-client/internal';
 import { systemClock } from '@corral/kit';
 import type { StoreAddress } from '../workload/options.js';
 import { AuditContext } from './context.js';
@@ -50,7 +51,7 @@ export class V2Context extends AuditContext {
     if (!result.ok || ![200, 201, 404].includes(result.answer.status)) return undefined;
     const { status, headers, body: text } = result.answer;
     const index = Number(headers['x-etcd-index']);
-    const body = parseBody(text);
+    const body: V2Body | undefined = parseJson(text);
     if (body !== undefined && Number.isInteger(index))
       return { index, body: status === 404 ? undefined : body };
     if (status !== 404)
@@ -141,14 +142,6 @@ export class V2Context extends AuditContext {
 
 export function isBelow(key: string, directory: string): boolean {
   return `${key}/`.startsWith(`${directory}/`);
-}
-
-export function parseBody(text: string): V2Body | undefined {
-  try {
-    return JSON.parse(text) as V2Body;
-  } catch {
-    return undefined;
-  }
 }
 
 export function toV2Change({ action, node = {}, prevNode }: V2Body): Change {

@@ -1,4 +1,6 @@
 // An audited v2 client with one watch at a time, which is a stream or a series of long polls.
+import { parseJson } from '@corral/etcd-client/internal';
+import { eventHistorySize } from '@corral/history-checker/internal';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { choose } from '@corral/kit/internal';
@@ -7,7 +9,7 @@ import type { StoreAddress } from '../workload/options.js';
 import { groupCount, retryDelayMs } from './context.js';
 import type { AuditClient } from './context.js';
 import type { Change } from './ledger.js';
-import { isBelow, parseBody, toV2Change } from './v2-context.js';
+import { isBelow, toV2Change } from './v2-context.js';
 import type { V2Body, V2Context } from './v2-context.js';
 import { WatchCursor } from './watch-cursor.js';
 
@@ -16,8 +18,6 @@ type Watch = { readonly key: string; readonly isRecursive: boolean; readonly cur
 const tickMs = 200;
 const stalledProbesMax = 20;
 const [stayMsMax, readPauseMsMax, probeTimeoutMs] = [12_000, 1_500, 5_000];
-/** The store keeps at least this many events. */
-const eventHistorySize = 1_000;
 
 /** With `isComplete`, the client watches the whole directory. Otherwise it keeps changing its key. */
 export function createV2Watcher(
@@ -133,7 +133,7 @@ function receive(
   cursor: WatchCursor,
   line: string,
 ): string | undefined {
-  const body = parseBody(line);
+  const body: V2Body | undefined = parseJson(line);
   if (body === undefined)
     return `${cursor.scope.name} via ${node} got a malformed event: ${line.slice(0, 80)}`;
   const change = toV2Change(body);

@@ -1,6 +1,7 @@
 // Assembles the audited clients of the v3 API.
+import { longTimeoutMs } from './context.js';
 import type { ApiAudit, AuditOptions } from './context.js';
-import { V3Context, longTimeoutMs } from './v3-context.js';
+import { V3Context } from './v3-context.js';
 import { createCompactor, createV3Reader, createV3Writer } from './v3-keys.js';
 import { createLeaseHolders } from './v3-leases.js';
 import { createV3Watcher } from './v3-watches.js';

@@ -3,7 +3,7 @@ import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 import { failures } from '@corral/v3-protocol';
 import type { StoreAddress } from '../workload/options.js';
-import { AuditContext } from './context.js';
+import { AuditContext, longTimeoutMs, writeTimeoutMs } from './context.js';
 import { GrpcRoute, isCallError } from './grpc-connection.js';
 import type { GrpcConnection, RequestOf, ResponseOf } from './grpc-connection.js';
 import { describeChange, findDifference } from './ledger.js';
@@ -11,11 +11,6 @@ import { describeResponse, evaluateTxn, toEntry, toPrefixRange } from './v3-mode
 import type { Txn, TxnResponse } from './v3-model.js';
 
 export type Header = NonNullable<ResponseOf<'txn'>['header']>;
-
-/** A client gives up on a node after this time. It is about as long as an election. */
-const writeTimeoutMs = 1_500;
-/** The timeout of the requests that must succeed once, even on an overloaded machine. */
-export const longTimeoutMs = 10_000;
 
 export class V3Context extends AuditContext {
   /** The highest revisions for which a compaction has been requested, and acknowledged. */
@@ -25,7 +20,7 @@ export class V3Context extends AuditContext {
 
   /** The timeout of a request that a client can repeat elsewhere. At the end, an overloaded machine gets more time. */
   get timeoutMs(): number {
-    return this.isFinishing ? longTimeoutMs : writeTimeoutMs;
+    return this.isRunning() ? writeTimeoutMs : longTimeoutMs;
   }
 
   connect(prng: Prng, nodes: readonly StoreAddress[] = this.nodes): GrpcRoute {

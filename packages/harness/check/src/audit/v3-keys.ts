@@ -4,11 +4,10 @@ import type { Prng } from '@corral/kit';
 import { choose } from '@corral/kit/internal';
 import { failures } from '@corral/v3-protocol';
 import type { StoreAddress } from '../workload/options.js';
-import { groupCount, keysPerGroup } from './context.js';
+import { groupCount, keysPerGroup, longTimeoutMs } from './context.js';
 import type { AuditClient } from './context.js';
 import { isCallError } from './grpc-connection.js';
 import type { GrpcConnection, RequestOf } from './grpc-connection.js';
-import { longTimeoutMs } from './v3-context.js';
 import type { V3Context } from './v3-context.js';
 import {
   compareResults,

@@ -115,7 +115,7 @@ class LeaseHolder {
       .exchange(
         'leaseKeepAlive',
         leases.map(({ id }) => ({ id })),
-        this.#context.timeoutMs,
+        context.timeoutMs,
       )
       .catch((error: unknown) => {
         for (const lease of kept) lease.hasUnknownRenewal = true;
@@ -139,8 +139,8 @@ class LeaseHolder {
   async #use(connection: GrpcConnection, lease: LeaseRecord): Promise<void> {
     const context = this.#context;
     const action = this.#prng.below(20);
-    if (lease.state === 'kept' && (action <= 2 || context.isFinishing)) {
-      const mayExpire = action > 0 && !context.isFinishing && !lease.hasUnknownRenewal;
+    if (lease.state === 'kept' && (action <= 2 || !context.isRunning())) {
+      const mayExpire = action > 0 && context.isRunning() && !lease.hasUnknownRenewal;
       lease.state = mayExpire ? 'abandoned' : 'revoked';
     }
     try {

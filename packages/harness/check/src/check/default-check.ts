@@ -6,6 +6,7 @@ import type { AuditOptions } from '../audit/context.js';
 import type { Layout } from '../engine/layout.js';
 import { requireMatchingLayout } from '../engine/parse-schedule.js';
 import { planReplay } from '../engine/runner.js';
+import { fixedClientSettings } from '../engine/settings.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { NamedStep } from '../engine/target.js';
 import type { ApiName } from '../store/store-apis.js';
@@ -28,7 +29,6 @@ import type { CheckOptions } from './options.js';
 import { runClients } from './run.js';
 import type { EtcdRun, PrepareTarget } from './run.js';
 import type { SequenceCluster } from './sequences/sequence.js';
-import { fixedClientSettings } from '../engine/settings.js';
 import { workloads } from './workloads.js';
 
 export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
@@ -36,7 +36,6 @@ export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
   ScheduleOptions & {
     readonly apis: readonly ApiName[];
     readonly layout: Layout;
-
     /** Whether a new leader restarts the TTLs of all leases, which it does not with quick failover. */
     readonly restartsLeases: boolean;
     readonly members: readonly StoreAddress[];
@@ -95,17 +94,18 @@ export async function runDefaultCheck(
     violations.push(reason);
     violationFound.abort();
   };
-  let runningStep: string | undefined;
+  // A compaction would cancel the watch with which `snapshot-install` looks for skipped events.
+  let mayCompact = true;
+  const withoutCompaction =
+    (step: NamedStep): NamedStep =>
+    (...args) => {
+      mayCompact = false;
+      return step(...args).finally(() => (mayCompact = true));
+    };
   const prepare: PrepareTarget = (context) => {
     const steps = sequences.map(([name, sequence]): readonly [string, NamedStep] => {
       const step = toNamedStep(sequence, { ...context, cluster, client, onViolation });
-      return [
-        name,
-        (...args) => {
-          runningStep = name;
-          return step(...args).finally(() => (runningStep = undefined));
-        },
-      ];
+      return [name, name === 'snapshot-install' ? withoutCompaction(step) : step];
     });
     return {
       target: {
@@ -137,8 +137,7 @@ export async function runDefaultCheck(
   const resumeTimeoutMs = (hasGateways ? 2 : 1) * recoveryTimeoutMs;
   const { audit, gaps } = createAudit(options, {
     directory: `${client.directory}-audit`,
-    // A compaction would cancel the watch with which that sequence looks for skipped events.
-    mayCompact: () => runningStep !== 'snapshot-install',
+    mayCompact: () => mayCompact,
     onViolation,
   });
   try {
@@ -206,10 +205,9 @@ function createAudit(
   const gaps = [
     ...(isRealEtcd
       ? [
-          'the audit of v2 requests, progress notifications and lease responses (older releases of etcd get them wrong)',
+          "the audit of v2 requests, progress notifications and lease responses (they assume guarantees of Corral's store)",
         ]
       : []),
-
     ...(shiftsClocks
       ? ['the audit of v2 requests and of leases across elections (it needs correct clocks)']
       : []),

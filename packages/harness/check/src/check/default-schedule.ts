@@ -99,8 +99,9 @@ export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
 }
 
 /**
- * Whether the audited clients may compact during all rounds, which makes the sequence `compaction` unnecessary. After
- * a crash during a compaction, the members of a real etcd may report different hashes for the same data.
+ * Whether the audited clients may compact during all rounds, which makes the sequence `compaction` unnecessary. A
+ * real etcd keeps that sequence, because its older releases can drop a deletion at the compacted revision from a watch
+ * (etcd issue 18089).
  */
 export function mayCompactContinually({ settings, isRealEtcd }: ScheduleOptions): boolean {
   return settings !== undefined && isRealEtcd !== true;

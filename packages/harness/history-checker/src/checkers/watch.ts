@@ -15,7 +15,7 @@ export type WatchVerdict =
  * The number of changes that the store keeps in its event history, so that a watch can start from a
  * past index (etcd 2.3, "waiting for a change").
  */
-const eventHistorySize = 1_000;
+export const eventHistorySize = 1_000;
 
 export type WatchOptions = {
   /** Set if one index may contain changes to several keys, as with v3 transactions. */

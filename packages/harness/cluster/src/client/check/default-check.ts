@@ -80,7 +80,6 @@ export async function runDefaultCheck(
     ...scope,
     leaseTtlSeconds,
     toleratesSnapshotBugs,
-
     isRealEtcd: status.etcd !== undefined,
     restartsLeases,
     proxies: workers.length === 0 ? [] : listStoreAddresses(status, workers),
