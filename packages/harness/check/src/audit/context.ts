@@ -12,7 +12,7 @@ export type AuditOptions = {
   readonly proxies: readonly StoreAddress[];
   /** A store directory that nothing else writes to. */
   readonly directory: string;
-  readonly settings: Pick<CheckSettings, 'valueBytesMax' | 'batchSizeMax'>;
+  readonly settings: Pick<CheckSettings, 'valueBytesMax' | 'batchSizeMax' | 'bulkKeysMax'>;
   /** If set, the clients compact the v3 history to about this many revisions. Nothing else may compact it. */
   readonly retainedRevisions?: number | undefined;
   /** Whether a compaction is allowed now. */
@@ -126,6 +126,11 @@ export class AuditContext {
   /** Most batches have one request. */
   chooseBatchSize(prng: Prng): number {
     return prng.below(12) === 0 ? 1 + prng.below(this.options.settings.batchSizeMax) : 1;
+  }
+
+  /** Returns the timeout of a client that gives up early: from 1 ms to half a second, and mostly short. */
+  choosePatienceMs(prng: Prng): number {
+    return Math.round(2 ** (9 * prng.next()));
   }
 
   toGroup(group: number): string {

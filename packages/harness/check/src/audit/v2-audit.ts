@@ -11,6 +11,8 @@ import { createV2Watcher } from './v2-watches.js';
 
 const [writePauseMs, readPauseMs, refreshPauseMs] = [40, 100, 400];
 const readTimeoutMs = 3_000;
+/** A proxy pipelines reads without a query. */
+const readQueries = ['', '', '?quorum=true', '?quorum=true', '?quorum=true&recursive=true'];
 const ttlSeconds = 2;
 /** At the end, keys with a TTL may exist for this many reads, with a pause before each. */
 const [expiryReadsMax, expiryPauseMs] = [60, 200];
@@ -21,7 +23,9 @@ export function createV2Audit(options: AuditOptions, signal: AbortSignal): ApiAu
   return {
     context,
     clients: [
-      createWriter(context),
+      createWriter(context, context.nodes),
+      // A proxy has writes in flight when a member crashes.
+      ...options.proxies.slice(0, 1).map((proxy) => createWriter(context, [proxy])),
       createRefresher(context),
       ...context.nodes.map((node) => createReader(context, node)),
       ...context.nodes.map((node) => createV2Watcher(context, [node], true)),
@@ -47,9 +51,10 @@ async function retry(context: V2Context, attempt: () => Promise<boolean>): Promi
   while (!context.isHalted() && !(await attempt())) await hold(retryDelayMs, context.signal);
 }
 
-function createWriter(context: V2Context): AuditClient {
+function createWriter(context: V2Context, nodes: readonly StoreAddress[]): AuditClient {
   const write = (node: StoreAddress, prng: Prng): Promise<number | undefined> => {
-    const [kind, timeoutMs] = [prng.below(40), writeTimeoutMs];
+    const kind = prng.below(40);
+    const timeoutMs = prng.below(20) === 0 ? context.choosePatienceMs(prng) : writeTimeoutMs;
     if (kind === 0)
       return context.write(node, context.toGroup(prng.below(groupCount)), { timeoutMs });
     if (kind <= 4) return context.write(node, context.chooseKey(prng), { timeoutMs });
@@ -64,13 +69,13 @@ function createWriter(context: V2Context): AuditClient {
   return {
     unfinished: 'the expiry of v2 keys cannot be observed',
     async run(prng) {
-      let node = choose(prng, context.nodes);
+      let node = choose(prng, nodes);
       while (context.isRunning()) {
         const batch = Array.from({ length: context.chooseBatchSize(prng) }, () =>
           write(node, prng),
         );
         const hasFailed = (await Promise.all(batch)).includes(undefined);
-        if (hasFailed || prng.below(30) === 0) node = choose(prng, context.nodes);
+        if (hasFailed || prng.below(30) === 0) node = choose(prng, nodes);
         await context.pause(prng, writePauseMs);
       }
       await awaitExpiries(context, prng);
@@ -99,24 +104,21 @@ async function awaitExpiries(context: V2Context, prng: Prng): Promise<void> {
 /** At the end, the node must serve the largest value. */
 function createReader(context: V2Context, node: StoreAddress): AuditClient {
   const { directory } = context.options;
-  const read = (prng: Prng): Promise<unknown> => {
-    const [key, query] = choose(prng, [
-      // A proxy pipelines reads without a query.
-      [context.chooseKey(prng), ''],
-      [context.chooseKey(prng), '?quorum=true'],
-      [context.chooseKey(prng), '?quorum=true'],
-      [
-        choose(prng, [directory, context.toGroup(prng.below(groupCount))]),
-        '?quorum=true&recursive=true',
-      ],
-    ] as const);
-    return context.read(node, key, { query, timeoutMs: readTimeoutMs });
+  const read = (prng: Prng, query: string, timeoutMs: number): Promise<unknown> => {
+    const key = query.includes('recursive')
+      ? choose(prng, [directory, context.toGroup(prng.below(groupCount))])
+      : context.chooseKey(prng);
+    return context.read(node, key, { query, timeoutMs });
   };
   return {
     unfinished: `${node.name} does not serve large v2 requests`,
     async run(prng) {
       while (context.isRunning()) {
-        await Promise.all(Array.from({ length: context.chooseBatchSize(prng) }, () => read(prng)));
+        const query = choose(prng, readQueries);
+        const timeouts = Array.from({ length: context.chooseBatchSize(prng) }, () => readTimeoutMs);
+        // The response to an abandoned request must not reach those behind it.
+        if (prng.below(3) === 0) timeouts.unshift(context.choosePatienceMs(prng));
+        await Promise.all(timeouts.map((timeoutMs) => read(prng, query, timeoutMs)));
         await context.pause(prng, readPauseMs);
       }
       await retry(context, async () => {

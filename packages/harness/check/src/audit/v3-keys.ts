@@ -21,6 +21,8 @@ import type { KeyRange, Operation, Txn } from './v3-model.js';
 const [writePauseMs, readPauseMs, compactionPauseMs] = [50, 100, 1_500];
 /** A member retries a lost read within an election timeout, so one that this many have overtaken is forgotten. */
 const overtakingReadsMax = 50;
+/** The impatient client moves to another node after this many requests. */
+const impatientRequestCount = 20;
 
 export function createV3Writer(context: V3Context): AuditClient {
   return {
@@ -36,6 +38,28 @@ export function createV3Writer(context: V3Context): AuditClient {
         );
         if (prng.below(50) === 0) route.disconnect();
         await context.pause(prng, writePauseMs);
+      }
+    },
+  };
+}
+
+/** Cancels many of its requests. That must not affect the later ones on its connection, or those of other clients. */
+export function createImpatientV3Client(context: V3Context): AuditClient {
+  return {
+    unfinished: 'a canceled v3 request hangs',
+    async run(prng) {
+      while (context.isRunning()) {
+        // A route with one node keeps its connection after a timeout.
+        using route = context.connect(prng, [choose(prng, context.nodes)]);
+        for (let count = 0; count < impatientRequestCount && context.isRunning(); count += 1) {
+          const timeoutMs = context.choosePatienceMs(prng);
+          await route.attempt((connection) =>
+            prng.below(2) === 0
+              ? context.read(connection, generateRead(context, prng), timeoutMs)
+              : context.transact(connection, generateWrite(context, prng), timeoutMs),
+          );
+          await context.pause(prng, readPauseMs);
+        }
       }
     },
   };

@@ -27,6 +27,7 @@ export const compareResults = { equal: 0, greater: 1, less: 2, notEqual: 3 } as 
 export const compareTargets = { version: 0, modRevision: 2 } as const;
 export const sortOrders = { ascend: 1, descend: 2 } as const;
 export const sortTargets = { key: 0, value: 4 } as const;
+const deleteEventType = 1;
 
 export function toPrefixRange(directory: string): KeyRange {
   // "0" follows "/" in ASCII.
@@ -39,6 +40,15 @@ export function isInRange(candidate: string, { key = '', rangeEnd = '' }: KeyRan
 
 export function toEntry(keyValue: Entry): Entry {
   return { ...keyValue, value: toDigest(keyValue.value) };
+}
+
+export function toChange({ type, kv, prevKv }: ResponseOf<'watch'>['events'][number]): Change {
+  return {
+    revision: kv?.modRevision ?? 0,
+    key: kv?.key ?? '',
+    entry: type === deleteEventType ? undefined : kv && toEntry(kv),
+    previous: prevKv && toEntry(prevKv),
+  };
 }
 
 /** Runs `txn` on `before`. Its writes get `revision`. The response is in the format of `describeResponse`. */

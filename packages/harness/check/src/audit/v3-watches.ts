@@ -13,7 +13,7 @@ import type { Change } from './ledger.js';
 import { requireHeader } from './v3-context.js';
 import type { V3Context } from './v3-context.js';
 import { choosePastRevision, generateRange } from './v3-keys.js';
-import { isInRange, toEntry, toPrefixRange } from './v3-model.js';
+import { isInRange, toChange, toPrefixRange } from './v3-model.js';
 import { WatchCursor } from './watch-cursor.js';
 
 type WatchRequest = NonNullable<RequestOf<'watch'>['createRequest']>;
@@ -26,7 +26,6 @@ const [stayMsMax, readPauseMsMax] = [16_000, 2_000];
 /** A real etcd serves lagging watches from a background loop, so it gets more time. */
 const stalledProbesMax = { corral: 40, etcd: 150 };
 const filterTypes = { noPut: 0, noDelete: 1 };
-const deleteEventType = 1;
 /** The ID in a response that is meant for all watches of the stream. */
 const allWatchesId = -1;
 /** The position of a watch that starts at its member's current revision, until the member has reported that. */
@@ -260,13 +259,4 @@ class WatchStream {
     }
     this.#watches.delete(watch);
   }
-}
-
-function toChange({ type, kv, prevKv }: ResponseOf<'watch'>['events'][number]): Change {
-  return {
-    revision: kv?.modRevision ?? 0,
-    key: kv?.key ?? '',
-    entry: type === deleteEventType ? undefined : kv && toEntry(kv),
-    previous: prevKv && toEntry(prevKv),
-  };
 }

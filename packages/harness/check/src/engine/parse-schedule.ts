@@ -114,11 +114,13 @@ function validate(schedule: Schedule): void {
   if (schedule.settings !== undefined)
     validateFields(schedule.settings, '"settings"', {
       snapshotCount: integerWithin(1, 900),
+      longLogSnapshotCount: integerWithin(1, 1_000_000),
       retainedEntries: integerWithin(1, 10_000),
       progressIntervalMs: integerWithin(100, dayMs),
       retainedRevisions: integerWithin(1, 1_000_000),
       valueBytesMax: integerWithin(1, 400_000),
       batchSizeMax: integerWithin(1, 100),
+      bulkKeysMax: integerWithin(0, 10_000),
     });
   for (const [i, round] of schedule.rounds.entries()) {
     const duration = timeWithin(0, dayMs);

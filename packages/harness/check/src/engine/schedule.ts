@@ -64,6 +64,8 @@ export type Round = {
 export type CheckSettings = {
   /** The members' `--snapshot-count`. */
   readonly snapshotCount: number;
+  /** The `--snapshot-count` of `longLogMember`. */
+  readonly longLogSnapshotCount: number;
   /** The members' `--snapshot-catchup-entries`. */
   readonly retainedEntries: number;
   /** The members' `--watch-progress-notify-interval`. */
@@ -73,6 +75,8 @@ export type CheckSettings = {
   readonly valueBytesMax: number;
   /** How many requests a client may send at once. */
   readonly batchSizeMax: number;
+  /** How many keys a client may load in bulk. With 0, no client works in bulk. */
+  readonly bulkKeysMax: number;
 };
 
 export type Schedule = {

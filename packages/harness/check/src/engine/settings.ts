@@ -5,13 +5,19 @@ import { choose } from '@corral/kit/internal';
 import type { CheckSettings } from './schedule.js';
 
 export type MemberSettings = Pick<CheckSettings, 'snapshotCount' | 'retainedEntries'> &
-  Partial<Pick<CheckSettings, 'progressIntervalMs'>>;
+  Partial<Pick<CheckSettings, 'progressIntervalMs' | 'longLogSnapshotCount'>>;
+
+/**
+ * The member that takes few snapshots. It restarts from a long log, with all the repairs that a snapshot would hide.
+ * As the leader, it can still repair a follower that is far behind.
+ */
+export const longLogMember = 'n2';
 
 /** The members' settings for a schedule that records none, as those of 0.3.0. */
 export const fixedMemberSettings: MemberSettings = { snapshotCount: 100, retainedEntries: 1_000 };
 
 /** The clients' settings without a choice. The values are small, because an existing cluster may limit them. */
-export const fixedClientSettings = { valueBytesMax: 32, batchSizeMax: 8 } as const;
+export const fixedClientSettings = { valueBytesMax: 32, batchSizeMax: 8, bulkKeysMax: 0 } as const;
 
 export function chooseSettings(seed: number): CheckSettings {
   const prng = seededPrng(seed).fork('settings');
@@ -25,5 +31,7 @@ export function chooseSettings(seed: number): CheckSettings {
     // With larger values, the state would outgrow the size up to which a member honors `snapshotCount`.
     valueBytesMax: 1_024 * choose(prng, [24, 48, 96]),
     batchSizeMax: choose(prng, [4, 10, 24]),
+    bulkKeysMax: choose(prng, [800, 1_200, 1_800]),
+    longLogSnapshotCount: choose(prng, [10_000, 30_000, 100_000]),
   };
 }

@@ -1,7 +1,7 @@
 // The part of `@corral/check/check` that only Corral's other packages use. It may change in any release.
 export { runDefaultCheck } from '../check/default-check.js';
 export type { DefaultCheckRun } from '../check/default-check.js';
-export { chooseSettings, fixedMemberSettings } from '../engine/settings.js';
+export { chooseSettings, fixedMemberSettings, longLogMember } from '../engine/settings.js';
 export type { MemberSettings } from '../engine/settings.js';
 export { shiftToZero } from '../check/histories.js';
 export { listEvidence } from '../check/evidence.js';

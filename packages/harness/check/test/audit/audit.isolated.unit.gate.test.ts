@@ -9,6 +9,7 @@ import { startMember, startV2Proxy, startV3Proxy } from '../support/tampering-pr
 import type { TestServer, V2Tampering, V3Tampering } from '../support/tampering-proxy.js';
 
 const timeoutMs = 100_000;
+const settings = { valueBytesMax: 20_000, batchSizeMax: 8, bulkKeysMax: 100 };
 
 type StartProxy = (url: string) => Promise<TestServer>;
 type WatchResponse = ResponseOf<'watch'>;
@@ -30,7 +31,7 @@ async function runAudit(
     members: [{ name: 'n1', url: proxy.url }],
     proxies: [],
     directory: '/audit',
-    settings: { valueBytesMax: 20_000, batchSizeMax: 8 },
+    settings: { ...settings, bulkKeysMax: 0 },
     retainedRevisions: 30,
     mayCompact: () => true,
     isRealEtcd: false,
@@ -88,6 +89,7 @@ describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
       expect(
         await runAudit(api, (api === 'v2' ? v2 : v3)({}), {
           verifiedMin: api === 'v2' ? 500 : 1_500,
+          settings,
         }),
       ).toEqual([]);
     },
@@ -287,6 +289,60 @@ describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
     expect(await runAudit('v3', v3(tampering), { isRealEtcd: true })).toEqual([
       expect.stringMatching(/still existed after \d+ s without a renewal/),
     ]);
+  });
+
+  const isBulk = (key: string | undefined): boolean => key?.includes('-bulk/') === true;
+  it.for<readonly [string, V3Tampering, RegExp]>([
+    [
+      'a page that lacks a key',
+      { range: changeResponses(({ kvs }) => (isBulk(kvs[0]?.key) ? { kvs: kvs.slice(1) } : {})) },
+      /a v3 read via n1 of the \d+ keys in \/audit-bulk/,
+    ],
+    [
+      'a range deletion that misses keys',
+      {
+        txn: changeRequests(({ success = [] }) => {
+          const key = success[0]?.requestDeleteRange?.key;
+          return isBulk(key) ? { success: [{ requestDeleteRange: { key } }] } : {};
+        }),
+      },
+      /a v3 write via n1 of the \d+ keys/,
+    ],
+    [
+      'a replay that lacks an event',
+      changeEvents((response) => [
+        { ...response, events: response.events.slice(isBulk(response.events[0]?.kv?.key) ? 1 : 0) },
+      ]),
+      /a v3 watch via n1 of the \d+ keys/,
+    ],
+    [
+      'a key that survives the removal',
+      {
+        range: changeRequests(({ key, limit }) =>
+          isBulk(key) && limit === 1 ? { key: '/audit/', rangeEnd: '/audit0' } : {},
+        ),
+      },
+      /after the (deletion|revocation), a v3 read via n1 .* instead of nothing/,
+    ],
+  ])('reports %s in bulk', async ([, tampering, reason], { expect }) => {
+    expect(await runAudit('v3', v3(tampering), { settings })).toEqual([
+      expect.stringMatching(reason),
+    ]);
+  });
+
+  it('does not finish while a lease of a burst remains', async ({ expect }) => {
+    const leases: { id: bigint }[] = [];
+    const proxy = v3({
+      leaseGrant: changeResponses(({ id }) => {
+        leases.push({ id });
+        return {};
+      }),
+      leaseLeases: changeResponses(() => ({ leases })),
+    });
+
+    await expect(
+      runAudit('v3', proxy, { settings, verifiedMin: 100, finishMs: 15_000 }),
+    ).rejects.toThrow('leases without renewals have not expired');
   });
 
   const isWatch = (path: string): boolean => path.includes('wait=true');

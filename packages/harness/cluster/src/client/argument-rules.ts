@@ -35,6 +35,7 @@ const spec: OptionKeys<ClusterSpec> = {
   from: true,
   ports: true,
   devCodeDir: true,
+  setByNode: true,
   publish: true,
   mount: true,
   disk: true,

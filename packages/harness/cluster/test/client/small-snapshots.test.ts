@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { withSmallSnapshots } from '../../src/client/check/small-snapshots.js';
+import type { ClusterSpec } from '../../src/model/plan/cluster-plan.js';
 
 describe('withSmallSnapshots', () => {
   it("sets the interval and the retention for Corral's etcd", () => {
@@ -19,6 +20,15 @@ describe('withSmallSnapshots', () => {
     expect(withSmallSnapshots({ store: 'etcd', set: {} }, settings).set).toEqual({
       'snapshot-count': 40,
     });
+  });
+
+  it('gives one member a long log, unless it is a real etcd or the spec has its own interval', () => {
+    const settings = { snapshotCount: 40, retainedEntries: 700, longLogSnapshotCount: 10_000 };
+    const specs = [{}, { store: 'etcd' }, { set: { ETCD_SNAPSHOT_COUNT: 7 } }] as const;
+
+    expect(
+      specs.map((spec) => withSmallSnapshots<Partial<ClusterSpec>>(spec, settings).setByNode),
+    ).toEqual([{ n2: { 'snapshot-count': 10_000 } }, undefined, undefined]);
   });
 
   it('gives a real etcd only the flag that every version has', () => {

@@ -8,12 +8,12 @@ import { linksBetween } from '../../faults.js';
 import { createChangeSource } from '../../store/change-source.js';
 import type { ChangeSource } from '../../store/change-source.js';
 import type { ApiName } from '../../store/store-apis.js';
-import { fixedMemberSettings } from '../../engine/settings.js';
+import { fixedMemberSettings, longLogMember } from '../../engine/settings.js';
 import type { MemberSettings } from '../../engine/settings.js';
 import { createExpiringState, findUnexpectedState, readState } from './expiring-state.js';
 import { connectMember, findAddress, requestTimeoutMs, toNotCovered } from './member-client.js';
 import type { MemberClient } from './member-client.js';
-import { inject, sequenceWait, uniqueKey } from './sequence.js';
+import { inject, isolate, sequenceWait, uniqueKey } from './sequence.js';
 import type { SequenceClient, SequenceCluster, SequenceResult } from './sequence.js';
 import { WatchProbe } from './watch-probe.js';
 
@@ -41,15 +41,16 @@ const snapshotBatchesMax = 30;
 export async function installSnapshotUnderWatch(
   cluster: SequenceCluster,
   client: SequenceClient,
-  { retainedEntries }: MemberSettings = fixedMemberSettings,
+  { retainedEntries, longLogSnapshotCount }: MemberSettings = fixedMemberSettings,
 ): Promise<SequenceResult> {
   const apis = [...client.histories.keys()];
   const directory = `/corral-check/${uniqueKey('snapshot')}`;
   const watchedDirectory = `${directory}/watched`;
-  const roles = await cluster.waitFor.roles(sequenceWait);
-  const [name, ...otherFollowers] = roles.followers;
   const status = await cluster.status({ units: false });
   const isRealEtcd = status.etcd !== undefined;
+  const hasLongLog = longLogSnapshotCount !== undefined && !isRealEtcd;
+  const roles = await findRoles(cluster, hasLongLog ? longLogMember : undefined);
+  const { name, otherFollowers } = roles;
   using leader = connectMember(findAddress(status, roles.leader), apis);
   using follower = connectMember(findAddress(status, name), apis);
   const watches: Watch[] = [];
@@ -97,6 +98,22 @@ export async function installSnapshotUnderWatch(
   } finally {
     await Promise.all(watches.map(({ probe }) => probe[Symbol.asyncDispose]()));
   }
+}
+
+/** The member `spared` must neither lead, because it would keep its log, nor lose that log to a snapshot. */
+async function findRoles(
+  cluster: SequenceCluster,
+  spared: string | undefined,
+): Promise<{ leader: string; name: string; otherFollowers: readonly string[] }> {
+  if ((await cluster.waitFor.roles(sequenceWait)).leader === spared) {
+    const rejoin = await isolate(cluster, spared);
+    await cluster.waitFor.leader({ not: spared, ...sequenceWait });
+    await rejoin();
+    await cluster.waitFor.healthy(sequenceWait);
+  }
+  const { leader, followers } = await cluster.waitFor.roles(sequenceWait);
+  const name = followers.find((follower) => follower !== spared) ?? followers[0];
+  return { leader, name, otherFollowers: followers.filter((follower) => follower !== name) };
 }
 
 /** Sets `key`, or deletes it if `value` is undefined. */

@@ -74,6 +74,8 @@ export type ClusterSpec = {
    * `{ 'max-txn-ops': 64, 'proxy-dial-timeout': 500, 'fleet.agent-ttl': '10s' }`.
    */
   readonly set?: Readonly<Record<string, string | number | boolean>> | undefined;
+  /** Settings for single nodes of a new cluster, which override `set`. Only the check uses them. */
+  readonly setByNode?: Readonly<Record<string, ClusterSpec['set']>> | undefined;
   /**
    * The path of data to import: a v3 snapshot, or the data directory of a stopped member of etcd
    * 2.0 to 3.7 or of Corral. The source is not modified.

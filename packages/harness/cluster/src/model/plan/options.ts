@@ -28,6 +28,7 @@ type FieldWithoutOption =
   | 'composeProject'
   | 'kept'
   | 'devCodeDir'
+  | 'setByNode'
   | 'clusterFile'
   | 'memberPorts'
   | 'openDoors';

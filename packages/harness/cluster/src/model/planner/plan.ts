@@ -249,7 +249,7 @@ function planNode(spec: ClusterSpec, role: Role, index: number, shared: SharedSe
     ...(publicProxy && { openDoor: publicProxy }),
   };
   const node = nodeFile === undefined ? baseNode : markCloudConfigNodeSpecific(baseNode);
-  const configured = spec.set === undefined ? node : withSettings(node, spec.set);
+  const configured = withSettings(node, { ...spec.set, ...spec.setByNode?.[slot] });
   if (spec.store === 'etcd') return configured;
   return withCorralOptions(configured, {
     ...spec,

@@ -1,0 +1,219 @@
+// The audited v3 clients that work in bulk, so that the store splits its indexes, responses and expiries into parts.
+// Their keys are outside the ledger's directory. Each has one writer, which therefore knows the expected state.
+import type { Prng } from '@corral/kit';
+import { failures } from '@corral/v3-protocol';
+import { hold } from '../engine/waits.js';
+import { longTimeoutMs } from './context.js';
+import type { AuditClient } from './context.js';
+import { CallError, isCallError } from './grpc-connection.js';
+import type { GrpcConnection } from './grpc-connection.js';
+import { describeChange, findDifference } from './ledger.js';
+import type { Change, Entry } from './ledger.js';
+import { requireHeader } from './v3-context.js';
+import type { V3Context } from './v3-context.js';
+import { describeResponse, evaluateTxn, toChange, toPrefixRange } from './v3-model.js';
+import type { KeyRange, Operation } from './v3-model.js';
+
+const [jobPauseMs, burstPauseMs, expiryPauseMs] = [1_500, 2_500, 200];
+/** The number of puts in a transaction, and of lease requests in flight. */
+const chunkSize = 60;
+/** The lease of a job must outlast every outage. */
+const [jobTtlSeconds, burstTtlSeconds] = [86_400, 2];
+
+/** Loads many keys, lists them in pages, deletes a range of them, replays their history, and removes the rest. */
+export function createBulkWriter(context: V3Context): AuditClient {
+  const directory = `${context.options.directory}-bulk`;
+  return {
+    unfinished: 'a v3 request for many keys hangs',
+    async run(prng) {
+      using route = context.connect(prng);
+      for (let count = 0; context.isRunning(); count += 1) {
+        // A failed write may still take effect, so it ends the job, and the next job has other keys.
+        const jobDirectory = `${directory}/${String(count).padStart(8, '0')}`;
+        const job = new BulkJob(context, jobDirectory, prng);
+        // The pauses let the keys meet faults and snapshots. Each step may go to another node.
+        const list = async (): Promise<void> => {
+          await context.pause(prng, jobPauseMs);
+          route.disconnect();
+          while (context.isRunning() && !(await route.attempt(job.list))) continue;
+        };
+        const isLoaded = await route.attempt(async (connection) => {
+          const earlierJobs = { key: `${directory}/`, rangeEnd: jobDirectory };
+          await connection.call('deleteRange', earlierJobs, context.timeoutMs);
+          await job.load(connection);
+        });
+        if (!isLoaded) continue;
+        await list();
+        if (!context.isRunning() || !(await route.attempt(job.deletePart))) continue;
+        await list();
+        if (context.isRunning()) await route.attempt(job.replay);
+        if (context.isRunning()) await route.attempt(job.removeRest);
+      }
+    },
+  };
+}
+
+class BulkJob {
+  readonly #context: V3Context;
+  readonly #directory: string;
+  readonly #prng: Prng;
+  readonly #keyCount: number;
+  readonly #changes: Change[] = [];
+  #lease = 0n;
+
+  constructor(context: V3Context, directory: string, prng: Prng) {
+    this.#context = context;
+    this.#directory = directory;
+    this.#prng = prng;
+    const { bulkKeysMax } = context.options.settings;
+    this.#keyCount = bulkKeysMax - prng.below(Math.ceil(bulkKeysMax / 2));
+  }
+
+  async load(connection: GrpcConnection): Promise<void> {
+    const { timeoutMs } = this.#context;
+    if (this.#prng.below(2) === 0)
+      this.#lease = (await connection.call('leaseGrant', { ttl: jobTtlSeconds }, timeoutMs)).id;
+    const puts = Array.from({ length: this.#keyCount }, (_, i) => ({
+      requestPut: { key: this.#toKey(i), value: `b${i}`, lease: this.#lease },
+    }));
+    for (const chunk of toChunks(puts)) await this.#write(connection, chunk);
+  }
+
+  /** Reads the newest state, or one during the job, as Kubernetes does: in pages at one revision. */
+  readonly list = async (connection: GrpcConnection): Promise<void> => {
+    const [context, prng] = [this.#context, this.#prng];
+    const past = this.#changes[prng.below(2 * this.#changes.length)]?.revision;
+    const state = this.#getState(past);
+    const limit = Math.ceil(this.#keyCount / (1 + prng.below(4)));
+    let range = { ...toPrefixRange(this.#directory), limit, revision: past };
+    for (let hasMore = true; hasMore;) {
+      const { header, ...responseRange } = await connection.call('range', range, context.timeoutMs);
+      const expected = evaluateTxn(state, { success: [{ requestRange: range }] }, 0).response;
+      const actual = describeResponse({ succeeded: true, responses: [{ responseRange }] });
+      if (!this.#verify(`a v3 read via ${connection.node}`, actual, expected)) return;
+      const revision = range.revision ?? requireHeader(header).revision;
+      range = { ...range, key: `${responseRange.kvs.at(-1)?.key}\0`, revision };
+      hasMore = responseRange.more;
+    }
+  };
+
+  readonly deletePart = (connection: GrpcConnection): Promise<void> => {
+    const [key, rangeEnd] = [0, 1].map(() => this.#toKey(this.#prng.below(this.#keyCount))).sort();
+    const range: KeyRange =
+      this.#prng.below(2) === 0 ? { key, rangeEnd } : { ...toPrefixRange(this.#directory), key };
+    return this.#write(connection, [
+      { requestDeleteRange: { ...range, prevKv: this.#prng.below(4) === 0 } },
+    ]);
+  };
+
+  readonly replay = async (connection: GrpcConnection): Promise<void> => {
+    const startRevision = this.#changes[this.#prng.below(this.#changes.length)]?.revision ?? 0;
+    const expected = this.#changes.filter(({ revision }) => revision >= startRevision);
+    const stream = connection.open('watch', longTimeoutMs);
+    stream.send({ createRequest: { ...toPrefixRange(this.#directory), startRevision } });
+    const actual: Change[] = [];
+    for await (const { events, canceled, cancelReason } of stream.responses) {
+      if (canceled) throw new CallError(cancelReason);
+      actual.push(...events.map(toChange));
+      // This also ends at a split revision, whose remaining events are then missing.
+      if (actual.at(-1)?.revision === expected.at(-1)?.revision) break;
+    }
+    const subject = `a v3 watch via ${connection.node}`;
+    this.#verify(subject, actual.map(describeChange), expected.map(describeChange));
+  };
+
+  readonly removeRest = async (connection: GrpcConnection): Promise<void> => {
+    const range = toPrefixRange(this.#directory);
+    const { timeoutMs } = this.#context;
+    if (this.#lease === 0n) await this.#write(connection, [{ requestDeleteRange: range }]);
+    else await connection.call('leaseRevoke', { id: this.#lease }, timeoutMs);
+    const { kvs } = await connection.call('range', { ...range, limit: 1 }, timeoutMs);
+    const subject = `after the ${this.#lease === 0n ? 'deletion' : 'revocation'}, a v3 read via ${connection.node}`;
+    this.#verify(
+      subject,
+      kvs.map(({ key }) => key),
+      [],
+    );
+  };
+
+  async #write(connection: GrpcConnection, success: readonly Operation[]): Promise<void> {
+    const { header, ...response } = await connection.call(
+      'txn',
+      { success },
+      this.#context.timeoutMs,
+    );
+    const expected = evaluateTxn(this.#getState(), { success }, requireHeader(header).revision);
+    this.#changes.push(...expected.changes);
+    this.#verify(
+      `a v3 write via ${connection.node}`,
+      describeResponse(response),
+      expected.response,
+    );
+  }
+
+  #getState(revision = Infinity): Map<string, Entry> {
+    const state = new Map<string, Entry>();
+    for (const { key, entry } of this.#changes.filter((change) => change.revision <= revision)) {
+      if (entry === undefined) state.delete(key);
+      else state.set(key, entry);
+    }
+    return state;
+  }
+
+  #verify(subject: string, actual: readonly string[], expected: readonly string[]): boolean {
+    const difference = findDifference(actual, expected);
+    this.#context.ledger.verifiedCount += 1;
+    this.#context.report(
+      difference &&
+        `${subject} of the ${this.#keyCount} keys in ${this.#directory} returned ${difference}`,
+    );
+    return difference === undefined;
+  }
+
+  /** The digits are reversed, so that consecutive keys are inserted all over the range. */
+  #toKey(index: number): string {
+    return `${this.#directory}/${String(index).split('').toReversed().join('')}`;
+  }
+}
+
+/** Grants many short leases at once, and revokes some. At the end, all others must have expired. */
+export function createLeaseBurster(context: V3Context): AuditClient {
+  const granted = new Set<bigint>();
+  const grant = async (connection: GrpcConnection, isRevoked: boolean): Promise<void> => {
+    const { id } = await connection.call('leaseGrant', { ttl: burstTtlSeconds }, context.timeoutMs);
+    if (granted.has(id))
+      context.report(`${connection.node} granted lease ${id.toString(16)} again`);
+    granted.add(id);
+    if (!isRevoked) return;
+    await connection.call('leaseRevoke', { id }, context.timeoutMs).catch((error: unknown) => {
+      if (!isCallError(error, failures.leaseNotFound)) throw error;
+    });
+  };
+  return {
+    unfinished: 'leases without renewals have not expired',
+    async run(prng) {
+      using route = context.connect(prng);
+      while (context.isRunning()) {
+        const length = 1 + prng.below(Math.ceil(context.options.settings.bulkKeysMax / 4));
+        await route.attempt(async (connection) => {
+          for (const chunk of toChunks(Array.from({ length }, () => prng.below(4) === 0)))
+            await Promise.all(chunk.map((isRevoked) => grant(connection, isRevoked)));
+        });
+        await context.pause(prng, burstPauseMs);
+      }
+      await route.retry(async (connection) => {
+        const isLeft = async (): Promise<boolean> =>
+          (await connection.call('leaseLeases', {}, longTimeoutMs)).leases.some(({ id }) =>
+            granted.has(id),
+          );
+        while (await isLeft()) await hold(expiryPauseMs, context.signal);
+      });
+    },
+  };
+}
+
+function toChunks<T>(items: readonly T[]): readonly (readonly T[])[] {
+  return Array.from({ length: Math.ceil(items.length / chunkSize) }, (_, i) =>
+    items.slice(i * chunkSize, (i + 1) * chunkSize),
+  );
+}
