@@ -25,7 +25,7 @@ export function chooseSettings(seed: number): CheckSettings {
     snapshotCount: choose(prng, [40, 100, 250]),
     // With fewer entries, a snapshot would replace a conflicting log after every fault, and no leader would have
     // to repair one.
-    retainedEntries: choose(prng, [700, 1_500, 3_000]),
+    retainedEntries: choose(prng, [2_000, 3_500, 5_000]),
     progressIntervalMs: choose(prng, [100, 250, 500]),
     retainedRevisions: choose(prng, [300, 1_000, 2_000]),
     // With larger values, the state would outgrow the size up to which a member honors `snapshotCount`.
