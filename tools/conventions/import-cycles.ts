@@ -34,6 +34,26 @@ export function toDirectoryGraph(imports: ImportGraph): ImportGraph {
   return graph;
 }
 
+/**
+ * Returns the imports between sibling directories, each of which stands for its whole subtree. The files
+ * directly in their parent are left out, because they may hold both entry points and shared code.
+ */
+export function toSubtreeGraph(imports: ImportGraph): ImportGraph {
+  const graph = new Map<string, Set<string>>();
+  for (const [file, targets] of imports) {
+    for (const target of targets) {
+      const from = dirname(file).split('/');
+      const to = dirname(target).split('/');
+      const depth = from.findIndex((name, index) => name !== to[index]);
+      if (depth < 0 || depth === to.length) continue;
+      const subtree = from.slice(0, depth + 1).join('/');
+      const importedSubtree = to.slice(0, depth + 1).join('/');
+      graph.set(subtree, (graph.get(subtree) ?? new Set<string>()).add(importedSubtree));
+    }
+  }
+  return graph;
+}
+
 /** Returns the cycles in the form "a -> b -> a", one for each import that closes a cycle. */
 export function findCycles(imports: ImportGraph): readonly string[] {
   const cycles: string[] = [];

@@ -7,7 +7,7 @@ import { findPackages } from '@corral/kit/internal';
 import { checkNodeVersion, nodeVersionMin } from '@corral/kit/needed-node';
 import { subset } from 'semver';
 import { describe, expect, it } from 'vitest';
-import { findCycles, toDirectoryGraph, buildImportGraph } from './import-cycles.js';
+import { findCycles, toDirectoryGraph, toSubtreeGraph, buildImportGraph } from './import-cycles.js';
 
 const root = join(import.meta.dirname, '../..');
 const trackedFiles = execFileSync(
@@ -417,11 +417,12 @@ describe('the source code', () => {
     expect(grep(sourceFiles, /from '(\.\.\/)+([a-z\d-]+\/)+src\//)).toEqual([]);
   });
 
-  it('has no import cycles between files or between directories', () => {
+  it('has no import cycles between files, directories or subtrees', () => {
     const files = sourceFiles.filter((path) => /^(packages\/([^/]+\/){1,2}src|e2e)\//.test(path));
     const graph = buildImportGraph(files, read);
     expect(findCycles(graph)).toEqual([]);
     expect(findCycles(toDirectoryGraph(graph))).toEqual([]);
+    expect(findCycles(toSubtreeGraph(graph))).toEqual([]);
 
     const texts: Readonly<Record<string, string>> = {
       'src/a.ts': "import type { B } from './b.js';\n",
@@ -431,6 +432,15 @@ describe('the source code', () => {
     const imports = buildImportGraph(Object.keys(texts), (path) => texts[path] ?? '');
     expect(findCycles(imports)).toEqual(['src/a.ts -> src/b.ts -> src/c/c.ts -> src/a.ts']);
     expect(findCycles(toDirectoryGraph(imports))).toEqual(['src -> src/c -> src']);
+  });
+
+  it('counts the imports of a subdirectory toward a cycle between subtrees', () => {
+    const imports = new Map([
+      ['src/a/a.ts', new Set(['src/b/c/c.ts'])],
+      ['src/b/b.ts', new Set(['src/a/a.ts', 'src/b/c/c.ts'])],
+    ]);
+    expect(findCycles(toDirectoryGraph(imports))).toEqual([]);
+    expect(findCycles(toSubtreeGraph(imports))).toEqual(['src/a -> src/b -> src/a']);
   });
 
   it('has no import from a lower to a higher layer of the cluster package', () => {

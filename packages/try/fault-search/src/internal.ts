@@ -1,2 +1,3 @@
 // Exports for Corral's other packages. They may change in any release.
-export { OutputTail, keptOutputLines } from './runs/output-tail.js';
+export { keptOutputLines } from './runners/runner.js';
+export { OutputTail } from './runs/output-tail.js';

@@ -2,8 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { stripVTControlCharacters } from 'node:util';
 import { systemClock } from '@corral/kit';
+import { keptOutputLines } from '../runners/runner.js';
 import type { BatchProcess, Test, TestBatch } from '../runners/runner.js';
-import { OutputTail, keptOutputLines } from '../runs/output-tail.js';
+import { OutputTail } from '../runs/output-tail.js';
 import type { RunResult, RunSplitter, TestEnvironment } from '../runs/test-environment.js';
 import type { OutputLine, TestRun } from '../runs/test-run.js';
 import type { RunningBatch } from '../scheduler/costs.js';

@@ -1,12 +1,11 @@
 // Creates the errors that explain why a search found no fault to try. Running out of time is not one of these
 // errors.
 import { ClusterError } from '@corral/kit';
-import type { Exclusion } from '../findings/findings.js';
 import { exclusionReasons } from '../report/wording.js';
 import { getOutputLines } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
 import type { SearchState } from '../state/search-state.js';
-import type { TestState } from '../state/test-state.js';
+import type { Exclusion, TestState } from '../state/test-state.js';
 import type { ConnectionMonitor } from './connection-monitor.js';
 import type { Deadline } from './deadline.js';
 import { isKillableWrite, listKillableProcesses } from './kill-targets.js';

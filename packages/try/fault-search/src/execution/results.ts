@@ -1,10 +1,10 @@
 // Turns the final state of a search into its findings and its coverage.
 import { collectFindings } from '../findings/findings.js';
-import type { Coverage, Exclusion, Findings, UntriedFault } from '../findings/findings.js';
+import type { Coverage, Findings, UntriedFault } from '../findings/findings.js';
 import { sumBy } from '../runs/collections.js';
 import { selectRequiredFaults } from '../state/backlog.js';
 import type { Candidate } from '../state/backlog.js';
-import type { TestState } from '../state/test-state.js';
+import type { Exclusion, TestState } from '../state/test-state.js';
 import type { PoolResult } from './worker-pool.js';
 
 type SearchInfo = Pick<Coverage, 'runner' | 'isShard' | 'isInterrupted' | 'spentMs'>;

@@ -9,6 +9,7 @@ import type {
 } from '../classifier/outcome.js';
 import { isSuspect } from '../classifier/statistics.js';
 import type { TestRun } from '../runs/test-run.js';
+import type { Exclusion } from '../state/test-state.js';
 import { isAccepted } from './accepted-entries.js';
 import { groupByCause } from './causes.js';
 
@@ -26,20 +27,6 @@ export type Finding = {
 
 /** A fault that was not tried. `test` is undefined if the whole command runs as a single test. */
 export type UntriedFault = RequestFault & { readonly test?: string | undefined };
-
-/** The reason why Corral does not inject faults into a test, or has stopped doing so. */
-export type Exclusion = {
-  readonly reason:
-    | 'fails-alone'
-    | 'flaky'
-    | 'racy'
-    | 'retried'
-    | 'skipped'
-    | 'not-run'
-    | 'too-slow';
-  /** The run that shows the reason. */
-  readonly shown: TestRun;
-};
 
 export type Coverage = {
   /** The name of the test runner. Undefined if the whole command ran as a single test. */

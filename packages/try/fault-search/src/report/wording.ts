@@ -12,7 +12,7 @@ import type { Category, Outcome } from '../classifier/outcome.js';
 import { findSourceFrames } from '../etcd/analysis/callers.js';
 import { etcdWording } from '../etcd/wording.js';
 import { listOutcomes } from '../findings/findings.js';
-import type { Exclusion, Finding, UntriedFault } from '../findings/findings.js';
+import type { Finding, UntriedFault } from '../findings/findings.js';
 import { kubernetesWording } from '../kubernetes/wording.js';
 import { findSkipMessage } from '../runners/output.js';
 import { formatLocation, summarizeFailure } from '../runs/failure-summary.js';
@@ -25,6 +25,7 @@ import {
   getOutputLines,
 } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';
+import type { Exclusion } from '../state/test-state.js';
 import { summarizeDifferences, truncate } from './differences.js';
 
 export const categoryMarks: Readonly<Record<Category, string>> = {

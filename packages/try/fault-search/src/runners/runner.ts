@@ -8,6 +8,9 @@ import type { RecordedRequest, RequestCaller } from '@corral/fault-proxy';
  */
 export const holdFileVariable = 'CORRAL_TRY_HOLD';
 
+/** How many of a run's last lines are kept. An operator may log many lines after the failed tests have been named. */
+export const keptOutputLines = 2_000;
+
 /** Describes a process to start. The variables for connecting to the cluster are always added. */
 export type Invocation = {
   /** The program and its arguments. */

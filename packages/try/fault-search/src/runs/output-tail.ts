@@ -1,8 +1,6 @@
 // Limits how much of a run's output is kept, without losing the panics that an operator has logged.
 import type { OutputLine } from './test-run.js';
 
-/** How many of a run's last lines are kept. An operator may log many lines after the failed tests have been named. */
-export const keptOutputLines = 2_000;
 /** controller-runtime logs this text when it recovers from a panic. */
 export const panicMarker = 'Observed a panic';
 /** How many lines a logged panic may take, including its stack trace. */

@@ -5,8 +5,8 @@
 import { applyVocabulary } from '@corral/fault-proxy';
 import type { RecordedRequest } from '@corral/fault-proxy';
 import { isInformerRequest } from '@corral/fault-proxy/kubernetes';
+import type { KubernetesRequestRecord } from '@corral/fault-proxy/kubernetes';
 import { isReportable } from '../classifier/classify.js';
-import { getRequests } from '../kubernetes/analysis/timeline.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { inferVocabulary } from '../runs/request-shapes.js';
 import type { TestRun } from '../runs/test-run.js';
@@ -169,7 +169,7 @@ function listTargets(
  * suite's setup, but may arrive after the setup has ended.
  */
 function listInformerStarts(run: TestRun): readonly RecordedRequest[] {
-  const requests = getRequests(run);
+  const requests = run.seen as readonly KubernetesRequestRecord[];
   return requests.filter((list) => list.verb === 'list' && isInformerRequest(list, requests));
 }
 

@@ -1,7 +1,6 @@
 // Uses the past runs of one test to decide what the test needs next: more runs without a fault, runs with faults,
 // or nothing.
 import type { RequestFault } from '@corral/fault-proxy';
-import type { Exclusion } from '../findings/findings.js';
 import type { Test } from '../runners/runner.js';
 import { formatFaultId, formatRequestId } from '../runs/fault-id.js';
 import { inferVocabulary } from '../runs/request-shapes.js';
@@ -28,6 +27,20 @@ const failingBaselinesMax = 5;
 const extraBaselineBudget = { ms: 20_000, fraction: 1 / 4 };
 /** A test counts as flaky once this many of its runs have failed before their fault was injected. */
 const earlyFailuresMax = 3;
+
+/** The reason why Corral does not inject faults into a test, or has stopped doing so. */
+export type Exclusion = {
+  readonly reason:
+    | 'fails-alone'
+    | 'flaky'
+    | 'racy'
+    | 'retried'
+    | 'skipped'
+    | 'not-run'
+    | 'too-slow';
+  /** The run that shows the reason. */
+  readonly shown: TestRun;
+};
 
 export type TestState = TestHistory & {
   /** The test. Undefined means the whole command. */

@@ -7,9 +7,10 @@ import { encodeEntry, toAcceptedFault } from '../../src/findings/accepted-entrie
 import { withAccepted } from '../../src/findings/accepted.js';
 import { haveSameCause, haveSameSuspectedCause } from '../../src/findings/causes.js';
 import { collectFindings, listOutcomes } from '../../src/findings/findings.js';
-import type { Coverage, Exclusion, Finding, Findings } from '../../src/findings/findings.js';
+import type { Coverage, Finding, Findings } from '../../src/findings/findings.js';
 import { explainVerdict, getVerdict } from '../../src/findings/verdict.js';
 import type { TestRun } from '../../src/runs/test-run.js';
+import type { Exclusion } from '../../src/state/test-state.js';
 import { createFindings, createOutcome, parseRun } from '../support/runs.js';
 
 function createFailureAt(

@@ -9,7 +9,6 @@ import { pipeline } from 'node:stream/promises';
 import { ClusterError } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
 import type { FileKind, FileAccess } from './access.js';
-import { escapesRoot } from '../process/environment/node-paths.js';
 import { toSpawnError } from './run-on-host.js';
 import { inspectArchive } from './tar-transform.js';
 
@@ -89,6 +88,12 @@ const bsdUnpackCommand = (dir: string): readonly string[] => [
   '-xf',
   '-',
 ];
+
+/** Whether the host resolves the symlink to a different file than the node would. */
+export function escapesRoot(root: string, link: string): boolean {
+  const target = resolveInRoot(root, `/${relative(root, link)}`);
+  return resolveInRoot('/', link) !== resolveInRoot('/', target);
+}
 
 /** Whether the host's `tar` is bsdtar. Checks `tar --version`, because a Mac may have GNU tar first on its PATH. */
 function isBsdTar(): boolean {

@@ -1,5 +1,5 @@
 // Derives the result of one Go test from its output, and finds the subtests that it ran.
-import { keptOutputLines } from '../../runs/output-tail.js';
+import { keptOutputLines } from '../runner.js';
 import type { Exit, TestFailure, TestResult } from '../runner.js';
 import { findExitReason, findPrintedFailure, findReportedFailure } from './failure.js';
 import type { Outcome, Output } from './output.js';

@@ -3,6 +3,7 @@
 import { lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { pathExists, resolveInRoot } from '@corral/units';
+import { escapesRoot } from '../../access/host-files.js';
 
 /**
  * Translates the node's `path` for a program that runs on the host in `cwd`. A relative path is
@@ -12,12 +13,6 @@ export function toHostPath(root: string, cwd: string, path: string): string {
   const nodePath = path.startsWith('/') ? path : `/${relative(root, cwd)}/${path}`;
   const hostPath = resolveInRoot(root, nodePath);
   return resolve(cwd, path) === hostPath ? path : hostPath;
-}
-
-/** Whether the host resolves the symlink to a different file than the node would. */
-export function escapesRoot(root: string, link: string): boolean {
-  const target = resolveInRoot(root, `/${relative(root, link)}`);
-  return resolveInRoot('/', link) !== resolveInRoot('/', target);
 }
 
 /**
