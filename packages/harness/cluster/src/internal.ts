@@ -26,7 +26,7 @@ export { exportLogs } from './client/log-export/export-logs.js';
 export { formatDiskSize } from './model/plan/disk-size.js';
 export { loadImages } from './client/load-images.js';
 export { buildPrograms } from './client/dev/cluster-code.js';
-export { runsOn, selectComponents } from './daemon/dev/components.js';
+export { runsOn, selectComponents } from './model/installation/components.js';
 export { isBuildCurrent, listOutdatedCode } from './client/dev/outdated-code.js';
 export { planMove } from './client/move-project.js';
 export { applyUp, planUp } from './client/up-changes.js';

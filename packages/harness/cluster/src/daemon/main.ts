@@ -28,7 +28,7 @@ import {
 } from './controller/rollouts.js';
 import { addNode, removeNode } from './controller/scaling.js';
 import { needsRepair } from './controller/node-damage.js';
-import { findComponent } from './dev/components.js';
+import { findComponent } from '../model/installation/components.js';
 import { ExitLog } from './exit-log.js';
 import type { ExitCause } from './exit-log.js';
 import { LogLimiter } from './log-limiter.js';

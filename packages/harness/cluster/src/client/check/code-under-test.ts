@@ -11,7 +11,7 @@ import {
 import { nameFlag } from '../../model/status/missing-nodes.js';
 import type { ClusterStatus } from '../../model/status/status.js';
 import { buildComponent } from '../dev/build.js';
-import { findComponent } from '../../daemon/dev/components.js';
+import { findComponent } from '../../model/installation/components.js';
 import { currentNodeImageHash } from '../dev/node-image-hash.js';
 
 const storeComponent = findComponent('kv-raft');

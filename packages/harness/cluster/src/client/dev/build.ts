@@ -18,7 +18,7 @@ import type * as Rolldown from 'rolldown';
 import { addHashAndSourceMap } from '../../model/installation/code-files.js';
 import { findInstallation, identifyBundle } from '../../model/installation/installation.js';
 import { validatorExport } from '../../model/installation/load-validators.js';
-import type { Component } from '../../daemon/dev/components.js';
+import type { Component } from '../../model/installation/components.js';
 
 export type BuiltCode = {
   readonly component: Component;

@@ -1,8 +1,8 @@
 // Builds the programs of a working tree for a whole cluster, and installs them before the first boot. Also
 // loads the option validators from the code that each node runs.
 import { systemClock } from '@corral/kit';
-import { components } from '../../daemon/dev/components.js';
-import type { Component } from '../../daemon/dev/components.js';
+import { components } from '../../model/installation/components.js';
+import type { Component } from '../../model/installation/components.js';
 import { hashPrograms } from '../../daemon/upgrade/system.js';
 import { discoveryDevDir, readCode, writeCode } from '../../model/installation/code-files.js';
 import { loadValidators } from '../../model/installation/load-validators.js';

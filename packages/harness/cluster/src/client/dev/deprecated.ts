@@ -10,7 +10,7 @@ export {
 export {
   /** @deprecated Use `lookUpComponent`. */
   lookUpComponent as componentOf,
-} from '../../daemon/dev/components.js';
+} from '../../model/installation/components.js';
 export {
   /** @deprecated Use `listSourceDirs`. */
   listSourceDirs as sourceFolders,

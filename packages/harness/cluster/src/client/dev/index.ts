@@ -2,8 +2,8 @@
 // sources.
 export { buildComponent, findWorkingTree, formatBuildProblem } from './build.js';
 export type { BuiltCode, BuildProblem } from './build.js';
-export { lookUpComponent, components, findComponent } from '../../daemon/dev/components.js';
-export type { Component, ComponentName } from '../../daemon/dev/components.js';
+export { lookUpComponent, components, findComponent } from '../../model/installation/components.js';
+export type { Component, ComponentName } from '../../model/installation/components.js';
 export { TypeChecker } from './type-check.js';
 export type { TypeReport } from './type-check.js';
 export { Coalescer, listSourceDirs, watchSources, watchTree } from './watch.js';

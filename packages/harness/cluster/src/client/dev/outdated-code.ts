@@ -8,8 +8,8 @@ import type { Hint } from '@corral/kit';
 import { findPackages, findPackagesWithDependencies } from '@corral/kit/internal';
 import { findChangedFile, readRecord } from '@corral/kit/internal/build';
 import type { BuildRecord } from '@corral/kit/internal/build';
-import { components, findComponent, runsOn } from '../../daemon/dev/components.js';
-import type { Component } from '../../daemon/dev/components.js';
+import { components, findComponent, runsOn } from '../../model/installation/components.js';
+import type { Component } from '../../model/installation/components.js';
 import {
   discoveryDevDir,
   listCode,

@@ -10,7 +10,7 @@ import { findPackages } from '@corral/kit/internal';
 import { makeTempDir } from '@corral/kit/temporary';
 import { locateSource, resolveDevTool } from './build.js';
 import type { BuildProblem } from './build.js';
-import type { Component } from '../../daemon/dev/components.js';
+import type { Component } from '../../model/installation/components.js';
 
 export type TypeReport =
   | { readonly state: 'checked'; readonly problems: readonly BuildProblem[] }

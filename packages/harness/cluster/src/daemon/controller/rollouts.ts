@@ -1,7 +1,7 @@
 // Queues the rollouts of code, settings and systems, and gives them access to the cluster.
 import { ClusterError } from '@corral/kit';
 import { rollOutCode, rollOutDiscovery } from '../dev/code-rollout.js';
-import { findUnit } from '../dev/components.js';
+import { findUnit } from '../../model/installation/components.js';
 import { rollOutSettings } from '../dev/settings-rollout.js';
 import type { Setting } from '../../model/store-settings/component-options.js';
 import type { CodeRolloutReport, CodeRolloutRequest } from '../dev/code-rollout.js';

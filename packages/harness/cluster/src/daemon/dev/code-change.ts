@@ -12,8 +12,8 @@ import {
   writeCode,
 } from '../../model/installation/code-files.js';
 import { waitingStatus, withInspector } from '../../model/installation/inspector-code.js';
-import { runsOn } from './components.js';
-import type { Component } from './components.js';
+import { runsOn } from '../../model/installation/components.js';
+import type { Component } from '../../model/installation/components.js';
 import { isStoreWaitingForDebugger, startForDebugger } from './start-for-debugger.js';
 
 /** How long etcd must stay healthy after a restart, to catch code that crashes on its first heartbeats. */

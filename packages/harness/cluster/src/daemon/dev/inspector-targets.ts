@@ -2,7 +2,7 @@
 import { findInspectorPort, opensInspector } from '../../model/installation/inspector-code.js';
 import type { DiscoveryHandle, InspectorAccess, NodeHandle } from '../../model/runtime/runtime.js';
 import { storeUnit } from '../../model/store-settings/store-unit.js';
-import { components, discoveryName, findUnit } from './components.js';
+import { components, discoveryName, findUnit } from '../../model/installation/components.js';
 
 /** Returns access to each open inspector, keyed by the name that `nameInspector` returns. */
 export function listInspectorTargets(

@@ -4,7 +4,7 @@ import { errorFields } from '@corral/kit/internal';
 import type { DiscoveryHandle } from '../../model/runtime/runtime.js';
 import type { RolloutEnvironment } from '../rollout/environment.js';
 import type { NodeChange } from '../rollout/node-change.js';
-import { discoveryName } from './components.js';
+import { discoveryName } from '../../model/installation/components.js';
 
 type DiscoveryChange = Pick<NodeChange, 'title' | 'noun'> & {
   /** The text of the progress step, as "BEFORE → AFTER". */

@@ -7,8 +7,8 @@ import { readNodeSetting, withSettings } from '../../model/store-settings/reques
 import { storeUnit } from '../../model/store-settings/store-unit.js';
 import type { NodeChange } from '../rollout/node-change.js';
 import { defaultMinHealthyMs, storeMinHealthyMs } from './code-change.js';
-import { findUnit } from './components.js';
-import type { Component } from './components.js';
+import { findUnit } from '../../model/installation/components.js';
+import type { Component } from '../../model/installation/components.js';
 
 type SavePlan = (node: NodeHandle) => Promise<void>;
 

@@ -15,7 +15,7 @@ import type { Setting } from '../../model/store-settings/component-options.js';
 import type { RolloutEnvironment } from '../rollout/environment.js';
 import { runRollout } from '../rollout/rollout.js';
 import { waitForDebuggers } from '../rollout/wait-for-debuggers.js';
-import { findComponent, runsOn } from './components.js';
+import { findComponent, runsOn } from '../../model/installation/components.js';
 import { restartDiscovery } from './restart-discovery.js';
 import { SettingsChange, describeSettings } from './settings-change.js';
 

@@ -8,7 +8,7 @@ import type { OneShotResult } from '@corral/check/internal/faults';
 import { supportedRequestFaultKinds } from '../../model/runtime/request-faults.js';
 import type { RequestFaultSpec, RequestFaultStatus } from '../../model/runtime/request-faults.js';
 import type { HealTarget, NodeAction } from '../../model/runtime/runtime.js';
-import type { ComponentName } from '../dev/components.js';
+import type { ComponentName } from '../../model/installation/components.js';
 import type { CodeRolloutReport } from '../dev/code-rollout.js';
 import type { NodeHealing } from '../../model/events/event-times.js';
 import type { ClusterUpdate, EventHistory } from '../../model/events/events.js';

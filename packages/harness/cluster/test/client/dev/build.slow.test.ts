@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { buildComponent, findWorkingTree } from '../../../src/client/dev/build.js';
 import { writeCode, loadCode } from '../../../src/model/installation/code-files.js';
-import { components, findComponent } from '../../../src/daemon/dev/components.js';
+import { components, findComponent } from '../../../src/model/installation/components.js';
 import { TypeChecker } from '../../../src/client/dev/type-check.js';
 import { createTestTree } from '../../daemon/dev/test-tree.js';
 

@@ -4,7 +4,7 @@ import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { buildComponent } from '../../../src/client/dev/build.js';
-import { findComponent } from '../../../src/daemon/dev/components.js';
+import { findComponent } from '../../../src/model/installation/components.js';
 import { writeCode } from '../../../src/model/installation/code-files.js';
 import { createTestTree } from '../../daemon/dev/test-tree.js';
 import { createTempDir } from '../../support/temp-dir.js';

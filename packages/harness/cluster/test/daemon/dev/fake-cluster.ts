@@ -5,7 +5,7 @@
 // - "splits": leaves the whole cluster without a leader.
 // - "process.exit(1)": does not start at all.
 import { ManualClock } from '@corral/kit/testing';
-import { findComponent } from '../../../src/daemon/dev/components.js';
+import { findComponent } from '../../../src/model/installation/components.js';
 import { addHashAndSourceMap } from '../../../src/model/installation/code-files.js';
 import { rollOutCode } from '../../../src/daemon/dev/code-rollout.js';
 import type { CodeRolloutReport } from '../../../src/daemon/dev/code-rollout.js';

@@ -1,7 +1,7 @@
 // Reads and writes keys on a node, and builds a store that never syncs its files.
 import { expect } from 'vitest';
 import { buildComponent, findWorkingTree } from '../../../src/client/dev/build.js';
-import { findComponent } from '../../../src/daemon/dev/components.js';
+import { findComponent } from '../../../src/model/installation/components.js';
 import type { NodeHandle } from '../../../src/model/runtime/runtime.js';
 
 type KeyNode = { key: string; expiration?: string; nodes?: readonly KeyNode[] };

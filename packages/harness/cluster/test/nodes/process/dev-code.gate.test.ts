@@ -8,7 +8,7 @@ import {
   addHashAndSourceMap,
   writeCode,
 } from '../../../src/model/installation/code-files.js';
-import { findComponent } from '../../../src/daemon/dev/components.js';
+import { findComponent } from '../../../src/model/installation/components.js';
 import { rollOutDiscovery } from '../../../src/daemon/dev/code-rollout.js';
 import type { CodeRolloutReport } from '../../../src/daemon/dev/code-rollout.js';
 import { InspectorRelays } from '../../../src/daemon/dev/inspector-relays.js';

@@ -2,7 +2,7 @@
 // names on a node, and how each is reloaded. Does no I/O.
 import { ClusterError, builtinPrograms } from '@corral/kit';
 import type { BuiltinProgram, ReloadStrategy, componentNames } from '@corral/kit';
-import type { NodeStatus } from '../../model/status/status.js';
+import type { NodeStatus } from '../status/status.js';
 
 export type ComponentName = (typeof componentNames)[number];
 
