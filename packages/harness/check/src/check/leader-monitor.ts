@@ -4,6 +4,7 @@ import { memberProbePath, parseMemberProbe } from '@corral/kit';
 import type { MemberProbe } from '@corral/kit';
 import { hold } from '../engine/waits.js';
 import type { StoreAddress } from '../workload/options.js';
+import { LeadersByTerm } from './leaders-by-term.js';
 
 export type MemberReport = Pick<
   MemberProbe,
@@ -16,7 +17,7 @@ const intervalMs = 300;
 const probeTimeoutMs = 500;
 
 export class LeaderInvariants {
-  readonly #leaders = new Map<number, string>();
+  readonly #leaders = new LeadersByTerm();
   /** The highest commit index that a member has reported in each term. */
   readonly #commits = new Map<number, number>();
   /** The indexes at which each member has committed entries of each term. */
@@ -26,9 +27,10 @@ export class LeaderInvariants {
   add(reports: readonly MemberReport[]): string | undefined {
     for (const { name, role, term, lastIndex = Infinity } of reports) {
       if (role !== 'leader') continue;
-      const other = this.#leaders.get(term) ?? name;
-      if (other !== name) return `${other} and ${name} were both leader in term ${term}`;
-      this.#leaders.set(term, name);
+      this.#leaders.record(term, name);
+      const [contested] = this.#leaders.contestedTerms;
+      if (contested !== undefined)
+        return `${contested.leaders.join(' and ')} were both leader in term ${contested.term}`;
       // A deposed leader rightly lacks the entries of later terms.
       const committed = Math.max(
         ...[...this.#commits].map(([at, commit]) => (at <= term ? commit : 0)),

@@ -16,6 +16,7 @@ export type { Sequence, SequenceResult } from '../check/sequences/sequence.js';
 export { commonCheckKeys } from '../check/options.js';
 export { createEtcdTarget, toEtcdLayout } from '../check/etcd-target.js';
 export { planSeededFaults } from '../check/fault-schedule.js';
+export { LeadersByTerm } from '../check/leaders-by-term.js';
 export { runWorkloads } from '../check/run.js';
 export type { EtcdRun } from '../check/run.js';
 export { readSchedule, requireMatchingLayout } from '../engine/parse-schedule.js';

@@ -1,4 +1,5 @@
 // Counts leader changes and detects two leaders in one term, from a cluster's status and its members' logs.
+import { LeadersByTerm } from '@corral/check/internal/check';
 import { systemClock } from '@corral/kit';
 import { parseElectionLog } from '../daemon/monitor/elections.js';
 import type { ClusterStatus } from '../model/status/status.js';
@@ -51,12 +52,12 @@ export class LeaderTracker {
   }
 
   get termsWithMultipleLeaders(): readonly string[] {
-    const leadersByTerm = new Map<number, Set<string>>();
+    const leadersByTerm = new LeadersByTerm();
     for (const { node, term } of [...this.#leaderTerms, ...this.#loggedTerms])
-      leadersByTerm.set(term, (leadersByTerm.get(term) ?? new Set<string>()).add(node));
-    return [...leadersByTerm]
-      .filter(([, nodes]) => nodes.size > 1)
-      .map(([term, nodes]) => `term ${term}: ${[...nodes].join(' and ')}`);
+      leadersByTerm.record(term, node);
+    return leadersByTerm.contestedTerms.map(
+      ({ term, leaders }) => `term ${term}: ${leaders.join(' and ')}`,
+    );
   }
 
   /**

@@ -2,6 +2,7 @@
 // changed is migrated, except for directories that belong to the image, in-memory file systems and
 // mounts. Does no I/O.
 import { posix } from 'node:path';
+import { isWithin } from '../../../model/mounts/path-overlap.js';
 
 /** A changed path in a container's file system. (Engine API, /containers/{id}/changes) */
 export type FileChange = { readonly Path: string; readonly Kind: number };
@@ -73,8 +74,4 @@ function findArchiveRoot(path: string, mounts: readonly string[]): string {
   if (parent === '/') return path;
   const parentRoot = findArchiveRoot(parent, mounts);
   return mounts.some((mount) => isWithin(mount, parentRoot)) ? path : parentRoot;
-}
-
-function isWithin(path: string, dir: string): boolean {
-  return path === dir || path.startsWith(`${dir}/`);
 }

@@ -12,9 +12,10 @@ import {
 } from 'node:fs';
 import { constants as osConstants } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
+import { isWithin } from '../../../model/mounts/path-overlap.js';
 import type { MachineRule } from '../../../model/runtime/machine-faults.js';
 import type { DiskLocation } from './power-loss.js';
-import { UndoLog, isWithin, statEntry, suspensionFileName, undoLimits } from './undo-log.js';
+import { UndoLog, statEntry, suspensionFileName, undoLimits } from './undo-log.js';
 
 /** The callbacks to run when a file system operation finishes. */
 export type Operation = {

@@ -18,8 +18,9 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Prng } from '@corral/kit';
+import { isWithin } from '../../../model/mounts/path-overlap.js';
 import type { PowerLossResult } from '../../../model/runtime/machine-faults.js';
-import { UndoLog, isWithin, statEntry, suspensionFileName } from './undo-log.js';
+import { UndoLog, statEntry, suspensionFileName } from './undo-log.js';
 import type { DataChange, EntryChange, UndoRecord } from './undo-log.js';
 
 /** The locations of a node's files and of their undo records. The paths must not contain symlinks. */

@@ -313,10 +313,6 @@ export function statEntry(path: string): BigIntStats | undefined {
   }
 }
 
-export function isWithin(path: string, dir: string): boolean {
-  return dir === '/' || path === dir || path.startsWith(`${dir}/`);
-}
-
 function parseRecordName(name: string): UndoRecord[] {
   const [, sequence, bytes, owners, subjects = ''] = recordPattern.exec(name) ?? [];
   if (owners === undefined) return [];
