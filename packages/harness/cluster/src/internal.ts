@@ -39,6 +39,7 @@ export type { ComposeContainer } from './model/plan/compose-plan.js';
 export { listUpOptions } from './model/planner/up-command.js';
 export type { ResolvedSpec } from './client/resolve-spec.js';
 export { findClusterFile, readClusterFile } from './model/cluster-file/read.js';
+export { capabilitiesOf } from './model/runtime/capabilities.js';
 export { concurrentStartsMin } from './model/runtime/capacity.js';
 export { dockerBooleanFlags } from './nodes/docker/unit-faults/docker-command.js';
 export { currentClientPorts } from './model/store-settings/observed-store.js';

@@ -16,6 +16,7 @@ import {
 } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
 import {
+  capabilitiesOf,
   listPublishedVariables,
   publishedPortPrefix,
   noProxyWithoutNodes,
@@ -232,7 +233,7 @@ async function printEnv(
   );
   const noProxyUpdates = noProxyChanges(environment, cluster.plan, endpoints);
   lines.push(...noProxyUpdates.map(([name, value]) => formatExport(name, value)));
-  if (node !== undefined && cluster.plan.runtime === 'docker') {
+  if (node !== undefined && capabilitiesOf(cluster.plan).canRunDocker) {
     const host = await findDockerHost(cluster, node, context);
     // Export `outerHost` even if it is empty, to overwrite a stale value.
     const dockerValues = [host, host, outerHost];

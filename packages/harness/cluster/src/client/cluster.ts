@@ -29,6 +29,7 @@ import type {
   SetWorkloadOptions,
 } from '@corral/check/internal';
 import type { FaultReport } from '@corral/check/internal/service';
+import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
 import { seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';
 import { Fleet } from './fleet/fleet.js';
@@ -309,21 +310,21 @@ export class Cluster extends FaultShorthands {
    * running. `start` and `ensure` call this method.
    */
   replaceOutdatedDaemon(onProgress?: (progress: Progress) => void): Promise<void> {
-    const hasContainers = (): boolean => this.plan.runtime === 'docker';
+    const outlivesDaemon = (): boolean => capabilitiesOf(this.plan).outlivesDaemon;
     return replaceOutdatedDaemon(this.#state, {
       prepare: () => {
-        if (!hasContainers()) {
+        if (!outlivesDaemon()) {
           requirePrograms();
           requireMounts(this.plan);
         }
         requireEtcd(this.plan);
         const text =
           `replacing the daemon of "${this.name}", which an older release of Corral started: ` +
-          `faults are healed, and the nodes ${hasContainers() ? 'keep running' : 'restart with their data'}`;
+          `faults are healed, and the nodes ${outlivesDaemon() ? 'keep running' : 'restart with their data'}`;
         onProgress?.({ kind: 'warning', text });
       },
       startSuccessor: () =>
-        hasContainers() ? startDaemon(this.#state, 'adopt') : this.#start(() => undefined),
+        outlivesDaemon() ? startDaemon(this.#state, 'adopt') : this.#start(() => undefined),
     });
   }
 

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { ClusterError, errorMessage, silentLogger, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { ImportedData, EtcdDataErrorCode } from '@corral/kv-raft/data';
+import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { planToSpec, formatUpCommand } from '../model/planner/up-command.js';
 import type { Progress } from '../model/planner/up-options.js';
@@ -121,8 +122,9 @@ export class DataImport {
  * unless the members are real etcd servers that run as processes.
  */
 export function seedEtcdDataDirs(state: ClusterState): void {
-  const { etcd, runtime, data, nodes } = state.readPlan();
-  if (data === undefined || etcd === undefined || runtime === 'docker') return;
+  const plan = state.readPlan();
+  const { etcd, data, nodes } = plan;
+  if (data === undefined || etcd === undefined || !capabilitiesOf(plan).hasRootOnHost) return;
   for (const node of nodes.filter(({ role }) => role === 'central')) {
     const from = join(state.dir, initialDataName, node.name);
     cpSync(from, join(state.nodeRoot(node.name), findDataDir(node)), { recursive: true });

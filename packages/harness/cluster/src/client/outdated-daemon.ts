@@ -6,6 +6,7 @@ import { callDaemon } from '../daemon/rpc/call-daemon.js';
 import { rethrowAbandonedWait } from '../daemon/rpc/daemon-wait.js';
 import { findDaemonPid } from '../daemon/rpc/liveness.js';
 import { isOutdatedSecret } from '../daemon/rpc/revision.js';
+import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { createProcessLock } from '../model/state/process-lock.js';
 import { DaemonClient, createWait, isShuttingDown, waitForTeardown } from './daemon-client.js';
@@ -33,7 +34,7 @@ export async function replaceOutdatedDaemon(
     prepare();
     // Heal all faults first. Containers outlive the daemon, and its successor would not know which ones a
     // fault has killed or paused. A node that cannot be healed must not prevent the replacement.
-    if (state.readPlan().runtime === 'docker')
+    if (capabilitiesOf(state.readPlan()).outlivesDaemon)
       await callDaemon(state, 'heal', {}).catch(rethrowAbandonedWait);
     // Use SIGTERM, on which the daemon of every release stops process nodes gracefully and leaves containers
     // running.

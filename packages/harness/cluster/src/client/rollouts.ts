@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { toNodeNames } from '@corral/check/internal';
 import type { NodeRef } from '@corral/check/internal';
 import { ClusterError } from '@corral/kit';
+import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import { findWorkingTree } from './dev/build.js';
 import { buildPrograms } from './dev/cluster-code.js';
 import { listUncheckedSettings } from './dev/outdated-code.js';
@@ -96,7 +97,7 @@ export async function deploySettings(
   if (changes.length === 0) return;
   for (const text of checkChangedSettings(plan, spec)) onProgress?.({ kind: 'warning', text });
   const settings = Object.fromEntries(changes.map(({ name, value }) => [name, value]));
-  if (plan.runtime === 'docker') {
+  if (capabilitiesOf(plan).hasImage) {
     const status = await daemon.call('status', { asTold: true });
     for (const text of await listUncheckedSettings(Object.keys(settings), status))
       onProgress?.({ kind: 'warning', text });

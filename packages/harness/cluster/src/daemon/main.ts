@@ -19,6 +19,7 @@ import {
 } from '@corral/kit';
 import { errorFields, isOutOfDescriptors } from '@corral/kit/internal';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
+import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import { Controller } from './controller/controller.js';
 import {
   changeCode,
@@ -363,7 +364,7 @@ async function openDashboard(): Promise<void> {
 
 /** Ends this process. Container nodes keep running without the daemon, while process nodes are stopped. */
 function exitDaemon(reason: string, orderly: boolean): void {
-  if (plan.runtime === 'docker') exitLog.exit({ reason, level: 'warn' });
+  if (capabilitiesOf(plan).outlivesDaemon) exitLog.exit({ reason, level: 'warn' });
   shutDownUnattended(reason, false, orderly);
 }
 

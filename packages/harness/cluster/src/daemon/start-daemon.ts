@@ -7,6 +7,7 @@ import { processWaits } from '@corral/kit/internal';
 import type { Wait } from '@corral/kit/internal';
 import { findInstallation, requirePrograms } from '../model/installation/installation.js';
 import { findWorkingTreeDir, readRecordsText } from '../model/installation/store-code.js';
+import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { bootTimeoutMs } from '../model/runtime/boot-timeout.js';
 import { readExitReason } from './exit-log.js';
@@ -25,14 +26,14 @@ const stallAfterMs = 15_000;
  * E_FAILED with the reason from the daemon's log.
  */
 export async function startDaemon(state: ClusterState, mode: DaemonMode): Promise<void> {
-  const hasProcessNodes = state.readPlan().runtime === 'process';
-  if (hasProcessNodes) requirePrograms();
+  const { hasImage } = capabilitiesOf(state.readPlan());
+  if (!hasImage) requirePrograms();
   const installation = findInstallation();
   // Record the sources of the nodes' programs. For containers, do so only at the first boot, because they
   // keep those programs. The record is only used to warn about outdated code, so errors such as a full disk
   // are ignored.
   const tree = findWorkingTreeDir(installation);
-  if (tree !== undefined && (hasProcessNodes || mode === 'up'))
+  if (tree !== undefined && (!hasImage || mode === 'up'))
     tryOrUndefined(() => writeFileSync(state.buildRecordsFile, readRecordsText(tree)));
   const log = openSync(state.daemonLog, 'a', 0o600);
   const child = spawn(process.execPath, [installation.keeper, state.dir, mode], {

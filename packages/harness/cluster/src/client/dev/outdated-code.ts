@@ -18,6 +18,7 @@ import {
 } from '../../model/installation/code-files.js';
 import { findInstallation } from '../../model/installation/installation.js';
 import type { Installation } from '../../model/installation/installation.js';
+import { capabilitiesOf } from '../../model/runtime/capabilities.js';
 import { currentNodeImageHash } from './node-image-hash.js';
 import {
   findWorkingTreeDir,
@@ -44,12 +45,13 @@ export async function listOutdatedCode(
   const isRebuilt = bootText !== currentText;
   const bootRecords = (isRebuilt ? parseRecords(bootText) : undefined) ?? currentRecords;
   const currentCode = isRebuilt ? await identifyBuild(status, installation) : undefined;
+  const { hasImage } = capabilitiesOf(status);
   const hasCurrentBuild = (
     { program, renewal }: Component,
     node: NodeStatus | undefined,
   ): boolean => {
     if (node === undefined) return false;
-    if (status.runtime === 'docker' || program === 'etcd2') return node.code === currentCode;
+    if (hasImage || program === 'etcd2') return node.code === currentCode;
     // Count a program as current only if it runs as a unit. Others cannot have picked up a rebuild:
     // coreos-cloudinit, for example, runs inside the daemon.
     return renewal.by === 'unit' && node.predatesBuild !== true;
@@ -82,15 +84,12 @@ export async function listOutdatedCode(
         return file === undefined ? [] : [{ node, file }];
       }
       const isCurrent = !isRebuilt || hasCurrentBuild(component, node);
-      const runsInDaemon = status.runtime === 'process' && component.renewal.by === 'boot';
+      const runsInDaemon = !hasImage && component.renewal.by === 'boot';
       const { inputs = {} } =
         (isCurrent ? currentRecords : bootRecords)[runsInDaemon ? 'daemon' : program] ?? {};
       // A member may have restarted with a build that is neither that of the boot nor the current one.
       const hasOtherBuild =
-        !isCurrent &&
-        status.runtime === 'process' &&
-        program === 'etcd2' &&
-        node?.code !== undefined;
+        !isCurrent && !hasImage && program === 'etcd2' && node?.code !== undefined;
       const file =
         findCached(`${program} ${isCurrent}`, () => findChangedFile(tree, inputs, dirs)) ??
         (hasOtherBuild ? 'the installed build' : undefined);
@@ -164,10 +163,10 @@ export async function listUncheckedSettings(
 
 /** Returns what a node with the current build reports as its `code`. */
 async function identifyBuild(
-  { runtime }: ClusterStatus,
+  status: ClusterStatus,
   installation: Installation,
 ): Promise<string | undefined> {
-  if (runtime === 'process') return hashStoreCode(installation);
+  if (!capabilitiesOf(status).hasImage) return hashStoreCode(installation);
   return currentNodeImageHash().catch(() => undefined);
 }
 

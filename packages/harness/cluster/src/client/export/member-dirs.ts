@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError, errorMessage } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
+import { capabilitiesOf } from '../../model/runtime/capabilities.js';
 import type { NodeAccess } from '../../nodes/access/access.js';
 import { copyFiles } from '../../nodes/access/copy.js';
 import { openAccess } from '../../nodes/choose-runtime.js';
@@ -46,7 +47,7 @@ export async function collectMemberDirs(
     const nodeDirs = currentDataDirs(member);
     const node = nodes.find(({ name }) => name === member.name);
     try {
-      if (plan.runtime === 'process') {
+      if (capabilitiesOf(plan).hasRootOnHost) {
         readable.push(resolveMemberDirs(node?.root ?? state.nodeRoot(member.name), nodeDirs));
       } else if (node !== undefined) {
         const access = openAccess({ state, plan, node, environment });

@@ -4,6 +4,7 @@
 import { connect } from 'node:net';
 import { errorMessage, systemClock } from '@corral/kit';
 import { runAfterIo } from '@corral/kit/internal';
+import { capabilitiesOf } from '../../model/runtime/capabilities.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';
 import type { ServiceCluster } from './service-cluster.js';
@@ -34,9 +35,9 @@ export async function findPortProblem(
   if (node.state !== 'running') return `${node.name} is ${node.state}`;
   // Probe the node's own address first. A connection to the published port proves too little, because it also
   // stays open while the forwarder is still connecting to the node.
-  const problem = await (cluster.plan.runtime === 'process'
-    ? probeFromHost(node.address, port)
-    : probeInContainer(cluster, node, port, environment));
+  const problem = await (capabilitiesOf(cluster.plan).hasOwnNetwork
+    ? probeInContainer(cluster, node, port, environment)
+    : probeFromHost(node.address, port));
   if (problem !== undefined) return `${node.address}:${port} ${problem}`;
   const published = findPublishedAddress(cluster.plan, node.name, port);
   if (published === undefined) return undefined;

@@ -3,6 +3,7 @@ import type { CheckedService, ServiceLayout } from '@corral/check/internal/servi
 import { withUnitType } from '@corral/fleet/client';
 import { ClusterError } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';
+import { capabilitiesOf } from '../../model/runtime/capabilities.js';
 import { isCentral } from '../../model/status/status.js';
 import type { NodeStatus, UserUnit } from '../../model/status/status.js';
 import { listJobNodes, selectComposeUnits, splitUnitNames } from './compose-targets.js';
@@ -42,10 +43,9 @@ export async function findLayout(
     others: listNames(otherNodes),
     // The services of a Compose project do not use Corral's etcd.
     central: plan.compose === undefined ? listNames(otherNodes.filter(isCentral)) : [],
-    partitionLimit:
-      plan.runtime === 'process'
-        ? 'only container nodes can cut the connections of your programs'
-        : undefined,
+    partitionLimit: capabilitiesOf(plan).linkFaultsReachAllPrograms
+      ? undefined
+      : 'only container nodes can cut the connections of your programs',
   };
 }
 

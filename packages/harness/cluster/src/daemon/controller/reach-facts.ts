@@ -14,6 +14,7 @@ import {
   isUserService,
   parsePrograms,
 } from '../../model/reach/user-programs.js';
+import { capabilitiesOf } from '../../model/runtime/capabilities.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { isCentral } from '../../model/status/status.js';
 import { currentClientPorts, currentDataDirs } from '../../model/store-settings/observed-store.js';
@@ -37,7 +38,7 @@ export async function collectNodeFacts(
   const node = handle.plan;
   const isLinkFault = 'links' in spec;
   const canMiss = isLinkFault
-    ? plan.runtime === 'process'
+    ? !capabilitiesOf(plan).linkFaultsReachAllPrograms
     : needsMachineControl(spec.kind) && spec.kind !== 'corrupt';
   const resetsConnections = isLinkFault && linkFaults[spec.kind].resetsConnections === true;
   const usesDisks = spec.kind === 'disk' || spec.kind === 'power-loss';

@@ -11,6 +11,7 @@ import {
   nodesSharingFile,
   slotOf,
 } from '../plan/node-slots.js';
+import { capabilitiesOf } from '../runtime/capabilities.js';
 import { addNodesCommand, addNodeWithFileCommand, nameFlag } from '../status/missing-nodes.js';
 import { requestedCloudConfig, builtInCloudConfig } from './plan.js';
 import { listComposeChanges } from './compose-changes.js';
@@ -171,7 +172,7 @@ function compareFixedOptions(spec: ClusterSpec, plan: ClusterPlan): readonly Dif
 }
 
 function compareSubnet({ subnet }: ClusterSpec, plan: ClusterPlan): readonly Difference[] {
-  if (subnet === undefined || plan.runtime !== 'docker') return [];
+  if (subnet === undefined || !capabilitiesOf(plan).hasOwnNetwork) return [];
   const current = clusterNetwork(plan).subnet;
   return isWithin(parseSubnetOption(current), parseSubnetOption(subnet))
     ? []

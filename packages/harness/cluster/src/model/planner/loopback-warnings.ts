@@ -2,6 +2,7 @@
 // belongs to the host and not to the node. Does no I/O.
 import { parseUserData } from '@corral/cloudinit';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
+import { capabilitiesOf } from '../runtime/capabilities.js';
 import { setsEndpoint } from '../store-settings/endpoint-settings.js';
 
 const loopbackPattern = /\b(127\.0\.0\.1|localhost):(2379|4001)\b/;
@@ -14,10 +15,10 @@ const mappedSettingPattern = /[-_]urls\b|initial[-_]cluster/i;
 const warningsMax = 100;
 
 export function loopbackWarnings(
-  { runtime, outsideEtcd }: ClusterPlan,
+  plan: ClusterPlan,
   { cloudConfig: { file, text } }: NodePlan,
 ): readonly string[] {
-  if (runtime !== 'process') return [];
+  if (capabilitiesOf(plan).hasOwnNetwork) return [];
   const data = parseUserData(text);
   if (data.kind !== 'cloud-config') return [];
   const lines = text.split('\n');
@@ -27,7 +28,7 @@ export function loopbackWarnings(
       .filter((line) => !/^\s*[#;]/.test(line) && !mappedSettingPattern.test(line))
       // In `redirect` mode, the endpoints of Corral's programs need no warning, because those programs treat
       // the loopback address as the node's address.
-      .filter((line) => outsideEtcd !== 'redirect' || !setsEndpoint(line))
+      .filter((line) => plan.outsideEtcd !== 'redirect' || !setsEndpoint(line))
       .flatMap((line) => {
         const [address] = loopbackPattern.exec(line) ?? [];
         return address === undefined ? [] : [{ unitLine, line: line.trim(), address }];

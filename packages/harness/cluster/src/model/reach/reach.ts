@@ -6,6 +6,7 @@ import { getMachineEffect, listClientPeers, getUnit } from '@corral/check/intern
 import type { FaultMiss, FaultReach } from '@corral/check/internal/faults';
 import { formatList } from '../events/describe-fault.js';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
+import { capabilitiesOf } from '../runtime/capabilities.js';
 import type { DiskCoverage } from '../runtime/machine-faults.js';
 import type { UnitTarget } from '../runtime/unit-faults.js';
 import { nameFlag } from '../status/missing-nodes.js';
@@ -138,7 +139,7 @@ function decideNodeLinks({ links }: LinkFault, facts: ReachFacts): FaultReach {
   const reached = [
     `${describeTraffic(facts)} on ${ends.length === 1 ? 'this link' : 'these links'} between nodes`,
   ];
-  if (facts.runtime === 'docker') return { reached, missed: [] };
+  if (capabilitiesOf(facts).linkFaultsReachAllPrograms) return { reached, missed: [] };
   const names = new Set(ends.flat());
   const missed = facts.nodes
     .filter(({ name }) => names.has(name))
@@ -201,8 +202,8 @@ function findOldNodeMisses(
   );
 }
 
-function describeTraffic({ runtime }: ReachFacts): string {
-  return runtime === 'docker'
+function describeTraffic(facts: ReachFacts): string {
+  return capabilitiesOf(facts).linkFaultsReachAllPrograms
     ? 'the traffic of all programs'
     : "the traffic of etcd and Corral's programs";
 }
