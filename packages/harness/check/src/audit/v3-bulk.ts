@@ -15,7 +15,7 @@ import { describeResponse, evaluateTxn, toChange, toPrefixRange } from './v3-mod
 import type { KeyRange, Operation } from './v3-model.js';
 
 const [jobPauseMs, burstPauseMs, expiryPauseMs] = [1_500, 2_500, 200];
-/** The number of puts in a transaction, and of lease requests in flight. */
+/** The most puts in a transaction, and lease requests in flight. */
 const chunkSize = 60;
 /** The lease of a job must outlast every outage. */
 const [jobTtlSeconds, burstTtlSeconds] = [86_400, 2];
@@ -27,57 +27,76 @@ export function createBulkWriter(context: V3Context): AuditClient {
     unfinished: 'a v3 request for many keys hangs',
     async run(prng) {
       using route = context.connect(prng);
+      // The pauses let the keys meet faults and snapshots. Each step may go to another node.
+      const list = async (job: BulkJob): Promise<void> => {
+        await context.pause(prng, jobPauseMs);
+        route.disconnect();
+        while (context.isRunning() && !(await route.attempt(job.list))) continue;
+      };
+      const run = async (step: (connection: GrpcConnection) => Promise<void>): Promise<boolean> =>
+        context.isRunning() && route.attempt(step);
+      const shared: SharedByJobs = { directory, leases: new Set(), putsPerTxn: chunkSize };
       for (let count = 0; context.isRunning(); count += 1) {
         // A failed write may still take effect, so it ends the job, and the next job has other keys.
-        const jobDirectory = `${directory}/${String(count).padStart(8, '0')}`;
-        const job = new BulkJob(context, jobDirectory, prng);
-        // The pauses let the keys meet faults and snapshots. Each step may go to another node.
-        const list = async (): Promise<void> => {
+        const job = new BulkJob(context, shared, count, prng);
+        if (!(await run(job.load))) {
           await context.pause(prng, jobPauseMs);
-          route.disconnect();
-          while (context.isRunning() && !(await route.attempt(job.list))) continue;
-        };
-        const isLoaded = await route.attempt(async (connection) => {
-          const earlierJobs = { key: `${directory}/`, rangeEnd: jobDirectory };
-          await connection.call('deleteRange', earlierJobs, context.timeoutMs);
-          await job.load(connection);
-        });
-        if (!isLoaded) continue;
-        await list();
-        if (!context.isRunning() || !(await route.attempt(job.deletePart))) continue;
-        await list();
-        if (context.isRunning()) await route.attempt(job.replay);
-        if (context.isRunning()) await route.attempt(job.removeRest);
+          continue;
+        }
+        await list(job);
+        if (!(await run(job.deletePart))) continue;
+        await list(job);
+        if (await run(job.replay)) await run(job.removeRest);
       }
     },
   };
 }
 
+type SharedByJobs = {
+  readonly directory: string;
+  /** The leases that have yet to be revoked. */
+  readonly leases: Set<bigint>;
+  /** This is halved until the members' `--max-txn-ops` allows it. */
+  putsPerTxn: number;
+};
+
 class BulkJob {
   readonly #context: V3Context;
+  readonly #shared: SharedByJobs;
   readonly #directory: string;
   readonly #prng: Prng;
   readonly #keyCount: number;
   readonly #changes: Change[] = [];
   #lease = 0n;
 
-  constructor(context: V3Context, directory: string, prng: Prng) {
+  constructor(context: V3Context, shared: SharedByJobs, count: number, prng: Prng) {
     this.#context = context;
-    this.#directory = directory;
+    this.#shared = shared;
+    this.#directory = `${shared.directory}/${String(count).padStart(8, '0')}`;
     this.#prng = prng;
     const { bulkKeysMax } = context.options.settings;
     this.#keyCount = bulkKeysMax - prng.below(Math.ceil(bulkKeysMax / 2));
   }
 
-  async load(connection: GrpcConnection): Promise<void> {
-    const { timeoutMs } = this.#context;
-    if (this.#prng.below(2) === 0)
+  /** First removes what failed jobs have left. */
+  readonly load = async (connection: GrpcConnection): Promise<void> => {
+    const [{ timeoutMs }, shared] = [this.#context, this.#shared];
+    const earlierJobs = { key: `${shared.directory}/`, rangeEnd: this.#directory };
+    await connection.call('deleteRange', earlierJobs, timeoutMs);
+    await this.#revokeLeases(connection);
+    if (this.#prng.below(2) === 0) {
       this.#lease = (await connection.call('leaseGrant', { ttl: jobTtlSeconds }, timeoutMs)).id;
-    const puts = Array.from({ length: this.#keyCount }, (_, i) => ({
-      requestPut: { key: this.#toKey(i), value: `b${i}`, lease: this.#lease },
-    }));
-    for (const chunk of toChunks(puts)) await this.#write(connection, chunk);
-  }
+      shared.leases.add(this.#lease);
+    }
+    const indexes = Array.from({ length: this.#keyCount }, (_, i) => i);
+    try {
+      for (const chunk of toChunks(indexes, shared.putsPerTxn)) await this.#put(connection, chunk);
+    } catch (error) {
+      if (isCallError(error, failures.tooManyOperations))
+        shared.putsPerTxn = Math.ceil(shared.putsPerTxn / 2);
+      throw error;
+    }
+  };
 
   /** Reads the newest state, or one during the job, as Kubernetes does: in pages at one revision. */
   readonly list = async (connection: GrpcConnection): Promise<void> => {
@@ -107,26 +126,30 @@ class BulkJob {
   };
 
   readonly replay = async (connection: GrpcConnection): Promise<void> => {
+    // With a final put, the loss of the deletion's events is a gap instead of a timeout.
+    await this.#put(connection, [0]);
     const startRevision = this.#changes[this.#prng.below(this.#changes.length)]?.revision ?? 0;
     const expected = this.#changes.filter(({ revision }) => revision >= startRevision);
     const stream = connection.open('watch', longTimeoutMs);
     stream.send({ createRequest: { ...toPrefixRange(this.#directory), startRevision } });
-    const actual: Change[] = [];
+    const subject = `a v3 watch via ${connection.node}`;
+    let remaining = expected;
     for await (const { events, canceled, cancelReason } of stream.responses) {
       if (canceled) throw new CallError(cancelReason);
-      actual.push(...events.map(toChange));
-      // This also ends at a split revision, whose remaining events are then missing.
-      if (actual.at(-1)?.revision === expected.at(-1)?.revision) break;
+      const actual = events.map(toChange);
+      const to = actual.at(-1)?.revision ?? 0;
+      const due = remaining.filter(({ revision }) => revision <= to);
+      remaining = remaining.slice(due.length);
+      const isCorrect = this.#verify(subject, actual.map(describeChange), due.map(describeChange));
+      if (!isCorrect || remaining.length === 0) return;
     }
-    const subject = `a v3 watch via ${connection.node}`;
-    this.#verify(subject, actual.map(describeChange), expected.map(describeChange));
   };
 
   readonly removeRest = async (connection: GrpcConnection): Promise<void> => {
     const range = toPrefixRange(this.#directory);
     const { timeoutMs } = this.#context;
     if (this.#lease === 0n) await this.#write(connection, [{ requestDeleteRange: range }]);
-    else await connection.call('leaseRevoke', { id: this.#lease }, timeoutMs);
+    else await this.#revokeLeases(connection);
     const { kvs } = await connection.call('range', { ...range, limit: 1 }, timeoutMs);
     const subject = `after the ${this.#lease === 0n ? 'deletion' : 'revocation'}, a v3 read via ${connection.node}`;
     this.#verify(
@@ -135,6 +158,21 @@ class BulkJob {
       [],
     );
   };
+
+  async #revokeLeases(connection: GrpcConnection): Promise<void> {
+    for (const id of this.#shared.leases) {
+      await revoke(this.#context, connection, id);
+      this.#shared.leases.delete(id);
+    }
+  }
+
+  #put(connection: GrpcConnection, indexes: readonly number[]): Promise<void> {
+    const puts = indexes.map((i) => ({ key: this.#toKey(i), value: `b${i}`, lease: this.#lease }));
+    return this.#write(
+      connection,
+      puts.map((requestPut) => ({ requestPut })),
+    );
+  }
 
   async #write(connection: GrpcConnection, success: readonly Operation[]): Promise<void> {
     const { header, ...response } = await connection.call(
@@ -184,10 +222,7 @@ export function createLeaseBurster(context: V3Context): AuditClient {
     if (granted.has(id))
       context.report(`${connection.node} granted lease ${id.toString(16)} again`);
     granted.add(id);
-    if (!isRevoked) return;
-    await connection.call('leaseRevoke', { id }, context.timeoutMs).catch((error: unknown) => {
-      if (!isCallError(error, failures.leaseNotFound)) throw error;
-    });
+    if (isRevoked) await revoke(context, connection, id);
   };
   return {
     unfinished: 'leases without renewals have not expired',
@@ -196,7 +231,10 @@ export function createLeaseBurster(context: V3Context): AuditClient {
       while (context.isRunning()) {
         const length = 1 + prng.below(Math.ceil(context.options.settings.bulkKeysMax / 4));
         await route.attempt(async (connection) => {
-          for (const chunk of toChunks(Array.from({ length }, () => prng.below(4) === 0)))
+          for (const chunk of toChunks(
+            Array.from({ length }, () => prng.below(4) === 0),
+            chunkSize,
+          ))
             await Promise.all(chunk.map((isRevoked) => grant(connection, isRevoked)));
         });
         await context.pause(prng, burstPauseMs);
@@ -212,8 +250,14 @@ export function createLeaseBurster(context: V3Context): AuditClient {
   };
 }
 
-function toChunks<T>(items: readonly T[]): readonly (readonly T[])[] {
-  return Array.from({ length: Math.ceil(items.length / chunkSize) }, (_, i) =>
-    items.slice(i * chunkSize, (i + 1) * chunkSize),
+async function revoke(context: V3Context, connection: GrpcConnection, id: bigint): Promise<void> {
+  await connection.call('leaseRevoke', { id }, context.timeoutMs).catch((error: unknown) => {
+    if (!isCallError(error, failures.leaseNotFound)) throw error;
+  });
+}
+
+function toChunks<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, i) =>
+    items.slice(i * size, (i + 1) * size),
   );
 }

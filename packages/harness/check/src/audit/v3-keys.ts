@@ -43,7 +43,7 @@ export function createV3Writer(context: V3Context): AuditClient {
   };
 }
 
-/** Cancels many of its requests. That must not affect the later ones on its connection, or those of other clients. */
+/** Cancels many of its requests. The responses that it does get, and those of the other clients, must still be correct. */
 export function createImpatientV3Client(context: V3Context): AuditClient {
   return {
     unfinished: 'a canceled v3 request hangs',

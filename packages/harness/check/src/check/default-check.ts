@@ -205,7 +205,7 @@ function createAudit(
   const gaps = [
     ...(isRealEtcd
       ? [
-          "the audit of v2 requests, progress notifications and lease responses (they assume guarantees of Corral's store)",
+          "the audit of v2 requests, progress notifications, lease responses and bulk requests (it is only for Corral's store)",
         ]
       : []),
     ...(shiftsClocks
