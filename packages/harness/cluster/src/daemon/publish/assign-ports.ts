@@ -1,7 +1,7 @@
 // Turns the `publish` rules of a plan into host ports.
 import type { ClusterPlan, PublishedPort } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
-import { reservedPorts } from '../../nodes/docker/published-ports.js';
+import { reservedPorts } from '../../nodes/host/reserved-ports.js';
 import { allocatePort } from '../../nodes/host/plan-inputs.js';
 
 /**

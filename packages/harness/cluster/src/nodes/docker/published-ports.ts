@@ -51,19 +51,6 @@ function socketPorts(node: NodePlan, matchesName: (name: string) => boolean): re
     .map((match) => Number(match[1]));
 }
 
-export function reservedPorts({
-  discoveryPort,
-  nodes,
-  publishedPorts = [],
-}: ClusterPlan): ReadonlySet<number> {
-  const portMaps = nodes.flatMap(({ published = {}, proxyPorts = {} }) => [published, proxyPorts]);
-  return new Set([
-    discoveryPort,
-    ...portMaps.flatMap((ports) => Object.values(ports)),
-    ...publishedPorts.map(({ hostPort }) => hostPort),
-  ]);
-}
-
 /**
  * Assigns a free host port on 127.0.0.1 to each port that the nodes publish, skipping those in
  * `reserved`. If the host cannot reach the nodes' addresses, it also assigns the ports of the client

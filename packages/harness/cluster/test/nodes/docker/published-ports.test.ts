@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isForwarded } from '../../../src/nodes/docker/forwarded-ports.js';
 import {
-  reservedPorts,
   portsToPublish,
   publishPorts,
   publishedUrls,
   sshPort,
 } from '../../../src/nodes/docker/published-ports.js';
+import { reservedPorts } from '../../../src/nodes/host/reserved-ports.js';
 import type { NodePlan } from '../../../src/model/plan/cluster-plan.js';
 import { testPlan } from '../../support/plan.js';
 
