@@ -41,6 +41,7 @@ import type { Warn } from '../model/runtime/stop-node.js';
 import { findInstallation, installationFingerprint } from '../model/installation/installation.js';
 import { hashStoreCode } from '../model/installation/store-code.js';
 import { toClusterKey } from '../nodes/docker/engine/labels.js';
+import { readReservedPorts } from '../nodes/host/reserved-ports.js';
 import { StatusMonitor } from './monitor/monitor.js';
 import { engineVariables } from '../model/plan/cluster-plan.js';
 import type { NodeRuntime } from '../model/runtime/runtime.js';
@@ -53,7 +54,8 @@ import { DirChanges } from './dir-changes.js';
 const [stateDir = '', mode = 'up', bootRequestTimeoutMs = '10000'] = process.argv.slice(2);
 const logger = jsonLogger({ clock: systemClock, write: streamLogWriter(process.stderr) });
 const exitLog = new ExitLog(logger, (code) => process.exit(code));
-const state = new ClusterState(dirname(dirname(stateDir)), basename(stateDir));
+const home = dirname(dirname(stateDir));
+const state = new ClusterState(home, basename(stateDir));
 const prng = randomPrng();
 const plan = state.readPlan();
 const { owner } = state;
@@ -354,7 +356,6 @@ async function handleCall({ method, params }: Call, context: CallContext): Promi
  * dashboard.
  */
 async function openDashboard(): Promise<void> {
-  const home = dirname(dirname(stateDir));
   const command = [process.execPath, findInstallation().page, home, state.name] as const;
   const options = { dir: stateDir, command, environment: process.env, logger };
   await listenForDashboard(options).catch((error: unknown) => {
@@ -430,6 +431,7 @@ async function main(): Promise<void> {
   controller = new Controller({
     ...dependencies,
     writePlan: (newPlan) => state.writePlan(newPlan),
+    readReservedPorts: () => readReservedPorts(home),
     membershipFile: state.membershipFile,
     hasBooted,
     recordEvent: (event, at) => monitor.record(event, at),

@@ -29,6 +29,8 @@ export type NodeSetOptions = {
   readonly plan: ClusterPlan;
   readonly runtime: NodeRuntime;
   readonly writePlan: (plan: ClusterPlan) => void;
+  /** Returns the host ports of all clusters in the same home directory, including stopped ones. */
+  readonly readReservedPorts?: () => ReadonlySet<number>;
   /** The path at which the last known member list is saved. */
   readonly membershipFile?: string;
   /** Whether an earlier daemon has booted the cluster successfully. */
@@ -79,6 +81,7 @@ export class NodeSet {
       prng: options.prng,
       getPlan: () => this.#plan,
       setPlan: (plan) => this.setPlan(plan),
+      readReservedPorts: options.readReservedPorts ?? (() => new Set()),
       findHandle: (name) => this.handles.get(name),
     });
     runtime.setPublishedRelays?.(this.publisher);

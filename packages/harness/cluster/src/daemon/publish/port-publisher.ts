@@ -25,6 +25,7 @@ export type PortPublisherOptions = {
   readonly runtime: Pick<NodeRuntime, 'openTunnel'>;
   readonly getPlan: () => ClusterPlan;
   readonly setPlan: (plan: ClusterPlan) => Promise<void>;
+  readonly readReservedPorts: () => ReadonlySet<number>;
   readonly findHandle: (node: string) => NodeHandle | undefined;
   readonly clock: Clock;
   readonly prng: Prng;
@@ -65,13 +66,13 @@ export class PortPublisher implements PublishedRelays {
 
   /** Assigns, saves and serves the ports. Throws ClusterError E_PORT_TAKEN if a new one is in use. */
   async publish(rules: Pick<ClusterPlan, 'publish' | 'loadImage'> = {}): Promise<void> {
-    const { getPlan, setPlan } = this.#options;
-    const ports = await assignHostPorts({ ...getPlan(), ...rules }, (hostPort) =>
+    const { getPlan, setPlan, readReservedPorts } = this.#options;
+    const canKeep = (hostPort: number): Promise<boolean> =>
       this.#requireAvailable([hostPort]).then(
         () => true,
         () => false,
-      ),
-    );
+      );
+    const ports = await assignHostPorts({ ...getPlan(), ...rules }, canKeep, readReservedPorts);
     const isNew = (hostPort: number): boolean =>
       this.#ports.every((earlier) => earlier.hostPort !== hostPort);
     await this.#requireAvailable(ports.map(({ hostPort }) => hostPort).filter(isNew));

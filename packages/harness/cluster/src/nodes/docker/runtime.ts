@@ -46,7 +46,7 @@ import { execStreaming } from './exec/streaming-exec.js';
 import { leafCgroupWrapper } from './container/node-container.js';
 import { DockerNode } from './node.js';
 import { publishPorts } from './published-ports.js';
-import { reservedPorts } from '../host/reserved-ports.js';
+import { readReservedPorts, reservedPorts } from '../host/reserved-ports.js';
 import { ensureSshKey } from './ssh-key.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { Capacity } from '../../model/runtime/capacity.js';
@@ -152,7 +152,7 @@ export class DockerRuntime implements NodeRuntime {
     this.#pinnedImages.set(node.name, await findCommonPinnedImage(engine, key));
     const [publishedNode = node] = await publishPorts(
       [node],
-      reservedPorts(this.#plan),
+      new Set([...reservedPorts(this.#plan), ...readReservedPorts(key.home)]),
       this.#plan,
     );
     this.#creatableNodes.add(node.name);

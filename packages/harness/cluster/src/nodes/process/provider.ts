@@ -15,6 +15,7 @@ import { lockClusterNumber, isLockedByDaemon } from './number-lock.js';
 import { findLeftovers, killLeftovers } from './leftovers.js';
 import { nodeAddress } from '../../model/plan/addresses.js';
 import { choosePlanInputs, firstProcessPort } from '../host/plan-inputs.js';
+import { reservedPorts } from '../host/reserved-ports.js';
 import { makePlan, candidateClusterNumbers } from '../../model/planner/plan.js';
 import { loopbackWarnings } from '../../model/planner/loopback-warnings.js';
 import { checkNewMounts } from '../../model/mounts/check-mounts.js';
@@ -36,7 +37,7 @@ export class ProcessProvider implements ClusterProvider {
     const etcd = spec.store === 'etcd' ? await findEtcd(spec, this.environment) : undefined;
     const plans = readPlans(home);
     const usedNumbers = new Set(plans.map((plan) => plan.number));
-    const usedPorts = new Set(plans.map((plan) => plan.discoveryPort));
+    const usedPorts = new Set(plans.flatMap((plan) => [...reservedPorts(plan)]));
     for (const number of candidateClusterNumbers(`${home}/${spec.name}`)) {
       if (usedNumbers.has(number) || !(await this.#tryLockNumber(number))) continue;
       const inputs = await choosePlanInputs(firstProcessPort(number), spec.name, usedPorts, etcd);

@@ -7,8 +7,12 @@ import { testPlan } from '../../support/plan.js';
 const plan = { ...testPlan({ name: 'p', central: 1, workers: 2 }), discoveryPort: 21_000 };
 const earlier = { node: 'w1', port: 80, hostPort: 25_000 };
 
-function assign(fields: Partial<ClusterPlan>, isFree = true) {
-  return assignHostPorts({ ...plan, ...fields }, () => Promise.resolve(isFree));
+function assign(fields: Partial<ClusterPlan>, isFree = true, reserved: readonly number[] = []) {
+  return assignHostPorts(
+    { ...plan, ...fields },
+    () => Promise.resolve(isFree),
+    () => new Set(reserved),
+  );
 }
 
 it('gives each selected node one host port, and prefers a fixed one', async () => {
@@ -42,4 +46,12 @@ it('moves a chosen host port that a new rule fixes for another node', async () =
   expect(ports.filter(({ hostPort }) => hostPort === earlier.hostPort)).toMatchObject([
     { node: 'w2' },
   ]);
+});
+
+it('skips the ports of other clusters, which look free while those are stopped', async () => {
+  const reserved = Array.from({ length: 100 }, (_, i) => plan.discoveryPort + 1 + i);
+
+  const [published] = await assign({ publish: [{ target: 'w1', port: 80 }] }, true, reserved);
+
+  expect(published?.hostPort).toBeGreaterThan(Math.max(...reserved));
 });

@@ -6,8 +6,10 @@ import { silentLogger, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
 import { planAddedNode } from '../../../src/model/planner/plan.js';
+import { ClusterState } from '../../../src/model/state/cluster-state.js';
 import { chooseDockerPlan } from '../../../src/nodes/docker/choose-plan.js';
 import { DockerRuntime } from '../../../src/nodes/docker/runtime.js';
+import { testPlan } from '../../support/plan.js';
 import { createTempDir } from '../../support/temp-dir.js';
 
 const systemDaemon = {
@@ -31,6 +33,18 @@ async function choosePlan(info: Partial<EngineInfo>): Promise<ClusterPlan> {
   const spec = { name: 'x', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
   const engine = createEngine(info);
   return (await chooseDockerPlan(engine, createTempDir(), { ...spec, runtime: 'docker' }, [])).plan;
+}
+
+function createRuntime(plan: ClusterPlan, home: string): DockerRuntime {
+  return new DockerRuntime({
+    engine: createEngine(rootless),
+    key: { home, name: plan.name },
+    plan,
+    clusterDir: home,
+    isNew: false,
+    clock: systemClock,
+    logger: silentLogger,
+  });
 }
 
 describe('a container cluster on Linux', () => {
@@ -71,20 +85,24 @@ describe('a container cluster on Linux', () => {
     async ([, plannedFor, hasProxyPorts], { skip }) => {
       skip(process.platform !== 'linux', 'elsewhere, every daemon runs in a virtual machine');
       const plan = await choosePlan(plannedFor);
-      const clusterDir = createTempDir();
-      const runtime = new DockerRuntime({
-        engine: createEngine(rootless),
-        key: { home: clusterDir, name: plan.name },
-        plan,
-        clusterDir,
-        isNew: false,
-        clock: systemClock,
-        logger: silentLogger,
-      });
+      const runtime = createRuntime(plan, createTempDir());
 
       const node = await runtime.allocate(planAddedNode(plan, 'central'));
 
       expect(node.proxyPorts !== undefined).toBe(hasProxyPorts);
     },
   );
+});
+
+it('gives an added node no port of a stopped cluster', async () => {
+  const home = createTempDir();
+  const plan = await choosePlan({});
+  const allocate = async (): Promise<readonly number[]> => {
+    const node = await createRuntime(plan, home).allocate(planAddedNode(plan, 'central'));
+    return Object.values(node.published ?? {});
+  };
+  const [discoveryPort = 0] = await allocate();
+  new ClusterState(home, 'stopped').createPlan(testPlan({ name: 'stopped' }, { discoveryPort }), 1);
+
+  expect(await allocate()).not.toContain(discoveryPort);
 });

@@ -1,8 +1,11 @@
 // Tests that a locked cluster number and its discovery port are unavailable to other Corral home
 // directories, even while no part of the cluster is listening.
 import { expect, it, onTestFinished } from 'vitest';
+import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
+import { ClusterState } from '../../../src/model/state/cluster-state.js';
 import { lockClusterNumber } from '../../../src/nodes/process/number-lock.js';
 import { ProcessProvider } from '../../../src/nodes/process/provider.js';
+import { testPlan } from '../../support/plan.js';
 import { createTempDir } from '../../support/temp-dir.js';
 
 const spec = { name: 'one', central: 1, workers: 0, cloudConfigs: {}, ignoreUnknown: false };
@@ -45,6 +48,19 @@ it('does not choose the discovery port of a cluster that has not bound it yet', 
   const second = await chooseNumber(home);
 
   expect(second.port).not.toBe(first.port);
+});
+
+it.for<[string, (port: number) => Partial<ClusterPlan>]>([
+  ['--publish', (hostPort) => ({ publishedPorts: [{ node: 'n1', port: 80, hostPort }] })],
+  ['--port', (port) => ({ ports: [port] })],
+])("does not choose a stopped cluster's port from %s", async ([, toFields]) => {
+  const home = createTempDir();
+  const { port, release } = await chooseNumber(home);
+  release();
+  const stopped = { ...testPlan({ name: 'stopped' }, { number: 1 }), ...toFields(port) };
+  new ClusterState(home, stopped.name).createPlan(stopped, process.pid);
+
+  expect((await chooseNumber(home)).port).not.toBe(port);
 });
 
 it('reuses a released cluster number, but not one that a daemon has locked', async () => {
