@@ -5,7 +5,8 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { replaceFile, systemErrorCode } from '@corral/kit';
+import { errorMessage, replaceFile, systemErrorCode } from '@corral/kit';
+import type { Logger } from '@corral/kit';
 import { LocksmithError } from '../errors.js';
 
 export type CoordinatorState = 'starting' | 'running' | 'reboot-planned' | 'rebooting';
@@ -14,12 +15,13 @@ export class Coordinator {
   readonly #file: string;
   readonly #strategy: string;
   readonly #server: Server;
+  readonly #logger: Logger;
 
   /**
    * Becomes the only coordinator for `dir`. Rejects with LocksmithError (E_COORDINATOR) if another
    * one is running.
    */
-  static async acquire(dir: string, strategy: string): Promise<Coordinator> {
+  static async acquire(dir: string, strategy: string, logger: Logger): Promise<Coordinator> {
     mkdirSync(dir, { recursive: true });
     // Use a listening socket as the lock. After a crash nobody listens on it, so it is easier to
     // recognize as stale than a PID file.
@@ -33,18 +35,27 @@ export class Coordinator {
       rmSync(path);
       return listen(path);
     });
-    return new Coordinator(dir, strategy, server);
+    return new Coordinator(dir, strategy, server, logger);
   }
 
-  private constructor(dir: string, strategy: string, server: Server) {
+  private constructor(dir: string, strategy: string, server: Server, logger: Logger) {
     this.#file = join(dir, 'coordinator.conf');
     this.#strategy = strategy;
     this.#server = server;
+    this.#logger = logger;
     this.setState('starting');
   }
 
+  /** Only logs a failed write, because the file is informational and reboots must go on without it. */
   setState(state: CoordinatorState): void {
-    replaceFile(this.#file, `NAME=locksmithd\nSTRATEGY=${this.#strategy}\nSTATE=${state}\n`);
+    try {
+      replaceFile(this.#file, `NAME=locksmithd\nSTRATEGY=${this.#strategy}\nSTATE=${state}\n`);
+    } catch (error) {
+      this.#logger.warn(
+        `Cannot write the state "${state}" to ${this.#file}: ${errorMessage(error)}. ` +
+          'Reboots are not affected. Make the file writable, and it is updated at the next change of state.',
+      );
+    }
   }
 
   /** Lets another process become the coordinator. The state file is left in place. */

@@ -69,7 +69,7 @@ export async function runLocksmithd(args: readonly string[], io: Io): Promise<nu
 async function startDaemon({ strategy, window, options }: Settings, io: Io): Promise<void> {
   const { clock, logger, signal, machine, statusFile } = io;
   logWindow(window, io);
-  const coordinator = await Coordinator.acquire(dirname(statusFile), strategy);
+  const coordinator = await Coordinator.acquire(dirname(statusFile), strategy, logger);
   let etcd: EtcdClient | undefined;
   let probe: ReturnType<typeof startEtcdProbe> | undefined;
   try {

@@ -1,9 +1,10 @@
 // Tests starting locksmithd: its settings, messages, exit codes and coordinator state file.
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { EventEmitter, once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { randomPrng, systemClock } from '@corral/kit';
+import { randomPrng, silentLogger, systemClock } from '@corral/kit';
 import { ManualClock, RecordingLog, connectionRefusedUrl } from '@corral/kit/testing';
 import { RebootLock, idleUpdateStatus } from '@corral/locksmith';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -135,7 +136,7 @@ describe('locksmithd exit codes', () => {
       1,
       "unable to become 'update coordinator': another locksmithd is running",
     ]);
-    const claimPromise = Coordinator.acquire(first.dir, 'reboot');
+    const claimPromise = Coordinator.acquire(first.dir, 'reboot', silentLogger);
     await expect(claimPromise).rejects.toMatchObject({ code: 'E_COORDINATOR' });
   });
 
@@ -157,7 +158,7 @@ describe('locksmithd exit codes', () => {
     ]);
     // The lock can be acquired only if the failed daemon closed its coordinator socket. An open
     // socket would keep the daemon from exiting.
-    (await Coordinator.acquire(withMissingCa.dir, 'reboot')).close();
+    (await Coordinator.acquire(withMissingCa.dir, 'reboot', silentLogger)).close();
   });
 });
 
@@ -168,7 +169,7 @@ it('replaces the stale coordinator socket of a killed process', async () => {
   spawnSync(process.execPath, ['-e', listenScript]);
   expect(existsSync(path)).toBe(true);
 
-  const coordinator = await Coordinator.acquire(dir, 'reboot');
+  const coordinator = await Coordinator.acquire(dir, 'reboot', silentLogger);
 
   coordinator.close();
 });
@@ -205,6 +206,24 @@ describe('locksmithd strategies', () => {
       0,
       'Received interrupt/termination signal - locksmithd is exiting.',
     ]);
+  });
+
+  it('warns and still reboots if it cannot publish its state', async () => {
+    const dir = createTempDir();
+    mkdirSync(join(dir, 'coordinator.conf'));
+    saveStatus(join(dir, 'status'), needRebootStatus);
+    const reboots = new EventEmitter();
+    const machine = {
+      warnLoggedInUsers: () => Promise.resolve(false),
+      reboot: () => Promise.resolve(void reboots.emit('reboot', 'rebooted')),
+    };
+
+    const daemon = startLocksmithd({}, { dir, machine });
+
+    expect(await Promise.race([once(reboots, 'reboot'), daemon.code])).toEqual(['rebooted']);
+    expect(daemon.messages()).toContainEqual(
+      expect.stringMatching(/^Cannot write the state "rebooting" to .*coordinator\.conf: EISDIR/),
+    );
   });
 
   it('does not use etcd with the default strategy, "reboot"', async () => {
