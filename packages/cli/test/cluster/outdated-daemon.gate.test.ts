@@ -1,10 +1,12 @@
-// Tests what commands do with a daemon that an older release started.
-import { spawn } from 'node:child_process';
+// Tests what commands do with a daemon that an older release started, or whose Node has been uninstalled.
+import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { constants, copyFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createTempHome, runInProcess } from '../run-cli.js';
+import { createTempHome, runAsSubprocess, runInProcess } from '../run-cli.js';
 
 // Each test boots a cluster, possibly on a loaded machine.
 vi.setConfig({ testTimeout: 60_000 });
@@ -79,4 +81,31 @@ it('stops a cluster with an outdated daemon without restarting it first', async 
 
   expect([code, await cluster.isRunning()]).toEqual([0, false]);
   expect(stderr).not.toContain('replacing the daemon');
+});
+
+it('heals a killed node after the Node that booted the cluster was uninstalled', async ({
+  skip,
+}) => {
+  const home = createTempHome(onTestFinished);
+  const corral = (...args: readonly string[]) => runInProcess(args, { home });
+  onTestFinished(async () => {
+    await corral('down', '--all');
+  });
+  const oldNode = join(home, 'node');
+  copyFileSync(process.execPath, oldNode, constants.COPYFILE_FICLONE);
+  skip(spawnSync(oldNode, ['-v']).status !== 0, 'a copy of this Node does not find its libraries');
+  const command = [oldNode, join(import.meta.dirname, '../../bin/corral.js')];
+  const boot = await runAsSubprocess(['up', '--central=1', '--workers=0'], { home, command });
+  expect(boot).toMatchObject({ code: 0 });
+  await corral('etcdctl', 'put', 'greeting', 'hello');
+  await corral('fault', 'kill', 'n1');
+  rmSync(oldNode);
+
+  const healed = await corral('fault', 'heal', '--all');
+
+  expect(healed).toMatchObject({ code: 0 });
+  expect(healed.stderr).toContain(`because ${oldNode} has been removed`);
+  const read = await corral('etcdctl', 'get', 'greeting');
+  expect(read).toMatchObject({ code: 0, stdout: 'greeting\nhello\n' });
+  expect(read.stderr).not.toContain('replacing the daemon');
 });

@@ -85,6 +85,7 @@ import { killAsLeader } from '../daemon/controller/kill-as-leader.js';
 import { RequestFaultClient } from './request-fault-client.js';
 import { explainDaemonExit } from '../daemon/exit-log.js';
 import { startDaemon } from '../daemon/start-daemon.js';
+import { findRemovedDaemonPath } from '../daemon/rpc/daemon-paths.js';
 import type { ClusterUpdate, EventHistory } from '../model/events/events.js';
 import { EventReader, watchDaemon } from './event-reader.js';
 import type { WatchOptions } from './event-reader.js';
@@ -305,9 +306,9 @@ export class Cluster extends FaultShorthands {
   }
 
   /**
-   * Replaces the cluster's daemon if an older release of Corral started it, after sending a warning to
-   * `onProgress`. All faults are healed. Process nodes restart with their data, and container nodes keep
-   * running. `start` and `ensure` call this method.
+   * Replaces the cluster's daemon if an older release of Corral started it, or if its Node binary or its
+   * installation has been removed. A warning is sent to `onProgress` first. All faults are healed. Process
+   * nodes restart with their data, and container nodes keep running. `start` and `ensure` call this method.
    */
   replaceOutdatedDaemon(onProgress?: (progress: Progress) => void): Promise<void> {
     const outlivesDaemon = (): boolean => capabilitiesOf(this.plan).outlivesDaemon;
@@ -318,8 +319,13 @@ export class Cluster extends FaultShorthands {
           requireMounts(this.plan);
         }
         requireEtcd(this.plan);
+        const removedPath = findRemovedDaemonPath(this.#state);
+        const reason =
+          removedPath === undefined
+            ? 'which an older release of Corral started'
+            : `because ${removedPath} has been removed`;
         const text =
-          `replacing the daemon of "${this.name}", which an older release of Corral started: ` +
+          `replacing the daemon of "${this.name}", ${reason}: ` +
           `faults are healed, and the nodes ${outlivesDaemon() ? 'keep running' : 'restart with their data'}`;
         onProgress?.({ kind: 'warning', text });
       },

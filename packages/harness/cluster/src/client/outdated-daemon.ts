@@ -1,8 +1,10 @@
-// Stops the daemon of an older release, so that a daemon of this release can take its place.
+// Stops an outdated daemon, so that a new one can take its place. A daemon is outdated if it is of an older
+// release, or if its Node binary or its installation has been removed.
 import { join } from 'node:path';
 import { daemonLock, tryOrUndefined } from '@corral/kit';
 import { mayBeListening } from '@corral/kit/internal';
 import { callDaemon } from '../daemon/rpc/call-daemon.js';
+import { findRemovedDaemonPath } from '../daemon/rpc/daemon-paths.js';
 import { rethrowAbandonedWait } from '../daemon/rpc/daemon-wait.js';
 import { findDaemonPid } from '../daemon/rpc/liveness.js';
 import { isOutdatedSecret } from '../daemon/rpc/revision.js';
@@ -50,7 +52,7 @@ export async function replaceOutdatedDaemon(
  * `corral down`.
  */
 export async function waitForOutdatedDaemon(state: ClusterState): Promise<void> {
-  if (hasOutdatedSecret(state)) await isShuttingDown(state).catch(rethrowAbandonedWait);
+  if (hasOutdatedDaemon(state)) await isShuttingDown(state).catch(rethrowAbandonedWait);
 }
 
 /**
@@ -62,9 +64,9 @@ export async function withReplacementLock(
   work: () => Promise<void>,
 ): Promise<void> {
   const lock = daemonLock(join(state.dir, 'replacement'));
-  // Skip locking only if the daemon's secret is current and nobody holds the lock. The secret alone does not
-  // prove that a replacement is over, because the new daemon writes it before the cluster is back.
-  if (!hasOutdatedSecret(state) && !(await mayBeListening(lock.socketPath))) return work();
+  // Skip locking only if the daemon is current and nobody holds the lock. A current daemon alone does not
+  // prove that a replacement is over, because the new daemon starts before the cluster is back.
+  if (!hasOutdatedDaemon(state) && !(await mayBeListening(lock.socketPath))) return work();
   return holdReplacementLock(state, work);
 }
 
@@ -83,17 +85,19 @@ export async function holdReplacementLock(
   }
 }
 
-export function hasOutdatedSecret(state: ClusterState): boolean {
-  return tryOrUndefined(() => isOutdatedSecret(state.secret())) ?? false;
+/** Whether the most recently started daemon is outdated. That daemon may have exited since. */
+export function hasOutdatedDaemon(state: ClusterState): boolean {
+  const isOlderRelease = tryOrUndefined(() => isOutdatedSecret(state.secret())) ?? false;
+  return isOlderRelease || findRemovedDaemonPath(state) !== undefined;
 }
 
 /** Returns the PID of the cluster's daemon if the daemon is outdated and is not already shutting down. */
 async function findOutdatedDaemon(state: ClusterState): Promise<number | undefined> {
-  if (!hasOutdatedSecret(state)) return undefined;
-  // Read the secret again after this call, because a starting daemon listens before it writes its new secret.
+  if (!hasOutdatedDaemon(state)) return undefined;
+  // Check again after this call, because a starting daemon listens before it writes its secret and its paths.
   // A daemon that responds with an error is still replaced. A suspended daemon is not replaced, because it
   // would act on SIGTERM only later, when no command is left to start its successor.
   const isExiting = await isShuttingDown(state).catch(rethrowAbandonedWait);
-  if (isExiting || !hasOutdatedSecret(state)) return undefined;
+  if (isExiting || !hasOutdatedDaemon(state)) return undefined;
   return findDaemonPid(state.dir);
 }

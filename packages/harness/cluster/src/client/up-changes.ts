@@ -32,7 +32,7 @@ import { deploySettings } from './rollouts.js';
 import { moveProject, planMove } from './move-project.js';
 import { selectNodesToStart } from '../daemon/controller/down-nodes.js';
 import { listJoinedContainers, rejoinContainers } from './client-network.js';
-import { hasOutdatedSecret } from './outdated-daemon.js';
+import { hasOutdatedDaemon } from './outdated-daemon.js';
 import { planMountRepairs, repairMounts } from './stale-mounts.js';
 
 type Observer = Pick<UpOptions, 'onProgress' | 'signal'>;
@@ -248,9 +248,7 @@ async function planRollout(
   const steps: (Step & { readonly isNeeded?: boolean })[] = [
     {
       changes: [
-        ...(hasOutdatedSecret(state) && !state.isTemporary
-          ? ['replace the daemon of an older release']
-          : []),
+        ...(hasOutdatedDaemon(state) && !state.isTemporary ? ['replace the outdated daemon'] : []),
         ...downNodes.map(({ name }) => `start ${name}`),
       ],
       // Run this step even without changes, because `start` also waits for a boot in progress and reports

@@ -37,6 +37,7 @@ import { ClusterState } from '../model/state/cluster-state.js';
 import { dispatchCall, parseCallName } from './rpc/calls.js';
 import type { CallHandlers, DaemonCalls } from './rpc/calls.js';
 import { serveControlSocket } from './rpc/control-socket.js';
+import { recordDaemonPaths } from './rpc/daemon-paths.js';
 import type { Warn } from '../model/runtime/stop-node.js';
 import { findInstallation, installationFingerprint } from '../model/installation/installation.js';
 import { hashStoreCode } from '../model/installation/store-code.js';
@@ -439,6 +440,7 @@ async function main(): Promise<void> {
   });
   onTerminate = () => exitDaemon(terminated, true);
   const { secret } = await serveControlSocket(state, handleCall);
+  recordDaemonPaths(state, [process.execPath, findInstallation().keeper]);
   exitLog.markStarted();
   logLimiter = new LogLimiter({ state, clock: systemClock, logger });
   await openDashboard();

@@ -106,6 +106,11 @@ export class ClusterState {
     return join(this.dir, 'members.json');
   }
 
+  /** The path of the file that lists the Node binary and the entry point of the most recently started daemon. */
+  get daemonPathsFile(): string {
+    return join(this.dir, 'daemon-paths.json');
+  }
+
   /** The path of the file that says from which sources the programs were built when the nodes booted. */
   get buildRecordsFile(): string {
     return join(this.dir, 'build-records.json');
