@@ -16,7 +16,7 @@ import {
 import type { Failure, Rpc } from '@corral/v3-protocol';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
 import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
-import { connectTls } from '@corral/kit/internal';
+import { connectTls, runAfterIo } from '@corral/kit/internal';
 import { HttpTransport, toTlsOptions } from '../http-transport.js';
 import type {
   ConnectionOptions,
@@ -80,7 +80,10 @@ export class GrpcTransport implements Transport {
     this.#http.close();
     for (const session of this.#sessions.values()) {
       void session.then((resolved) => {
-        if (typeof resolved === 'object' && 'destroy' in resolved) resolved.destroy();
+        // A caller that has awaited a response is still inside the session's callback, and Node 20 corrupts
+        // its heap if the session is destroyed there.
+        if (typeof resolved === 'object' && 'destroy' in resolved)
+          runAfterIo(() => resolved.destroy());
       });
     }
     this.#sessions.clear();

@@ -159,3 +159,22 @@ it('fails a call after its timeout', async () => {
     /no response within \d+ ms/,
   );
 });
+
+it('does not destroy its session while Node is delivering responses', async () => {
+  const event = rpcs.watch.response.encode({ header: { revision: 1 } });
+  const streams: ServerHttp2Stream[] = [];
+  // Respond to both streams at once, so that the client receives the responses in one read.
+  const url = await startMember((stream) => {
+    if (streams.push(stream) === 2) for (const each of streams) respond(each, [event]);
+  });
+  const caller = createCaller(url);
+  const readAndClose = async (): Promise<unknown> => {
+    for await (const { header } of caller.stream(url, 'watch', {})) {
+      caller.close();
+      return header?.revision;
+    }
+    return undefined;
+  };
+
+  expect(await Promise.all([readAndClose(), readAndClose()])).toEqual([1, 1]);
+});
