@@ -15,17 +15,19 @@ import type { Options } from './options.js';
 export type ConnectDependencies = {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly clock: Clock;
+  /** The request timeout. A read divides it among the endpoints. */
+  readonly timeoutMs?: number;
   /** Receives warnings, and the request trace that -debug enables. */
   readonly stderr: (text: string) => void;
 };
 
-/** The request timeout, which is long enough to outlast a leader election. */
-const timeoutMs = 5_000;
+/** This is long enough to outlast a leader election. */
+const defaultTimeoutMs = 5_000;
 
 /** Throws TlsFilesError if the certificate files are unusable. */
 export function connect(
   options: Options,
-  { environment, clock, stderr }: ConnectDependencies,
+  { environment, clock, stderr, timeoutMs = defaultTimeoutMs }: ConnectDependencies,
 ): EtcdClient {
   const files = {
     caFile: options.get('etcd-cafile'),

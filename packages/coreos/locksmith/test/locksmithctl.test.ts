@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Io } from '../src/locksmithctl/context.js';
 import { locksmithctl } from './support/locksmithctl.js';
 import type { RunResult } from './support/locksmithctl.js';
-import { lockRoot, lockKey, useCluster } from './support/cluster.js';
+import { lockRoot, lockKey, timeoutMs, useCluster } from './support/cluster.js';
 
 const cluster = useCluster();
 
@@ -277,7 +277,7 @@ describe('options', () => {
     await cluster().client.auth.setPassword('root', 'secret');
     await cluster().client.auth.enable();
     const credentials = { username: 'root', password: 'secret' };
-    const root = new EtcdClient({ endpoints: cluster().urls, ...credentials });
+    const root = new EtcdClient({ endpoints: cluster().urls, timeoutMs, ...credentials });
     onTestFinished(async () => {
       await root.auth.disable();
       root.close();
@@ -297,7 +297,7 @@ describe('connection errors', () => {
     // Speed up the clock, so that the request times out quickly.
     const clock = { ...systemClock, now: () => systemClock.now() * 50 };
 
-    const result = await locksmithctl(['-endpoint', url, 'status'], { clock });
+    const result = await locksmithctl(['-endpoint', url, 'status'], { clock, timeoutMs: 5_000 });
 
     expect(result).toMatchObject({ code: 1, stdout: '' });
     expect(result.stderr).toBe(

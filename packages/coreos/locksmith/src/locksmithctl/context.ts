@@ -1,12 +1,10 @@
 // The dependencies that are passed to locksmithctl's commands.
-import type { Clock, Prng } from '@corral/kit';
+import type { Prng } from '@corral/kit';
+import type { ConnectDependencies } from '../connect.js';
 import type { RebootLock } from '../reboot-lock.js';
 
-export type Io = {
+export type Io = ConnectDependencies & {
   readonly stdout: (text: string) => void;
-  readonly stderr: (text: string) => void;
-  readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly clock: Clock;
   readonly prng: Prng;
   readonly signal: AbortSignal;
   readonly isRoot: boolean;

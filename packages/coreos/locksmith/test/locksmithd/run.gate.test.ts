@@ -13,7 +13,7 @@ import { readSettings } from '../../src/locksmithd/settings.js';
 import { runLocksmithd } from '../../src/locksmithd/run.js';
 import type { Io } from '../../src/locksmithd/run.js';
 import { saveStatus } from '../../src/status-file.js';
-import { useCluster } from '../support/cluster.js';
+import { timeoutMs, useCluster } from '../support/cluster.js';
 
 const cluster = useCluster();
 const needRebootStatus = {
@@ -55,6 +55,7 @@ function startLocksmithd(
     logger: log,
     statusFile,
     clock: systemClock,
+    timeoutMs,
     prng: randomPrng(),
     signal: stopController.signal,
     machineId: () => 'self',
@@ -243,7 +244,7 @@ describe('locksmithd strategies', () => {
     const withEtcd = startLocksmithd({ ...environment, LOCKSMITHD_ENDPOINT });
     const withoutEtcd = startLocksmithd(
       { ...environment, LOCKSMITHD_ENDPOINT: await connectionRefusedUrl() },
-      { clock },
+      { clock, timeoutMs: 5_000 },
     );
 
     for (const { statusFile } of [withEtcd, withoutEtcd]) saveStatus(statusFile, needRebootStatus);

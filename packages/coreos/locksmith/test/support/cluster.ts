@@ -16,6 +16,9 @@ export type TestCluster = {
   readonly readValue: (key: string) => Promise<string | undefined>;
 };
 
+/** Longer than any test may take, so that no result depends on how fast the members respond. */
+export const timeoutMs = 3_600_000;
+
 export const lockRoot = '/coreos.com/updateengine/rebootlock';
 /** The key of the lock for machines without a group. */
 export const lockKey = `${lockRoot}/semaphore`;
@@ -30,7 +33,7 @@ export function useCluster(): () => TestCluster {
     const ports = await freePorts(3);
     members = await Promise.all(ports.map((_, i) => startClusterMember(dir, ports, i)));
     const urls = members.map(({ clientUrls }) => clientUrls[0] ?? '');
-    const client = new EtcdClient({ endpoints: urls });
+    const client = new EtcdClient({ endpoints: urls, timeoutMs });
     const readValue: TestCluster['readValue'] = async (key) =>
       (await client.keys.get(key, { quorum: true })).node.value;
     cluster = { urls, client, readValue };

@@ -2,6 +2,7 @@
 import { seededPrng, systemClock } from '@corral/kit';
 import type { Io } from '../../src/locksmithctl/context.js';
 import { runLocksmithctl } from '../../src/locksmithctl/run.js';
+import { timeoutMs } from './cluster.js';
 
 export type RunResult = {
   readonly code: number;
@@ -23,6 +24,7 @@ export async function locksmithctl(
     stderr: (text) => void (stderr += text),
     environment: {},
     clock: systemClock,
+    timeoutMs,
     prng: seededPrng(1),
     signal: new AbortController().signal,
     isRoot: true,
