@@ -1,5 +1,5 @@
 // Connects the CLI to the Node process: its streams, terminal, signals and exit code.
-import { errorMessage, readRawArgs } from '@corral/kit';
+import { errorMessage, readRawArgs, systemErrorCode } from '@corral/kit';
 import { processWaits } from '@corral/kit/internal';
 import { stateHome } from './context/context.js';
 import type { Context } from './context/context.js';
@@ -51,6 +51,16 @@ function readArgsOrExit(): readonly string[] {
   }
 }
 
+function readCwdOrExit(): string {
+  try {
+    return process.cwd();
+  } catch (error) {
+    if (systemErrorCode(error) !== 'ENOENT') throw error;
+    stderr.write('corral: the working directory has been deleted: change to another directory\n');
+    return process.exit(2);
+  }
+}
+
 async function main(): Promise<void> {
   const context: Context = {
     streams: {
@@ -63,7 +73,7 @@ async function main(): Promise<void> {
       columns: stdoutTty?.columns ?? stderrTty?.columns,
     }),
     ends: { stdin, stdout, stderr, onSignal: interrupts.forwardSignals },
-    folder: process.cwd(),
+    folder: readCwdOrExit(),
     environment: env,
     home: stateHome(env),
     signal: interrupts.signal,
