@@ -13,6 +13,7 @@ export { withUserPath } from './machine/user-path.js';
 export { formatSeconds } from './text/format.js';
 export { readChoice, readInteger, readPorts } from './text/option-values.js';
 export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tree.js';
+export { makeDirs } from './files/make-dirs.js';
 export { parseMountTable, readMountTable } from './files/mount-table.js';
 export type { MountEntry } from './files/mount-table.js';
 export { RotatedLog, formatDropNotice, rotateLog, toLogFiles } from './files/rotated-log.js';

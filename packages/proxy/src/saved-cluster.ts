@@ -1,16 +1,9 @@
 // The files in DATA/proxy. `cluster` holds the peer URLs in etcd's format. `cluster-id`, which etcd
 // ignores, identifies the cluster that those peers belonged to.
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  renameSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, existsSync, fsyncSync, openSync, renameSync, writeSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { CodedError, decodeText, errorMessage, readLimitedSync } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 
 const fileBytesMax = 1024 * 1024;
 
@@ -70,7 +63,7 @@ function clusterIdFile(dataDir: string): string {
 
 function replaceFile(path: string, text: string): void {
   try {
-    const firstNewDir = mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    const firstNewDir = makeDirs(dirname(path), 0o700);
     const file = openSync(`${path}.bak`, 'w', 0o600);
     try {
       writeSync(file, text);

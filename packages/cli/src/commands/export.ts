@@ -1,13 +1,14 @@
 // Implements `corral export`, which writes a cluster as deployment files for other machines. The
 // file goes to stdout, so that it can be redirected. Features that the export omits are listed on
 // stderr.
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { describeOmission, requireMountablePath, writers } from '@corral/export';
 import type { ExportedCluster, ExportedFile, Omission } from '@corral/export';
 import { ClusterError, errorMessage, escapeControls, shellQuote } from '@corral/kit';
 import { parseOptions, pickOptions } from '@corral/cluster/internal/options';
+import { makeDirs } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
@@ -169,7 +170,7 @@ function requireFilesAbsent(dir: string, files: readonly ExportedFile[]): void {
 
 function writeFiles(dir: string, files: readonly ExportedFile[]): void {
   try {
-    mkdirSync(dir, { recursive: true });
+    makeDirs(dir);
     for (const { name, text } of files) writeFileSync(join(dir, name), text, { flag: 'wx' });
   } catch (error) {
     throw cannotWriteError(dir, errorMessage(error), error);

@@ -15,6 +15,7 @@ import {
 import { renameSync, rmdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { TooLargeError, errorMessage, readLimitedSync, systemErrorCode } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import { enableUnit, isFileName, pathExists, resolveInRoot } from '@corral/units';
 import type { UnitSetup } from '@corral/units';
 import { authorizeKeys, ensureUser, resolveOwnerIds } from './accounts.js';
@@ -41,7 +42,7 @@ export function rootTarget(options: RootTargetOptions): Target {
   const { units, sshKeyName = 'coreos-cloudinit' } = options;
   validateKeySetName(sshKeyName);
   const root = resolve(options.root);
-  mkdirSync(root, { recursive: true });
+  makeDirs(root);
   if (units === undefined && isNonCoreosSystemRoot(root)) {
     const message = `${options.root} is the root of this machine, which is not a CoreOS node`;
     throw new CloudinitError('E_APPLY', `${message}: use a separate directory`);

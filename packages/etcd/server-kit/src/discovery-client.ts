@@ -6,11 +6,12 @@
 // - A member that was killed while waiting resumes waiting after a restart.
 // - After each change, the members are listed again to count them.
 // - A member that registers after the cluster is full removes its key.
-import { mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { backoff, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { isUnknownPath } from '@corral/etcd-client';
+import { makeDirs } from '@corral/kit/internal';
 import { parseInitialCluster } from './urls.js';
 import { sendDiscoveryRequest } from './discovery-http.js';
 import type {
@@ -276,7 +277,7 @@ class DiscoveryClient {
 /** The state must survive a power loss, or the member would not recognize its own registration. */
 async function saveState(path: string, state: string): Promise<void> {
   const dir = dirname(path);
-  await mkdir(dir, { recursive: true, mode: 0o700 });
+  makeDirs(dir, 0o700);
   await writeFile(`${path}.tmp`, state, { mode: 0o600 });
   await syncPath(`${path}.tmp`);
   await rename(`${path}.tmp`, path);

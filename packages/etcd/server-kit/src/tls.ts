@@ -1,10 +1,11 @@
 // Opens a process's certificate files, which are then reloaded when they change. There is one set
 // for clients and one for peers (etcd 2.3 documentation, security.md).
 import { X509Certificate } from 'node:crypto';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TlsFiles, issueCertificates, unbracketHost } from '@corral/kit';
 import type { TlsFileNames } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import type { ServerContext } from './context.js';
 import type { ListenConfig } from './settings.js';
 
@@ -93,7 +94,7 @@ export function ensureAutoTlsCertificate(options: {
   if (!isUnexpiredCertificate(certFile, now)) {
     const hosts = [...new Set(urls.map((url) => unbracketHost(new URL(url).hostname)))];
     const { server } = issueCertificates({ authorityName: 'etcd', hosts, now, days });
-    mkdirSync(dir, { recursive: true, mode: 0o700 });
+    makeDirs(dir, 0o700);
     // Sync the key before the certificate. Otherwise a power loss could leave a damaged key next to a valid
     // certificate, and the next start would reuse both.
     writeFileSync(keyFile, server.key, { mode: 0o600, flush: true });

@@ -1,11 +1,12 @@
 // Atomic replacement of files that other programs may read at any time.
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { makeDirs } from './make-dirs.js';
 
 /** Writes a file atomically, so that readers see either the old text or the new. Creates the parent directory. */
 export function replaceFile(path: string, text: string | Buffer): void {
   const tempPath = join(dirname(path), `.${basename(path)}.${process.pid}`);
-  mkdirSync(dirname(path), { recursive: true });
+  makeDirs(dirname(path));
   writeFileSync(tempPath, text);
   renameSync(tempPath, path);
 }

@@ -1,8 +1,9 @@
 // Gives one process at a time exclusive use of a data directory. It takes two locks: a
 // `DirectoryLock`, which works across containers, and the PID-based lock that older Corral versions
 // check.
-import { mkdirSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeDirs } from '@corral/kit/internal';
 import { acquireDirectoryLock, removeStaleMarker } from './directory-lock.js';
 import type { DirectoryLock } from './directory-lock.js';
 import { inspectDataDir, acquirePidLock, spacePollIntervalMs } from './data-dir.js';
@@ -85,7 +86,7 @@ async function lockDirs(
 /** Creates the directory and returns its device and inode numbers, which identify it regardless of the path. */
 function ensureDir(dir: string): string {
   try {
-    mkdirSync(dir, { recursive: true, mode: 0o700 });
+    makeDirs(dir, 0o700);
     const { dev, ino } = statSync(dir);
     return `${dev}:${ino}`;
   } catch (error) {

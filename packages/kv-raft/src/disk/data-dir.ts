@@ -1,9 +1,10 @@
 // Inspects and locks a data directory, creates a new member in it, and reopens an existing one. The
 // layout matches etcd's: member/wal and member/snap, with mode 0700.
-import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemErrorCode } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import type { Entry, HardState } from '@corral/raft';
 import { catchUpBytesMax, catchUpEntries } from './storage.js';
 import type { Identity, RecoveredState, StorageMetrics } from './storage.js';
@@ -122,7 +123,7 @@ export function rejectLostMember(dataDir: string): void {
 export function acquirePidLock(options: DataDirOptions): { release(): void } {
   const { dataDir, logger, pid } = options;
   try {
-    mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+    makeDirs(dataDir, 0o700);
   } catch (error) {
     throw accessError('create', dataDir, error);
   }

@@ -1,12 +1,13 @@
 // Imports data from a real etcd or from Corral to seed a new cluster. All of the data is read and
 // summarized before the cluster is created. It is then written as a single copy from which all
 // members start.
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseReader } from '@corral/v3-protocol';
 import { errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import type { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { usersPath } from '../auth/auth-data.js';
 import { keysPrefix } from '../member/common/backend.js';
@@ -55,7 +56,7 @@ const alarmNames: readonly string[] = ['NONE', 'NOSPACE', 'CORRUPT'];
 /** Reads a snapshot, or the data directory of a stopped member. Rejects with EtcdDataError. */
 export async function importData(path: string, deps: Dependencies): Promise<ImportedData> {
   // The temp directory may not exist yet in a container.
-  mkdirSync(tmpdir(), { recursive: true });
+  makeDirs(tmpdir());
   const workDir = mkdtempSync(join(tmpdir(), 'corral-data-'));
   try {
     const dataPath = await locateImportSource(path, workDir);

@@ -3,7 +3,7 @@
 // cluster. All members restore from the same source, so they start with the same state.
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { removeTree } from '@corral/kit/internal';
+import { makeDirs, removeTree } from '@corral/kit/internal';
 import type { Clock, Logger } from '@corral/kit';
 import { planNewCluster } from '../bootstrap/plan.js';
 import type { ServerConfig } from '../config/config.js';
@@ -76,7 +76,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Identity
 /** Returns whether this call created `dir`. Taking the lock reports any failure. */
 function createDir(dir: string): boolean {
   try {
-    mkdirSync(dirname(dir), { recursive: true, mode: 0o700 });
+    makeDirs(dirname(dir), 0o700);
     mkdirSync(dir, { mode: 0o700 });
     return true;
   } catch {

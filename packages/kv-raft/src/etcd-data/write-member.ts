@@ -1,12 +1,13 @@
 // Writes the data directory for one member of a new cluster of real etcd servers (3.4 or later), as
 // `etcdutl snapshot restore` would. It contains a log that adds the members, a snapshot of the
 // membership, and the v3 database.
-import { mkdir, open, writeFile } from 'node:fs/promises';
+import { open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatMemberJson } from '@corral/v3-protocol';
 import type { StoredMember } from '@corral/v3-protocol';
 import { extendCrc32c } from '@corral/kit';
 import type { Clock } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import { buildDatabaseFile } from '../api/v3/machine/snapshot-file.js';
 import { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { segmentName } from '../disk/segment.js';
@@ -45,7 +46,7 @@ export async function writeEtcdMember(
     string,
     string,
   ];
-  for (const dir of [wal, snap]) await mkdir(dir, { recursive: true, mode: 0o700 });
+  for (const dir of [wal, snap]) makeDirs(dir, 0o700);
   const node = members.find(({ name }) => name === localName)?.id ?? 0n;
   const cluster = BigInt(`0x${clusterId(members.map(({ id }) => id.toString(16)))}`);
   const position = { index: members.length, term: bootstrapTerm };

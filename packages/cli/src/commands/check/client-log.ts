@@ -1,8 +1,9 @@
 // Writes the output of the user's programs. A log that outgrows its limit loses its middle, because the start shows the setup, and the
 // end shows the failure.
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { tryOrUndefined } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 
 const omissionMark = Buffer.from('\n[the middle of the log was omitted]\n');
 
@@ -11,7 +12,7 @@ export function openClientLog(path: string, bytesMax = 16 * 1024 ** 2): (chunk: 
   let bytes = 0;
   return (chunk) => {
     tryOrUndefined(() => {
-      mkdirSync(dirname(path), { recursive: true });
+      makeDirs(dirname(path));
       appendFileSync(path, chunk);
       bytes += chunk.length;
       if (bytes <= bytesMax) return;

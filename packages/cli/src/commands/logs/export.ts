@@ -1,8 +1,9 @@
 // Implements `corral logs --export`, which saves a cluster's logs, events and status in a directory.
-import { appendFileSync, mkdirSync, readdirSync } from 'node:fs';
+import { appendFileSync, readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { exportLogs } from '@corral/cluster/internal';
 import { ClusterError, errorMessage } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import { printErr, printOut } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
 import { extractClusterName, selectCluster } from '../../options/select-cluster.js';
@@ -64,7 +65,7 @@ export async function runLogExport(
  */
 function withDirectory<T>(dir: string, action: () => T): T {
   try {
-    mkdirSync(dir, { recursive: true, mode: 0o700 });
+    makeDirs(dir, 0o700);
     return action();
   } catch (error) {
     throw new ClusterError('E_FAILED', `cannot export logs to ${dir}: ${errorMessage(error)}`, {

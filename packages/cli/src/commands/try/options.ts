@@ -1,5 +1,5 @@
 // Parses and validates the flags of `corral try` before any cluster boots.
-import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import { readAccepted, parseFaultId } from '@corral/fault-search';
@@ -8,6 +8,7 @@ import { selectProtocolName, checkBootFlags } from '@corral/test-environment/int
 import type { SearchFlags } from '@corral/test-environment/internal';
 import { requestFaultKinds } from '@corral/fault-proxy';
 import type { RequestFault, RequestFaultKind } from '@corral/fault-proxy';
+import { makeDirs } from '@corral/kit/internal';
 import type { Context } from '../../context/context.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
@@ -116,7 +117,7 @@ function prepareReportPath(
   if (name === undefined) return undefined;
   const path = resolve(cwd, name);
   try {
-    mkdirSync(dirname(path), { recursive: true });
+    makeDirs(dirname(path));
     accessSync(dirname(path), constants.W_OK);
     if (!existsSync(path) || statSync(path).isFile()) return path;
   } catch (error) {

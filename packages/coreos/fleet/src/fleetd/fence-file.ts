@@ -1,10 +1,11 @@
 // Saves the start of the fence's countdown to a file, so that a restarted fleetd can resume it. The
 // file is under /run, so a reboot clears it along with the units. The time is stored as system
 // uptime, because the wall clock can jump.
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessage } from '@corral/kit';
 import type { Logger } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import type { FenceStorage } from '../agent/fence.js';
 
 const digitsMax = 16;
@@ -34,7 +35,7 @@ export class FenceFile implements FenceStorage {
   keep(ageMs: number): void {
     try {
       const isNew = !existsSync(this.#path);
-      if (isNew) mkdirSync(dirname(this.#path), { recursive: true });
+      if (isNew) makeDirs(dirname(this.#path));
       // Overwrite in place. Truncation makes ext4 flush the file, and a crash could leave it empty.
       const text = `${String(Math.floor(this.#uptimeMs() - ageMs)).padStart(digitsMax)}\n`;
       writeFileSync(this.#path, text, { flag: isNew ? 'w' : 'r+' });

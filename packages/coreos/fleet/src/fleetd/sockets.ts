@@ -1,11 +1,12 @@
 // The sockets on which fleetd serves its clients. These are passed by systemd or, on nodes without
 // systemd, named in a setting.
-import { mkdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
 import { errorMessage } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import { FleetError } from '../model/errors.js';
 import type { Environment } from './settings.js';
 import { withBrowserGuard } from './browser-guard.js';
@@ -67,7 +68,7 @@ async function listen(handler: RequestListener, listenAddress: ListenAddress): P
  * Throws if another program is still listening there.
  */
 async function removeStaleSocket(path: string): Promise<void> {
-  mkdirSync(dirname(path), { recursive: true });
+  makeDirs(dirname(path));
   const isInUse = await new Promise<boolean>((resolve) => {
     const socket = connect(path);
     socket.once('connect', () => resolve(true)).once('error', () => resolve(false));
