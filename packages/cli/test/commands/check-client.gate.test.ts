@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { evaluateHistory } from '@corral/cluster/check';
+import { runAfterIo } from '@corral/kit/internal';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
@@ -13,11 +14,9 @@ import type { RunResult } from '../run-cli.js';
 vi.setConfig({ testTimeout: 300_000 });
 
 const home = createTempHome(afterAll);
+const command = ['check', 'run', '--client', 'node client.mjs', '--clients', '1', '--rate', '50'];
 const check = (...args: readonly string[]): Promise<RunResult> =>
-  runInProcess(
-    ['check', 'run', '--client', 'node client.mjs', '--clients', '1', '--rate', '50', ...args],
-    { home },
-  );
+  runInProcess([...command, ...args], { home });
 const read = (path: string): string => readFileSync(join(home, path), 'utf8');
 
 const server = `const ids = [];
@@ -69,24 +68,26 @@ it('reduces a loss to one fault, keeps the evidence, and removes its cluster', a
   const { port } = holder.address() as AddressInfo;
   writeFileSync(join(home, 'fixed.yaml'), read('corral.yaml').replace('8000', `${port}:8000`));
 
-  const { code, stdout, stderr } = await check(
-    '--config',
-    'fixed.yaml',
-    '--schedule',
-    'faults.json',
-    '--shrink-time',
-    '4m',
-    '--out',
-    'lost',
-  );
+  // Each rerun boots a cluster, so press Ctrl-C once the first has been counted. check-reduction tests a whole
+  // search without clusters.
+  const interruption = new AbortController();
+  const onStderr = (text: string): void => {
+    if (text.includes('reproduced')) runAfterIo(() => interruption.abort());
+  };
+  const args = '--config fixed.yaml --schedule faults.json --shrink-time 1h --out lost'.split(' ');
 
+  const { code, stdout, stderr } = await runInProcess([...command, ...args], {
+    home,
+    onStderr,
+    signal: interruption.signal,
+  });
   const kept = await check('--config', 'fixed.yaml', '--keep-ports');
 
   expect(kept.stderr).toMatch(new RegExp(`E_PORT_TAKEN.*${port}`));
   expect(stderr).toContain(`drops the fixed host ports of w1=${port}:8000`);
   expect(code, stdout + stderr).toBe(9);
   expect(stdout).toMatch(/^FAIL {2}\d+ of \d+ acknowledged writes were lost/);
-  expect(stdout).toMatch(/\n smallest schedule +kill-unit w1, which failed in 3 of 3 reruns\n/);
+  expect(stdout).toMatch(/\n smallest schedule +kill-unit w1, which failed in 1 of 1 rerun;/);
   expect(stdout).toMatch(/\n faults +pause 1, kill-unit 1, .*\n not covered /);
   expect(JSON.parse(read('lost/schedule.json'))).toEqual({ version: 1, rounds });
   expect(JSON.parse(read('lost/smallest/schedule.json'))).toEqual({
