@@ -57,7 +57,8 @@ async function send(url: string, method: string, body?: object, user?: string): 
 }
 
 beforeAll(async () => {
-  await corralOk(`up ${name}`);
+  // On a busy machine, a password hash of the default cost can take longer than etcdctl's timeout.
+  await corralOk(`up ${name} --set bcrypt-cost=4`);
   urls = /ETCD_ENDPOINTS=(\S+)/.exec(await corralOk('env'))![1]!.split(',');
   workerUrl = (await status()).nodes.at(-1)!.doorUrls![0]!;
 });
