@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { withSmallSnapshots } from '../../src/client/check/small-snapshots.js';
 import type { ClusterSpec } from '../../src/model/plan/cluster-plan.js';
+import { makePlan } from '../../src/model/planner/plan.js';
 
 describe('withSmallSnapshots', () => {
   it("sets the interval and the retention for Corral's etcd", () => {
@@ -42,4 +43,24 @@ describe('withSmallSnapshots', () => {
     const set = { 'snapshot-count': 7, ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES: 3 };
     expect(withSmallSnapshots({ set })).toEqual({ set });
   });
+});
+
+it("gives only n2's plan the long interval", () => {
+  const settings = { snapshotCount: 40, retainedEntries: 700, longLogSnapshotCount: 10_000 };
+  const spec: ClusterSpec = {
+    name: 'x',
+    central: 3,
+    workers: 0,
+    cloudConfigs: {},
+    ignoreUnknown: false,
+  };
+  const allocation = { number: 7, discoveryPort: 4000, token: 't', createdAt: '' };
+
+  const { nodes } = makePlan(withSmallSnapshots(spec, settings), allocation).plan;
+
+  expect(nodes.map(({ environment }) => environment['ETCD_SNAPSHOT_COUNT'])).toEqual([
+    '40',
+    '10000',
+    '40',
+  ]);
 });
