@@ -1,24 +1,17 @@
 // The check that runs if no workload, API or fault is chosen. It uses every API, with registers,
 // watches and leases, through every member and worker.
 import type { History } from '@corral/history-checker';
-import { Audit } from '../audit/audit.js';
-import type { AuditOptions } from '../audit/context.js';
 import type { Layout } from '../engine/layout.js';
 import { requireMatchingLayout } from '../engine/parse-schedule.js';
 import { planReplay } from '../engine/runner.js';
-import { fixedClientSettings } from '../engine/settings.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { NamedStep } from '../engine/target.js';
 import type { ApiName } from '../store/store-apis.js';
 import type { StoreAddress, WorkloadOptions } from '../workload/options.js';
 import type { RecordingClient } from '../workload/recording-client.js';
 import type { BreakableCluster } from './checked-cluster.js';
-import {
-  listSequences,
-  mayCompactContinually,
-  planDefaultRounds,
-  toNamedStep,
-} from './default-schedule.js';
+import { createAudit, defaultCheckRate } from './default-audit.js';
+import { listSequences, planDefaultRounds, toNamedStep } from './default-schedule.js';
 import type { ScheduleOptions } from './default-schedule.js';
 import { createEtcdTarget } from './etcd-target.js';
 import type { EtcdCluster } from './etcd-target.js';
@@ -61,12 +54,6 @@ type DefaultCheckCluster = BreakableCluster &
   SequenceCluster & {
     recordingClient(options: { readonly apis: readonly ApiName[] }): RecordingClient;
   };
-
-/**
- * The default request rate of all clients together, per second. Without a limit, the clients would starve the
- * members on a small machine.
- */
-const defaultCheckRate = 300;
 
 /**
  * The request timeout of most clients. It is shorter than an election, so that the clients keep probing their
@@ -178,41 +165,6 @@ export async function runDefaultCheck(
   } finally {
     await Promise.all([client.halt(), audit.halt()]);
   }
-}
-
-/** `gaps` are the entries of `notCovered` for what the audit has to leave out on this cluster. */
-function createAudit(
-  options: DefaultCheckOptions,
-  hooks: Pick<AuditOptions, 'directory' | 'mayCompact' | 'onViolation'>,
-): { readonly audit: Audit; readonly gaps: readonly string[] } {
-  const { apis, settings, schedule, isRealEtcd = false, rate = defaultCheckRate } = options;
-  const rounds = schedule?.rounds ?? [];
-  const compacts =
-    mayCompactContinually(options) && rounds.every(({ step }) => step !== 'compaction');
-  const shiftsClocks = rounds.some(({ faults }) => faults.some(({ kind }) => kind === 'clock'));
-  // The v2 clients rely on TTLs, and on streaming watches, which skip events in a real etcd.
-  const auditedApis = apis.filter((api) => api === 'v3' || !(isRealEtcd || shiftsClocks));
-  const audit = new Audit(auditedApis, options.seed, {
-    members: options.members,
-    proxies: options.proxies,
-    settings: settings ?? fixedClientSettings,
-    retainedRevisions: compacts ? settings?.retainedRevisions : undefined,
-    isRealEtcd,
-    restartsLeases: options.restartsLeases && !shiftsClocks,
-    slowdown: Math.max(1, defaultCheckRate / rate),
-    ...hooks,
-  });
-  const gaps = [
-    ...(isRealEtcd
-      ? [
-          "the audit of v2 requests, progress notifications, lease responses and bulk requests (it is only for Corral's store)",
-        ]
-      : []),
-    ...(shiftsClocks
-      ? ['the audit of v2 requests and of leases across elections (it needs correct clocks)']
-      : []),
-  ];
-  return { audit, gaps };
 }
 
 /**

@@ -103,7 +103,10 @@ export function planDefaultRounds(options: ScheduleOptions): RoundPlan {
  * real etcd keeps that sequence, because its older releases can drop a deletion at the compacted revision from a watch
  * (etcd issue 18089).
  */
-export function mayCompactContinually({ settings, isRealEtcd }: ScheduleOptions): boolean {
+export function mayCompactContinually({
+  settings,
+  isRealEtcd,
+}: Pick<ScheduleOptions, 'settings' | 'isRealEtcd'>): boolean {
   return settings !== undefined && isRealEtcd !== true;
 }
 
