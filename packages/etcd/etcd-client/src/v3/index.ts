@@ -11,7 +11,7 @@ export type {
 } from './etcd3-client.js';
 export type { Bytes, KeyValue, Range } from './bytes.js';
 export type { CallOptions } from '../sender.js';
-export type { CallResult, Etcd3Options, RequestOf } from './caller.js';
+export type { CallResult, Etcd3Options, RequestOf, ResponseOf } from './caller.js';
 export type { Condition, Operation, OperationResult, Transaction } from './transaction.js';
 export type { WatchEvent, WatchOptions } from './watch.js';
 export type { Lease } from './lease.js';

@@ -2,8 +2,7 @@
 // clients must see each response, and it reads a stream only as fast as its consumer does.
 import { connect, constants } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
-import type { ResponseOf } from '@corral/etcd-client/internal';
-import type { RequestOf } from '@corral/etcd-client/v3';
+import type { RequestOf, ResponseOf } from '@corral/etcd-client/v3';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
 import { errorMessage, systemClock } from '@corral/kit';
 import type { Prng, Timer } from '@corral/kit';
