@@ -28,8 +28,9 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 delete process.env['FORCE_COLOR'];
 
 // A failed test prints a plain vitest command with its path, which must find the test.
-const namesMatrixFile = process.argv.some((arg) => /e2e\/tests\/faults\b/.test(arg));
-const selection = process.env['CORRAL_TESTS'] ?? (namesMatrixFile ? 'matrix' : 'all');
+const [, namedDir] = /e2e\/tests\/(engines|faults)\b/.exec(process.argv.join(' ')) ?? [];
+const selection =
+  process.env['CORRAL_TESTS'] ?? (namedDir === 'faults' ? 'matrix' : (namedDir ?? 'all'));
 const excludedGlobs = [
   '**/{node_modules,dist,dist-test}/**',
   ...excludedTestGlobs,

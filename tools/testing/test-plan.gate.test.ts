@@ -30,8 +30,11 @@ function findTier(path: string): string {
   if (/^(e2e\/tests\/failover|examples\/app)\//.test(path)) return 'gate';
   if (/^examples\/(nats|patroni)\//.test(path)) return 'nightly';
   if (path.startsWith('e2e/tests/faults/')) return 'matrix';
+  if (path.startsWith('e2e/tests/engines/')) return 'engines';
   return /^(e2e|examples)\//.test(path) ? 'slow' : 'quick';
 }
+
+const isInTier = (path: string): boolean => !['matrix', 'engines'].includes(findTier(path));
 
 it.each<[string, (path: string) => boolean]>([
   ['quick', (path) => findTier(path) === 'quick'],
@@ -40,9 +43,10 @@ it.each<[string, (path: string) => boolean]>([
   ['gate,slow', (path) => ['gate', 'slow'].includes(findTier(path))],
   ['nightly', (path) => findTier(path) === 'nightly'],
   ['unit', (path) => findTier(path) === 'quick' || path.endsWith('.unit.gate.test.ts')],
-  ['all', (path) => findTier(path) !== 'matrix'],
-  ['e2e', (path) => findTier(path) !== 'matrix' && path.startsWith('e2e/')],
+  ['all', isInTier],
+  ['e2e', (path) => isInTier(path) && path.startsWith('e2e/')],
   ['matrix', (path) => path.startsWith('e2e/tests/faults/')],
+  ['engines', (path) => findTier(path) === 'engines'],
 ])('runs each file of the selection %s once, and no other file', (selection, isSelected) => {
   const planned = listPlannedFiles(selection).map(([path]) => path);
 

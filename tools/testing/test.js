@@ -5,6 +5,7 @@
 //   npm run test:all                           every tier, which includes only a sample of the fault matrix
 //   npm run matrix                             the fault matrix, which also accepts the flags of matrix-flags.js
 //   node tools/testing/test.js gate,slow       these tiers of test-tiers.js
+//   node tools/testing/test.js engines         the tests for tools/host/other-engine.sh
 //   node tools/testing/test.js total RUN...    prints one summary for earlier runs, such as `quick gate,slow`
 //   node tools/testing/test.js durations RUN...  updates durations.json from earlier runs
 //

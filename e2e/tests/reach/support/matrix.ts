@@ -14,12 +14,17 @@ import type { Row } from './table.js';
 
 const corralBin = join(import.meta.dirname, '../../../../packages/cli/bin/corral.js');
 
-export function describeRows(rows: readonly Row[]): void {
+/** `setUp` runs once, between the boot and the first row. */
+export function describeRows(
+  rows: readonly Row[],
+  setUp?: (cluster: Cluster) => Promise<void>,
+): void {
   const central = rows.some(({ kind }) => kind === 'no-leader') ? 2 : 1;
   const it = sharedTest.extend('spec', { scope: 'file' }, createSpec(central));
 
   describe.runIf(canBoot('docker'))("a user's program under a fault", { timeout: 400_000 }, () => {
     useNodeImage();
+    if (setUp !== undefined) it.beforeAll(({ booted }) => setUp(booted), 400_000);
 
     for (const row of rows) {
       // The `cluster` fixture would reset the store, and so delete flannel's leases.

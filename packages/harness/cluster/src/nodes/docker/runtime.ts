@@ -36,7 +36,12 @@ import { ImageSharer } from './images/image-sharer.js';
 import { DockerLinks } from './links/links.js';
 import { readDelayProgram } from './links/packet-delay.js';
 import { tunnelWrapper } from './links/packet-loss.js';
-import { ensureNetwork, hasClientContainers, reconnectContainers } from './engine/network.js';
+import {
+  ensureNetwork,
+  hasClientContainers,
+  readMacAddresses,
+  reconnectContainers,
+} from './engine/network.js';
 import { requireReachableNodes } from './engine/reachability.js';
 import { renderMachineFiles } from '../machine/machine-files.js';
 import { containerDisk } from './container/container-factory.js';
@@ -131,6 +136,7 @@ export class DockerRuntime implements NodeRuntime {
       plan,
       run: async (name, script) => this.#nodes.get(name)?.runIfUp(script),
       getDelayProgram: readDelayProgram,
+      readMacAddresses: () => readMacAddresses(options.engine, options.key),
       hasClientContainers: () => hasClientContainers(options.engine, options.key, plan),
     });
   }

@@ -151,7 +151,7 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
       EndpointsConfig: {
         [resourceName(key, undefined)]: {
           IPAMConfig: { IPv4Address: node.address },
-          // Set a fixed MAC address, because the rules for link faults match on it.
+          // Request a fixed MAC address, so that the peers' link rules still match after a restart.
           MacAddress: macAddress(node.address),
           Aliases: [node.name, node.hostname, ...(node.compose?.aliases ?? [])],
         },

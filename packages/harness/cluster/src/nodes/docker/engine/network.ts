@@ -86,7 +86,8 @@ export async function reconnectContainers({ docker }: Engine, key: ClusterKey): 
       const info = await docker.getContainer(Id).inspect();
       const endpoint = info.NetworkSettings.Networks[name] as Docker.EndpointSettings;
       const { IPAMConfig, Aliases } = endpoint;
-      // A stopped container does not report its MAC address, on which the rules for link faults match.
+      // A stopped container does not report its MAC address. Docker 28.0 to 29.2 ignores the address in this
+      // request, and picks a random one at each start.
       const MacAddress = macAddress(IPAMConfig?.IPv4Address ?? '');
       await network.connect({ Container: Id, EndpointConfig: { IPAMConfig, Aliases, MacAddress } });
     }
@@ -137,6 +138,20 @@ export async function hasClientContainers(
   const info = await docker.getNetwork(resourceName(key, undefined)).inspect();
   return Object.values(info.Containers ?? {}).some(
     ({ IPv4Address }) => !IPv4Address.startsWith(`${prefix}.`),
+  );
+}
+
+/** Returns the MAC addresses of the running and paused containers on the cluster's network, by IP address. */
+export async function readMacAddresses(
+  { docker }: Engine,
+  key: ClusterKey,
+): Promise<ReadonlyMap<string, string>> {
+  const info = await docker.getNetwork(resourceName(key, undefined)).inspect();
+  return new Map(
+    Object.values(info.Containers ?? {}).map(({ IPv4Address, MacAddress }) => [
+      IPv4Address.replace(/\/\d+$/, ''),
+      MacAddress,
+    ]),
   );
 }
 

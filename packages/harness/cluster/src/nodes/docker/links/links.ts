@@ -7,7 +7,7 @@ import type { DirectedLink } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
 import { KeyedSerialQueue, advise } from '@corral/kit/internal';
 import type { Suggestion } from '@corral/kit/internal';
-import { clusterNetwork } from '../../../model/plan/addresses.js';
+import { clusterNetwork, macAddress } from '../../../model/plan/addresses.js';
 import { suggestFault } from '../../../model/status/suggest-fault.js';
 import { currentClientPorts, currentUrls } from '../../../model/store-settings/observed-store.js';
 import { hasIsolatedNetwork } from '../../../model/plan/cluster-plan.js';
@@ -34,6 +34,8 @@ export type DockerLinksOptions = {
   readonly run: (node: string, script: string) => Promise<ExecResult | undefined>;
   /** Returns the source of the program that delays packets. */
   readonly getDelayProgram: () => string;
+  /** Returns the MAC addresses that the running and paused nodes have, by IP address. */
+  readonly readMacAddresses: () => Promise<ReadonlyMap<string, string>>;
   /** Whether a container of the user has joined the cluster's network. */
   readonly hasClientContainers?: () => Promise<boolean>;
 };
@@ -58,6 +60,8 @@ export class DockerLinks {
   readonly #queuedUpdates = new Map<string, Promise<void>>();
   /** The error output of each node whose last update could not delay client containers. */
   readonly #clientDelayFailures = new Map<string, string>();
+  /** The nodes to which the engine has ever given another MAC address than the requested one. */
+  readonly #nodesWithRandomMac = new Set<string>();
   #plan: ClusterPlan;
 
   constructor(options: DockerLinksOptions) {
@@ -144,11 +148,18 @@ export class DockerLinks {
 
   /**
    * Applies the node's rules again, if it has any. Call this when the node has restarted and lost its rules,
-   * or when its published ports have changed.
+   * or when its published ports have changed. If the node's MAC address may have changed, this also updates
+   * the rules of its peers.
    */
   async reapply(node: string): Promise<void> {
-    const hasRules = [...this.#rules.keys()].some((key) => key.split('>').includes(node));
-    if (hasRules) await this.apply(node);
+    const links = [...this.#rules.keys()]
+      .map((key) => key.split('>'))
+      .filter((ends) => ends.includes(node));
+    if (links.length === 0) return;
+    await this.apply(node);
+    if (!this.#nodesWithRandomMac.has(node)) return;
+    const peers = new Set(links.flat().filter((name) => name !== node));
+    await Promise.all([...peers].map((peer) => this.apply(peer)));
   }
 
   /**
@@ -234,7 +245,7 @@ export class DockerLinks {
   async #applyNow(name: string): Promise<void> {
     const node = this.#plan.nodes.find((candidate) => candidate.name === name);
     if (node === undefined) return;
-    const rules = this.#peerRules(node);
+    const rules = await this.#addMacAddresses(this.#peerRules(node));
     const clients = this.#clientRules(node);
     // Run all scripts, even if one fails.
     const script = `failed=
@@ -267,6 +278,20 @@ exit $code`;
         ? []
         : [{ peer: peer.address, ...rules }];
     });
+  }
+
+  /**
+   * A peer that is down gets the address that Corral requests for it. On most engines, the rules then match
+   * from its first packet. On the others, `reapply` corrects them when the peer starts.
+   */
+  async #addMacAddresses(rules: readonly PeerRules[]): Promise<readonly PeerRules[]> {
+    if (rules.length === 0) return rules;
+    const observed = await this.#options.readMacAddresses();
+    const findMacAddress = (address: string): string =>
+      observed.get(address) ?? macAddress(address);
+    for (const { name, address } of this.#plan.nodes)
+      if (findMacAddress(address) !== macAddress(address)) this.#nodesWithRandomMac.add(name);
+    return rules.map((rule) => ({ ...rule, macAddress: findMacAddress(rule.peer) }));
   }
 
   #clientRules(node: NodePlan): ClientRules {

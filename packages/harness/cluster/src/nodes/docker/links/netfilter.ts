@@ -1,12 +1,16 @@
 // The types, chain names and helpers that the iptables rules of all link faults share. Does no I/O.
 // (iptables-restore(8))
-import { macAddress } from '../../../model/plan/addresses.js';
 import type { LinkRule } from '../../../model/runtime/runtime.js';
 
 /** The rules for both directions between a node and one peer, from the node's point of view. */
 export type PeerRules = {
   /** The peer's IP address. With `isHost`, it may be a CIDR block. */
   readonly peer: string;
+  /**
+   * The MAC address of a peer that is a node. Unlike the IP address, it also identifies the packets of that
+   * node's containers, which have their own IP addresses.
+   */
+  readonly macAddress?: string;
   /** The rule for packets sent to the peer, if there is one. */
   readonly out: LinkRule | undefined;
   /** The rule for packets received from the peer, if there is one. */
@@ -48,12 +52,9 @@ export function toPeerCidr({ peer }: PeerRules): string {
   return peer.includes('/') ? peer : `${peer}/32`;
 }
 
-/**
- * Returns an iptables match for the packets from the node at the address `peer`. Unlike a match on the IP
- * address, it includes the packets of that node's containers, which have their own IP addresses.
- */
-export function matchMacAddress(peer: string): string {
-  return `-m mac --mac-source ${macAddress(peer)}`;
+/** Returns an iptables match for the packets from the peer's MAC address, or none if the peer is not a node. */
+export function matchMacAddress({ macAddress }: PeerRules): readonly string[] {
+  return macAddress === undefined ? [] : [`-m mac --mac-source ${macAddress}`];
 }
 
 /** Returns input for `iptables-restore --noflush` that replaces `chains`. */

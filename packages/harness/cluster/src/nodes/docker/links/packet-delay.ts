@@ -32,7 +32,7 @@ export const delayUnavailableCode = 4;
  */
 export type ClientRules = Pick<PeerRules, 'in' | 'out'> & { readonly blocks: readonly string[] };
 
-type DelayedPeer = QueueDelay & { readonly peer: string };
+type DelayedPeer = QueueDelay & { readonly rules: PeerRules };
 
 /**
  * The iptables chain that queues the packets to delay. The `restore-rules` script in docker/node uses the
@@ -120,10 +120,11 @@ export function delayScript(
   clients: ClientRules,
   getProgram: () => string,
 ): string {
-  const peers = rules.flatMap(({ peer, in: rule }): DelayedPeer[] => {
+  const peers = rules.flatMap((peerRules): DelayedPeer[] => {
+    const { peer, in: rule } = peerRules;
     if (rule === undefined || !isDelayed(rule)) return [];
     const queue = firstQueue + Number(peer.split('.').at(-1));
-    return [{ peer, queue, delayMs: rule.delayMs, jitterMs: rule.jitterMs }];
+    return [{ rules: peerRules, queue, delayMs: rule.delayMs, jitterMs: rule.jitterMs }];
   });
   const clientDelays = listClientDelays(clients);
   if (peers.length === 0 && clientDelays.length === 0) return removalScript;
@@ -132,7 +133,7 @@ export function delayScript(
 ${getProgram()}
 END-OF-PROGRAM
 ${sendFunction}
-${formatRequest([...peers, ...clientDelays])} || { code=$?; cat ${logPath} >&2; exit $code; }
+${formatRequest([...peers.map(({ rules: _rules, ...delay }) => delay), ...clientDelays])} || { code=$?; cat ${logPath} >&2; exit $code; }
 ${restoreScript(delayTables(peers, clients))}
 [ $code = 0 ] || exit ${delayUnavailableCode}
 ${jumps.map(([table, action, parent, name]) => `${ensureRule(table, action, `${parent} -j ${name}`)} || exit 1`).join('\n')}
@@ -170,9 +171,11 @@ function delayTables(peers: readonly DelayedPeer[], clients: ClientRules): strin
       'raw',
       [chain],
       [
-        ...peers.map(({ peer, queue }) => queueRule(`-s ${peer}/32`, queue)),
+        ...peers.map(({ rules, queue }) => queueRule(`-s ${rules.peer}/32`, queue)),
         ...clientRules('-s', clientQueues.in),
-        ...peers.map(({ peer, queue }) => queueRule(matchMacAddress(peer), queue)),
+        ...peers.flatMap(({ rules, queue }) =>
+          matchMacAddress(rules).map((match) => queueRule(match, queue)),
+        ),
       ],
     ),
     formatTable(

@@ -76,9 +76,6 @@ export function filterTables(rules: readonly PeerRules[], nodeAddress: string): 
 }
 
 function matchSender(rule: PeerRules): readonly string[] {
-  const matches = [
-    `-s ${toPeerCidr(rule)}`,
-    ...(rule.isHost === true ? [] : [matchMacAddress(rule.peer)]),
-  ];
+  const matches = [`-s ${toPeerCidr(rule)}`, ...matchMacAddress(rule)];
   return matches.map((match) => `-A ${inboundChain} ${match}`);
 }

@@ -49,14 +49,11 @@ export function lossRules(rules: readonly PeerRules[], nodeAddress: string): rea
     ]),
     // Drop incoming packets from other nodes only if they are not addressed to this node itself. The sender
     // has already applied the loss to packets for the node's own address.
-    ...rules
-      .filter(({ isHost }) => isHost !== true)
-      .flatMap((rule) =>
-        randomDropRules(
-          `${inboundChain} ! -d ${nodeAddress}/32 ${matchMacAddress(rule.peer)}`,
-          rule.in,
-        ),
+    ...rules.flatMap((rule) =>
+      matchMacAddress(rule).flatMap((match) =>
+        randomDropRules(`${inboundChain} ! -d ${nodeAddress}/32 ${match}`, rule.in),
       ),
+    ),
   ];
 }
 

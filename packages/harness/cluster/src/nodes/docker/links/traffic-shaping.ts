@@ -4,11 +4,15 @@
 // Deleting a qdisc drops its packets, and TCP retransmits them only after a timeout that the slow link
 // has inflated to many seconds. So a rate limit is changed in place, and its queue is drained before
 // its class is deleted. That takes a tbf qdisc, because an htb class keeps waiting at its old rate.
-import { macAddress } from '../../../model/plan/addresses.js';
 import { device } from './netfilter.js';
 import type { PeerRules } from './netfilter.js';
 
-type LimitedPeer = { readonly id: string; readonly peer: string; readonly bytesPerSecond: number };
+type LimitedPeer = {
+  readonly id: string;
+  readonly peer: string;
+  readonly macAddress: string | undefined;
+  readonly bytesPerSecond: number;
+};
 
 /**
  * The handle of the root qdisc. It contains a letter, so it cannot collide with the peers' handles, which
@@ -24,10 +28,10 @@ const burst = '16kb';
  * replacing it drops the packets of all links for a moment. Without classes it has no effect.
  */
 export function trafficScript(rules: readonly PeerRules[], prefix: string): string {
-  const limited = rules.flatMap(({ peer, out }): LimitedPeer[] => {
+  const limited = rules.flatMap(({ peer, macAddress, out }): LimitedPeer[] => {
     if (out?.bytesPerSecond === undefined) return [];
     const bytesPerSecond = Math.max(1, Math.round(out.bytesPerSecond));
-    return [{ id: peer.slice(prefix.length + 1), peer, bytesPerSecond }];
+    return [{ id: peer.slice(prefix.length + 1), peer, macAddress, bytesPerSecond }];
   });
   return `set -e
 qdiscs=$(tc qdisc show dev ${device})
@@ -59,17 +63,19 @@ done
 ${limited.map(limitPeerScript).join('\n')}`;
 }
 
-function limitPeerScript({ id, peer, bytesPerSecond }: LimitedPeer): string {
+function limitPeerScript({ id, peer, macAddress, bytesPerSecond }: LimitedPeer): string {
   const rate = `${bytesPerSecond * 8}bit`;
   const setClass = (limit?: string): string =>
     `tc class replace dev ${device} parent ${root} classid ${root}${id} htb quantum 60000 rate ` +
     (limit === undefined ? unlimitedRate : `${limit} burst ${burst} cburst ${burst}`);
-  const addFilters = [`ip dst ${peer}/32`, `ether dst ${macAddress(peer)}`]
-    .map(
-      (match) =>
-        `tc filter add dev ${device} parent ${root} protocol ip prio ${id} u32 match ${match} flowid ${root}${id}`,
-    )
-    .join('\n');
+  const addFilter = (match: string): string =>
+    `tc filter add dev ${device} parent ${root} protocol ip prio ${id} u32 match ${match} flowid ${root}${id}`;
+  // The peer's MAC address may change while its class exists. tc prints its last four bytes as one word.
+  const ensureMacFilter =
+    macAddress === undefined
+      ? ''
+      : `tc filter show dev ${device} parent ${root} prio ${id} | grep -q '${macAddress.replaceAll(':', '').slice(4)}/ffffffff at -12' ||
+  ${addFilter(`ether dst ${macAddress}`)}`;
   // Update the rate limiter (a tbf qdisc) only if the rate has changed, because each update lets a new burst
   // through. On a kernel without tbf, limit the rate with the htb class instead.
   return `if has_qdisc 'tbf ${id}:'; then
@@ -79,6 +85,7 @@ elif echo "$classes" | grep -qx ${id}; then
 else
 ${setClass()}
 set_rate ${id} ${rate} 2>/dev/null || ${setClass(rate)}
-${addFilters}
-fi`;
+${addFilter(`ip dst ${peer}/32`)}
+fi
+${ensureMacFilter}`;
 }

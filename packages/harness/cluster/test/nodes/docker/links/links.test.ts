@@ -13,6 +13,7 @@ import { testPlan } from '../../../support/plan.js';
 
 const plan = testPlan({ name: 'plain', central: 2, runtime: 'docker' });
 const getDelayProgram = (): string => '// the delay program';
+const readMacAddresses: DockerLinksOptions['readMacAddresses'] = () => Promise.resolve(new Map());
 
 /** Returns links whose scripts run on the host, with the given shell scripts as the only programs. */
 function createLinksWithPrograms(programs: Readonly<Record<string, string>>): DockerLinks {
@@ -23,6 +24,7 @@ function createLinksWithPrograms(programs: Readonly<Record<string, string>>): Do
   return new DockerLinks({
     plan,
     getDelayProgram,
+    readMacAddresses,
     run: (_node, text) => {
       const options = { env: { PATH: binDir }, encoding: 'utf8' } as const;
       const { status, stdout, stderr } = spawnSync('/bin/sh', ['-c', text], options);
@@ -63,7 +65,7 @@ it('gives the delay program only to the receiver of a delayed link, until it is 
     [...lastScripts].flatMap(([node, script]) =>
       script.includes(getDelayProgram()) ? [node] : [],
     );
-  const links = new DockerLinks({ plan, getDelayProgram, run });
+  const links = new DockerLinks({ plan, getDelayProgram, readMacAddresses, run });
   const link = { from: 'n1', to: 'n2' };
 
   await links.setRule(link, { ...healthyLinkRule, jitterMs: 80 });
@@ -87,7 +89,7 @@ it('applies a rule that changes while an earlier update is running', async () =>
     }
     return Promise.resolve({ code: 0, stdout: '', stderr: '' });
   };
-  const links = new DockerLinks({ plan, getDelayProgram, run });
+  const links = new DockerLinks({ plan, getDelayProgram, readMacAddresses, run });
 
   await links.setRule(link, { ...healthyLinkRule, cut: true });
   await healing;
@@ -100,6 +102,7 @@ it("retries the removal of a client's packet loss if it failed", async () => {
   const links = new DockerLinks({
     plan,
     getDelayProgram,
+    readMacAddresses,
     run: () => Promise.resolve({ code: codes.shift() ?? 0, stdout: '', stderr: '' }),
   });
   const link = { from: 'client', to: 'n1' };
@@ -132,6 +135,7 @@ fi
   return new DockerLinks({
     plan,
     getDelayProgram,
+    readMacAddresses,
     run: (node, text) => {
       const env = { PATH: `${binDir}:${process.env['PATH'] ?? ''}`, ASKED: join(binDir, node) };
       const { status, stdout, stderr } = spawnSync('sh', ['-c', text], { env, encoding: 'utf8' });
@@ -183,12 +187,14 @@ it('cuts a link on a kernel without MAC matching, unless the nodes route contain
   const linksWithoutRoutes = new DockerLinks({
     plan,
     getDelayProgram,
+    readMacAddresses,
     ...kernelWithoutMacMatch(''),
   });
   const routes = '10.1.2.0/24 via 10.0.0.2';
   const linksWithRoutes = new DockerLinks({
     plan,
     getDelayProgram,
+    readMacAddresses,
     ...kernelWithoutMacMatch(routes),
   });
 
@@ -206,6 +212,7 @@ it.each([
   const links = new DockerLinks({
     plan: { ...plan, ...engineFields },
     getDelayProgram,
+    readMacAddresses,
     run: (_node, script) => {
       scripts.push(script);
       return Promise.resolve({ code: 0, stdout: '', stderr: '' });
@@ -224,6 +231,7 @@ it("gives a port that is published during a fault its own packet loss instead of
   const links = new DockerLinks({
     plan,
     getDelayProgram,
+    readMacAddresses,
     run: (_node, script) => {
       lastScript = script;
       return Promise.resolve({ code: 0, stdout: '', stderr: '' });
@@ -245,10 +253,40 @@ it('needs packet queues for a slow client link only if a client container has jo
     new DockerLinks({
       plan,
       getDelayProgram,
+      readMacAddresses,
       run: () => Promise.resolve({ code: delayUnavailableCode, stdout: '', stderr: '' }),
       hasClientContainers: () => Promise.resolve(hasContainers),
     }).setClientRule({ from: 'client', to: 'n1' }, { ...healthyLinkRule, delayMs: 50 });
 
   await expect(slowDown(false)).resolves.toBeUndefined();
   await expect(slowDown(true)).rejects.toMatchObject({ code: 'E_FAULT_UNAVAILABLE' });
+});
+
+it.each([
+  ['a cut', { cut: true }],
+  ['refused connections', { refuse: true }],
+  ['packet loss', { lossRatio: 0.5 }],
+  ['a delay', { delayMs: 50 }],
+  ['a rate limit', { bytesPerSecond: 1_000 }],
+])('matches the MAC address that a peer has for %s, also after its restart', async (_, fields) => {
+  const addresses = new Map([[plan.nodes[1]!.address, '6e:00:00:00:00:01']]);
+  const scripts = new Map<string, string>();
+  const links = new DockerLinks({
+    plan,
+    getDelayProgram,
+    readMacAddresses: () => Promise.resolve(addresses),
+    run: (node, script) => {
+      scripts.set(node, script);
+      return Promise.resolve({ code: 0, stdout: '', stderr: '' });
+    },
+  });
+  const listMatches = () => [...new Set(scripts.get('n1')?.match(/(\w\w:){5}\w\w/g))];
+
+  await links.setRule({ from: 'n1', to: 'n2' }, { ...healthyLinkRule, ...fields });
+  await links.setRule({ from: 'n2', to: 'n1' }, { ...healthyLinkRule, ...fields });
+  expect(listMatches()).toEqual(['6e:00:00:00:00:01']);
+
+  addresses.set(plan.nodes[1]!.address, '6e:00:00:00:00:02');
+  await links.reapply('n2');
+  expect(listMatches()).toEqual(['6e:00:00:00:00:02']);
 });

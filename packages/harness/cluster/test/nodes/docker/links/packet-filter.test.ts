@@ -58,7 +58,10 @@ describe('filterTables', () => {
   it("uses a peer's MAC address to match the packets that it forwards", () => {
     const combinedRule = rule({ cut: true, refuse: true, lossRatio: 0.25 });
 
-    const table = filterTables([{ peer, out: undefined, in: combinedRule }], nodeAddress);
+    const table = filterTables(
+      [{ peer, macAddress: '02:42:0a:d5:00:02', out: undefined, in: combinedRule }],
+      nodeAddress,
+    );
 
     const sender = '-m mac --mac-source 02:42:0a:d5:00:02';
     expect(

@@ -12,12 +12,14 @@ type Kernel = {
   /** The existing limit of the link to peer 2. */
   readonly bytesPerSecond?: number;
   readonly hasTbf?: boolean;
+  /** The last four bytes of the MAC address in the existing filter. */
+  readonly filteredMac?: string;
 };
 
 /** `rules` are for the packets to each peer, by its last octet. Returns the commands that changed something. */
 function runScript(
   rules: Readonly<Record<number, Partial<LinkRule>>>,
-  { bytesPerSecond, hasTbf = true }: Kernel = {},
+  { bytesPerSecond, hasTbf = true, filteredMac = '0ad50002' }: Kernel = {},
 ): readonly string[] {
   const dir = createTempDir();
   const [qdiscs, classes] =
@@ -30,6 +32,7 @@ function runScript(
   const tc = `case "$*" in
 'qdisc show'*) echo '${qdiscs}' ;;
 '-json qdisc show'*) echo '[{"kind":"tbf","handle":"2:","options":{"rate":${bytesPerSecond ?? 0},"burst":1}}]' ;;
+'filter show'*) echo '${classes && `match ${filteredMac}/ffffffff at -12`}' ;;
 *'class show'*) echo '${classes}' ;;
 *) case "$*" in *tbf*) ${hasTbf} || exit 2 ;; esac; echo "$*" >>"${dir}/log" ;;
 esac`;
@@ -38,6 +41,7 @@ esac`;
   writeFileSync(join(dir, 'log'), '');
   const peerRules = Object.entries(rules).map(([octet, rule]) => ({
     peer: `10.213.0.${octet}`,
+    macAddress: `02:42:0a:d5:00:${octet.padStart(2, '0')}`,
     out: { ...healthyLinkRule, ...rule },
     in: { ...healthyLinkRule, bytesPerSecond: 1 },
   }));
@@ -71,6 +75,14 @@ it('changes a rate limit in place, which keeps its queue', () => {
   expect(runScript({ 2: { bytesPerSecond: 1_000 } }, { bytesPerSecond: 10_000 })).toEqual([
     expect.stringMatching(/^qdisc replace parent c0:2 handle 2: tbf rate 8000bit /),
     'wake',
+  ]);
+});
+
+it("adds a filter if the peer's MAC address has changed", () => {
+  const kernel = { bytesPerSecond: 1_000, filteredMac: '12345678' };
+
+  expect(runScript({ 2: { bytesPerSecond: 1_000 } }, kernel)).toEqual([
+    expect.stringMatching(/^filter add .* ether dst 02:42:0a:d5:00:02 flowid c0:2$/),
   ]);
 });
 
