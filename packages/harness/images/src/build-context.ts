@@ -69,17 +69,23 @@ export async function writeBuildContext(
   }
   if (binary !== undefined) {
     await addExecutable(pack, 'node-binary/usr/bin/node', binary.path);
-    if (!usesRootImage(target)) {
-      for (const { path, file } of binary.libraries) await addExecutable(pack, `libs${path}`, file);
-      for (const [path, text] of Object.entries(minimalSystemFiles)) addEntry(`libs${path}`, text);
-    }
+    if (!usesRootImage(target)) await addSystemFiles(pack, 'libs', binary);
   }
   pack.finalize();
 }
 
-async function addExecutable(pack: Pack, name: string, path: string): Promise<void> {
+/** Adds what Node needs in an image that is built from scratch, below `dir`. */
+export async function addSystemFiles(pack: Pack, dir: string, binary: NodeBinary): Promise<void> {
+  for (const { path, file } of binary.libraries) await addExecutable(pack, `${dir}${path}`, file);
+  for (const [path, text] of Object.entries(minimalSystemFiles))
+    pack.entry({ name: `${dir}${path}`, mode: 0o644 }, text);
+}
+
+export async function addExecutable(pack: Pack, name: string, path: string): Promise<void> {
   // Preserve the mtime. V8's code cache, which is compiled on the host, is keyed by the size and
   // mtime of the Node binary.
   const { size, mtime } = statSync(path);
-  await pipeline(createReadStream(path), pack.entry({ name, size, mtime, mode: 0o755 }));
+  // With the default of 64 KiB, the overhead of each chunk dominates the upload of Node.
+  const content = createReadStream(path, { highWaterMark: 1024 * 1024 });
+  await pipeline(content, pack.entry({ name, size, mtime, mode: 0o755 }));
 }

@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
-import { readEngineInfo, runsInVm } from './engine/engine-info.js';
+import { readEngineInfo, runsInVm, usesContainerdStore } from './engine/engine-info.js';
 
 const mebibyte = 1_048_576;
 /** Space for Corral's programs and Node, including the unpacked build context. */
@@ -25,7 +25,8 @@ export async function checkDiskSpace(
   const info = await readEngineInfo(engine);
   if (runsInVm(info)) return;
   const { DockerRootDir: dir } = info;
-  requireFreeSpace(dir, await freeBytes(dir), imageBytes + (buildsRoot ? rootBytes : 0));
+  const copies = usesContainerdStore(info) ? 2 : 1;
+  requireFreeSpace(dir, await freeBytes(dir), copies * (imageBytes + (buildsRoot ? rootBytes : 0)));
 }
 
 export function createBuildError(

@@ -5,6 +5,9 @@ import type { Pack } from './tar.js';
 import type { Engine } from './engine/engine.js';
 import { engineErrorMessage } from './engine/engine.js';
 import type { BuildProxy } from './build-proxy.js';
+import { createTraceDecoder } from './buildkit-trace.js';
+import { readEngineInfo, usesContainerdStore } from './engine/engine-info.js';
+import { requestEngine } from './engine/request.js';
 import { hideProxyCredentials } from './proxy-variables.js';
 import { followProgress } from './progress-stream.js';
 import { createBuildError } from './disk-space.js';
@@ -24,14 +27,23 @@ export type EngineBuildOptions = {
 };
 
 const logLinesMax = 20;
+/**
+ * Selects BuildKit, for containerd's image store. There, the classic builder compares the whole file system
+ * after each step, even a LABEL, and always compresses the layers, which takes longer than the rest of a build.
+ */
+const buildKitParameters = {
+  version: '2',
+  outputs: JSON.stringify([{ Type: 'moby', Attrs: { compression: 'uncompressed' } }]),
+};
 
 /**
  * Builds and tags one image. Throws ClusterError E_IMAGE_BUILD or E_DISK_LOW. Tries to remove the partial
  * image of a failed or aborted build.
  */
 export async function buildOnEngine(engine: Engine, options: EngineBuildOptions): Promise<void> {
-  const { target, tags, proxy, signal } = options;
+  const { tags, signal } = options;
   const [primaryTag = '', ...extraTags] = tags;
+  const usesBuildKit = usesContainerdStore(await readEngineInfo(engine));
   const pack = newPack();
   // If writing the context fails, report that error. The Docker daemon's complaint about the
   // truncated context is only a consequence.
@@ -42,16 +54,11 @@ export async function buildOnEngine(engine: Engine, options: EngineBuildOptions)
   });
   const buildLog = new BuildLog(options);
   try {
-    const response = await engine.docker.buildImage(pack as unknown as NodeJS.ReadableStream, {
-      t: primaryTag,
-      target,
-      labels: { ...options.labels },
-      buildargs: { ...proxy?.variables, ...options.buildArguments },
-      ...(proxy?.usesHostNetwork === true && { networkmode: 'host' }),
-      forcerm: true,
-      ...(signal && { abortSignal: signal }),
-    });
-    await followProgress(response, ({ stream = '' }) => buildLog.append(stream));
+    const decodeTrace = createTraceDecoder();
+    const response = await requestBuild(engine, pack, options, usesBuildKit);
+    await followProgress(response, ({ stream = '', id, aux }) =>
+      buildLog.append(id === 'moby.buildkit.trace' ? decodeTrace(aux as string) : stream),
+    );
     buildLog.flush();
     await contextWritten;
   } catch (error) {
@@ -68,6 +75,27 @@ export async function buildOnEngine(engine: Engine, options: EngineBuildOptions)
     const [repo = '', tag = 'latest'] = name.split(':');
     await image.tag({ repo, tag });
   }
+}
+
+/** Bypasses dockerode's `buildImage`, which opens a gRPC session for BuildKit. Local images need none. */
+async function requestBuild(
+  engine: Engine,
+  context: Pack,
+  { target, tags, labels, buildArguments, proxy, signal }: EngineBuildOptions,
+  usesBuildKit: boolean,
+): Promise<NodeJS.ReadableStream> {
+  const query = {
+    t: tags[0],
+    target,
+    labels,
+    buildargs: { ...proxy?.variables, ...buildArguments },
+    ...(proxy?.usesHostNetwork === true && { networkmode: 'host' }),
+    forcerm: true,
+    ...(usesBuildKit && buildKitParameters),
+  };
+  const body = context as unknown as NodeJS.ReadableStream;
+  const request = { method: 'POST', path: '/build', query, body, isStream: true, signal } as const;
+  return (await requestEngine(engine, request)) as NodeJS.ReadableStream;
 }
 
 class BuildLog {

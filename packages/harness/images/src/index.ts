@@ -26,6 +26,7 @@ import {
 } from './names.js';
 import type { ImageTarget } from './names.js';
 import { needsRegistry } from './needs-registry.js';
+import { readEngineInfo, usesContainerdStore } from './engine/engine-info.js';
 import { isLinuxHost } from './engine/host-system.js';
 import { readPortableNode } from './node-binary.js';
 import type { NodeBinary } from './node-binary.js';
@@ -45,8 +46,14 @@ import {
   requireKeyring,
   rootImageReference,
 } from './root-image.js';
+import { provideNodeLayer } from './node-layer.js';
 import { contentHash, readDebianPackages, findInstallDir } from './sources.js';
-import { inspectCurrentImage, inspectImage, removeIfUntagged } from './local-images.js';
+import {
+  inspectCurrentImage,
+  inspectImage,
+  measureImage,
+  removeIfUntagged,
+} from './local-images.js';
 import type { Environment } from './tool.js';
 
 export { connectEngine } from './engine/engine.js';
@@ -213,7 +220,7 @@ async function prepareProxy(engine: Engine, options: BuildOptions): Promise<Buil
 
 async function buildImage(state: BuildState, target: ImageTarget): Promise<BuiltImage> {
   const { engine, installDir, options, base, proxy } = state;
-  const { environment, signal, setsLatest = true } = options;
+  const { environment, signal, onLine, setsLatest = true } = options;
   const hash = contentHash(target, installDir);
   const reference = `${repositoryName(target)}:${hash}`;
   const baseName = base?.name ?? 'debian';
@@ -221,7 +228,13 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
   if (existing !== undefined && (base === undefined || existing.labels[baseLabel] === baseName)) {
     if (setsLatest)
       await engine.docker.getImage(reference).tag({ repo: repositoryName(target), tag: 'latest' });
-    return { target, reference, id: existing.id, bytes: existing.bytes, cached: true };
+    return {
+      target,
+      reference,
+      id: existing.id,
+      bytes: await measureImage(engine, existing),
+      cached: true,
+    };
   }
   // Check the prerequisites first, so that a build that cannot succeed creates nothing.
   const root = usesRootImage(target) ? await planRootImage(state, target) : undefined;
@@ -232,18 +245,32 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
   const node = state.downloadedNode?.libraries === undefined ? undefined : binary?.path;
   using bundles = await openBundles(target, { installDir, node, environment, signal });
   await root?.create?.();
-  await runStep(options, `image ${target}`, reference, () =>
-    buildOnEngine(engine, {
+  await runStep(options, `image ${target}`, reference, async () => {
+    // A downloaded Node has a new mtime each time, so no later build could use its layer.
+    const nodeLayer =
+      binary !== undefined &&
+      binary === state.hostNode &&
+      usesContainerdStore(await readEngineInfo(engine))
+        ? await provideNodeLayer(engine, root?.reference, binary, { signal, onLine })
+        : undefined;
+    await buildOnEngine(engine, {
       target,
       tags: setsLatest ? [reference, `${repositoryName(target)}:latest`] : [reference],
       labels: { [imageLabel]: target, [contentLabel]: hash, [baseLabel]: baseName },
       buildArguments: {
         ...(base === undefined ? {} : { BASE: base.name }),
         ...(root === undefined ? {} : { ROOT: root.reference }),
+        ...(nodeLayer === undefined ? {} : { [root === undefined ? 'BASE' : 'ROOT']: nodeLayer }),
       },
       proxy,
       async writeContext(pack) {
-        const context = { target, installDir, bundlesDir: bundles.dir, binary, base };
+        const context = {
+          target,
+          installDir,
+          bundlesDir: bundles.dir,
+          binary: nodeLayer === undefined ? binary : undefined,
+          base,
+        };
         // The programs are read before this call returns, so the check below covers them.
         const written = writeBuildContext(pack, context);
         if (contentHash(target, installDir) === hash) return written;
@@ -252,14 +279,14 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
         throw new ClusterError('E_IMAGE_BUILD', message, { remedies: ['corral image build'] });
       },
       signal,
-      onLine: options.onLine,
-    }),
-  );
+      onLine,
+    });
+  });
   // Remove the previous image if it has no tag left. The rebuild on a different base has moved its tag to the
   // new image.
   if (existing !== undefined) await removeIfUntagged(engine, existing.id);
-  const image = await engine.docker.getImage(reference).inspect();
-  return { target, reference, id: image.Id, bytes: image.Size, cached: false };
+  const { Id: id, Size: bytes } = await engine.docker.getImage(reference).inspect();
+  return { target, reference, id, bytes: await measureImage(engine, { id, bytes }), cached: false };
 }
 
 /**

@@ -5,6 +5,7 @@ import type { Readable } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
 import { engineErrorMessage, engineStatusCode } from './engine/engine.js';
+import { readEngineInfo, usesContainerdStore } from './engine/engine-info.js';
 import { shortenImageReference } from './engine/image-reference.js';
 import { followProgress } from './progress-stream.js';
 import { contentLabel, imageLabel, imageTargets, repositoryName, rootImageName } from './names.js';
@@ -70,6 +71,19 @@ export async function inspectCurrentImage(
   if (latest?.labels[contentLabel] !== tag) return undefined;
   await engine.docker.getImage(latest.id).tag({ repo, tag });
   return latest;
+}
+
+/**
+ * Returns the size that `listImages` and `docker images` report for one of Corral's images. With containerd's
+ * image store, an inspection counts only the archives of the layers, and leaves out their unpacked copies.
+ */
+export async function measureImage(
+  engine: Engine,
+  { id, bytes }: Pick<InspectedImage, 'id' | 'bytes'>,
+): Promise<number> {
+  if (!usesContainerdStore(await readEngineInfo(engine))) return bytes;
+  const summaries = await engine.docker.listImages({ filters: { label: [imageLabel] } });
+  return summaries.find(({ Id }) => Id === id)?.Size ?? bytes;
 }
 
 export async function removeIfUntagged(engine: Engine, id: string): Promise<void> {

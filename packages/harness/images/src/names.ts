@@ -19,7 +19,7 @@ export const defaultBaseImage = 'node:24-trixie-slim';
 
 /**
  * The name of the root image, the minimal Debian that the node image is built on. It takes the
- * place of a target name in tags and labels.
+ * place of a target name in tags and labels. The images of node-layer.ts have this name too.
  */
 export const rootImageName = 'root';
 

@@ -4,6 +4,9 @@
 export type ProgressMessage = {
   readonly stream?: string;
   readonly status?: string;
+  /** Says what `aux` contains. */
+  readonly id?: string;
+  readonly aux?: unknown;
   readonly error?: string;
   /** Newer Docker daemons report an error only in this field. */
   readonly errorDetail?: { readonly message?: string };

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { checkDiskSpace, requireFreeSpace } from '../src/disk-space.js';
 import { catchClusterError } from './errors.js';
-import { FakeEngine } from './fake-engine.js';
+import { FakeEngine, containerdInfo } from './fake-engine.js';
 
 const mebibyte = 1_048_576;
 
@@ -26,6 +26,19 @@ describe('the disk space check', () => {
     const result = checkDiskSpace({ ...fake.engine, isLocal: true }, { buildsRoot: false });
 
     await expect(result).resolves.toBeUndefined();
+  });
+
+  it.each([
+    ['once with overlay2', {}, 400],
+    ["twice with containerd's image store", containerdInfo, 800],
+  ])('counts each layer %s', async (_label, info, requiredMiB) => {
+    await using fake = await FakeEngine.start({
+      'GET /info': { json: { ...info, DockerRootDir: '/proc' } },
+    });
+
+    const result = checkDiskSpace({ ...fake.engine, isLocal: true }, { buildsRoot: false });
+
+    await expect(result).rejects.toThrow(`, ${requiredMiB} MiB required`);
   });
 
   it.each([

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { buildOnEngine } from '../src/engine-build.js';
 import type { EngineBuildOptions } from '../src/engine-build.js';
 import { catchClusterError } from './errors.js';
-import { FakeEngine } from './fake-engine.js';
+import { FakeEngine, containerdInfo } from './fake-engine.js';
 
 const buildOptions: EngineBuildOptions = {
   target: 'node',
@@ -41,7 +41,7 @@ describe('building an image', () => {
 
     await buildOnEngine(fake.engine, { ...buildOptions, onLine: (line) => lines.push(line) });
 
-    const [buildRequest, tagRequest] = fake.requests;
+    const [, buildRequest, tagRequest] = fake.requests;
     expect(buildRequest!.query).toMatchObject({
       t: 'corral/node:abc',
       target: 'node',
@@ -50,6 +50,7 @@ describe('building an image', () => {
       buildargs: '{"ROOT":"corral/root:r"}',
     });
     expect(buildRequest!.query).not.toHaveProperty('pull');
+    expect(buildRequest!.query).not.toHaveProperty('version');
     expect(await listEntryNames(buildRequest!.body)).toEqual(['Dockerfile']);
     expect(tagRequest).toMatchObject({ route: 'POST /images/corral/node:abc/tag' });
     expect(tagRequest!.query).toEqual({ repo: 'corral/node', tag: 'latest' });
@@ -82,6 +83,32 @@ describe('building an image', () => {
       'useradd: no such group',
     ]);
     expect(fake.routes).toContain('DELETE /images/0123456789ab');
+  });
+
+  it("uses BuildKit without compression on containerd's image store, and reports its output", async () => {
+    const field = (number: number, ...parts: readonly (Buffer | string)[]): Buffer => {
+      const value = Buffer.concat(parts.map((part) => Buffer.from(part)));
+      return Buffer.concat([Buffer.of(number * 8 + 2, value.length), value]);
+    };
+    const pendingStep = field(1, field(3, '[2/2] COPY a /'));
+    const startedStep = field(1, field(3, '[1/2] RUN false'), field(5));
+    const stderr = field(3, Buffer.of(3 * 8, 2), field(4, 'useradd: no such group\n'));
+    const traces = [pendingStep, startedStep, stderr, startedStep].map((status) => ({
+      id: 'moby.buildkit.trace',
+      aux: status.toString('base64'),
+    }));
+    await using fake = await FakeEngine.start({
+      'GET /info': { json: containerdInfo },
+      'POST /build': { lines: [...traces, { error: 'exit code: 6' }] },
+    });
+
+    const error = await catchClusterError(() => buildOnEngine(fake.engine, buildOptions));
+
+    expect(error.details['log']).toEqual(['[1/2] RUN false', 'useradd: no such group']);
+    expect(fake.requests.find(({ route }) => route === 'POST /build')?.query).toMatchObject({
+      version: '2',
+      outputs: expect.stringContaining('"compression":"uncompressed"') as unknown,
+    });
   });
 
   it("hides a proxy's credentials, even if they arrive in two pieces", async () => {

@@ -22,6 +22,9 @@ export type FakeResponse =
   /** Closes the connection before the request body has been read. */
   | 'disconnect';
 
+/** The part of `docker info` that reveals containerd's image store. */
+export const containerdInfo = { DriverStatus: [['driver-type', 'io.containerd.snapshotter.v1']] };
+
 export class FakeEngine implements AsyncDisposable {
   readonly requests: RecordedRequest[] = [];
   /** The number of accepted connections, including those without a request. */
@@ -41,7 +44,7 @@ export class FakeEngine implements AsyncDisposable {
     };
   }
 
-  /** `responses` is keyed by "METHOD /path", optionally followed by "?path=...". Any other request gets a 404. */
+  /** `responses` is keyed by "METHOD /path", optionally followed by "?path=...". Any other request gets a 404, except `GET /info`. */
   static async start(responses: Readonly<Record<string, FakeResponse>>): Promise<FakeEngine> {
     const server = createServer();
     // Disable the idle timeout, so that only the client closes connections.
@@ -51,7 +54,7 @@ export class FakeEngine implements AsyncDisposable {
     const fake = new FakeEngine(server, (server.address() as AddressInfo).port);
     server.on('connection', () => (fake.connectionCount += 1));
     server.on('request', (request: IncomingMessage, response: ServerResponse) => {
-      void fake.#handleRequest(request, response, responses);
+      void fake.#handleRequest(request, response, { 'GET /info': { json: {} }, ...responses });
     });
     return fake;
   }

@@ -8,6 +8,7 @@ export type EngineInfo = {
   readonly DockerRootDir: string;
   readonly CgroupDriver?: string;
   readonly CgroupVersion?: string;
+  readonly DriverStatus?: readonly (readonly string[])[] | null;
   readonly KernelVersion?: string;
   readonly NCPU?: number;
   readonly MemTotal?: number;
@@ -43,6 +44,14 @@ export function runsInVm(info: EngineInfo): boolean {
  */
 export function isRootless({ SecurityOptions: options }: EngineInfo): boolean {
   return options?.includes('name=rootless') === true;
+}
+
+/**
+ * Whether the daemon keeps its images in containerd's image store, which is the default in Docker 29 and
+ * Docker Desktop. That store holds each layer twice: as an archive, and unpacked.
+ */
+export function usesContainerdStore({ DriverStatus: status }: EngineInfo): boolean {
+  return status?.some(([, value]) => value === 'io.containerd.snapshotter.v1') === true;
 }
 
 /** Returns the MAJOR.MINOR part of a kernel version. The rest is dropped, because Docker may reformat it. */
