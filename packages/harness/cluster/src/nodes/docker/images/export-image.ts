@@ -2,6 +2,7 @@
 import { Readable } from 'node:stream';
 import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
+import { requestEngine } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
 import type { HostImage } from '../layer-program/protocol.js';
 
@@ -13,7 +14,7 @@ const tailLength = 4096;
  */
 export async function exportImage<T>(
   engine: Engine,
-  { name: image, id }: Pick<HostImage, 'name' | 'id'>,
+  { name: image, id, indexId = id }: Pick<HostImage, 'name' | 'id' | 'indexId'>,
   receive: (archive: Readable) => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
@@ -28,7 +29,14 @@ export async function exportImage<T>(
     });
   };
   // Export by ID: a name without a tag would export all tags, and Podman adds a registry to names.
-  const archive = await requestArchive(engine, id, signal).catch(fail);
+  const path = `/images/${indexId}/get`;
+  // Docker may write the whole archive to its own disk before it responds, so the request needs the signal.
+  const archive = await requestEngine(engine, {
+    method: 'GET',
+    path,
+    isStream: true,
+    signal,
+  }).catch(fail);
   if (!(archive instanceof Readable)) return fail(new Error('the response is not a stream'));
   let tail = '';
   // Without the pause, the listener would consume data before `receive` pipes the stream.
@@ -44,26 +52,6 @@ export async function exportImage<T>(
   } finally {
     archive.destroy();
   }
-}
-
-/** Docker may write the whole archive to its own disk before it responds, and dockerode's `get` takes no signal. */
-function requestArchive(
-  { docker }: Engine,
-  id: string,
-  signal: AbortSignal | undefined,
-): Promise<unknown> {
-  const request = {
-    path: `/images/${id}/get`,
-    method: 'GET',
-    isStream: true,
-    statusCodes: { 200: true, 500: 'server error' },
-    ...(signal !== undefined && { abortSignal: signal }),
-  };
-  return new Promise((resolve, reject) => {
-    docker.modem.dial(request, (error, archive) =>
-      error === null ? resolve(archive) : reject(error),
-    );
-  });
 }
 
 /**

@@ -2,9 +2,21 @@
 import type Docker from 'dockerode';
 import { engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
+import { requestEngine } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
 import type { ImageRule, PlanWarning } from '../../../model/plan/cluster-plan.js';
 import type { HostImage } from '../layer-program/protocol.js';
+
+/** Docker 28 and later list the manifests if they use containerd's image store. An attestation has no `ImageData`. */
+type IndexedImageInfo = Docker.ImageInspectInfo & {
+  readonly Manifests?:
+    | readonly {
+        readonly ID: string;
+        readonly Available: boolean;
+        readonly ImageData?: { readonly Platform: { readonly architecture: string } };
+      }[]
+    | null;
+};
 
 /**
  * Returns a warning for each image that is for another architecture. Throws ClusterError unless every
@@ -44,7 +56,15 @@ export async function requireHostImages(
 /** Returns the host's current build of an image, or undefined if there is none. Throws ClusterError E_FAILED. */
 export async function findHostImage(engine: Engine, name: string): Promise<HostImage | undefined> {
   const info = await inspectHostImage(engine, name);
-  return info && { name, id: info.Id, diffIds: info.RootFS.Layers ?? [] };
+  if (info === undefined) return undefined;
+  const image = { name, id: info.Id, diffIds: info.RootFS.Layers ?? [] };
+  // With containerd's image store, the ID is the digest of an index, to which BuildKit adds an attestation with
+  // the time of the build. The image's own manifest stays the same after an unchanged rebuild.
+  const manifestId = (info as IndexedImageInfo).Manifests?.find(
+    ({ Available, ImageData }) =>
+      Available && ImageData?.Platform.architecture === info.Architecture,
+  )?.ID;
+  return manifestId === undefined ? image : { ...image, id: manifestId, indexId: info.Id };
 }
 
 export async function inspectHostImage(
@@ -52,7 +72,12 @@ export async function inspectHostImage(
   image: string,
 ): Promise<Docker.ImageInspectInfo | undefined> {
   try {
-    return await engine.docker.getImage(image).inspect();
+    const request = {
+      method: 'GET',
+      path: `/images/${image}/json`,
+      query: { manifests: true },
+    } as const;
+    return (await requestEngine(engine, request)) as Docker.ImageInspectInfo;
   } catch (error) {
     if (engineStatusCode(error) === 404) return undefined;
     const message = `cannot look up the image ${image}: ${engineErrorMessage(error)}`;

@@ -149,8 +149,12 @@ async function listWorthKeeping(
   images: readonly StoredImage[],
 ): Promise<readonly StoredImage[]> {
   if (scope !== 'stale') return scope === 'excess' ? images : [];
-  const hostImages = await Promise.all(images.map(({ id }) => findHostImage(engine, id)));
-  return images.filter((_, index) => hostImages[index] !== undefined);
+  // The host does not find an image by the digest of a manifest in its index, so try the name too.
+  const isOnHost = async ({ name, id }: StoredImage): Promise<boolean> =>
+    (await findHostImage(engine, id)) !== undefined ||
+    (await findHostImage(engine, name))?.id === id;
+  const results = await Promise.all(images.map(isOnHost));
+  return images.filter((_, index) => results[index]);
 }
 
 function describeImages(

@@ -12,7 +12,10 @@ export const idMapDirName = 'corral-image-ids';
 /** One build of an image in the host's Docker. */
 export type HostImage = {
   readonly name: string;
+  /** Identifies the build. If the host has an index for the image, this is the digest of the manifest in it. */
   readonly id: string;
+  /** The digest of that index, by which the host finds the image. */
+  readonly indexId?: string;
   /** The digests of the image's uncompressed layers, starting with the lowest. */
   readonly diffIds: readonly string[];
 };
