@@ -36,6 +36,7 @@ function runCi(
   mkdirSync(join(dir, 'bin'));
   for (const name of ['apt-get', 'docker', 'dpkg', 'micromamba', 'node', 'npm', 'npx'])
     cpSync(join(import.meta.dirname, 'fake-program.sh'), join(dir, 'bin', name));
+  cpSync(join(import.meta.dirname, 'fake-program.sh'), join(dir, 'tools/host/other-engine.sh'));
   const log = join(dir, 'commands');
   writeFileSync(log, '');
 
@@ -46,12 +47,15 @@ function runCi(
   return {
     status,
     stdout,
-    commands: readFileSync(log, 'utf8').match(/^(npm (run|test)|node tools).*/gm) ?? [],
+    commands:
+      readFileSync(log, 'utf8').match(/^(npm (run|test)|node tools|other-engine).*/gm) ?? [],
   };
 }
 
 const checks = ['npm run --silent typecheck', 'npm run --silent lint'];
 const runner = 'node tools/testing/test.js';
+const onNewerDocker = `other-engine.sh newer-docker ${runner}`;
+const onPodman = `other-engine.sh podman ${runner} engines`;
 
 it.each([
   [[], [...checks, 'npm test --', `${runner} gate`, `${runner} total quick gate`]],
@@ -64,10 +68,32 @@ it.each([
       `${runner} total quick gate,slow`,
     ],
   ],
-  [['nightly'], [`${runner} nightly`, `${runner} total nightly`]],
   [
-    ['nightly', '--shard=1/3'],
-    [`${runner} nightly --shard=1/3`, `${runner} total nightly`],
+    ['all'],
+    [
+      ...checks,
+      'npm test --',
+      `${runner} gate,slow`,
+      `${onNewerDocker} engines engines/faults engines/images`,
+      `${runner} total quick gate,slow newer-docker`,
+    ],
+  ],
+  [
+    ['nightly'],
+    [
+      `${runner} nightly`,
+      `${onNewerDocker} gate e2e/tests/failover`,
+      onPodman,
+      `${runner} total nightly newer-docker podman`,
+    ],
+  ],
+  [
+    ['nightly', '--shard=2/3'],
+    [
+      `${runner} nightly --shard=2/3`,
+      `${onNewerDocker} gate e2e/tests/failover --shard=2/3`,
+      `${runner} total nightly newer-docker`,
+    ],
   ],
   [['matrix', '--api', 'v3'], ['npm run matrix -- --api v3']],
 ])('runs the tests that the arguments %j select', (args, commands) => {
@@ -104,3 +130,10 @@ it.each(['npm test', `${runner} gate`])(
     expect(status).toBe(1);
   },
 );
+
+it('fails after the totals of all tests if a test on another engine fails', () => {
+  const { status, commands } = runCi(['nightly'], onNewerDocker);
+
+  expect(commands.slice(-2)).toEqual([onPodman, `${runner} total nightly newer-docker podman`]);
+  expect(status).toBe(1);
+});

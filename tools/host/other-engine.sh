@@ -78,6 +78,8 @@ start_newer_docker() {
 
 start_podman() {
   prepare_newer_release
+  # Podman has no BuildKit, so Compose would try to pull an image of it.
+  export DOCKER_BUILDKIT=0
   # Podman has no options for some of its paths, so keep its writes away from the host's directories.
   for dir in /var/lib /dev/shm; do mount -t tmpfs none "$dir"; done
   mkdir "$work_dir"/{upper,scratch}
