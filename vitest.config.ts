@@ -28,7 +28,7 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 delete process.env['FORCE_COLOR'];
 
 // A failed test prints a plain vitest command with its path, which must find the test.
-const [, namedDir] = /e2e\/tests\/(engines|faults)\b/.exec(process.argv.join(' ')) ?? [];
+const namedDir = /e2e\/tests\/(engines|faults)\b/.exec(process.argv.join(' '))?.[1];
 const selection =
   process.env['CORRAL_TESTS'] ?? (namedDir === 'faults' ? 'matrix' : (namedDir ?? 'all'));
 const excludedGlobs = [

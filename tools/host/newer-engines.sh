@@ -17,4 +17,4 @@ while read -r setting; do options+=("--aptopt=$setting"); done < <(apt-config du
 # The standalone sysusers spares the installation of systemd. Podman only recommends the last three packages.
 packages=(systemd-standalone-sysusers docker.io docker-cli docker-buildx podman aardvark-dns catatonit nftables)
 mmdebstrap --quiet "${options[@]}" "--include=${packages[*]}" "${2:-forky}" "$1" "${mirror:-http://deb.debian.org/debian/}"
-for program in dockerd podman; do chroot "$1" "$program" --version; done
+dpkg-query --admindir="$1/var/lib/dpkg" --show docker.io podman

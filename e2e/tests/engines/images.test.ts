@@ -53,7 +53,9 @@ describe.runIf(canBoot('docker'))('images', { timeout: 400_000 }, () => {
       skip();
     }
     const [home, project] = [createHome(onTestFinished), createHome(onTestFinished)];
-    onTestFinished(async () => void (await corral(home, 'down', '--all')), 120_000);
+    onTestFinished(async () => {
+      await corral(home, 'down', '--all');
+    }, 120_000);
     cpSync(join(import.meta.dirname, '../../../examples/nats'), project, { recursive: true });
     // The example's Dockerfile downloads a package, but this engine has no network.
     docker('tag', natsImage, 'corral-test/nats');
