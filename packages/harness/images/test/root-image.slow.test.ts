@@ -331,7 +331,7 @@ describe('installing packages on a base image', () => {
     };
     await installPackagesOnBase(fake.engine, image, { environment: undefined });
 
-    const [buildRequest] = fake.requests;
+    const [, buildRequest] = fake.requests;
     expect(buildRequest!.query).toMatchObject({
       t: 'corral/root:x',
       buildargs: '{"BASE":"node:20"}',
