@@ -126,7 +126,7 @@ export async function warnOfMissingNameFlag(
   );
 }
 
-/** Like `selectCluster`, but also replaces a daemon of an older release, except in a dry run. */
+/** Like `selectCluster`, but also replaces an outdated daemon, except in a dry run. */
 export async function openCluster(
   argument: string | undefined,
   options: CommonOptions & { readonly dryRun?: boolean },

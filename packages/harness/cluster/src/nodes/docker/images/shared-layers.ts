@@ -11,7 +11,7 @@ import { withLayerStore } from './layer-store.js';
 import { measureImages, measureStore, planRemoval } from './removal-plan.js';
 
 export type SharedImage = {
-  /** The name and the ID that the image had on the host when it was stored. */
+  /** The name and the ID of the `HostImage` that was stored. */
   readonly name: string;
   readonly id: string;
   /** The size of the image's layers, including those that other images have too. */

@@ -156,10 +156,13 @@ export class DockerLinks {
       .map((key) => key.split('>'))
       .filter((ends) => ends.includes(node));
     if (links.length === 0) return;
-    await this.apply(node);
-    if (!this.#nodesWithRandomMac.has(node)) return;
-    const peers = new Set(links.flat().filter((name) => name !== node));
-    await Promise.all([...peers].map((peer) => this.apply(peer)));
+    try {
+      await this.apply(node);
+    } finally {
+      const peers = new Set(links.flat().filter((name) => name !== node));
+      if (this.#nodesWithRandomMac.has(node))
+        await Promise.all([...peers].map((peer) => this.apply(peer)));
+    }
   }
 
   /**

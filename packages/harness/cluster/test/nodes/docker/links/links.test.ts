@@ -290,3 +290,24 @@ it.each([
   await links.reapply('n2');
   expect(listMatches()).toEqual(['6e:00:00:00:00:02']);
 });
+
+it("updates the receiver of a one-way cut, even if the restarted sender's own rules fail", async () => {
+  const addresses = new Map<string, string>();
+  const scripts = new Map<string, string>();
+  const links = new DockerLinks({
+    plan,
+    getDelayProgram,
+    readMacAddresses: () => Promise.resolve(addresses),
+    run: (node, script) => {
+      scripts.set(node, script);
+      const code = node === 'n2' && addresses.size > 0 ? 1 : 0;
+      return Promise.resolve({ code, stdout: '', stderr: '' });
+    },
+  });
+  await links.setRule({ from: 'n2', to: 'n1' }, { ...healthyLinkRule, cut: true });
+
+  addresses.set(plan.nodes[1]!.address, '6e:00:00:00:00:02');
+  await expect(links.reapply('n2')).rejects.toThrow('n2');
+
+  expect(scripts.get('n1')).toContain('6e:00:00:00:00:02');
+});
