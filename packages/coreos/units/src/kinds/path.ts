@@ -1,9 +1,9 @@
 // Path units. Parses their options and polls their paths, as seen from inside the node.
 // (systemd.path(5))
-import { lstatSync, mkdirSync } from 'node:fs';
+import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { listDirOrEmpty, tryOrUndefined } from '@corral/kit';
-import { tryUnlessExhausted } from '@corral/kit/internal';
+import { tryUnlessExhausted, makeDirs } from '@corral/kit/internal';
 import { resolveWithHostFallback } from '../conditions/conditions.js';
 import { globMatchesInRoot } from '../files/glob.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
@@ -89,7 +89,7 @@ class PathEventSource implements PolledEventSource {
     const mode = this.#dirMode;
     for (const { event, path } of mode === undefined ? [] : this.#paths) {
       if (event === 'exists' || event === 'exists-glob') continue;
-      mkdirSync(resolveInRoot(this.#root, path), { recursive: true, mode });
+      makeDirs(resolveInRoot(this.#root, path), mode);
     }
   }
 

@@ -1,8 +1,9 @@
 // Socket units. An active socket unit holds its listening sockets open, and its service inherits
 // them. While the service is down, clients wait in the kernel's queue. (systemd.socket(5))
-import { chmodSync, chownSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, chownSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import { resolveInRoot } from '../files/root-paths.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Assignment } from '../files/unit-file.js';
@@ -201,7 +202,7 @@ class SocketEventSource implements PolledEventSource {
     const { root } = this.#context;
     const hostPath = resolveInRoot(root, path, { followLast: false });
     const dir = dirname(hostPath);
-    mkdirSync(dir, { recursive: true, mode: dirMode });
+    makeDirs(dir, dirMode);
     const name = uniqueSocketName();
     const socket = await openSocket({ kind: 'unix', dir, name }, backlog);
     const tempPath = join(dir, name);

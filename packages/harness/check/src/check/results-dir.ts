@@ -1,15 +1,6 @@
 // Reads and writes a check's results directory. It contains the HTML report, the history (which can
 // be checked again), the cluster events, and a script that reproduces the check.
-import {
-  closeSync,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  rmdirSync,
-  writeFileSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, openSync, readdirSync, rmdirSync, writeFileSync, writeSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import {
   HistoryFormatError,
@@ -19,6 +10,7 @@ import {
 } from '@corral/history-checker';
 import type { History, HistoryFile, HistoryMetadata } from '@corral/history-checker';
 import { ClusterError, errorMessage, tryOrUndefined } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import { readLines } from './lines.js';
 import { getCheckStatuses } from './verdict.js';
 import type { CheckResult } from './verdict.js';
@@ -38,11 +30,7 @@ const linesPerWrite = 5_000;
 export function assertEmptyDir(dir: string): void {
   let names: readonly string[];
   try {
-    const topmostMissingDir = findTopmostMissingDir(resolve(dir));
-    // Create the first missing directory without `recursive`, so that this fails fast. Node's
-    // recursive mkdir hangs under paths such as /proc.
-    if (topmostMissingDir !== undefined) mkdirSync(topmostMissingDir);
-    mkdirSync(dir, { recursive: true });
+    const topmostMissingDir = makeDirs(resolve(dir));
     names = readdirSync(dir);
     if (topmostMissingDir !== undefined) removeEmptyDirs(resolve(dir), topmostMissingDir);
   } catch (error) {
@@ -63,11 +51,6 @@ export function assertEmptyDir(dir: string): void {
   );
 }
 
-function findTopmostMissingDir(dir: string): string | undefined {
-  if (existsSync(dir)) return undefined;
-  return findTopmostMissingDir(dirname(dir)) ?? dir;
-}
-
 /** Removes `dir` and its parents up to `top`, unless a concurrent check has written into them. */
 function removeEmptyDirs(dir: string, top: string): void {
   tryOrUndefined(() => rmdirSync(dir));
@@ -86,7 +69,7 @@ export function writeResults(
   },
 ): string {
   const { history, judgement: result, meta, repeat: reproduceCommand } = run;
-  mkdirSync(dir, { recursive: true });
+  makeDirs(dir);
   writeLines(
     join(dir, historyFileName),
     writeHistory(history, { ...meta, repeat: reproduceCommand }),

@@ -1,6 +1,6 @@
 // Runs the user's nemesis command in a shell, with `start` or `stop` as its last argument.
 import { spawn } from 'node:child_process';
-import { closeSync, fstatSync, mkdirSync, openSync, readSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import {
   ClusterError,
@@ -9,6 +9,7 @@ import {
   systemClock,
   systemErrorCode,
 } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 
 export type Action = 'start' | 'stop';
 
@@ -43,7 +44,7 @@ export async function runCommand(
   signal: AbortSignal,
 ): Promise<CommandResult> {
   const line = `${command} ${action}`;
-  mkdirSync(dirname(log), { recursive: true });
+  makeDirs(dirname(log));
   const file = openSync(log, 'a+');
   try {
     writeSync(file, `# ${new Date(systemClock.wallTime()).toISOString()} ${line}\n`);

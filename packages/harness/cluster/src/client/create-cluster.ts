@@ -1,6 +1,7 @@
 // Validates the spec of a new cluster, creates its state directory, and boots it.
-import { mkdirSync, realpathSync } from 'node:fs';
+import { realpathSync } from 'node:fs';
 import { ClusterError, identifyProcess, tryOrUndefined } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import { startDaemon } from '../daemon/start-daemon.js';
 import type { ClusterSpec, PlanWarning } from '../model/plan/cluster-plan.js';
 import { parsePublishRule } from '../model/plan/rule-syntax.js';
@@ -34,7 +35,7 @@ export async function createCluster(options: UpOptions): Promise<void> {
       'Cluster.up needs home, the directory in which clusters are stored',
     );
   checkHome(home);
-  mkdirSync(home, { recursive: true, mode: 0o700 });
+  makeDirs(home, 0o700);
   const state = new ClusterState(home, spec.name);
   const daemon = new DaemonClient(state);
   state.rejectForeignDir('create');

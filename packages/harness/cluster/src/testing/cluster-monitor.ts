@@ -1,9 +1,10 @@
 // Observes the cluster of one failover test, and checks the invariants that every such test shares:
 // no member crashes, no term has two leaders, the cluster recovers, every response that a client
 // recorded is consistent, no acknowledged write is lost, and the members end with the same data.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, systemClock } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import type { ApiName, Workload, WorkloadOptions } from '@corral/check';
 import { toNodeNames } from '@corral/check/internal';
 import type { NodeRef, RecordingClient } from '@corral/check/internal';
@@ -161,7 +162,7 @@ export class ClusterMonitor {
     );
     const logFile = join(dir, 'members.log');
     const lines = await this.#readLogs();
-    mkdirSync(dir, { recursive: true });
+    makeDirs(dir);
     writeFileSync(logFile, lines.map(({ node, text }) => `${node} ${text}\n`).join(''));
     return [
       ...timelines.map((path) => `timeline   ${path}`),

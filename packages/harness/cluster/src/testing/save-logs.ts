@@ -1,7 +1,8 @@
 // Saves the cluster's logs after a failed test, as `corral logs --export` does.
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import type { Cluster } from '../client/cluster.js';
 import { exportLogs } from '../client/log-export/export-logs.js';
 import type { Environment } from '../model/runtime/provider.js';
@@ -18,11 +19,11 @@ export async function saveTestLogs(
 ): Promise<string> {
   if (!existsSync(cluster.folder)) return 'cannot save the logs: the cluster was removed';
   try {
-    mkdirSync(resultsDir, { recursive: true });
+    makeDirs(resultsDir);
     // Each attempt gets its own directory, which only its owner can read.
     const dir = mkdtempSync(join(resultsDir, 'logs-'));
     const append = (name: string, data: string | Buffer): void => {
-      mkdirSync(dirname(join(dir, name)), { recursive: true });
+      makeDirs(dirname(join(dir, name)));
       appendFileSync(join(dir, name), data);
     };
     const { signal } = new AbortController();

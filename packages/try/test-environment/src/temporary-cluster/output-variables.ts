@@ -1,16 +1,17 @@
 // Overrides the environment variables that make tests write coverage data and snapshots into the user's
 // project. The runs of a fault search have faults or execute only one test, so their output must not replace
 // the user's files.
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Environment } from '@corral/cluster/internal';
+import { makeDirs } from '@corral/kit/internal';
 
 const coverageDirVariables = ['GOCOVERDIR', 'NODE_V8_COVERAGE'];
 const snapshotVariables = ['UPDATE_SNAPSHOT', 'UPDATE_SNAPSHOTS', 'UPDATE_SNAPS', 'UPDATE_EXPECT'];
 
 /** Empties `dir`, or creates it if it is missing. Usually, earlier runs have written nothing to it. */
 export function emptyDirectory(dir: string): void {
-  if (!existsSync(dir)) mkdirSync(dir, { recursive: true });
+  if (!existsSync(dir)) makeDirs(dir);
   for (const name of readdirSync(dir)) rmSync(join(dir, name), { recursive: true, force: true });
 }
 

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } fro
 import { dirname, join, resolve } from 'node:path';
 import type { InitialData, Omission } from '@corral/export';
 import { ClusterError, errorMessage, randomPrng, silentLogger, systemClock } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import type { EtcdFiles } from '@corral/kv-raft/data';
 import { bootKeys } from '../../model/store-adapters/contents.js';
 import type { StoreKind } from '../../model/plan/cluster-plan.js';
@@ -47,7 +48,7 @@ export async function exportData(
   const token = newToken(source.plan.name);
   let workDir: string | undefined;
   try {
-    mkdirSync(dirname(target), { recursive: true });
+    makeDirs(dirname(target));
     workDir = mkdtempSync(`${target}.part-`);
     const backup = join(workDir, 'backup');
     const backupOmissions = await backUp(source, workDir, backup);

@@ -6,7 +6,6 @@ import {
   constants,
   existsSync,
   fsyncSync,
-  mkdirSync,
   mkdtempSync,
   openSync,
   readFileSync,
@@ -25,7 +24,7 @@ import {
   systemErrorCode,
   tryOrUndefined,
 } from '@corral/kit';
-import { checkRemovable, removeTree, isOutOfDescriptors } from '@corral/kit/internal';
+import { checkRemovable, removeTree, isOutOfDescriptors, makeDirs } from '@corral/kit/internal';
 import type { ProcessIdentity } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { lastLines } from '../logs/last-lines.js';
@@ -194,7 +193,7 @@ export class ClusterState {
   }
 
   writePlan(plan: ClusterPlan): void {
-    mkdirSync(this.dir, { recursive: true, mode: 0o700 });
+    makeDirs(this.dir, 0o700);
     const path = join(this.dir, 'plan.json');
     writeDurably(`${path}.tmp`, serializePlan(plan));
     renameSync(`${path}.tmp`, path);
@@ -208,7 +207,7 @@ export class ClusterState {
    */
   createPlan(plan: Partial<ClusterPlan>, creatorPid: number, owner?: ProcessIdentity): boolean {
     const clustersDir = dirname(this.dir);
-    mkdirSync(clustersDir, { recursive: true, mode: 0o700 });
+    makeDirs(clustersDir, 0o700);
     const stagingDir = mkdtempSync(join(clustersDir, `.${basename(this.dir)}.${creatorPid}.`));
     try {
       writeFileSync(join(stagingDir, markerName), `${creatorPid}\n`, { mode: 0o600 });

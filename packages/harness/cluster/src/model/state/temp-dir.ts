@@ -1,8 +1,9 @@
 // Chooses a directory for temporary files that include programs, such as test binaries and shims.
-import { accessSync, constants, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { ClusterError, errorMessage } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import { makeTempDir } from '@corral/kit/temporary';
 import { checkHome } from './directory-errors.js';
 
@@ -29,14 +30,14 @@ export function chooseTempDir(home: string): string {
       },
     );
   }
-  mkdirSync(fallbackTempDir(home), { recursive: true, mode: 0o700 });
+  makeDirs(fallbackTempDir(home), 0o700);
   return fallbackTempDir(home);
 }
 
 /** Returns false if `home` is mounted noexec. Throws ClusterError E_FOLDER_UNFIT if it is not writable. */
 export function homeAllowsPrograms(home: string): boolean {
   checkHome(home);
-  mkdirSync(home, { recursive: true, mode: 0o700 });
+  makeDirs(home, 0o700);
   return allowsPrograms(home, 'CORRAL_HOME');
 }
 

@@ -1,12 +1,13 @@
 // Packs and unpacks files with the host's tar, either on the host itself or under a node's root
 // directory.
 import { spawn, spawnSync } from 'node:child_process';
-import { lstatSync, mkdirSync } from 'node:fs';
+import { lstatSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { dirname, join, relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { ClusterError } from '@corral/kit';
+import { makeDirs } from '@corral/kit/internal';
 import { resolveInRoot } from '@corral/units';
 import type { FileKind, FileAccess } from './access.js';
 import { toSpawnError } from './run-on-host.js';
@@ -32,7 +33,7 @@ export function createFileAccess(root: string, prefix: string): FileAccess {
       Promise.resolve(runTarPack(resolvePath(dir, true), name, `${prefix}${dir}`)),
     unpack: async (dir, archive) => {
       const target = resolvePath(dir, true);
-      mkdirSync(target, { recursive: true });
+      makeDirs(target);
       const safeArchive =
         root === '/' ? archive : rejectEscapingEntries(archive, root, target, prefix);
       await runTarUnpack(target, safeArchive, `${prefix}${dir}`);

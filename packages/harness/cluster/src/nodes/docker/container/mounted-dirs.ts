@@ -1,8 +1,9 @@
 // The two host directories that are mounted into a container: one for development code, and one for
 // its initial files. If the Docker daemon runs in a virtual machine, they are copied instead. Such a
 // daemon sees only some of the host's directories, and may see a change late.
-import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeDirs } from '@corral/kit/internal';
 import type Docker from 'dockerode';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { replaceDirectory } from '../archive/upload.js';
@@ -38,7 +39,7 @@ export class MountedDirs {
    */
   create(): void {
     for (const path of [this.dev, this.#initialFilesDir]) {
-      mkdirSync(path, { recursive: true });
+      makeDirs(path);
       // Make the directory readable for everyone, because programs on the node may run as other users.
       chmodSync(path, 0o755);
     }
