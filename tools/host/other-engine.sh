@@ -72,7 +72,14 @@ start_newer_docker() {
   export DOCKER_CONFIG=$work_dir/client
   mkdir -p "$DOCKER_CONFIG/cli-plugins"
   ln -s "$CORRAL_TEST_ENGINES/usr/libexec/docker/cli-plugins/docker-buildx" "$DOCKER_CONFIG/cli-plugins/"
-  echo '{ "features": { "containerd-snapshotter": true } }' >"$work_dir/daemon.json"
+  # A test can listen at the address of the daemon's proxy to see all requests to registries.
+  export CORRAL_TEST_REGISTRY_PROXY=http://127.0.0.1:3128
+  cat >"$work_dir/daemon.json" <<EOF
+{
+  "features": { "containerd-snapshotter": true },
+  "proxies": { "http-proxy": "$CORRAL_TEST_REGISTRY_PROXY", "https-proxy": "$CORRAL_TEST_REGISTRY_PROXY" }
+}
+EOF
   start_from_newer_release dockerd --host "$DOCKER_HOST" --config-file "$work_dir/daemon.json" --data-root "$work_dir/data"
 }
 

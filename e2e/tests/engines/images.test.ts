@@ -1,6 +1,8 @@
 // Tests the building and the sharing of images, which depend on the engine's image store.
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { useNodeImage } from '@corral/cluster/internal/testing';
 import { reportNotTested } from '@corral/kit/testing';
@@ -10,11 +12,29 @@ import { canBoot } from '../../support/each-runtime.js';
 import { createHome, run } from '../../support/installed-commands.js';
 
 const natsImage = 'corral-example/nats:2';
+/** The proxy that tools/host/other-engine.sh configures for the newer Docker. */
+const registryProxy = process.env['CORRAL_TEST_REGISTRY_PROXY'] ?? '';
 
 async function corral(home: string, ...args: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await run(home, 'corral', ...args);
   expect(code, `${stdout}${stderr}`).toBe(0);
   return stdout;
+}
+
+/** Acts as the daemon's proxy until the test ends. Rejects each request, and adds its first line to the result. */
+async function recordRegistryRequests(): Promise<readonly string[]> {
+  const requests: string[] = [];
+  const server = createServer((socket) => {
+    socket.on('error', () => undefined);
+    socket.once('data', (data) => {
+      requests.push(data.toString().split('\r\n')[0] ?? '');
+      socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
+    });
+  });
+  onTestFinished(() => void server.close());
+  const { hostname, port } = new URL(registryProxy);
+  await once(server.listen(Number(port), hostname), 'listening');
+  return requests;
 }
 
 describe.runIf(canBoot('docker'))('images', { timeout: 400_000 }, () => {
@@ -43,6 +63,19 @@ describe.runIf(canBoot('docker'))('images', { timeout: 400_000 }, () => {
     );
 
     expect(output).toContain('etcd Version');
+  });
+
+  it.runIf(registryProxy !== '')('are built on local images without a registry', async () => {
+    const home = createHome(onTestFinished);
+    const requests = await recordRegistryRequests();
+
+    const outputs = [
+      await corral(home, 'image', 'build', 'proxy', '--no-pull'),
+      await corral(home, 'image', 'build', 'etcd2', '--no-pull', '--base=corral/proxy'),
+    ];
+
+    expect(outputs).toEqual([expect.stringContaining('built'), expect.stringContaining('built')]);
+    expect(requests).toEqual([]);
   });
 
   it('of the Compose example share their layers, and are stored once after an unchanged rebuild', async ({

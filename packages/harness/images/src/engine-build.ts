@@ -11,6 +11,7 @@ import { requestEngine } from './engine/request.js';
 import { hideProxyCredentials } from './proxy-variables.js';
 import { followProgress } from './progress-stream.js';
 import { createBuildError } from './disk-space.js';
+import { LocalAliases } from './local-aliases.js';
 import { removeIfUntagged } from './local-images.js';
 
 export type EngineBuildOptions = {
@@ -18,7 +19,8 @@ export type EngineBuildOptions = {
   readonly target: string;
   readonly tags: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
-  readonly buildArguments: Readonly<Record<string, string>>;
+  /** The local images that the Dockerfile starts from, by the name of the build argument in its FROM line. */
+  readonly baseImages: Readonly<Record<string, string>>;
   readonly proxy?: BuildProxy | undefined;
   /** Writes the build context to `pack` and finalizes it. */
   readonly writeContext: (pack: Pack) => Promise<void>;
@@ -44,6 +46,13 @@ export async function buildOnEngine(engine: Engine, options: EngineBuildOptions)
   const { tags, signal } = options;
   const [primaryTag = '', ...extraTags] = tags;
   const usesBuildKit = usesContainerdStore(await readEngineInfo(engine));
+  await using aliases = new LocalAliases(engine);
+  // Create the aliases before the context. A request would hang on a context that has already failed.
+  const baseImages = usesBuildKit
+    ? await aliases.create(options.baseImages).catch((error: unknown) => {
+        throw toBuildError(options, error, []);
+      })
+    : options.baseImages;
   const pack = newPack();
   // If writing the context fails, report that error. The Docker daemon's complaint about the
   // truncated context is only a consequence.
@@ -55,7 +64,7 @@ export async function buildOnEngine(engine: Engine, options: EngineBuildOptions)
   const buildLog = new BuildLog(options);
   try {
     const decodeTrace = createTraceDecoder();
-    const response = await requestBuild(engine, pack, options, usesBuildKit);
+    const response = await requestBuild(engine, pack, { ...options, baseImages }, usesBuildKit);
     await followProgress(response, ({ stream = '', id, aux }) =>
       buildLog.append(id === 'moby.buildkit.trace' ? decodeTrace(aux as string) : stream),
     );
@@ -81,14 +90,14 @@ export async function buildOnEngine(engine: Engine, options: EngineBuildOptions)
 async function requestBuild(
   engine: Engine,
   context: Pack,
-  { target, tags, labels, buildArguments, proxy, signal }: EngineBuildOptions,
+  { target, tags, labels, baseImages, proxy, signal }: EngineBuildOptions,
   usesBuildKit: boolean,
 ): Promise<NodeJS.ReadableStream> {
   const query = {
     t: tags[0],
     target,
     labels,
-    buildargs: { ...proxy?.variables, ...buildArguments },
+    buildargs: { ...proxy?.variables, ...baseImages },
     ...(proxy?.usesHostNetwork === true && { networkmode: 'host' }),
     forcerm: true,
     ...(usesBuildKit && buildKitParameters),

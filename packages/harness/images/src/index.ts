@@ -257,7 +257,7 @@ async function buildImage(state: BuildState, target: ImageTarget): Promise<Built
       target,
       tags: setsLatest ? [reference, `${repositoryName(target)}:latest`] : [reference],
       labels: { [imageLabel]: target, [contentLabel]: hash, [baseLabel]: baseName },
-      buildArguments: {
+      baseImages: {
         ...(base === undefined ? {} : { BASE: base.name }),
         ...(root === undefined ? {} : { ROOT: root.reference }),
         ...(nodeLayer === undefined ? {} : { [root === undefined ? 'BASE' : 'ROOT']: nodeLayer }),

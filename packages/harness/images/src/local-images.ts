@@ -2,11 +2,13 @@
 // and name. The label alone is not enough, because users' images that are derived from Corral's
 // inherit it.
 import type { Readable } from 'node:stream';
+import type Docker from 'dockerode';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from './engine/engine.js';
 import { engineErrorMessage, engineStatusCode } from './engine/engine.js';
 import { readEngineInfo, usesContainerdStore } from './engine/engine-info.js';
 import { shortenImageReference } from './engine/image-reference.js';
+import { isLocalAlias } from './local-aliases.js';
 import { followProgress } from './progress-stream.js';
 import { contentLabel, imageLabel, imageTargets, repositoryName, rootImageName } from './names.js';
 import type { ImageTarget } from './names.js';
@@ -82,7 +84,7 @@ export async function measureImage(
   { id, bytes }: Pick<InspectedImage, 'id' | 'bytes'>,
 ): Promise<number> {
   if (!usesContainerdStore(await readEngineInfo(engine))) return bytes;
-  const summaries = await engine.docker.listImages({ filters: { label: [imageLabel] } });
+  const summaries = await listSummaries(engine);
   return summaries.find(({ Id }) => Id === id)?.Size ?? bytes;
 }
 
@@ -97,7 +99,14 @@ export async function removeIfUntagged(engine: Engine, id: string): Promise<void
 }
 
 export async function listImages(engine: Engine): Promise<readonly StoredImage[]> {
-  const summaries = await engine.docker.listImages({ filters: { label: [imageLabel] } });
+  return toStoredImages(await listSummaries(engine));
+}
+
+function listSummaries(engine: Engine): Promise<readonly Docker.ImageInfo[]> {
+  return engine.docker.listImages({ filters: { label: [imageLabel] } });
+}
+
+function toStoredImages(summaries: readonly Docker.ImageInfo[]): readonly StoredImage[] {
   // Cache the content hash of each target. Computing a hash reads all of the target's code, and a target may
   // have dozens of images.
   const currentHashes = new Map<string, string | undefined>();
@@ -137,7 +146,8 @@ export async function removeImages(
   engine: Engine,
   selection: { readonly all: true } | { readonly names: readonly string[] },
 ): Promise<readonly RemovedImage[]> {
-  const images = await listImages(engine);
+  const summaries = await listSummaries(engine);
+  const images = toStoredImages(summaries);
   const names = 'all' in selection ? undefined : selection.names;
   for (const name of names ?? []) {
     if (images.some((image) => matchesName(image, name))) continue;
@@ -155,7 +165,10 @@ export async function removeImages(
   ];
   const removed: RemovedImage[] = [];
   for (const image of ordered) {
-    for (const reference of image.references) await removeTag(engine, reference);
+    // A build that was killed leaves the alias of its base image behind, which would keep that image.
+    const aliases =
+      summaries.find(({ Id }) => Id === image.id)?.RepoTags?.filter(isLocalAlias) ?? [];
+    for (const reference of [...aliases, ...image.references]) await removeTag(engine, reference);
     removed.push({ references: image.references, bytes: image.bytes });
   }
   return removed;

@@ -96,9 +96,10 @@ function buildOnRoot(
     target: rootImageName,
     tags: [reference],
     labels: { [imageLabel]: rootImageName },
-    buildArguments: {},
+    baseImages: { ROOT: root },
     async writeContext(pack) {
-      pack.entry({ name: 'Dockerfile' }, `FROM ${root} AS ${rootImageName}\nCOPY node /usr/bin/\n`);
+      const dockerfile = `ARG ROOT\nFROM \${ROOT} AS ${rootImageName}\nCOPY node /usr/bin/\n`;
+      pack.entry({ name: 'Dockerfile' }, dockerfile);
       await addExecutable(pack, 'node', binary.path);
       pack.finalize();
     },

@@ -139,7 +139,7 @@ export async function installPackagesOnBase(
     target: 'packages',
     tags: [reference],
     labels: { [imageLabel]: rootImageName },
-    buildArguments: { BASE: base.name },
+    baseImages: { BASE: base.name },
     writeContext: (pack) => {
       pack.entry({ name: 'Dockerfile' }, dockerfile);
       pack.finalize();

@@ -11,7 +11,7 @@ const buildOptions: EngineBuildOptions = {
   target: 'node',
   tags: ['corral/node:abc', 'corral/node:latest'],
   labels: { 'io.corral.image': 'node' },
-  buildArguments: { ROOT: 'corral/root:r' },
+  baseImages: { ROOT: 'corral/root:r' },
   writeContext: (pack) => {
     pack.entry({ name: 'Dockerfile' }, 'FROM scratch\n');
     pack.finalize();
@@ -19,6 +19,12 @@ const buildOptions: EngineBuildOptions = {
   },
 };
 const tagResponse = { status: 201, json: undefined };
+const buildKitRoutes = {
+  'GET /info': { json: containerdInfo },
+  'GET /images/corral/root:r/json': { json: { RepoTags: ['corral/root:r'], RepoDigests: [] } },
+  'POST /images/corral/root:r/tag': tagResponse,
+  'POST /images/corral/node:abc/tag': tagResponse,
+};
 
 async function listEntryNames(tar: Buffer): Promise<readonly string[]> {
   const names: string[] = [];
@@ -98,7 +104,7 @@ describe('building an image', () => {
       aux: status.toString('base64'),
     }));
     await using fake = await FakeEngine.start({
-      'GET /info': { json: containerdInfo },
+      ...buildKitRoutes,
       'POST /build': { lines: [...traces, { error: 'exit code: 6' }] },
     });
 
@@ -109,6 +115,36 @@ describe('building an image', () => {
       version: '2',
       outputs: expect.stringContaining('"compression":"uncompressed"') as unknown,
     });
+  });
+
+  it.each([
+    ['successful', []],
+    ['failed', [{ error: 'exit code: 6' }]],
+  ])(
+    'gives BuildKit an alias of the base image, and removes it after a %s build',
+    async (_, lines) => {
+      await using fake = await FakeEngine.start({ ...buildKitRoutes, 'POST /build': { lines } });
+
+      await Promise.allSettled([buildOnEngine(fake.engine, buildOptions)]);
+
+      const [tagRequest, buildRequest] = fake.requests.slice(2);
+      const alias = `127.0.0.1:65536/corral-base:${tagRequest!.query['tag']}`;
+      expect(buildRequest!.query['buildargs']).toBe(JSON.stringify({ ROOT: alias }));
+      expect(fake.routes.at(-1)).toBe(`DELETE /images/${alias}`);
+    },
+  );
+
+  it('keeps the alias of a base image that has no other name', async () => {
+    await using fake = await FakeEngine.start({
+      ...buildKitRoutes,
+      'GET /images/0123/json': { json: { RepoTags: [], RepoDigests: [] } },
+      'POST /images/0123/tag': tagResponse,
+      'POST /build': { lines: [] },
+    });
+
+    await buildOnEngine(fake.engine, { ...buildOptions, baseImages: { BASE: '0123' } });
+
+    expect(fake.routes.filter((route) => route.startsWith('DELETE'))).toEqual([]);
   });
 
   it("hides a proxy's credentials, even if they arrive in two pieces", async () => {
@@ -167,8 +203,11 @@ describe('building an image', () => {
     expect(error.remedies).toEqual(['corral image rm --all', 'corral gc', 'df -h']);
   });
 
-  it('throws the original error when the context cannot be written', async () => {
-    await using fake = await FakeEngine.start({ 'POST /build': { lines: [] } });
+  it.each([
+    ['the classic builder', {}],
+    ['BuildKit', buildKitRoutes],
+  ])('throws the original error when the context for %s cannot be written', async (_, routes) => {
+    await using fake = await FakeEngine.start({ ...routes, 'POST /build': { lines: [] } });
     const cause = new ClusterError('E_IMAGE_BUILD', 'no such program');
 
     const error = await catchClusterError(() =>

@@ -96,6 +96,20 @@ describe('removing images', () => {
     ]);
   });
 
+  it('also removes the alias that a killed build left on its base image', async () => {
+    const alias = '127.0.0.1:65536/corral-base:1';
+    await using fake = await FakeEngine.start({
+      'GET /images/json': { json: [imageSummary('root', ['corral/root:r1', 'mine:1', alias])] },
+    });
+
+    await removeImages(fake.engine, { all: true });
+
+    expect(fake.routes.slice(1)).toEqual([
+      `DELETE /images/${alias}`,
+      'DELETE /images/corral/root:r1',
+    ]);
+  });
+
   it('rejects an unknown name before removing anything', async () => {
     await using fake = await FakeEngine.start(listRoutes);
 
