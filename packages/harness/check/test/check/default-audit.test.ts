@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { createAudit } from '../../src/check/default-audit.js';
 import type { Schedule } from '../../src/engine/schedule.js';
 
-const fault = { kind: 'clock', nodes: ['primary'], atMs: 0 } as const;
+const fault = { kind: 'clock', nodes: ['primary'], atMs: 0, offsetMs: 5_000 } as const;
 const schedule: Schedule = { version: 1, rounds: [{ restMs: 0, holdMs: 0, faults: [fault] }] };
 
 it.for([
