@@ -92,9 +92,11 @@ start_podman() {
   mkdir "$work_dir"/{upper,scratch}
   mount -t overlay -o "lowerdir=/etc,upperdir=$work_dir/upper,workdir=$work_dir/scratch" none /etc
   cp -R "$CORRAL_TEST_ENGINES/etc/containers" /etc/
+  # By default, Podman raises the hard limits of a build, which fails on a host without CAP_SYS_RESOURCE.
+  printf '%s\n' '[containers]' "default_ulimits = ['nofile=$(ulimit -Hn)', 'nproc=$(ulimit -Hu | sed s/unlimited/-1/)']" \
+    >/etc/containers/containers.conf
   # Podman limits the processes of each container by default, which fails without the controller.
-  [[ $(</sys/fs/cgroup/cgroup.controllers) == *pids* ]] ||
-    printf '%s\n' '[containers]' 'pids_limit = 0' >/etc/containers/containers.conf
+  [[ $(</sys/fs/cgroup/cgroup.controllers) == *pids* ]] || echo 'pids_limit = 0' >>/etc/containers/containers.conf
   start_from_newer_release podman --root "$work_dir/data" --cgroup-manager cgroupfs --events-backend file \
     system service --time 0 "$DOCKER_HOST"
 }
