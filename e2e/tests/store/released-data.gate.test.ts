@@ -18,14 +18,21 @@ import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';
 import { canBoot } from '../../support/each-runtime.js';
-import { testV2Data, testV2OnlyCluster, testV3Data } from './support/released-cases.js';
+import {
+  testReports,
+  testV2Data,
+  testV2OnlyCluster,
+  testV3Data,
+} from './support/released-cases.js';
 import {
   extractService,
+  readDistinctFaults,
   readFaults,
   readJson,
+  readMarks,
   readRecordedVerdict,
   replayCheck,
-  runInService,
+  runInProject,
 } from './support/released-checks.js';
 import {
   bootClusterFile,
@@ -190,25 +197,24 @@ describe('cluster files accepted by release 24f4c606', () => {
   });
 });
 
+testReports('3ea2a4fa', [
+  ['service', 'every-fault', 9],
+  ['service', 'register', 0],
+  ['service', 'shrunk', 9],
+]);
+
 describe('service checks stored by release 3ea2a4fa', () => {
-  it.each([
-    ['every-fault', 9],
-    ['register', 0],
-    ['shrunk', 9],
-  ])('`corral check report` gives the same verdict for %s', async (name, code) => {
-    const output = await runInService(extractService(), 'corral', 'check', 'report', name);
-
-    expect(output, output.stderr).toMatchObject({ code, verdict: readRecordedVerdict(name) });
-  });
-
   it.runIf(canBoot('docker'))(
     withNodeImage('repro.sh injects the same faults of every kind, and finds the same anomaly'),
     async () => {
-      const dir = extractService();
+      const dir = extractService('3ea2a4fa');
 
       const output = await replayCheck(dir, 'every-fault');
 
-      const { anomalies, faults, damage, copies, recovered } = readRecordedVerdict('every-fault');
+      const { anomalies, faults, damage, copies, recovered } = readRecordedVerdict(
+        '3ea2a4fa',
+        'every-fault',
+      );
       expect(output, output.stderr).toMatchObject({
         code: 9,
         verdict: { anomalies, faults, damage, copies, recovered },
@@ -222,11 +228,11 @@ describe('service checks stored by release 3ea2a4fa', () => {
   );
 
   it('the client runs the register workload, with every type of response', async () => {
-    const dir = extractService();
+    const dir = extractService('3ea2a4fa');
     const flags =
       '--config process.yaml --workload register --faults none --time 1s --seed 1 --clients 1 --out new';
 
-    const output = await runInService(
+    const output = await runInProject(
       dir,
       'corral',
       'check',
@@ -250,5 +256,39 @@ describe('service checks stored by release 3ea2a4fa', () => {
       'the client dropped the request',
     ])
       expect(log).toContain(text);
+  });
+});
+
+testReports('25f0910b', [
+  ['service', 'lost', 9],
+  ['etcd', 'step', 0],
+]);
+
+describe('schedules with roles stored by release 25f0910b', () => {
+  it('repro.sh aims at the primary that the client names, and reads after the round', async () => {
+    const dir = extractService('25f0910b');
+
+    const output = await replayCheck(dir, 'roles');
+
+    // `notCovered` would list an unknown primary, or a read that is not repeatable.
+    const { situations, copies, notCovered } = readRecordedVerdict('25f0910b', 'roles');
+    expect(output, output.stderr).toMatchObject({
+      code: 0,
+      verdict: { situations, copies, notCovered },
+    });
+    expect(readFaults(join(dir, 'replay'))).toEqual(readFaults(join(dir, 'roles')));
+  });
+
+  it("repro.sh runs a step, and aims at etcd's leader", async () => {
+    const dir = extractReleasedData('25f0910b', 'etcd');
+
+    const output = await replayCheck(dir, 'step');
+
+    expect(output.code, output.stderr).toBe(0);
+    expect(readDistinctFaults(join(dir, 'replay'))).toEqual(readDistinctFaults(join(dir, 'step')));
+    const marks = readMarks(join(dir, 'replay'));
+    const pausedAt = marks.find(({ text }) => text.startsWith('pause'))?.at ?? Infinity;
+    const elections = marks.filter(({ kind, at }) => kind === 'election' && at > pausedAt);
+    expect(elections, 'a pause of the leader causes an election').not.toEqual([]);
   });
 });

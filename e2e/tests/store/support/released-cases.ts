@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { freePorts } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { startMember, startServer } from '../../../support/servers.js';
+import { readRecordedVerdict, runInProject } from './released-checks.js';
 import {
   corpusDir,
   createCorralRunner,
@@ -156,5 +157,27 @@ export function testBothApis(release: string, memberAddResponses: RegExp): void 
       }
       expect(responses.join('\n')).toMatch(memberAddResponses);
     });
+  });
+}
+
+/** `results` has the directory in the archive, the results directory in it, and the exit code of its verdict. */
+export function testReports(
+  release: string,
+  results: readonly (readonly [string, string, number])[],
+): void {
+  describe(`results of checks stored by release ${release}`, () => {
+    it.each(results)(
+      '`corral check report` gives the same verdict for %s/%s',
+      async (parent, name, code) => {
+        const dir = extractReleasedData(release, parent);
+
+        const output = await runInProject(dir, 'corral', 'check', 'report', name);
+
+        expect(output, output.stderr).toMatchObject({
+          code,
+          verdict: readRecordedVerdict(release, name),
+        });
+      },
+    );
   });
 }

@@ -1,27 +1,28 @@
-// Runs the current `corral check` on the service, the client and the results directories of release 3ea2a4fa.
+// Runs the current `corral check` on the services, the clients and the results directories of earlier releases.
 import { execFile } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { readHistory } from '@corral/history-checker';
+import type { TimelineEvent } from '@corral/history-checker';
 import { corpusDir, extractReleasedData, readRecordedResponse, repoRoot } from './released-data.js';
 
 type CheckOutput = { readonly code: unknown; readonly verdict: unknown; readonly stderr: string };
 
 /** Returns a temporary project directory with the service's files and the recorded results directories. */
-export function extractService(): string {
-  const dir = extractReleasedData('3ea2a4fa', 'service');
-  cpSync(join(corpusDir, '3ea2a4fa-service'), dir, { recursive: true });
+export function extractService(release: string): string {
+  const dir = extractReleasedData(release, 'service');
+  cpSync(join(corpusDir, `${release}-service`), dir, { recursive: true });
   return dir;
 }
 
 /** Runs the `repro.sh` of the results directory `name`, and saves the new results in `replay`. */
 export function replayCheck(dir: string, name: string): Promise<CheckOutput> {
-  return runInService(dir, join(dir, name, 'repro.sh'), '--out', 'replay');
+  return runInProject(dir, join(dir, name, 'repro.sh'), '--out', 'replay');
 }
 
 /** Adds `-o json` to the command. Resolves even if the check fails. */
-export async function runInService(
+export async function runInProject(
   dir: string,
   program: string,
   ...args: string[]
@@ -42,8 +43,8 @@ export async function runInService(
 }
 
 /** Returns what the release's `corral check report -o json` printed for the results directory `name`. */
-export function readRecordedVerdict(name: string): Record<string, unknown> {
-  const verdicts = readRecordedResponse('3ea2a4fa', 'verdicts') as Record<
+export function readRecordedVerdict(release: string, name: string): Record<string, unknown> {
+  const verdicts = readRecordedResponse(release, 'verdicts') as Record<
     string,
     Record<string, unknown>
   >;
@@ -54,10 +55,22 @@ export function readRecordedVerdict(name: string): Record<string, unknown> {
 
 /** Lists the faults that the cluster reported during a check. Unlike `schedule.json`, they cannot merely echo the input. */
 export function readFaults(resultsDir: string): readonly string[] {
-  const lines = readFileSync(join(resultsDir, 'history.ndjson'), 'utf8').split('\n');
-  return readHistory(lines)
-    .history.marks.filter(({ kind }) => kind === 'fault')
+  return readMarks(resultsDir)
+    .filter(({ kind }) => kind === 'fault')
     .map(({ text }) => text);
+}
+
+/**
+ * Lists the distinct faults of a check of etcd, without the members' names. Each cluster elects its own leader, and
+ * a round that misses its situation is repeated.
+ */
+export function readDistinctFaults(resultsDir: string): ReadonlySet<string> {
+  return new Set(readFaults(resultsDir).map((text) => text.replaceAll(/\bn\d\b/g, 'MEMBER')));
+}
+
+export function readMarks(resultsDir: string): readonly TimelineEvent[] {
+  const lines = readFileSync(join(resultsDir, 'history.ndjson'), 'utf8').split('\n');
+  return readHistory(lines).history.marks;
 }
 
 export function readJson(dir: string, path: string): unknown {

@@ -1,0 +1,5 @@
+runtime: process
+central: 1
+workers: 3
+cloud-config: { worker: worker.yaml }
+publish: [worker=8000]
