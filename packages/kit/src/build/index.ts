@@ -16,3 +16,4 @@ export {
   toRecordPath,
 } from './records.js';
 export type { BuildRecord, FileStates } from './records.js';
+export { isReplacedModule } from './replaced-modules.js';

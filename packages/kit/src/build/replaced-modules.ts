@@ -25,6 +25,11 @@ const replacements: readonly (readonly [RegExp, Replacement])[] = [
   [/@fastify\/(ajv|fast-json-stringify)-compiler\/index\.js$/, stub],
 ];
 
+/** Whether a bundle has other code in place of the module at this path or URL. */
+export function isReplacedModule(id: string): boolean {
+  return replacements.some(([pattern]) => pattern.test(id));
+}
+
 export function replaceModules(readPaths: Set<string>): Plugin {
   return {
     name: 'corral-replaced-modules',

@@ -6,7 +6,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { tryOrUndefined } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import { findPackages, findPackagesWithDependencies } from '@corral/kit/internal';
-import { findChangedFile, readRecord } from '@corral/kit/internal/build';
+import { findChangedFile, isReplacedModule, readRecord } from '@corral/kit/internal/build';
 import type { BuildRecord } from '@corral/kit/internal/build';
 import { components, findComponent, runsOn } from '../../model/installation/components.js';
 import type { Component } from '../../model/installation/components.js';
@@ -199,10 +199,15 @@ function listComponentDirs(
   return renewal.by === 'cluster' ? dirs.slice(0, 1) : dirs;
 }
 
-function findEditedSource(text: string, tree: string, dirs: readonly string[]): string | undefined {
+/** Returns the first source in `dirs` that has changed since `corral dev` embedded it in `text`. */
+export function findEditedSource(
+  text: string,
+  tree: string,
+  dirs: readonly string[],
+): string | undefined {
   const prefixes = dirs.map((dir) => pathToFileURL(join(tree, dir)).href);
   const edited = [...readSources(text)]
-    .filter(([url]) => prefixes.some((prefix) => url.startsWith(prefix)))
+    .filter(([url]) => prefixes.some((prefix) => url.startsWith(prefix)) && !isReplacedModule(url))
     .find(([url, content]) => tryOrUndefined(() => readFileSync(new URL(url), 'utf8')) !== content);
   return edited && relative(tree, fileURLToPath(edited[0]));
 }

@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { buildComponent, findWorkingTree } from '../../../src/client/dev/build.js';
+import { findEditedSource } from '../../../src/client/dev/outdated-code.js';
 import { writeCode, loadCode } from '../../../src/model/installation/code-files.js';
 import { components, findComponent } from '../../../src/model/installation/components.js';
 import { TypeChecker } from '../../../src/client/dev/type-check.js';
@@ -148,6 +149,15 @@ describe('building a component', () => {
 });
 
 describe('the components of this repository', () => {
+  it.each(components.map((component) => [component.name, component] as const))(
+    'does not report a new bundle of `%s` as outdated',
+    async (_name, component) => {
+      const { text } = await buildComponent(component, repoRoot);
+
+      expect(findEditedSource(text, repoRoot, ['packages/'])).toBeUndefined();
+    },
+  );
+
   it.each(components.map((component) => [component.name, component] as const))(
     'bundles `%s` so that it prints its usage and, if it is a library, can be imported',
     async (name, component) => {
