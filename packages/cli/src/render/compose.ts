@@ -88,7 +88,7 @@ export function describeTranslation(
 export function formatTranslation(nodes: readonly TranslatedNode[]): string {
   const lines = nodes.flatMap((node) => [
     `  node   ${node.node}, with the ${node.isJob ? 'one-shot ' : ''}unit ${node.unit}`,
-    `    image  ${node.image}${node.hasImage ? '' : ', which the boot provides; it may add volumes and ports'}`,
+    `    image  ${node.image}${node.hasImage ? '' : ', which the boot pulls or builds; the image may declare more volumes and ports'}`,
     `    names  ${[node.node, ...node.aliases].join(' ')}`,
     ...node.dependsOn.map(({ service, condition }) => `    after  ${service} is ${condition}`),
     ...node.hostPaths.map((path) => `    reads  ${path}`),
