@@ -43,10 +43,18 @@ export async function findLayout(
     others: listNames(otherNodes),
     // The services of a Compose project do not use Corral's etcd.
     central: plan.compose === undefined ? listNames(otherNodes.filter(isCentral)) : [],
-    partitionLimit: capabilitiesOf(plan).linkFaultsReachAllPrograms
-      ? undefined
-      : 'only container nodes can cut the connections of your programs',
+    partitionLimit: explainPartitionLimit(plan),
   };
+}
+
+function explainPartitionLimit(plan: HostCluster['plan']): string | undefined {
+  if (!capabilitiesOf(plan).linkFaultsReachAllPrograms)
+    return 'only container nodes can cut the connections of your programs';
+  // A lone container could be cut only from Corral's etcd, which it does not use.
+  const containers = plan.nodes.filter(
+    ({ compose }) => compose !== undefined && compose.isJob !== true,
+  );
+  return containers.length === 1 ? 'the project has one container that keeps running' : undefined;
 }
 
 /** The result is sorted, so that the faults of a seed do not depend on the order of the options. */

@@ -4,6 +4,7 @@ import { ClusterError } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { openService } from '../../../src/client/services/checked-service.js';
 import type { HostCluster } from '../../../src/client/services/service-cluster.js';
+import { findLayout } from '../../../src/client/services/service-layout.js';
 import { withoutHostPort } from '../../../src/model/plan/rule-syntax.js';
 
 /** The service runs on w1 and w2, and its condition skips it on w3. Only w1 and w3 have a disk. */
@@ -238,6 +239,26 @@ it('rules out partitions on process nodes', async () => {
 
   expect(layout.partitionLimit).toContain('only container nodes');
 });
+
+it.for([
+  ['one container', [false], expect.stringContaining('one container')],
+  ['one container and a job', [false, true], expect.stringContaining('one container')],
+  ['two containers', [false, false], undefined],
+] as const)(
+  'knows whether a partition can affect a Compose project with %s',
+  async ([, jobs, limit]) => {
+    const { cluster, nodes } = createCluster();
+    const containers = jobs.map((isJob, i) => ({
+      ...nodes[i + 1],
+      compose: { service: `w${i + 1}`, unit: 'db.service', isJob },
+    }));
+    Object.assign(cluster.plan, { compose: {}, nodes: [nodes[0], ...containers] });
+
+    const layout = await findLayout(cluster, 'w1');
+
+    expect(layout.partitionLimit).toEqual(limit);
+  },
+);
 
 it("syncs only the service's disks, and fails if that fails", async () => {
   const { cluster, commands } = createCluster({ code: 1 });
