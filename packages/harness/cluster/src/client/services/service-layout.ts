@@ -51,9 +51,7 @@ function explainPartitionLimit(plan: HostCluster['plan']): string | undefined {
   if (!capabilitiesOf(plan).linkFaultsReachAllPrograms)
     return 'only container nodes can cut the connections of your programs';
   // A lone container could be cut only from Corral's etcd, which it does not use.
-  const containers = plan.nodes.filter(
-    ({ compose }) => compose !== undefined && compose.isJob !== true,
-  );
+  const containers = plan.nodes.filter(({ compose }) => compose?.isJob === false);
   return containers.length === 1 ? 'the project has one container that keeps running' : undefined;
 }
 
