@@ -13,19 +13,20 @@ const archives = readdirSync(corpusDir).filter((name) => name.endsWith('.tar.gz'
 
 it.each(archives)('recognizes the cluster in %s while it loses its files', (archive) => {
   const dir = createTempDir();
+  const home = archive === '25f0910b.tar.gz' ? 'fleet' : 'home';
   execFileSync('tar', [
     '-xzf',
     join(corpusDir, archive),
     '-C',
     dir,
     '--exclude=*/member/*/*',
-    'home',
+    home,
   ]);
-  const state = new ClusterState(join(dir, 'home'), 'kept');
+  const state = new ClusterState(join(dir, home), 'kept');
 
   for (const name of ['plan.json', 'maker', 'proven', 'keeper.log', 'page.json', 'secret']) {
     rmSync(join(state.dir, name), { force: true });
-    expect(listClusters(join(dir, 'home')), `without ${name}`).toEqual(['kept']);
+    expect(listClusters(join(dir, home)), `without ${name}`).toEqual(['kept']);
   }
   writeFileSync(join(state.dir, 'notes'), '');
   expect(state.exists).toBe(false);
