@@ -4,4 +4,5 @@
 /** By entry point, under the package's current name. Empty it after recording a release. */
 export const intendedNewExports: Readonly<Record<string, readonly string[]>> = {
   '@corral/cluster/dev': ['watchTree'],
+  '@corral/etcd-client/v3': ['ResponseOf'],
 };
