@@ -8,7 +8,7 @@ import type { LinkRule } from '../../model/runtime/runtime.js';
 import { bindPublishedPort, publishedPortError } from '../../nodes/host/local-port.js';
 import { listenBlackhole } from '../../nodes/relay/blackhole-listener.js';
 import type { AdmitConnection } from '../../nodes/relay/connect-target.js';
-import { PortListener, toListenerMode } from '../../nodes/relay/port-listener.js';
+import { PortListener, isAddressInUse, toListenerMode } from '../../nodes/relay/port-listener.js';
 import type { CloseListener } from '../../nodes/relay/port-listener.js';
 import { RelayedConnection } from '../../nodes/relay/relayed-connection.js';
 import type { Endpoint } from '../../nodes/relay/shaped-pipe.js';
@@ -80,16 +80,19 @@ export class PortForwarder {
   async #listenBlackhole(): Promise<CloseListener> {
     const { hostPort, clock } = this.#options;
     const closers: (() => Promise<void>)[] = [];
+    const closeAll = async (): Promise<void> => {
+      await Promise.all(closers.map((close) => close()));
+    };
     for (const { isOptional = false, ...address } of localhostAddresses(hostPort)) {
       try {
         closers.push(await listenBlackhole(address, clock));
       } catch (error) {
-        if (!isOptional) throw publishedPortError(hostPort, error);
+        if (isOptional && !isAddressInUse(error)) continue;
+        await closeAll();
+        throw publishedPortError(hostPort, error);
       }
     }
-    return async () => {
-      await Promise.all(closers.map((close) => close()));
-    };
+    return closeAll;
   }
 
   #forward(accepted: Socket): void {

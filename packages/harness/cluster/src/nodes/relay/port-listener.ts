@@ -1,5 +1,6 @@
 // Makes a port of the host accept connection attempts, let them hang or refuse them, as link rules require.
 import { SerialQueue, isOutOfDescriptors } from '@corral/kit/internal';
+import { systemErrorCode } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 import { listenRetryMs } from './connect-target.js';
@@ -10,6 +11,12 @@ export type CloseListener = () => Promise<void> | void;
 
 /** The function that binds the port in each mode. */
 type Binders = Readonly<Record<'open' | 'blackhole', () => Promise<CloseListener>>>;
+
+/**
+ * How long a closed listener may still occupy its address. If another thread is starting a program, the child
+ * process holds a copy of every socket from fork(2) until execve(2), which takes long on a busy machine.
+ */
+const releaseTimeoutMs = 2_000;
 
 /**
  * Chooses how a port handles new connections under these link rules. If either direction is cut, new
@@ -26,11 +33,14 @@ export class PortListener {
   #desiredMode: ListenerMode = 'closed';
   #mode: ListenerMode = 'closed';
   #closeListener: CloseListener | undefined;
+  /** When the address was last released. A new listener may replace one that has just been closed. */
+  #releasedAt: number;
   readonly #transitions = new SerialQueue();
 
   constructor(binders: Binders, clock: Clock) {
     this.#binders = binders;
     this.#clock = clock;
+    this.#releasedAt = clock.now();
   }
 
   get isBound(): boolean {
@@ -53,9 +63,28 @@ export class PortListener {
     const mode = this.#desiredMode;
     if (mode === this.#mode) return;
     await this.#closeListener?.();
+    if (this.isBound) this.#releasedAt = this.#clock.now();
     this.#closeListener = undefined;
     this.#mode = 'closed';
-    if (mode !== 'closed') this.#closeListener = await this.#binders[mode]();
+    if (mode !== 'closed') this.#closeListener = await this.#bind(mode);
     this.#mode = mode;
   }
+
+  async #bind(mode: keyof Binders): Promise<CloseListener> {
+    for (let delayMs = 5; ; delayMs *= 2) {
+      const mayBeReleasing = this.#clock.now() < this.#releasedAt + releaseTimeoutMs;
+      try {
+        return await this.#binders[mode]();
+      } catch (error) {
+        if (!mayBeReleasing || !isAddressInUse(error)) throw error;
+      }
+      await this.#clock.sleep(delayMs);
+    }
+  }
+}
+
+/** Also looks at the causes of `error`. */
+export function isAddressInUse(error: unknown): boolean {
+  if (systemErrorCode(error) === 'EADDRINUSE') return true;
+  return error instanceof Error && isAddressInUse(error.cause);
 }
