@@ -98,6 +98,12 @@ async function inject(
   const env = { ...process.env, CORRAL_HOME: dirname(dirname(folder)), CORRAL_NAME: name };
   const flags = command.startsWith('reset') ? [] : ['--no-wait'];
   const args = [corralBin, 'fault', ...command.split(' '), ...flags, '-o', 'json'];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { env });
+  const { stdout } = await promisify(execFile)(process.execPath, args, { env }).catch(
+    (error: unknown) => {
+      // With `-o json`, the command prints its error to stdout.
+      const { message, stdout: output } = error as Error & { stdout: string };
+      throw new Error(`${message}${output}`, { cause: error });
+    },
+  );
   return JSON.parse(stdout) as Pick<FaultRecord, 'reach'>;
 }
