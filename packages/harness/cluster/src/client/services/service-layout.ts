@@ -43,15 +43,21 @@ export async function findLayout(
     others: listNames(otherNodes),
     // The services of a Compose project do not use Corral's etcd.
     central: plan.compose === undefined ? listNames(otherNodes.filter(isCentral)) : [],
-    partitionLimit: explainPartitionLimit(plan),
+    partitionLimit: explainPartitionLimit(plan, nodes),
   };
 }
 
-function explainPartitionLimit(plan: HostCluster['plan']): string | undefined {
+function explainPartitionLimit(
+  plan: HostCluster['plan'],
+  statuses: readonly NodeStatus[],
+): string | undefined {
   if (!capabilitiesOf(plan).linkFaultsReachAllPrograms)
     return 'only container nodes can cut the connections of your programs';
   // A lone container could be cut only from Corral's etcd, which it does not use.
-  const containers = plan.nodes.filter(({ compose }) => compose?.isJob === false);
+  const jobs = listJobNodes(plan.nodes, statuses);
+  const containers = plan.nodes.filter(
+    ({ name, compose }) => compose !== undefined && !jobs.includes(name),
+  );
   return containers.length === 1 ? 'the project has one container that keeps running' : undefined;
 }
 

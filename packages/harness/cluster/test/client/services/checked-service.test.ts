@@ -241,17 +241,24 @@ it('rules out partitions on process nodes', async () => {
 });
 
 it.for([
-  ['one container', [false], expect.stringContaining('one container')],
-  ['one container and a job', [false, true], expect.stringContaining('one container')],
-  ['two containers', [false, false], undefined],
+  ['one container', ['running'], expect.stringContaining('one container')],
+  ['one container and a job', ['running', 'job'], expect.stringContaining('one container')],
+  [
+    'a second container that has completed',
+    ['running', 'completed'],
+    expect.stringContaining('one container'),
+  ],
+  ['two containers', ['running', 'running'], undefined],
 ] as const)(
   'knows whether a partition can affect a Compose project with %s',
-  async ([, jobs, limit]) => {
+  async ([, states, limit]) => {
     const { cluster, nodes } = createCluster();
-    const containers = jobs.map((isJob, i) => ({
-      ...nodes[i + 1],
-      compose: { service: `w${i + 1}`, unit: 'db.service', isJob },
-    }));
+    const containers = states.map((state, i) =>
+      Object.assign(nodes[i + 1] ?? {}, {
+        compose: { service: `w${i + 1}`, unit: 'db.service', isJob: state === 'job' },
+        userUnits: [{ name: 'db.service', state: state === 'job' ? 'running' : state }],
+      }),
+    );
     Object.assign(cluster.plan, { compose: {}, nodes: [nodes[0], ...containers] });
 
     const layout = await findLayout(cluster, 'w1');
