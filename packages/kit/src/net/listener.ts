@@ -13,6 +13,17 @@ export type ListenAddress = {
 
 const missingAddressCodes = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EPROTONOSUPPORT']);
 
+/** Whether `error` says that this machine does not have the address to listen on. */
+export function isAddressMissing(error: unknown): boolean {
+  return missingAddressCodes.has(systemErrorCode(error) ?? '');
+}
+
+/** Whether `error`, or one of its causes, says that another socket holds the address to listen on. */
+export function isAddressInUse(error: unknown): boolean {
+  if (systemErrorCode(error) === 'EADDRINUSE') return true;
+  return error instanceof Error && isAddressInUse(error.cause);
+}
+
 /** Both addresses that `localhost` can resolve to. */
 export function localhostAddresses(port: number): readonly ListenAddress[] {
   return [
@@ -84,7 +95,7 @@ export class Listener {
       try {
         await once(server.listen({ host, port }), 'listening');
       } catch (error) {
-        if (isOptional && missingAddressCodes.has(systemErrorCode(error) ?? '')) continue;
+        if (isOptional && isAddressMissing(error)) continue;
         for (const boundServer of servers) boundServer.close();
         throw error;
       }

@@ -5,7 +5,7 @@
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
-import { isOutOfDescriptors } from '@corral/kit/internal';
+import { isAddressInUse, isOutOfDescriptors } from '@corral/kit/internal';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';
@@ -162,7 +162,8 @@ export class LinkRelay {
       ),
     ).catch((error: unknown) => {
       this.#closeServers();
-      if (isOutOfDescriptors(error)) this.#scheduleListen();
+      // A child process that is starting may still hold the previous listener. See port-listener.ts.
+      if (isOutOfDescriptors(error) || isAddressInUse(error)) this.#scheduleListen();
       throw error;
     });
   }

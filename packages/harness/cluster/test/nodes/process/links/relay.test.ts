@@ -355,12 +355,12 @@ describe('LinkRelay', () => {
   });
 });
 
-it('listens again after it had no descriptor to listen with', async () => {
+it.for(['EMFILE', 'EADDRINUSE'])('listens again after %s', async (code) => {
   const { relay } = await startEchoBehindRelay();
   relay.markDown();
-  failNextListen();
+  failNextListen(code);
 
-  await expect(relay.markUp()).rejects.toThrow('EMFILE');
+  await expect(relay.markUp()).rejects.toThrow(code);
 
   await expect.poll(() => relay.probe()).toBe('passes');
 });
