@@ -3,12 +3,13 @@ import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { localhostAddresses, resetConnection } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
+import { isAddressMissing } from '@corral/kit/internal';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 import { bindPublishedPort, publishedPortError } from '../../nodes/host/local-port.js';
 import { listenBlackhole } from '../../nodes/relay/blackhole-listener.js';
 import type { AdmitConnection } from '../../nodes/relay/connect-target.js';
-import { PortListener, isAddressInUse, toListenerMode } from '../../nodes/relay/port-listener.js';
+import { PortListener, toListenerMode } from '../../nodes/relay/port-listener.js';
 import type { CloseListener } from '../../nodes/relay/port-listener.js';
 import { RelayedConnection } from '../../nodes/relay/relayed-connection.js';
 import type { Endpoint } from '../../nodes/relay/shaped-pipe.js';
@@ -87,7 +88,7 @@ export class PortForwarder {
       try {
         closers.push(await listenBlackhole(address, clock));
       } catch (error) {
-        if (isOptional && !isAddressInUse(error)) continue;
+        if (isOptional && isAddressMissing(error)) continue;
         await closeAll();
         throw publishedPortError(hostPort, error);
       }

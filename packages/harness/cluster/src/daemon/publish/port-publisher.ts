@@ -3,7 +3,7 @@
 // kernel refuses connections while it is down.
 import { connect } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
-import { errorMessage } from '@corral/kit';
+import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng, Timer } from '@corral/kit';
 import { SerialQueue } from '@corral/kit/internal';
 import type { DirectedLink } from '@corral/check';
@@ -17,6 +17,7 @@ import type {
 } from '../../model/runtime/runtime.js';
 import { requirePublishedPorts } from '../../nodes/host/local-port.js';
 import { DescriptorReserve } from '../../nodes/relay/descriptor-reserve.js';
+import { toListenerMode } from '../../nodes/relay/port-listener.js';
 import { assignHostPorts } from './assign-ports.js';
 import { PortForwarder, healthyPortRules } from './port-forwarder.js';
 import type { PortRules } from './port-forwarder.js';
@@ -115,12 +116,17 @@ export class PortPublisher implements PublishedRelays {
     });
   }
 
+  /** Throws ClusterError E_FAILED if `rule` is a cut, and a port cannot be bound to make connections hang. */
   setRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     const node = nodeOnLink(link);
     const change = link.to === node ? { toNode: rule } : { toClient: rule };
     this.#rules.set(node, { ...(this.#rules.get(node) ?? healthyPortRules), ...change });
     return this.#tasks.run(async () => {
-      await Promise.all(this.#listEntries(node).map((entry) => this.#update(entry, true)));
+      const entries = this.#listEntries(node);
+      await Promise.all(entries.map((entry) => this.#update(entry, true)));
+      const failure = entries.find((entry) => entry.failure !== undefined)?.failure;
+      if (rule.cut && failure !== undefined)
+        throw new ClusterError('E_FAILED', `cannot cut the ports of ${node}: ${failure.message}`);
     });
   }
 
@@ -157,10 +163,12 @@ export class PortPublisher implements PublishedRelays {
     // A node counts as down while its Docker daemon is unreachable.
     const info = await handle?.inspect({ units: false }).catch(() => undefined);
     const isUp = info?.state === 'running' || info?.state === 'paused';
-    if (isUp && !hasNewRules && clock.now() < (entry.failure?.retryAt ?? 0)) return;
+    const rules = this.#rules.get(node) ?? healthyPortRules;
+    const needsPort = toListenerMode(isUp, rules.toNode, rules.toClient) !== 'closed';
+    if (needsPort && !hasNewRules && clock.now() < (entry.failure?.retryAt ?? 0)) return;
     try {
       if (handle !== undefined) entry.forwarder ??= this.#createForwarder(handle, entry.published);
-      await entry.forwarder?.setState(isUp, this.#rules.get(node) ?? healthyPortRules);
+      await entry.forwarder?.setState(isUp, rules);
       entry.failure = undefined;
     } catch (error) {
       entry.failure = { message: errorMessage(error), retryAt: clock.now() + bindRetryMs };

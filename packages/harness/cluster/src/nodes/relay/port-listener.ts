@@ -1,6 +1,5 @@
 // Makes a port of the host accept connection attempts, let them hang or refuse them, as link rules require.
-import { SerialQueue, isOutOfDescriptors } from '@corral/kit/internal';
-import { systemErrorCode } from '@corral/kit';
+import { SerialQueue, isAddressInUse, isOutOfDescriptors } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 import { listenRetryMs } from './connect-target.js';
@@ -33,13 +32,13 @@ export class PortListener {
   #desiredMode: ListenerMode = 'closed';
   #mode: ListenerMode = 'closed';
   #closeListener: CloseListener | undefined;
-  /** When the address was last released. A new listener may replace one that has just been closed. */
   #releasedAt: number;
   readonly #transitions = new SerialQueue();
 
   constructor(binders: Binders, clock: Clock) {
     this.#binders = binders;
     this.#clock = clock;
+    // This instance may replace another one that has just closed a listener on the same address.
     this.#releasedAt = clock.now();
   }
 
@@ -66,25 +65,21 @@ export class PortListener {
     if (this.isBound) this.#releasedAt = this.#clock.now();
     this.#closeListener = undefined;
     this.#mode = 'closed';
-    if (mode !== 'closed') this.#closeListener = await this.#bind(mode);
-    this.#mode = mode;
+    if (mode !== 'closed') await this.#bind(mode);
   }
 
-  async #bind(mode: keyof Binders): Promise<CloseListener> {
-    for (let delayMs = 5; ; delayMs *= 2) {
-      const mayBeReleasing = this.#clock.now() < this.#releasedAt + releaseTimeoutMs;
+  /** Waits for an address that was released recently, unless `mode` is superseded in the meantime. */
+  async #bind(mode: keyof Binders): Promise<void> {
+    for (let delayMs = 5; mode === this.#desiredMode; delayMs *= 4) {
+      const remainingMs = this.#releasedAt + releaseTimeoutMs - this.#clock.now();
       try {
-        return await this.#binders[mode]();
+        this.#closeListener = await this.#binders[mode]();
+        this.#mode = mode;
+        return;
       } catch (error) {
-        if (!mayBeReleasing || !isAddressInUse(error)) throw error;
+        if (remainingMs <= 0 || !isAddressInUse(error)) throw error;
       }
-      await this.#clock.sleep(delayMs);
+      await this.#clock.sleep(Math.min(delayMs, remainingMs));
     }
   }
-}
-
-/** Also looks at the causes of `error`. */
-export function isAddressInUse(error: unknown): boolean {
-  if (systemErrorCode(error) === 'EADDRINUSE') return true;
-  return error instanceof Error && isAddressInUse(error.cause);
 }

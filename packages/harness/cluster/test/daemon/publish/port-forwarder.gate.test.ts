@@ -37,10 +37,14 @@ async function cutWithIpv6Error(code: string): Promise<readonly (string | undefi
   return hosts;
 }
 
-it('cuts both addresses of localhost, even if one is released late', async () => {
+it('listens on both addresses of localhost again if one is released late', async () => {
   expect(await cutWithIpv6Error('EADDRINUSE')).toEqual(['127.0.0.1', '::1', '127.0.0.1', '::1']);
 });
 
 it('cuts only the IPv4 address on a machine without IPv6', async () => {
   expect(await cutWithIpv6Error('EADDRNOTAVAIL')).toEqual(['127.0.0.1', '::1']);
+});
+
+it('does not skip the IPv6 address after another error', async () => {
+  await expect(cutWithIpv6Error('ENOBUFS')).rejects.toThrow('ENOBUFS');
 });

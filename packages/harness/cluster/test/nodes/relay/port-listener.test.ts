@@ -30,10 +30,10 @@ describe('an address in use', () => {
     const hold = (): void => void (freeAt = clock.now() + heldMs);
     const bind = () => (clock.now() < freeAt ? Promise.reject(error) : Promise.resolve(hold));
     const listener = new PortListener({ open: bind, blackhole: bind }, clock);
-    const setMode = async (mode: 'open' | 'blackhole', withinMs: number) => {
+    const setMode = async (mode: 'open' | 'blackhole' | 'closed', withinMs: number) => {
       let outcome: unknown = 'pending';
       listener.setMode(mode).then(
-        () => (outcome = 'bound'),
+        () => (outcome = 'done'),
         (reason: unknown) => (outcome = reason),
       );
       await clock.advance(withinMs);
@@ -49,23 +49,31 @@ describe('an address in use', () => {
     const { clock, setMode } = createListener(500, error);
     await setMode('open', hourMs);
 
-    expect(await setMode('blackhole', 1_000)).toBe('bound');
+    expect(await setMode('blackhole', 2_000)).toBe('done');
     await clock.advance(hourMs);
-    expect(await setMode('open', 1_000)).toBe('bound');
+    expect(await setMode('open', 2_000)).toBe('done');
   });
 
   it('is awaited by a new listener, which may replace another', async () => {
     const { hold, setMode } = createListener(500);
     hold();
 
-    expect(await setMode('open', 1_000)).toBe('bound');
+    expect(await setMode('open', 2_000)).toBe('done');
   });
 
   it('is reported if it is not released soon', async () => {
     const { setMode } = createListener(hourMs);
     await setMode('open', 0);
 
-    expect(await setMode('blackhole', 5_000)).toBe(inUse);
+    expect(await setMode('blackhole', 2_000)).toBe(inUse);
+  });
+
+  it('is no longer awaited once the port is to be closed', async () => {
+    const { hold, setMode } = createListener(hourMs);
+    hold();
+    await setMode('open', 0);
+
+    expect(await setMode('closed', 100)).toBe('done');
   });
 
   it('is reported at once if the listener has not held it recently', async () => {
