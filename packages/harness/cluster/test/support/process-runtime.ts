@@ -17,6 +17,7 @@ let runtimeCount = 0;
 export type StartedRuntime = {
   readonly runtime: ProcessRuntime;
   readonly plan: ClusterPlan;
+  readonly log: RecordingLog;
   /** Closes the runtime and removes its home. Stop all nodes first. */
   readonly close: () => Promise<void>;
 };
@@ -31,12 +32,13 @@ export async function startProcessRuntime(
   const { plan } = await createProvider(spec).choose(home, { ...spec, name });
   const state = new ClusterState(home, name);
   state.writePlan(plan);
+  const log = new RecordingLog();
   const options = {
     state,
     plan,
     clock: systemClock,
     prng: seededPrng(runtimeCount),
-    logger: new RecordingLog(),
+    logger: log,
     pid: process.pid,
     nodeBinary: process.execPath,
     hostPath: '/usr/bin:/bin',
@@ -53,5 +55,5 @@ export async function startProcessRuntime(
     await runtime.close();
     rmSync(home, { recursive: true, force: true });
   };
-  return { runtime, plan, close };
+  return { runtime, plan, log, close };
 }

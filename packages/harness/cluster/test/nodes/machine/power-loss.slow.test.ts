@@ -168,18 +168,26 @@ function startLoad(
 
 async function startMembers(central = 3, settings = {}): Promise<readonly NodeHandle[]> {
   const spec = { central, workers: 0, cloudConfigs: {}, ignoreUnknown: false, isBare: true };
-  const { runtime, plan, close } = await startProcessRuntime('power-loss', spec);
+  const { runtime, plan, log, close } = await startProcessRuntime('power-loss', spec);
   await runtime.setPlan(plan);
   const nodes = plan.nodes.map((node) =>
     runtime.create({ ...node, store: { ...node.store, ETCD_SNAPSHOT_COUNT: '100', ...settings } }),
   );
-  onTestFinished(async () => {
+  onTestFinished(async ({ task }) => {
+    // A start has no timeout of its own, so only the logs can explain a member that never became ready.
+    if (task.result?.state === 'fail')
+      console.log(log.lines, ...(await Promise.all(nodes.map(describeMember))));
     await Promise.all(nodes.map((node) => node.kill()));
     await close();
   });
   await Promise.all(nodes.map((node) => node.start()));
   await waitForWrite(nodes[0]!);
   return nodes;
+}
+
+async function describeMember(node: NodeHandle): Promise<string> {
+  const [info, lines] = await Promise.all([node.inspect(), node.lastLogLines(40)]);
+  return `\n${node.plan.name}: ${JSON.stringify(info)}\n${lines.join('\n')}`;
 }
 
 function waitForWrite(node: NodeHandle): Promise<unknown> {
