@@ -82,6 +82,15 @@ function onCall(count: number): () => boolean {
   return () => (calls += 1) === count;
 }
 
+/**
+ * Returns a function that is true on every `count`-th call. A single lost event may be impossible to notice,
+ * because its client may close the watch at that moment.
+ */
+function onEveryCall(count: number): () => boolean {
+  let calls = 0;
+  return () => (calls += 1) % count === 0;
+}
+
 describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
   it.for(['v2', 'v3'] as const)(
     'finds nothing wrong with a correct member (%s)',
@@ -95,7 +104,7 @@ describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
     },
   );
 
-  const [isForgottenRead, isLostEvent] = [onCall(10), onCall(40)];
+  const [isForgottenRead, isLostEvent] = [onCall(10), onEveryCall(40)];
   it.for<readonly [string, V3Tampering, RegExp]>([
     [
       'a stale read',
@@ -346,7 +355,7 @@ describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
   });
 
   const isWatch = (path: string): boolean => path.includes('wait=true');
-  const isLostV2Event = onCall(30);
+  const isLostV2Event = onEveryCall(30);
   it.for<readonly [string, V2Tampering, RegExp]>([
     [
       'a stale read',
