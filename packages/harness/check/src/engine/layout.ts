@@ -18,8 +18,10 @@ export type Layout = {
   readonly unit?: string;
   /** The targets that run each unit of the service. */
   readonly nodesByUnit?: Readonly<Record<string, readonly string[]>>;
-  /** The nodes that run the service, or etcd's voting members. */
+  /** The nodes that faults hit: those that run the service, or etcd's voting members. */
   readonly targets: readonly string[];
+  /** The replicas of a round that names no `group`. Default: `targets`. */
+  readonly defaultGroup?: readonly string[];
   /** The targets whose data a disk fault reaches. */
   readonly diskTargets: readonly string[];
   /** The nodes that are not targets. */
@@ -32,6 +34,21 @@ export type Layout = {
 
 export function listUnitsOn({ nodesByUnit = {} }: Layout, node: string): readonly string[] {
   return Object.entries(nodesByUnit).flatMap(([unit, nodes]) => (nodes.includes(node) ? unit : []));
+}
+
+/** Returns the layout whose targets are only the replicas in `group`. Roles, majorities and partitions refer to those. */
+export function narrowLayout<T extends Layout>(layout: T, group = layout.defaultGroup): T {
+  if (group === undefined) return layout;
+  const { targets, diskTargets, others, nodesByUnit = {} } = layout;
+  const isInGroup = (node: string): boolean => group.includes(node);
+  const units = Object.entries(nodesByUnit).filter(([, nodes]) => nodes.some(isInGroup));
+  return {
+    ...layout,
+    targets: targets.filter(isInGroup),
+    diskTargets: diskTargets.filter(isInGroup),
+    others: [...targets.filter((node) => !isInGroup(node)), ...others],
+    nodesByUnit: Object.fromEntries(units.map(([unit, nodes]) => [unit, nodes.filter(isInGroup)])),
+  };
 }
 
 export function needsDisk(kind: ScheduledKind): boolean {
@@ -74,10 +91,11 @@ export function escapeRoles(round: Round, { targets, others }: Layout): Round {
  */
 export function resolveRoles(
   round: Round,
-  { targets, others }: Layout,
+  layout: Layout,
   primary: string | undefined,
   primaries: readonly string[] = [],
 ): Round {
+  const { targets, others } = narrowLayout(layout, round.group);
   const rank = (node: string): number => (node === primary ? -1 : Number(primaries.includes(node)));
   const order = targets.toSorted((a, b) => rank(a) - rank(b));
   const resolve = (names: readonly string[]): readonly string[] =>
@@ -100,9 +118,12 @@ export function resolveRoles(
 /** The fault's roles must have been resolved. `runSeed` decides what a power loss without a seed does to etcd. */
 export function toFaultSpecs(
   fault: ScheduledFault,
-  { unit, nodesByUnit = {}, targets, others }: Layout,
+  layout: Layout,
   runSeed?: number,
+  group?: readonly string[],
 ): readonly Fault[] {
+  const { unit, nodesByUnit = {} } = layout;
+  const { targets, others } = narrowLayout(layout, group);
   const { kind, nodes, peers, oneWay = kind === 'one-way', incoming } = fault;
   const values =
     isNodeKind(kind) || isLinkKind(kind)
@@ -130,7 +151,7 @@ export function toFaultSpecs(
   }
   const connect = (near: readonly string[], far: readonly string[]) =>
     incoming === true ? linksBetween(far, near, { oneWay }) : linksBetween(near, far, { oneWay });
-  // If all targets are hit, separate them from each other, because they could otherwise continue together.
+  // If all replicas are hit, separate them from each other, because they could otherwise continue together.
   const links =
     peers === undefined && nodes.length > 1 && targets.every((node) => nodes.includes(node))
       ? nodes.flatMap((node, i) => connect([node], nodes.slice(i + 1)))

@@ -76,6 +76,7 @@ export function requireMatchingLayout(
     });
   };
   for (const round of rounds) {
+    reject('group', findMisfit(round.group ?? [], targets, `does not run ${unit}`));
     const { step, nodes: stepNodes = [], faults } = resolveRoles(round, layout, undefined);
     if (step !== undefined)
       reject(
@@ -129,6 +130,7 @@ function validate(schedule: Schedule): void {
       holdMs: duration,
       faults: list,
       name: optional(label),
+      group: optional([isNameList, 'a list of node names']),
       step: optional(label),
       nodes: optional(names),
     });

@@ -141,9 +141,11 @@ export class RoundExecution {
         reason: 'the writes had stalled before the fault took effect',
         isRepeatable: true,
       };
+    const { group } = this.#round;
+    const isolation = { nodes: fault.nodes, group, since, areDown: downKinds.has(fault.kind) };
     if (until === 'replaced')
       await this.#expect(
-        () => control.isReplaced({ nodes: fault.nodes, since, areDown: downKinds.has(fault.kind) }),
+        () => control.isReplaced(isolation),
         `another node to take over from ${names}`,
         'no other node was seen to take over',
       );
@@ -238,7 +240,7 @@ export class RoundExecution {
     this.#active.set(index, records);
     const toError = (cause: unknown) =>
       new ClusterError('E_FAILED', `cannot inject ${text}: ${errorMessage(cause)}`, { cause });
-    const specs = toFaultSpecs(fault, layout, seed);
+    const specs = toFaultSpecs(fault, layout, seed, this.#round.group);
     const misses: unknown[] = [];
     for (const spec of specs) {
       try {

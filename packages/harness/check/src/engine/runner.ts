@@ -3,11 +3,11 @@
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { formatSeconds } from '@corral/kit/internal';
-import { resolveRoles, usesRoles } from './layout.js';
+import { narrowLayout, resolveRoles, usesRoles } from './layout.js';
 import { startStep } from './progress.js';
 import { RoundExecution, writeGapMsMax } from './round.js';
 import type { Gap, Miss } from './round.js';
-import { describeRounds } from './schedule.js';
+import { describeRounds, describeSituation } from './schedule.js';
 import type { Round, Schedule } from './schedule.js';
 import type { Target } from './target.js';
 import { isAcknowledgedWrite, listEndedSince } from './traffic.js';
@@ -210,7 +210,7 @@ class Runner {
     const isCanceled = (): boolean => this.#isOver() || signal?.aborted === true;
     if (!isCanceled()) await hold(plan.restMs, signal);
     if (isCanceled()) return;
-    const situation = plan.name ?? plan.step;
+    const situation = describeSituation(plan);
     const label = layout.unit === undefined ? (situation ?? plan.faults[0]?.kind) : undefined;
     const primaryName = layout.unit === undefined ? 'leader' : 'primary';
     const step = startStep(label ?? `round ${this.#records.length + 1}`, this.#options);
@@ -223,14 +223,15 @@ class Runner {
     }
     const isAimed = usesRoles(plan, layout);
     if (isAimed) step.update(`looking for the ${primaryName}`);
-    const primaries = isAimed ? await target.findPrimaries() : [];
+    const { targets: replicas } = narrowLayout(layout, plan.group);
+    const primaries = isAimed ? await target.findPrimaries(replicas) : [];
     if (isCanceled()) {
       step.finish('skipped, because the run has ended', 'inconclusive');
       return;
     }
     const isGuess = isAimed && primaries.length === 0;
     const primary = isAimed
-      ? this.#takeTurn(situation, isGuess ? layout.targets : primaries)
+      ? this.#takeTurn(situation, isGuess ? replicas : primaries)
       : undefined;
     const round = isAimed ? resolveRoles(plan, layout, primary, primaries) : plan;
     const period = { from: systemClock.now(), to: Infinity };

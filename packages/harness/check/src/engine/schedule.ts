@@ -48,6 +48,8 @@ export type ScheduledFault = ParametersOf<ScheduledKind> & {
 export type Round = {
   /** The situation that the round is meant to create. */
   readonly name?: string;
+  /** The replicas among which the round's roles are chosen. Default: the layout's `defaultGroup`. */
+  readonly group?: readonly string[];
   /** How long the workload runs undisturbed before the round. */
   readonly restMs: number;
   /** When the faults are healed, counted like `atMs`. */
@@ -88,6 +90,11 @@ export type Schedule = {
 /** Returns the role of the node at `index` in a list that starts with the primary. */
 export function toRole(index: number): string {
   return index === 0 ? 'primary' : `replica-${index}`;
+}
+
+/** Returns a text such as "isolated-primary", or "isolated-primary of db-1,db-2" for a round with a group. */
+export function describeSituation({ name, step, group }: Round): string | undefined {
+  return name === undefined || group === undefined ? (name ?? step) : `${name} of ${group.join()}`;
 }
 
 export function hitsNodes(kind: ScheduledKind): kind is NodeFaultKind | 'kill-unit' {

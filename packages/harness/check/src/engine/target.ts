@@ -20,6 +20,8 @@ export type NamedStep = (
 /** A fault that keeps `nodes` from the others. */
 export type Isolation = {
   readonly nodes: readonly string[];
+  /** The `group` of the fault's round. */
+  readonly group?: readonly string[] | undefined;
   readonly since: number;
   /** Whether the nodes cannot respond at all, unlike in a partition, where clients still reach them. */
   readonly areDown: boolean;
@@ -49,8 +51,11 @@ export interface Target {
   readonly control?: NodeControl;
   readonly clients: Clients;
   readonly steps?: Readonly<Record<string, NamedStep>>;
-  /** Returns the primary of a target that is ready, those of all its shards, or none if that cannot be observed. */
-  findPrimaries(): Promise<readonly string[]>;
+  /**
+   * Returns the primary among the `replicas` of a target that is ready, those of all their shards, or none if that
+   * cannot be observed.
+   */
+  findPrimaries(replicas: readonly string[]): Promise<readonly string[]>;
   /** Rejects with `ClusterError` E_TIMEOUT if the target does not recover from the round that `after` describes. */
   waitUntilReady(after: string): Promise<unknown>;
   /** Checks the writes that have been acknowledged so far, and returns true for a confirmed anomaly. */

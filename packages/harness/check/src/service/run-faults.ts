@@ -113,7 +113,8 @@ export function prepareFaults(
     const target = new ServiceTarget(service, workloads, options);
     const observe = async () => {
       using _ = options.watchRecovery?.();
-      return { writers: await target.observeBaseline(), primaries: await target.findPrimaries() };
+      const writers = await target.observeBaseline();
+      return { writers, primaries: await target.findPrimaries(layout.targets) };
     };
     const { writers, primaries } = await observe();
     options.onReady?.(writers, primaries);

@@ -60,8 +60,9 @@ export class ServiceRoles {
    * acknowledges writes proves nothing, and neither does a write via a node that could always forward it.
    */
   async isReplaced(isolation: Isolation): Promise<boolean> {
-    const { nodes, since } = isolation;
-    if (this.#primaries.length === 0) return haveWritesMoved(this.#workloads, isolation);
+    const { nodes, group = this.#targets, since } = isolation;
+    if (!this.#primaries.some((node) => group.includes(node)))
+      return haveWritesMoved(this.#workloads, isolation);
     const isHit = (node: string): boolean => nodes.includes(node);
     if (!this.#primaries.some(isHit)) return false;
     const writers = listWriters(this.#workloads, since).filter((node) => !isHit(node));

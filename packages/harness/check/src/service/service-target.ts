@@ -123,8 +123,9 @@ export class ServiceTarget implements Target {
     return writers;
   }
 
-  findPrimaries(): Promise<readonly string[]> {
-    return this.#roles.findPrimaries();
+  async findPrimaries(replicas: readonly string[]): Promise<readonly string[]> {
+    if (replicas.length === 1) return replicas;
+    return (await this.#roles.findPrimaries()).filter((node) => replicas.includes(node));
   }
 
   /** Also resolves if an anomaly is confirmed in the meantime. */
