@@ -230,9 +230,7 @@ class Runner {
       return;
     }
     const isGuess = isAimed && primaries.length === 0;
-    const primary = isAimed
-      ? this.#takeTurn(situation, isGuess ? replicas : primaries)
-      : undefined;
+    const primary = isAimed ? this.#takeTurn(situation, isGuess ? replicas : primaries) : undefined;
     const round = isAimed ? resolveRoles(plan, layout, primary, primaries) : plan;
     const period = { from: systemClock.now(), to: Infinity };
     const record = { saved: isGuess ? round : plan, injected: round, period };

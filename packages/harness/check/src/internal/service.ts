@@ -11,7 +11,7 @@ export type { UnitFailure } from '../service/problem-monitor.js';
 export { prepareFaults } from '../service/run-faults.js';
 export type { FaultReport, FaultRunOptions } from '../service/run-faults.js';
 export { serviceFaultKinds } from '../service/fault-kinds.js';
-export type { ServiceLayout } from '../service/fault-kinds.js';
+export type { ServiceLayout } from '../service/project.js';
 export type { RunningWorkload } from '../service/node-readiness.js';
 export { runServiceCheck } from '../service/service-check.js';
 export type { CheckedService, ServiceCheckOptions, ServiceRun } from '../service/service-check.js';

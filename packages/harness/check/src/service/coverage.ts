@@ -8,7 +8,8 @@ import { isIsolation } from '../engine/situations.js';
 import { listGroupSizes } from './generate-schedule.js';
 import { identifyShape, listShapes } from './partitions.js';
 import { explainExcluded, serviceFaultKinds } from './fault-kinds.js';
-import type { ServiceFaultKind, ServiceLayout } from './fault-kinds.js';
+import type { ServiceFaultKind } from './fault-kinds.js';
+import type { ServiceLayout } from './project.js';
 
 /**
  * `kinds` are the faults that were requested. `endReason` says why

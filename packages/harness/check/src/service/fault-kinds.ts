@@ -1,10 +1,8 @@
 // The kinds of faults that a check of a service generates.
 import { explainUnavailable } from '../engine/layout.js';
-import type { Layout } from '../engine/layout.js';
 import { scheduledKinds } from '../engine/schedule.js';
 import type { ScheduledKind } from '../engine/schedule.js';
-
-export type ServiceLayout = Layout & Required<Pick<Layout, 'unit' | 'nodesByUnit'>>;
+import type { ServiceLayout } from './project.js';
 
 /** A `clock` fault does not reach the user's programs, and one-way cuts are among the shapes of `partition`. */
 export type ServiceFaultKind = Exclude<ScheduledKind, 'clock' | 'one-way'>;

@@ -12,7 +12,8 @@ import {
   returnStaleNodeFirst,
 } from '../engine/situations.js';
 import { getDescriptor } from '../faults.js';
-import type { ServiceFaultKind, ServiceLayout } from './fault-kinds.js';
+import type { ServiceFaultKind } from './fault-kinds.js';
+import type { ServiceLayout } from './project.js';
 import { createPartition, listShapes } from './partitions.js';
 
 export type GeneratorOptions = {

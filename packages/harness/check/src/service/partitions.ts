@@ -1,5 +1,5 @@
 // The shapes of the partitions in a service's schedule.
-import type { ServiceLayout } from './fault-kinds.js';
+import type { ServiceLayout } from './project.js';
 
 export type Partition = {
   readonly kind: 'partition';

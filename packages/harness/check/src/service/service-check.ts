@@ -86,7 +86,7 @@ export async function runServiceCheck(
   options: ServiceCheckOptions,
 ): Promise<ServiceRun> {
   const { clients, trial, recoveryMs: withinMs = recoveryTimeoutMs } = options;
-  const { unit, targets: nodes } = service.layout;
+  const { unit, clientNodes: nodes } = service.layout;
   await using pool = new ClientPool(options.client, service.addresses, {
     clientsPerNode: Math.ceil(clients / nodes.length),
     firstStartMs: withinMs / 2,
@@ -188,7 +188,7 @@ async function startWorkload(
   options: ServiceCheckOptions & { readonly withinMs: number; readonly signal: AbortSignal },
 ): Promise<Pick<ClientWorkload, 'notCovered'> & { readonly workload: ServiceWorkload }> {
   const { clients, rate, withinMs, requestTimeoutMs: timeoutMs = defaultTimeoutMs } = options;
-  const { targets: nodes } = service.layout;
+  const { clientNodes: nodes } = service.layout;
   const givenUp = new AbortController();
   const signal = AbortSignal.any([options.signal, givenUp.signal]);
   const rejectStart = async (error: unknown): Promise<never> => {

@@ -9,7 +9,7 @@ import { hold } from '../engine/waits.js';
 import { probe } from '../workload/service-workload.js';
 import { Workload } from '../workload/workload.js';
 import { BypassDetector } from './bypass-detector.js';
-import type { ServiceLayout } from './fault-kinds.js';
+import type { ServiceLayout } from './project.js';
 import { describeTimeout, withRecoveryCommand } from './manual-recovery.js';
 import type { RecoveryOptions } from './manual-recovery.js';
 import { NodeReadiness } from './node-readiness.js';
@@ -82,7 +82,7 @@ export class ServiceTarget implements Target {
     this.#recoveryMs = options.recoveryMs ?? recoveryTimeoutMs;
     this.#signal = AbortSignal.any([options.signal ?? []].flat());
     setMaxListeners(0, this.#signal);
-    this.#roles = new ServiceRoles(this.clients, service.layout.targets, this.#signal);
+    this.#roles = new ServiceRoles(this.clients, service.layout.clientNodes, this.#signal);
     this.#readiness = new NodeReadiness(this.clients, this.#recoveryMs);
     const { userNodes = service.layout.targets } = service;
     this.bypassDetector = new BypassDetector(service, userNodes, serviceClients);
@@ -104,14 +104,14 @@ export class ServiceTarget implements Target {
 
   /** Learns how the service behaves without faults, and returns the nodes that acknowledge writes. */
   async observeBaseline(): Promise<readonly string[]> {
-    const { targets, nodesByUnit } = this.layout;
+    const { clientNodes, nodesByUnit } = this.layout;
     const omitted = (this.#service.userUnits ?? []).filter((unit) => !(unit in nodesByUnit));
     if (omitted.length > 0)
       this.notCovered.add(`${omitted.join(' and ')} (not among the checked units)`);
-    await this.#readiness.waitForFirstResponses(targets, this.#signal);
+    await this.#readiness.waitForFirstResponses(clientNodes, this.#signal);
     const writers = await this.#roles.observeWriters();
     const { unresponsive } = this.#readiness;
-    this.#readiness.needsWrites = writers.length === targets.length;
+    this.#readiness.needsWrites = writers.length === clientNodes.length;
     if (unresponsive.length > 0)
       this.notCovered.add(
         `nodes that hang (requests via ${unresponsive.join(' and ')} timed out even before the first fault)`,
@@ -197,7 +197,7 @@ export class ServiceTarget implements Target {
   }
 
   async #waitForRecovery(after: string, signal: AbortSignal): Promise<void> {
-    const { targets } = this.layout;
+    const { targets, clientNodes } = this.layout;
     const deadline = systemClock.now() + this.#recoveryMs;
     const clientProblems = Promise.all([
       ...this.#workloads.map((workload) =>
@@ -206,7 +206,7 @@ export class ServiceTarget implements Target {
           describeTimeout,
         ),
       ),
-      ...targets.map((node) => this.#waitForNode(node, signal)),
+      ...clientNodes.map((node) => this.#waitForNode(node, signal)),
     ]);
     const clientsSettled = new AbortController();
     setMaxListeners(0, clientsSettled.signal);

@@ -10,7 +10,7 @@ import { describeScheduledFault } from '../../src/engine/schedule.js';
 import type { Round } from '../../src/engine/schedule.js';
 import { parseFault } from '../../src/parse-fault.js';
 import { defaultServiceFaults, serviceFaultKinds } from '../../src/service/fault-kinds.js';
-import type { ServiceLayout } from '../../src/service/fault-kinds.js';
+import type { ServiceLayout } from '../../src/service/project.js';
 import { layout, toRound } from '../support/fake-service.js';
 
 const seeds = [1, 2, 3, 4, 5];

@@ -3,7 +3,7 @@ import type { History, Operation } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { Round, ScheduledFault } from '../../src/engine/schedule.js';
 import type { Fault } from '../../src/faults.js';
-import type { ServiceLayout } from '../../src/service/fault-kinds.js';
+import type { ServiceLayout } from '../../src/service/project.js';
 import type { FaultableService } from '../../src/service/service-target.js';
 import { describeFault } from '../../src/timeline.js';
 
@@ -13,6 +13,7 @@ export const layout: ServiceLayout = {
   unit: 'db.service',
   nodesByUnit: { 'db.service': workers },
   targets: workers,
+  clientNodes: workers,
   diskTargets: workers,
   others: ['n1'],
   central: ['n1'],

@@ -39,6 +39,7 @@ export async function findLayout(
     unit: units.join(', '),
     nodesByUnit: Object.fromEntries(units.map((unit) => [unit, listHosts(unit)])),
     targets,
+    clientNodes: targets,
     diskTargets: listNames(diskNodes).filter((name) => targets.includes(name)),
     others: listNames(otherNodes),
     // The services of a Compose project do not use Corral's etcd.

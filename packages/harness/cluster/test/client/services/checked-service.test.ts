@@ -70,6 +70,7 @@ it('targets the nodes on which the only long-running unit runs', async () => {
     unit: 'db.service',
     nodesByUnit: { 'db.service': ['w1', 'w2'] },
     targets: ['w1', 'w2'],
+    clientNodes: ['w1', 'w2'],
     diskTargets: ['w1'],
     others: ['n1', 'w3'],
     central: ['n1'],
