@@ -48,8 +48,8 @@ schedule of faults that fails in the same way. These options have other values w
   --workload  set (default) or register
   --faults    power-loss, kill, kill-unit, pause, partition (default: all of these);
               stop, refuse, reset, slow, drop, disk, corrupt; or none
-  --time      default: 2m, or as long as the aimed rounds need
-  --rate      default: 200
+  --time      default: 2m, or as long as the planned rounds need
+  --rate      default: 200, or less if the service cannot keep up
 
 Exit codes:
   0  passed
@@ -130,7 +130,7 @@ function addCorralClusterOptions(run: Command): Command {
     )
     .option(
       '--shrink-time <duration>',
-      'time limit for finding the smallest schedule on a fresh cluster (default: 5m with --client and no --schedule, otherwise 0s)',
+      'time limit for finding the smallest schedule on a fresh cluster (default: 10m with --client and no --schedule, otherwise 0s)',
     )
     .option('--fresh', 'boot a cluster for this check, and remove it afterwards');
   return addSpecOptions('check', run);
@@ -156,7 +156,7 @@ function addServiceOptions(run: Command): Command {
     .option('--client <command>', 'check your own service, with this program as its client')
     .option(
       '--unit <name>',
-      'a unit or a Compose service to check; can be repeated (default: all your long-running units on a temporary cluster, or the largest group of similar Compose services)',
+      'a unit or a Compose service to check; can be repeated (default: all your long-running units on a temporary cluster, or all long-running Compose services)',
       collect,
     )
     .option(
@@ -168,7 +168,7 @@ function addServiceOptions(run: Command): Command {
     .option('--corrupt <pattern>', 'also corrupt files that match, on a minority of the nodes')
     .option(
       '--recovery-time <duration>',
-      'how long the service may take to start or recover (default: 60s)',
+      'how long the service may take to start, to recover, or to deliver a queued write (default: 60s)',
     )
     .option(
       '--request-timeout <duration>',

@@ -103,6 +103,14 @@ export function formatTranslation(nodes: readonly TranslatedNode[]): string {
   return lines.map((line) => `${escapeControls(line)}\n`).join('');
 }
 
+/** Lists the nodes that a check treats as replicas of each other. It leaves out the declared jobs. */
+export function listReplicaGroups({ composeProject }: ClusterSpec): readonly (readonly string[])[] {
+  const workers = (composeProject?.workers ?? []).filter(({ container }) => !container.isJob);
+  return [...new Set(workers.map(({ container }) => container.group))].map((group) =>
+    workers.filter(({ container }) => container.group === group).map(({ name }) => name),
+  );
+}
+
 export function formatServiceState(node: NodeStatus): string {
   if (node.state !== 'running') return node.state;
   const unit = findUnit(node);

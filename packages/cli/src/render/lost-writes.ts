@@ -13,13 +13,21 @@ export function describeLostWrites(
   {
     failedRound,
     suspectedRounds,
-  }: { readonly failedRound?: string; readonly suspectedRounds?: string },
+    stalledWrites,
+  }: {
+    readonly failedRound?: string;
+    readonly suspectedRounds?: string;
+    readonly stalledWrites?: number;
+  },
 ): string {
   const verifiedNote = failedRound === undefined ? '' : ` in ${failedRound}`;
   const roundNote =
     suspectedRounds === undefined ? verifiedNote : `, probably in ${suspectedRounds}`;
   return [
     `${lost.length} of ${acknowledged} acknowledged writes ${lost.length === 1 ? 'was' : 'were'} lost${roundNote}`,
+    ...(stalledWrites === undefined
+      ? []
+      : ['writes are still acknowledged, but none becomes readable any more']),
     ...describeNodes(lost),
     ...(set?.anomalies ?? []).flatMap((anomaly) =>
       anomaly === 'lost' ? [] : anomalyTexts[anomaly],

@@ -1,8 +1,8 @@
 // Renders the verdict of `corral check`: PASS, FAIL or UNDECIDED with a reason, followed by the
 // statistics. Without `--verbose`, a FAIL leaves out what does not help to understand the failure.
 import { dirname, join } from 'node:path';
-import { tooShortReason } from '@corral/check/internal/check';
-import { exitCodes, shellQuote } from '@corral/kit';
+import { formatFaultTable, parseFaultTable, tooShortReason } from '@corral/check/internal/check';
+import { escapeControls, exitCodes, shellQuote } from '@corral/kit';
 import { formatSeconds } from '@corral/kit/internal';
 import { explainFailure } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
@@ -12,7 +12,7 @@ import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
 import { describeLostWrites } from './lost-writes.js';
 import { summarizeNotCovered } from './not-covered.js';
-import { pluralize } from './table.js';
+import { formatTable, pluralize } from './table.js';
 
 /** Information about a run other than its history. `corral check run` stores it in the history file. */
 export type CheckMetadata = {
@@ -71,6 +71,18 @@ export type CheckMetadata = {
   readonly unexpectedExits?: string;
   /** When the service needed `--recovery-command` to recover. */
   readonly manualRecoveries?: string;
+  /** How long no missing write had arrived when the check gave up on the lost ones. */
+  readonly waitedMs?: number;
+  /** The number of acknowledged writes at the end of the run, if none of them became readable. */
+  readonly stalledWrites?: number;
+  /** The services that got no fault. */
+  readonly untouchedServices?: string;
+  /** The rows for each service and fault as JSON. Only a project with several services has them. */
+  readonly faultTable?: string;
+  /** What points to the service that has broken, with one line for each finding. */
+  readonly clues?: string;
+  /** The writes per second to which the clients slowed down, because the application could not keep up. */
+  readonly reducedRate?: number;
   readonly clientCrashes?: number;
   /** How the cluster differed from the user's Compose file, with one line for each difference. */
   readonly warnings?: string;
@@ -141,7 +153,9 @@ export function toVerdictJson(
   };
   // The metadata may come from a user's file, so it must not replace a field of the verdict.
   const details = Object.entries(metadata).filter(([name]) => !(name in verdict));
-  return { ...verdict, ...Object.fromEntries(details), page: reportPath };
+  const table =
+    metadata.faultTable === undefined ? {} : { faultTable: parseFaultTable(metadata.faultTable) };
+  return { ...verdict, ...Object.fromEntries(details), ...table, page: reportPath };
 }
 
 export function renderVerdict(
@@ -167,6 +181,8 @@ export function renderVerdict(
     isBrief ? undefined : text;
   const rows: readonly Row[] = [
     ['missing evidence', missingEvidence === finding ? undefined : missingEvidence],
+    ['waited for the lost writes', describeWait(metadata)],
+    ...toRows('clue', metadata.clues),
     ['unexpected exits', unexpectedExits && `${unexpectedExits}; see ${join(resultsDir, 'logs')}`],
     ['manual recoveries', metadata.manualRecoveries],
     ['smallest schedule', metadata.smallest],
@@ -195,6 +211,14 @@ export function renderVerdict(
       unlessBrief(`${unknown}; requests that failed with no effect: ${notTaken}`),
     ],
     ['faults', faults && `${faults}${durationNote}`],
+    [
+      'write rate',
+      unlessBrief(
+        metadata.reducedRate === undefined
+          ? undefined
+          : `lowered to ${metadata.reducedRate} per second, because the application could not keep up`,
+      ),
+    ],
     ['situations', unlessBrief(metadata.situations)],
     ...(isService
       ? listServiceRows(metadata, finding, isBrief)
@@ -212,9 +236,7 @@ export function renderVerdict(
       'not covered',
       isVerbose || typeof notCovered !== 'string' ? notCovered : summarizeNotCovered(notCovered),
     ],
-    ...(typeof metadata.warnings === 'string' ? metadata.warnings.split('\n') : []).map(
-      (text): Row => ['warning', text],
-    ),
+    ...toRows('warning', metadata.warnings),
     ['its test failed with', metadata.testFailure],
     ['tested code', unlessBrief(metadata.code)],
     ['checked with', unlessBrief(describeBuild(metadata))],
@@ -229,8 +251,14 @@ export function renderVerdict(
     ],
   ];
   const color = label === 'PASS' ? green : red;
+  const cells = formatFaultTable(parseFaultTable(metadata.faultTable));
+  const table = formatTable(cells.map((row) => row.map((cell) => escapeControls(cell)))).replaceAll(
+    /^/gm,
+    ' ',
+  );
   return [
     `${color(label)}  ${headline}`,
+    ...(cells.length === 0 ? [] : ['', table, '']),
     ...rows.flatMap(([name, text]) => (text === undefined ? [] : [` ${name.padEnd(30)}${text}`])),
     '',
   ].join('\n');
@@ -241,6 +269,19 @@ const lostWritesRow = 'acknowledged writes lost';
 /** One line of the statistics below the verdict. A row whose `text` is undefined is not printed. */
 type Row = readonly [name: string, text: string | undefined];
 
+function toRows(name: string, lines: unknown): readonly Row[] {
+  return typeof lines === 'string' ? lines.split('\n').map((line) => [name, line]) : [];
+}
+
+function describeWait({ waitedMs, faultTable }: CheckMetadata): string | undefined {
+  if (typeof waitedMs !== 'number') return undefined;
+  const advice =
+    faultTable === undefined
+      ? ''
+      : '; a queue that redelivers later needs a longer --recovery-time';
+  return `${waitedMs / 1_000} s${advice}`;
+}
+
 function describeBuild({ corral, commit }: CheckMetadata): string | undefined {
   return corral && `corral ${corral}${commit === undefined ? '' : `, commit ${commit}`}`;
 }
@@ -250,7 +291,8 @@ function describeBuild({ corral, commit }: CheckMetadata): string | undefined {
  * that the reader does not assume too much.
  */
 function describePass(result: CheckResult, metadata: CheckMetadata): string {
-  const { tested, notTested, faults, silentNodes, notCovered, cluster } = metadata;
+  const { tested, notTested, faults, silentNodes, notCovered, cluster, untouchedServices } =
+    metadata;
   const { set, watches, locks } = getCheckStatuses(result);
   const registerClaim =
     tested === undefined
@@ -260,7 +302,11 @@ function describePass(result: CheckResult, metadata: CheckMetadata): string {
     set === undefined ? registerClaim : 'the final read returned every acknowledged write',
     ...(metadata.unexpectedExits === undefined ? [] : ['the service exited unexpectedly']),
     ...(metadata.manualRecoveries === undefined ? [] : ['the service needed the recovery command']),
-    ...(String(faults).startsWith('none') ? ['no fault was injected'] : []),
+    ...(String(faults).startsWith('none')
+      ? ['no fault was injected']
+      : untouchedServices === undefined
+        ? []
+        : [`no fault hit ${String(untouchedServices).replaceAll(' ', ' or ')}`]),
     ...(String(notCovered).includes(tooShortReason) ? ['some faults need a longer --time'] : []),
     ...(watches?.kind === 'skipped' ? ['watches were not checked'] : []),
     ...(locks?.kind === 'skipped' ? ['locks were not checked'] : []),

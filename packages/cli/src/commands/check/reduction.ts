@@ -16,7 +16,7 @@ export type Reduction = Partial<Pick<ShrinkResult<CheckOutcome>, 'smallest'>> & 
 /** A check of etcd is part of a quick edit cycle, so it searches only on request. */
 export function readShrinkTime({ client, schedule, shrinkTime }: CheckFlags): number {
   const searchesByDefault = client !== undefined && schedule === undefined;
-  return readDuration('--shrink-time', shrinkTime ?? (searchesByDefault ? '5m' : '0s'));
+  return readDuration('--shrink-time', shrinkTime ?? (searchesByDefault ? '10m' : '0s'));
 }
 
 /** Returns undefined if there is nothing to report. */
@@ -30,7 +30,7 @@ export async function reduceFailure(
   }: { readonly flags: CheckFlags; readonly budgetMs: number; readonly progress: ProgressReporter },
   context: Context,
 ): Promise<Reduction | undefined> {
-  const { result, metadata, anomalies } = outcome;
+  const { result, metadata, anomalies, shortRecoveryMs } = outcome;
   const { signal } = context;
   if (anomalies.length === 0 || metadata.faults === 'none' || signal.aborted) return undefined;
   if (budgetMs === 0)
@@ -48,6 +48,8 @@ export async function reduceFailure(
     budgetMs,
     signal,
     onProgress: progress.on,
+    quickReplay:
+      shortRecoveryMs === undefined ? undefined : (...args) => rerun(...args, shortRecoveryMs),
   });
   progress.close();
   return { smallest: search.smallest, text: describeSearch(search) };
@@ -58,12 +60,13 @@ export function describeSearch({
   reruns,
   undecided,
   isOutOfTime,
+  isUnconfirmed = false,
   error,
 }: ShrinkResult<unknown>): string {
   const finding =
     smallest === undefined
       ? `none found in ${pluralize(reruns, 'rerun')}`
-      : `${describeRounds(smallest.rounds)}, which failed in ${smallest.failures} of ${pluralize(smallest.reruns, 'rerun')}`;
+      : `${describeRounds(smallest.rounds)}, which failed in ${smallest.failures} of ${pluralize(smallest.reruns, 'rerun')}${isUnconfirmed ? ', but only with a shorter wait' : ''}`;
   const unfinished = `${finding}; the search is unfinished`;
   if (error !== undefined) return `${unfinished}: ${errorMessage(error)}`;
   if (isOutOfTime) return `${unfinished}: increase --shrink-time`;

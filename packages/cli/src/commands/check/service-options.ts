@@ -72,12 +72,13 @@ function readTimeLimit(option: string, text: string | undefined): number | undef
 /** Omits the options that choose the faults or the cluster. */
 export function formatServiceOptions(
   { client, workload, seed, clients, rate, recoveryMs, requestTimeoutMs }: ServiceCheckOptions,
-  unit: string,
+  unit: string | undefined,
   { recoveryCommand }: Pick<CheckFlags, 'recoveryCommand'> = {},
 ): readonly string[] {
   return [
-    `--client ${shellQuote(client.command)} --unit ${shellQuote(unit)} --workload ${workload}`,
-    `--seed ${seed} --clients ${clients} --rate ${rate}`,
+    `--client ${shellQuote(client.command)}`,
+    ...(unit === undefined ? [] : [`--unit ${shellQuote(unit)}`]),
+    `--workload ${workload} --seed ${seed} --clients ${clients} --rate ${rate}`,
     ...(recoveryCommand === undefined ? [] : [`--recovery-command ${shellQuote(recoveryCommand)}`]),
     ...(recoveryMs === undefined ? [] : [`--recovery-time ${recoveryMs}ms`]),
     ...(requestTimeoutMs === undefined ? [] : [`--request-timeout ${requestTimeoutMs}ms`]),

@@ -16,6 +16,7 @@ export function toServiceMetadata(
 ): CheckMetadata {
   const { faults, situations, tookMs, runError, notCovered, damage } = run;
   const { anomalies, clientCrashes, history, silentNodes, hasAnomaly, warnings = [] } = run;
+  const { project, untouchedServices, stalledWrites } = run;
   const failedRound = hasAnomaly ? describeLastRound(run) : undefined;
   const suspectedRounds = describeSuspectedRounds(run);
   const missingEvidence = describeMissingEvidence(run);
@@ -31,6 +32,12 @@ export function toServiceMetadata(
     ...(situations.length > 0 && { situations: situations.join(', ') }),
     ...(failedRound !== undefined && { failedRound }),
     ...(suspectedRounds !== undefined && { suspectedRounds }),
+    ...(run.result.lost.length > 0 && history.set !== undefined && { waitedMs: run.lateWriteMs }),
+    ...(stalledWrites !== undefined && { stalledWrites }),
+    ...(untouchedServices.length > 0 && { untouchedServices: untouchedServices.join(' ') }),
+    ...(project && { faultTable: JSON.stringify(project.table) }),
+    ...(project && project.clues.length > 0 && { clues: project.clues.join('\n') }),
+    ...(project?.reducedRate !== undefined && { reducedRate: project.reducedRate }),
     ...(missingEvidence !== undefined && { missingEvidence }),
     ...(run.unexpectedExits.length > 0 && { unexpectedExits: run.unexpectedExits.join('; ') }),
     ...(run.manualRecoveries.length > 0 && { manualRecoveries: run.manualRecoveries.join('; ') }),

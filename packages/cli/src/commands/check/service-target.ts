@@ -2,7 +2,9 @@
 import { join } from 'node:path';
 import {
   formatUnitFailure,
-  listUnitsOn,
+  listGroups,
+  listNodes,
+  listWatchedUnits,
   runServiceCheck,
   startClientTrial,
 } from '@corral/check/internal/service';
@@ -71,17 +73,21 @@ export async function createServiceTarget(
       throw error;
     });
   const { unit, nodesByUnit } = service.layout;
+  // Naming all services of a Compose project would change the nodes that the client gets.
+  const isDefault = flags.unit === undefined && host.cluster.plan.compose !== undefined;
+  const units = isDefault ? undefined : Object.keys(nodesByUnit).join(',');
   const writeLogs = (runDir: string) => saveUnitLogs(runDir, host, service, context);
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
     ...run,
     parts: [run],
     lacksEvidence: describeMissingEvidence(run) !== undefined,
+    shortRecoveryMs: recover === undefined ? run.shortRecoveryMs : undefined,
     clusterFile: host.clusterFile,
     composeProfiles: environment['COMPOSE_PROFILES'],
     metadata: toServiceMetadata(run, { ...options, unit }),
     replayCommand: [
       'corral check run',
-      ...formatServiceOptions(options, Object.keys(nodesByUnit).join(','), flags),
+      ...formatServiceOptions(options, units, flags),
       ...host.arguments,
     ].join(' '),
   });
@@ -90,31 +96,32 @@ export async function createServiceTarget(
   return {
     async run() {
       requireAddresses(service, host);
-      if (host.cluster.plan.compose !== undefined) announce(describeTargets(service, flags));
+      if (host.cluster.plan.compose !== undefined) announce(describeTargets(service));
       announce(`seed ${params.seed}`);
       const run = await runServiceCheck(service, options).catch(async (error: unknown) => {
         progress.close();
         await writeLogs(dir);
-        announce(`the logs of ${unit} are in ${join(dir, 'logs')}`);
+        announce(`the logs are in ${join(dir, 'logs')}`);
         throw error;
       });
       return toOutcome(run);
     },
     rerun:
       recreate &&
-      (async (schedule, rerunSignal) => {
+      (async (schedule, rerunSignal, shortRecoveryMs) => {
         await recreate(rerunSignal);
         const rerunOptions = {
           ...options,
           client: rerunClient,
           environment,
           schedule,
+          shortRecoveryMs,
           needsEmptyService: true,
           onProgress: undefined,
           onNotice: undefined,
           signal: rerunSignal,
         };
-        const emptyService = await openService(host.cluster, { ...rerunOptions, unit });
+        const emptyService = await openService(host.cluster, { ...rerunOptions, unit: units });
         return toOutcome(await runServiceCheck(emptyService, rerunOptions));
       }),
     writeLogs,
@@ -122,13 +129,18 @@ export async function createServiceTarget(
   };
 }
 
-function describeTargets({ layout, userNodes = [] }: CheckedService, { unit }: CheckFlags): string {
-  const others = userNodes.filter((node) => !layout.targets.includes(node));
-  const reason =
-    unit === undefined
-      ? ', the largest group with the same image and program (--unit chooses other services)'
-      : '';
-  return `targets: ${layout.targets.join(' ')}${reason}${others.length === 0 ? '' : `; not covered: ${others.join(' ')}`}`;
+function describeTargets({ layout: { targets, services, clientNodes } }: CheckedService): string {
+  const groups = listGroups(services)
+    .map((group) => listNodes(group).filter((node) => targets.includes(node)))
+    .filter((nodes) => nodes.length > 0);
+  const others = listNodes(services).filter((node) => !targets.includes(node));
+  return [
+    `targets: ${groups.map((nodes) => nodes.join(' ')).join(', ')}`,
+    ...(clientNodes.length < targets.length
+      ? [`the client's "node" is ${clientNodes.join(' or ')}`]
+      : []),
+    ...(others.length > 0 ? [`not covered: ${others.join(' ')}`] : []),
+  ].join('; ');
 }
 
 function saveUnitLogs(
@@ -138,7 +150,7 @@ function saveUnitLogs(
   context: Context,
 ): Promise<void> {
   return writeUnitLogs(dir, cluster, context.environment, (node) =>
-    listUnitsOn(layout, node),
+    listWatchedUnits(layout, node),
   ).catch((error: unknown) =>
     printErr(context, `warning: cannot save the logs of ${layout.unit}: ${errorMessage(error)}\n`),
   );

@@ -97,13 +97,19 @@ export type CheckOutcome = EvaluatedRun & {
   /** The value of `--config`, or of the first `--compose`, in that command. */
   readonly clusterFile?: string | undefined;
   readonly composeProfiles?: string | undefined;
+  /** A wait that is probably long enough for the reruns of this failure, if it is shorter than the check's. */
+  readonly shortRecoveryMs?: number | undefined;
 };
 
 export interface CheckTarget {
   /** Prints the plan and runs the check. */
   run(): Promise<CheckOutcome>;
   /** Present only on a cluster that the check has booted, because a rerun deletes the data. */
-  readonly rerun?: Rerun<CheckOutcome> | undefined;
+  readonly rerun?:
+    | ((
+        ...args: [...Parameters<Rerun<CheckOutcome>>, shortRecoveryMs?: number]
+      ) => Promise<CheckOutcome>)
+    | undefined;
   /** Writes the last lines of each node's log to `dir`. */
   writeLogs?(dir: string): Promise<void>;
   close?(): Promise<void>;

@@ -20,7 +20,7 @@ import { parseOptions, pickOptions } from '@corral/cluster/internal/options';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
 import { diskUsage } from '../../context/disk-usage.js';
-import { describeTranslation, formatTranslation } from '../../render/compose.js';
+import { describeTranslation, formatTranslation, listReplicaGroups } from '../../render/compose.js';
 import { printObject } from '../../render/objects.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { renderStatus } from '../../render/status.js';
@@ -321,6 +321,7 @@ async function printDryRun(
   const { resources = {} } = changes;
   const { name, central, workers } = spec;
   const containers = describeTranslation(spec, resources);
+  const groups = listReplicaGroups(spec);
   const result = {
     name,
     would: action,
@@ -334,7 +335,7 @@ async function printDryRun(
     images: resources.loadImage ?? [],
     ports: resources.ports ?? [],
     publish: resources.publish ?? [],
-    ...(containers && { containers }),
+    ...(containers && { containers, groups }),
   };
   if (format !== 'table') return printObject(context, format, result);
   if (replaced !== undefined)
@@ -348,6 +349,7 @@ async function printDryRun(
     `would ${action} "${name}" with ${containers ? pluralize(workers, 'container') : nodes}\n${formatChanges(texts)}`,
   );
   printOut(context, containers ? formatTranslation(containers) : formatPlannedResources(resources));
+  for (const group of groups) printOut(context, `  group  ${group.join(' ')}\n`);
 }
 
 async function confirmAndRemove(

@@ -11,6 +11,7 @@ import {
 import type { History, HistoryFile, HistoryMetadata } from '@corral/history-checker';
 import { ClusterError, errorMessage, tryOrUndefined } from '@corral/kit';
 import { makeDirs } from '@corral/kit/internal';
+import { formatFaultTable, parseFaultTable } from '../service/fault-table.js';
 import { readLines } from './lines.js';
 import { getCheckStatuses } from './verdict.js';
 import type { CheckResult } from './verdict.js';
@@ -92,7 +93,7 @@ export function writeReport(
   dir: string,
   result: CheckResult,
   history: History,
-  { violation, trouble, testFailure, missingEvidence }: HistoryMetadata = {},
+  { violation, trouble, testFailure, missingEvidence, faultTable }: HistoryMetadata = {},
 ): string {
   const path = join(dir, reportFileName);
   const { set, linearizability, durability, watches, locks } = getCheckStatuses(result);
@@ -109,7 +110,8 @@ export function writeReport(
   const gaps = [missingEvidence, ...listReasons('skipped')].filter(
     (reason) => typeof reason === 'string',
   );
-  const page = renderHistory(result.linearizable, history, violations, gaps);
+  const table = formatFaultTable(parseFaultTable(faultTable));
+  const page = renderHistory(result.linearizable, history, violations, gaps, table);
   writeFileSync(path, page);
   return path;
 }

@@ -129,9 +129,9 @@ export function toFaultSpecs(
     isNodeKind(kind) || isLinkKind(kind)
       ? getParameterValues({ ...fault, node: '' } as NodeFault)
       : {};
+  if (fault.unit !== undefined)
+    return [{ kind: kind === 'pause' ? kind : 'kill', node: nodes.join(','), unit: fault.unit }];
   if (kind === 'kill-unit') {
-    if (fault.unit !== undefined)
-      return [{ kind: 'kill', node: nodes.join(','), unit: fault.unit }];
     return Object.entries(nodesByUnit)
       .map(([name, hosts]) => ({
         kind: 'kill' as const,

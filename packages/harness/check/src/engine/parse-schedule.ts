@@ -163,7 +163,7 @@ function validateFault(
     when: oneOf(...preconditions, undefined),
     until: oneOf(...effects, undefined),
     ...(!hitsNodes(kind) && { peers: optional(names), oneWay: flag, incoming: flag }),
-    ...(kind === 'kill-unit' && { unit: optional(unitName) }),
+    ...((kind === 'kill-unit' || kind === 'pause') && { unit: optional(unitName) }),
     // `parseValues` validates these.
     ...Object.fromEntries(parameters.map(([name]) => [name, [() => true, ''] as const])),
   });

@@ -143,17 +143,22 @@ export class RoundExecution {
       };
     const { group } = this.#round;
     const isolation = { nodes: fault.nodes, group, since, areDown: downKinds.has(fault.kind) };
+    // A round without a group may come from a release that always waited in full.
+    const explainFutility = (): string | undefined =>
+      group && until && control.explainFutileWait?.(until, isolation);
     if (until === 'replaced')
       await this.#expect(
         () => control.isReplaced(isolation),
         `another node to take over from ${names}`,
         'no other node was seen to take over',
+        explainFutility,
       );
     if (until === 'behind')
       await this.#expect(
         () => countWrites() >= missedWritesMin,
         `writes without ${names}`,
         `writes did not continue without ${names}`,
+        explainFutility,
       );
   }
 
@@ -202,10 +207,17 @@ export class RoundExecution {
     holds: () => boolean | Promise<boolean>,
     what: string,
     failure: string,
+    explainFutility = (): string | undefined => undefined,
   ): Promise<boolean> {
-    if (await this.#wait(holds, what, longHoldMs)) return true;
+    let futility: string | undefined;
+    const isOver = async (): Promise<boolean> =>
+      (await holds()) || (futility = explainFutility()) !== undefined;
+    if ((await this.#wait(isOver, what, longHoldMs)) && futility === undefined) return true;
     if (this.#context.signal?.aborted !== true)
-      this.miss = { reason: `${failure} within ${longHoldMs / 1_000} s`, isRepeatable: false };
+      this.miss = {
+        reason: futility ?? `${failure} within ${longHoldMs / 1_000} s`,
+        isRepeatable: false,
+      };
     return false;
   }
 

@@ -13,11 +13,14 @@ import type { Target } from './target.js';
 import { isAcknowledgedWrite, listEndedSince } from './traffic.js';
 import { hold } from './waits.js';
 
-export type RoundPlan = {
+/** An asynchronous source can choose each round by the outcome of the previous ones. */
+export type RoundSource = Iterable<Round> | AsyncIterable<Round>;
+
+export type RoundPlan<Rounds extends RoundSource = Iterable<Round>> = {
   /** These rounds run in full, however slow the host is. */
-  readonly first: Iterable<Round>;
+  readonly first: Rounds;
   /** Further rounds, which run until the time is up. */
-  readonly later?: Iterable<Round>;
+  readonly later?: Rounds;
   /** The situations and steps to list as not covered if the run does not reach them. */
   readonly expected?: readonly string[];
   readonly isReplay?: boolean;
@@ -32,7 +35,12 @@ export type RunnerOptions = {
 };
 
 /** From a round's first injection until the target had recovered, in the time of `systemClock.now()`. */
-export type Period = { readonly from: number; readonly to: number };
+export type Period = {
+  readonly from: number;
+  readonly to: number;
+  /** When the healing of the round's remaining faults began. */
+  readonly healingAt?: number;
+};
 
 export type RoundsRun = {
   /** Replays this run. A round that aims at a situation is saved whole, even if it ended early. */
@@ -79,7 +87,7 @@ export function planWithoutFaults(timeMs: number): RoundPlan {
 /** The target's clients must be running. Errors are returned in the result, not thrown. */
 export function runRounds(
   target: Target,
-  plan: RoundPlan,
+  plan: RoundPlan<RoundSource>,
   options: RunnerOptions,
 ): Promise<RoundsRun> {
   return new Runner(target, plan, options).run();
@@ -98,7 +106,7 @@ export function describeLastRound({ injected }: Pick<RoundsRun, 'injected'>): st
 type RoundRecord = {
   saved: Round;
   injected: Round;
-  readonly period: { readonly from: number; to: number };
+  readonly period: { readonly from: number; to: number; healingAt?: number };
 };
 
 type RoundResult = {
@@ -109,7 +117,7 @@ type RoundResult = {
 
 class Runner {
   readonly #target: Target;
-  readonly #plan: RoundPlan;
+  readonly #plan: RoundPlan<RoundSource>;
   readonly #options: RunnerOptions;
   readonly #deadline: number;
   readonly #records: RoundRecord[] = [];
@@ -124,7 +132,7 @@ class Runner {
   #hasAnomaly = false;
   #hasGuessed = false;
 
-  constructor(target: Target, plan: RoundPlan, options: RunnerOptions) {
+  constructor(target: Target, plan: RoundPlan<RoundSource>, options: RunnerOptions) {
     this.#target = target;
     this.#plan = plan;
     this.#options = options;
@@ -180,14 +188,17 @@ class Runner {
 
   async #runPlan(): Promise<void> {
     const { signal } = this.#options;
-    for (const round of this.#plan.first) await this.#runRound(round, signal);
+    for await (const round of this.#plan.first) {
+      await this.#runRound(round, signal);
+      if (this.#isOver()) return;
+    }
     const timeUp = new AbortController();
     const timer = systemClock.setTimer(Math.max(0, this.#deadline - systemClock.now()), () =>
       timeUp.abort(),
     );
     const untilTimeUp = AbortSignal.any([timeUp.signal, signal ?? []].flat());
     try {
-      for (const round of this.#plan.later ?? []) {
+      for await (const round of this.#plan.later ?? []) {
         if (this.#isOver()) return;
         const remainingMs = Math.round(this.#deadline - systemClock.now() - round.restMs);
         if (remainingMs < holdMsMin) {
@@ -238,7 +249,7 @@ class Runner {
 
     const { text, isComplete, miss } = await this.#execute(round, record, step.update, signal);
     // A takeover does not confirm a guess, because writes also move when a synchronous replica is replaced.
-    this.#hasGuessed ||= isGuess;
+    this.#hasGuessed ||= isGuess && target.hasNoPrimary !== true;
     if (miss !== undefined) this.#misses.set(situation ?? describeRounds([plan]), miss.reason);
     else if (situation !== undefined && isComplete) this.#situations.add(situation);
 
@@ -247,7 +258,7 @@ class Runner {
     await target.waitUntilReady(describeRounds([record.injected]));
     period.to = systemClock.now();
     step.update('verifying the history');
-    this.#hasAnomaly = await target.hasAnomaly();
+    this.#hasAnomaly = await target.hasAnomaly(step.update);
     const notes = [
       label === undefined ? situation : undefined,
       isGuess ? undefined : primary && `${primaryName} ${primary}`,
@@ -317,6 +328,7 @@ class Runner {
       this.#gaps.push(...execution.gaps);
       this.#damage.push(...execution.damage);
       heldUntil = systemClock.now();
+      record.period.healingAt = heldUntil;
       onProgress('waiting for the faults to heal');
       await execution.heal();
       if (faults.length > 0) this.#healedAt = systemClock.now();

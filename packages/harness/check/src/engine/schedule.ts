@@ -25,17 +25,19 @@ export const preconditions = ['writing', 'caught-up'] as const;
  */
 export const effects = ['replaced', 'behind'] as const;
 
+export type Effect = (typeof effects)[number];
+
 export type ScheduledFault = ParametersOf<ScheduledKind> & {
   /** Names or roles. The roles are `primary`, `replica-1`, `replica-2` and so on, as at the round's start. */
   readonly nodes: readonly string[];
-  /** Limits a `kill-unit` to one unit, such as `db.service`. Default: all of the service's units on `nodes`. */
+  /** Limits a `kill-unit` or a `pause` to one unit, such as `db.service`. */
   readonly unit?: string;
   /** When the fault is injected, counted from the end of its round's rest, without the time that waits take. */
   readonly atMs: number;
   /** Heals the fault before the end of its round. It is counted like `atMs`. */
   readonly healAtMs?: number;
   readonly when?: (typeof preconditions)[number];
-  readonly until?: (typeof effects)[number];
+  readonly until?: Effect;
   /** The other ends of a network fault's links. Default: all other nodes. */
   readonly peers?: readonly string[];
   /** Limits a network fault to the traffic from `nodes` to `peers`. */

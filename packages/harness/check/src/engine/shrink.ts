@@ -41,6 +41,8 @@ export type ShrinkResult<Evidence> = {
   readonly undecided: number;
   /** Whether the budget kept a candidate from being tried or confirmed. */
   readonly isOutOfTime: boolean;
+  /** Set if `smallest` has failed only in reruns with a shorter wait. */
+  readonly isUnconfirmed?: boolean;
   /** The error or the interruption that ended the search. */
   readonly error?: unknown;
 };

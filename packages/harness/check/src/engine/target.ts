@@ -1,7 +1,7 @@
 // What the engine needs from the system under test: etcd on Corral's nodes, an external etcd, or a service.
 import type { FaultReach, FaultRecord, FaultSpec } from '../faults.js';
 import type { Layout } from './layout.js';
-import type { Round } from './schedule.js';
+import type { Effect, Round } from './schedule.js';
 import type { Clients } from './traffic.js';
 
 /** How long a target may take to recover from a round. The limit is high, because container nodes have to boot. */
@@ -39,6 +39,8 @@ export interface FaultInjector {
 export interface NodeControl extends FaultInjector {
   /** Whether another node has visibly taken over from the isolated ones, and has taken writes since the fault. */
   isReplaced(isolation: Isolation): Promise<boolean>;
+  /** Returns why the wait for an effect of the fault has become pointless, if it has. */
+  explainFutileWait?(effect: Effect, isolation: Isolation): string | undefined;
   /** Whether the node's program runs, although it may not be ready. `isHealed` is true once its healing has ended. */
   isUp(node: string, isHealed: boolean): Promise<boolean>;
   /** Returns a test of whether a node has every write that has been acknowledged by now. */
@@ -50,6 +52,8 @@ export interface Target {
   /** Absent if only the steps can inject faults. */
   readonly control?: NodeControl;
   readonly clients: Clients;
+  /** Set if the target is known to have no primary, so that no round can miss it. */
+  readonly hasNoPrimary?: boolean;
   readonly steps?: Readonly<Record<string, NamedStep>>;
   /**
    * Returns the primary among the `replicas` of a target that is ready, those of all their shards, or none if that
@@ -59,5 +63,5 @@ export interface Target {
   /** Rejects with `ClusterError` E_TIMEOUT if the target does not recover from the round that `after` describes. */
   waitUntilReady(after: string): Promise<unknown>;
   /** Checks the writes that have been acknowledged so far, and returns true for a confirmed anomaly. */
-  hasAnomaly(): Promise<boolean>;
+  hasAnomaly(onProgress?: (progress: string) => void): Promise<boolean>;
 }

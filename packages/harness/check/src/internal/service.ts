@@ -18,3 +18,14 @@ export type { CheckedService, ServiceCheckOptions, ServiceRun } from '../service
 export { describeSlowness } from '../service/slow-service.js';
 export { describeSuspectedRounds } from '../service/suspected-rounds.js';
 export { listStoppedNodes } from '../service/stopped-nodes.js';
+export { eventually } from '../engine/waits.js';
+export {
+  hasSeveralServices,
+  listFamilies,
+  listGroups,
+  listNodes,
+  listWatchedUnits,
+} from '../service/project.js';
+export type { Service } from '../service/project.js';
+export { ServiceDownError } from '../service/unit-watch.js';
+export { summarizeError } from '../service/error-summary.js';

@@ -9,7 +9,7 @@ import { listStoppedNodes } from './stopped-nodes.js';
 
 export class BypassDetector implements FaultInjector {
   readonly #injector: FaultInjector;
-  readonly #nodes: readonly string[];
+  #nodes: readonly string[];
   readonly #clients: Clients;
   /** Since when each node is down, and the earliest time at which its fault can heal by itself. */
   readonly #downtimes = new Map<string, { readonly from: number; readonly to: number }>();
@@ -23,6 +23,11 @@ export class BypassDetector implements FaultInjector {
     this.#injector = injector;
     this.#nodes = nodes;
     this.#clients = clients;
+  }
+
+  /** Excludes nodes on which no program runs any more. */
+  forget(nodes: readonly string[]): void {
+    this.#nodes = this.#nodes.filter((node) => !nodes.includes(node));
   }
 
   /** Whether a request was in flight while all nodes were down. Otherwise, a bypass could not have shown. */

@@ -15,6 +15,8 @@ export type ClientWorkload = {
   /** Whether the service still has data from an earlier run. The calls leave that data out. */
   readonly hasOldData: boolean;
   readonly notCovered: readonly string[];
+  /** Set if the client has declared that its service has no primary. */
+  readonly hasNoPrimary?: boolean;
   /** Reads the set until that succeeds. Absent unless the read is repeatable. Throws like `prepareWorkload`. */
   readonly testRead?: () => Promise<unknown>;
 };
@@ -22,6 +24,8 @@ export type ClientWorkload = {
 type PrepareOptions = {
   readonly workload: ServiceWorkloadName;
   readonly nodes: readonly string[];
+  /** Set if the client may ignore its node, so that an error must not name it. */
+  readonly isProject?: boolean;
   readonly seed: number;
   /** The limit for each of the first requests, including its retries. */
   readonly withinMs: number;
@@ -31,6 +35,8 @@ type PrepareOptions = {
 
 type Pool = Pick<ClientPool, 'send'>;
 type Request = { readonly op: string; readonly [field: string]: unknown };
+
+export const copiesGap = "each node's copy";
 
 /** Each run writes this register first, so a later run can tell whether the service has kept its data. */
 const markerKey = 'corral';
@@ -47,6 +53,11 @@ export async function prepareWorkload(
   const { features } = await sendOptional(pool, { op: 'setup' }, options);
   const declares = (feature: string): boolean =>
     Array.isArray(features) && features.includes(feature);
+  if (declares('primary') && declares('no-primary'))
+    throw new ContractError(
+      'E_USAGE',
+      'the client lists both "primary" and "no-primary" in its features',
+    );
   const isSet = options.workload === 'set';
   // The clients of a register read it all the time.
   const isReadRepeatable = !isSet || declares('repeatable-read');
@@ -61,7 +72,12 @@ export async function prepareWorkload(
     findPrimary: declares('primary') ? findPrimary : undefined,
   };
   const testRead = async () => parseIds(await callUntilOk(pool, { op: 'read' }, options));
-  return { ...workload, calls, ...(isSet && isReadRepeatable && { testRead }) };
+  return {
+    ...workload,
+    calls,
+    hasNoPrimary: declares('no-primary'),
+    ...(isSet && isReadRepeatable && { testRead }),
+  };
 }
 
 async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWorkload> {
@@ -89,7 +105,7 @@ async function prepareSet(pool: Pool, options: PrepareOptions): Promise<ClientWo
   return {
     calls,
     hasOldData: oldIds.size > 0,
-    notCovered: readsCopies ? [] : [`each node's copy (the client has no read-copy${where})`],
+    notCovered: readsCopies ? [] : [`${copiesGap} (the client has no read-copy${where})`],
   };
 }
 
@@ -155,7 +171,8 @@ function retryFirst<T>(
   attempt: (context: CallContext) => Promise<T>,
   options: PrepareOptions,
 ): Promise<T> {
-  const what = `the client's first "${op}" on ${options.nodes.join(' or ')}`;
+  const isNodeKnown = options.isProject !== true || op === 'read-copy';
+  const what = `the client's first "${op}"${isNodeKnown ? ` on ${options.nodes.join(' or ')}` : ''}`;
   return retryCall(attempt, {
     ...options,
     what,

@@ -12,6 +12,7 @@ import {
   returnStaleNodeFirst,
 } from '../engine/situations.js';
 import { getDescriptor } from '../faults.js';
+import { createDeck, drawBetween, shuffle } from './decks.js';
 import type { ServiceFaultKind } from './fault-kinds.js';
 import type { ServiceLayout } from './project.js';
 import { createPartition, listShapes } from './partitions.js';
@@ -22,26 +23,30 @@ export type GeneratorOptions = {
   readonly kinds: readonly ServiceFaultKind[];
   /** The pattern of the files that `corrupt` may damage. */
   readonly corruptFiles?: string | undefined;
+  /** Default: `unknown`. */
+  readonly primary?: PrimaryKnowledge;
 };
+
+/** With `none`, no round isolates the primary. */
+export type PrimaryKnowledge = 'known' | 'unknown' | 'none';
 
 const paceMs = 2_000;
 /** Services that elect their leader fail over within this range, so a fault may end just before or after that. */
-const shortHoldRangeMs = [3_000, 10_000] as const;
-const restRangeMs = [2_000, 4_000] as const;
-const overlapRangeMs = [500, 2_500] as const;
+export const shortHoldRangeMs = [3_000, 10_000] as const;
+export const restRangeMs = [2_000, 4_000] as const;
+export const overlapRangeMs = [500, 2_500] as const;
 
 /** Returns the situations that `kinds` can create. They come before the random rounds. */
 export function listSituations(
   layout: ServiceLayout,
   kinds: readonly ServiceFaultKind[],
-  isPrimaryKnown: boolean,
+  primary: PrimaryKnowledge,
 ): readonly Round[] {
   const { targets, diskTargets } = layout;
-  const crash = (['power-loss', 'kill', 'kill-unit'] as const).find((kind) => kinds.includes(kind));
-  const crashes = crash === undefined ? [] : [crashAllNodes(crash, layout, kinds)];
+  const crashes = listCrashesOfAll(layout, kinds);
   // A role may fall on any node, so a power loss needs a disk on each.
   const nodeCrash =
-    crash === 'power-loss' && diskTargets.length === targets.length ? crash : 'kill';
+    kinds.includes('power-loss') && diskTargets.length === targets.length ? 'power-loss' : 'kill';
   const restarts =
     targets.length > 1 && kinds.includes(nodeCrash)
       ? [
@@ -49,27 +54,33 @@ export function listSituations(
           crashAfterCatchUp(nodeCrash, paceMs),
         ]
       : [];
-  const isolations = listIsolations(layout, kinds);
+  const isolations = primary === 'none' ? [] : listIsolations(layout, kinds);
   // Without a known primary, an isolation may hit a replica and take its full time, so the crash comes first.
   return [
-    ...(isPrimaryKnown ? [...isolations, ...crashes] : [...crashes, ...isolations]),
+    ...(primary === 'known' ? [...isolations, ...crashes] : [...crashes, ...isolations]),
     ...restarts.map((round) => escapeRoles(round, layout)),
   ];
 }
 
-/** The nodes stay down for a while, because a write that is acknowledged then reveals a client that bypasses them. */
-function crashAllNodes(
-  kind: 'power-loss' | 'kill' | 'kill-unit',
+/**
+ * Returns the round that crashes all targets at once, if `kinds` allow one. The nodes stay down for a while, because
+ * a write that is acknowledged then reveals a client that bypasses them.
+ */
+export function listCrashesOfAll(
   layout: ServiceLayout,
   kinds: readonly ServiceFaultKind[],
-): Round {
+): readonly Round[] {
+  const kind = (['power-loss', 'kill', 'kill-unit'] as const).find((other) =>
+    kinds.includes(other),
+  );
+  if (kind === undefined) return [];
   const candidates = listCandidates(kind, layout);
   const round = crashDuringWrites(kind, candidates, paceMs);
-  if (kind === 'kill-unit') return round;
+  if (kind === 'kill-unit') return [round];
   const nodes = layout.targets.filter((node) => !candidates.includes(node));
   const kills =
     nodes.length > 0 && kinds.includes('kill') ? [{ kind: 'kill', nodes, atMs: 0 } as const] : [];
-  return { ...round, holdMs: paceMs, faults: [...round.faults, ...kills] };
+  return [{ ...round, holdMs: paceMs, faults: [...round.faults, ...kills] }];
 }
 
 function listIsolations(
@@ -90,7 +101,7 @@ export function* generateRounds(
   const { seed, kinds } = options;
   const prng = seededPrng(seed).fork('service faults');
   const createFault = createFaultSource(layout, options, prng);
-  const between = ([min, max]: readonly [number, number]): number => min + prng.below(max - min);
+  const between = (range: readonly [number, number]): number => drawBetween(range, prng);
   const toRound = (faults: readonly ScheduledFault[]): Round => ({
     restMs: between(restRangeMs),
     holdMs: between(shortHoldRangeMs),
@@ -112,7 +123,7 @@ export function* generateRounds(
   };
   for (;;) {
     for (const kind of shuffle(kinds, prng)) yield createShortRound(kind);
-    yield* listIsolations(layout, kinds);
+    if (options.primary !== 'none') yield* listIsolations(layout, kinds);
   }
 }
 
@@ -168,18 +179,4 @@ function createFaultSource(
 
 function listCandidates(kind: ServiceFaultKind, layout: ServiceLayout): readonly string[] {
   return needsDisk(kind) ? layout.diskTargets : layout.targets;
-}
-
-/** The returned function deals all of `items` in random order, and then starts again. */
-function createDeck<T>(items: readonly T[], prng: Prng): () => T {
-  let remaining: T[] = [];
-  return () => {
-    if (remaining.length === 0) remaining = shuffle(items, prng);
-    return remaining.pop() as T;
-  };
-}
-
-function shuffle<T>(items: readonly T[], prng: Prng): T[] {
-  const remaining = [...items];
-  return items.flatMap(() => remaining.splice(prng.below(remaining.length), 1));
 }

@@ -18,6 +18,8 @@ export type UnitFailure = {
 type MonitorOptions = {
   readonly findUnitFailure: () => Promise<UnitFailure | undefined>;
   readonly clientErrors: ClientErrors;
+  /** Set if the client may ignore its node, so that a notice must not name it. */
+  readonly isProject?: boolean;
   readonly onNotice: ((text: string) => void) | undefined;
 };
 
@@ -56,7 +58,7 @@ export class ProblemMonitor {
   }
 
   #watch(intervalMs: number, onGivenUp?: (error: ClusterError) => void): Disposable {
-    const { findUnitFailure, clientErrors, onNotice } = this.#options;
+    const { findUnitFailure, clientErrors, isProject, onNotice } = this.#options;
     const stopped = new AbortController();
     const { signal } = stopped;
     const startedAt = systemClock.now();
@@ -74,7 +76,8 @@ export class ProblemMonitor {
           const nodes = errors
             .filter((other) => toPattern(other) === pattern)
             .map(({ node }) => node);
-          const text = `the client's "${error.op}" keeps failing on ${nodes.toSorted().join(' ')}: ${error.text}`;
+          const place = isProject === true ? '' : ` on ${nodes.toSorted().join(' ')}`;
+          const text = `the client's "${error.op}" keeps failing${place}: ${error.text}`;
           onNotice?.(escapeControls(text));
         }
         const failure = await findUnitFailure();

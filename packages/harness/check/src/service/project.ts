@@ -1,8 +1,100 @@
-// The services of the user's project, and the nodes that its clients use.
+// The services of the user's project, their groups of replicas, and the nodes that the clients use.
 import type { Layout } from '../engine/layout.js';
+
+/** A Compose service or a unit that keeps running. */
+export type Service = {
+  readonly name: string;
+  readonly unit: string;
+  readonly nodes: readonly string[];
+  /** Equal for the services that may be replicas of each other. */
+  readonly group: string;
+  /** Set if the user has named the service. Those with the same image may be a primary and its replicas. */
+  readonly image?: string;
+  /** Whether the project has not recovered while the service is down. Otherwise, its exits are only reported. */
+  readonly mustRun: boolean;
+};
 
 export type ServiceLayout = Layout &
   Required<Pick<Layout, 'unit' | 'nodesByUnit'>> & {
     /** The nodes that the clients get as their `node`. A client may ignore that, and talk to a gateway. */
     readonly clientNodes: readonly string[];
+    /** All services of the project, including those that are not targets. */
+    readonly services: readonly Service[];
   };
+
+/** Whether the project is an application with several parts, and not just one replicated service. */
+export function hasSeveralServices({ services }: Pick<ServiceLayout, 'services'>): boolean {
+  return listFamilies(services).length > 1;
+}
+
+export function listTargetServices({ services, nodesByUnit }: ServiceLayout): readonly Service[] {
+  return services.filter(({ unit }) => unit in nodesByUnit);
+}
+
+export function listNodes(services: readonly Service[]): readonly string[] {
+  return [...new Set(services.flatMap(({ nodes }) => nodes))];
+}
+
+export function listWatchedUnits({ services }: ServiceLayout, node: string): readonly string[] {
+  return services.flatMap(({ unit, nodes }) => (nodes.includes(node) ? unit : []));
+}
+
+export function listGroups(services: readonly Service[]): readonly (readonly Service[])[] {
+  return groupBy(services, ({ group }) => group);
+}
+
+/**
+ * Joins the services of a group that are only numbered copies, such as db-1 and db-2, or db-a and db-b. The others
+ * may have different jobs, although they start with the same program.
+ */
+export function listFamilies(services: readonly Service[]): readonly (readonly Service[])[] {
+  return groupBy(
+    services,
+    ({ group, name }) => `${group} ${name.replaceAll(/\d+|[-_.][a-z]$/g, '')}`,
+  );
+}
+
+/** Returns the groups of the targets, in which the named services that share an image and all have data are one. */
+export function listReplicaSets(
+  layout: ServiceLayout,
+  dataNodes: readonly string[],
+): readonly (readonly Service[])[] {
+  const services = listTargetServices(layout);
+  const isJoined = (image: string): boolean =>
+    services.every((service) => service.image !== image || hasData([service], dataNodes));
+  return groupBy(services, ({ image, group }) =>
+    image !== undefined && isJoined(image) ? `image ${image}` : group,
+  );
+}
+
+export function hasData(services: readonly Service[], dataNodes: readonly string[]): boolean {
+  return listNodes(services).some((node) => dataNodes.includes(node));
+}
+
+/** Whether a fault of the service's nodes would also hit another service. */
+export function sharesNodes({ services }: ServiceLayout, service: Service): boolean {
+  return services.some(
+    (other) =>
+      other.unit !== service.unit && other.nodes.some((node) => service.nodes.includes(node)),
+  );
+}
+
+/** Returns the layout without the nodes whose one-shot jobs have completed. */
+export function withoutJobs(layout: ServiceLayout, jobs: readonly string[]): ServiceLayout {
+  const isLasting = (node: string): boolean => !jobs.includes(node);
+  const units = Object.entries(layout.nodesByUnit).filter(([, nodes]) => nodes.some(isLasting));
+  return {
+    ...layout,
+    nodesByUnit: Object.fromEntries(units.map(([unit, nodes]) => [unit, nodes.filter(isLasting)])),
+    targets: layout.targets.filter(isLasting),
+    diskTargets: layout.diskTargets.filter(isLasting),
+    others: [...layout.others, ...layout.targets.filter((node) => !isLasting(node))],
+    services: layout.services
+      .map((service) => ({ ...service, nodes: service.nodes.filter(isLasting) }))
+      .filter(({ nodes }) => nodes.length > 0),
+  };
+}
+
+function groupBy<T>(items: readonly T[], toKey: (item: T) => string): readonly (readonly T[])[] {
+  return [...new Set(items.map(toKey))].map((key) => items.filter((item) => toKey(item) === key));
+}

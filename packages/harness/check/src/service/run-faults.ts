@@ -10,15 +10,19 @@ import {
   runRounds,
   tooShortReason,
 } from '../engine/runner.js';
-import type { RoundPlan, RoundsRun } from '../engine/runner.js';
+import type { RoundPlan, RoundSource, RoundsRun } from '../engine/runner.js';
+import { describeSituation } from '../engine/schedule.js';
 import type { Schedule } from '../engine/schedule.js';
 import { listCoverageGaps } from './coverage.js';
 import { defaultServiceFaults, explainExcluded, serviceFaultKinds } from './fault-kinds.js';
 import type { ServiceFaultKind } from './fault-kinds.js';
 import type { ServiceLayout } from './project.js';
 import { generateRounds, listSituations } from './generate-schedule.js';
+import type { GeneratorOptions, PrimaryKnowledge } from './generate-schedule.js';
 import type { RecoveryOptions } from './manual-recovery.js';
 import type { RunningWorkload } from './node-readiness.js';
+import { ProjectRun } from './project-run.js';
+import type { ProjectSummary } from './project-run.js';
 import { ServiceTarget } from './service-target.js';
 import type { FaultableService } from './service-target.js';
 import { describeTime } from './unexpected-exits.js';
@@ -54,11 +58,15 @@ export type FaultReport = Pick<RoundsRun, 'schedule' | 'situations' | 'notCovere
 };
 
 export type FaultRun = RoundsRun &
-  Pick<ServiceTarget, 'isRecovered'> &
+  Pick<ServiceTarget, 'isRecovered' | 'isAnomalyNew' | 'usesNodes'> &
   Pick<FaultReport, 'unexpectedExits' | 'manualRecoveries'> & {
     /** Describes the writes that were acknowledged while all of the user's nodes were down. */
     readonly bypass: string | undefined;
     readonly trafficGaps: readonly TrafficGap[];
+    /** The services that got no fault. */
+    readonly untouchedServices: readonly string[];
+    /** Set for a project with several services. */
+    readonly project: ProjectSummary | undefined;
   };
 
 export type PreparedOptions = FaultRunOptions & {
@@ -68,8 +76,8 @@ export type PreparedOptions = FaultRunOptions & {
   readonly runsAllSituations?: boolean;
   /** How long the service was left alone after its setup. That counts toward the rest before the first round. */
   readonly idleMs?: number;
-  /** Called before the first round, with the nodes that acknowledge writes. */
-  readonly onReady?: (writers: readonly string[], primaries: readonly string[]) => void;
+  /** Called before the first round, with the nodes that acknowledge writes if the clients are known to use them. */
+  readonly onReady?: (writers: readonly string[] | undefined, primaries: readonly string[]) => void;
 };
 
 /** The rest before the first round. A service may accept writes before its nodes have all found each other. */
@@ -82,7 +90,7 @@ const warmUpMs = 6_000;
 export function prepareFaults(
   service: FaultableService,
   options: PreparedOptions,
-): (workloads: readonly RunningWorkload[]) => Promise<FaultRun> {
+): (workloads: readonly RunningWorkload[], hasNoPrimary?: boolean) => Promise<FaultRun> {
   const { layout } = service;
   const { seed, forMs: timeMs, faults, corrupt: corruptFiles, schedule, signal } = options;
   const optional = corruptFiles === undefined ? [] : (['corrupt'] as const);
@@ -91,45 +99,38 @@ export function prepareFaults(
   const requested = [...new Set([...(faults ?? defaultServiceFaults), ...optional])];
   const kinds = requested.filter((kind) => explainExcluded(kind, layout) === undefined);
   const isGenerated = schedule === undefined && kinds.length > 0;
-  const planRounds = (isPrimaryKnown: boolean): RoundPlan => {
-    if (schedule !== undefined) return planReplay(schedule);
-    if (!isGenerated) return planWithoutFaults(timeMs);
-    const situations = listSituations(layout, kinds, isPrimaryKnown).map((round, i) =>
-      i === 0
-        ? { ...round, restMs: Math.min(warmUpMs - (options.idleMs ?? 0), Math.round(timeMs / 10)) }
-        : round,
-    );
-    const first = options.runsAllSituations === true ? situations : [];
-    function* generateLater() {
-      yield* situations.slice(first.length);
-      yield* generateRounds(layout, { seed, kinds, corruptFiles });
-    }
-    return {
-      first,
-      later: generateLater(),
-      expected: situations.flatMap(({ name }) => name ?? []),
-    };
-  };
-  return async (workloads) => {
-    const target = new ServiceTarget(service, workloads, options);
+  const generatorOptions = { seed, kinds, corruptFiles };
+  return async (workloads, hasNoPrimary = false) => {
+    const target = new ServiceTarget(service, workloads, { ...options, hasNoPrimary });
     const observe = async () => {
       using _ = options.watchRecovery?.();
       const writers = await target.observeBaseline();
       return { writers, primaries: await target.findPrimaries(layout.targets) };
     };
     const { writers, primaries } = await observe();
-    options.onReady?.(writers, primaries);
-    const run = await runRounds(target, planRounds(primaries.length > 0), { ...options, timeMs });
+    options.onReady?.(target.usesNodes ? writers : undefined, primaries);
+    await using project = target.isProject
+      ? new ProjectRun(service, target, generatorOptions, { writers, primaries })
+      : undefined;
+    const planRounds = async (): Promise<RoundPlan<RoundSource>> => {
+      if (target.isAnomalous) return { first: [] };
+      if (schedule !== undefined) return planReplay(schedule);
+      if (!isGenerated) return planWithoutFaults(timeMs);
+      if (project !== undefined) return project.plan.create(options.runsAllSituations === true);
+      const primary = hasNoPrimary ? 'none' : primaries.length > 0 ? 'known' : 'unknown';
+      return planService(layout, { ...generatorOptions, primary }, options);
+    };
+    const run = await runRounds(target, await planRounds(), { ...options, timeMs });
     let { runError } = run;
     if (signal?.aborted === true) runError ??= asClusterError(signal.reason);
-    if (isGenerated && Object.keys(run.faults).length === 0)
+    if (isGenerated && Object.keys(run.faults).length === 0 && !target.isAnomalous)
       runError ??= asClusterError(`no fault was injected: ${run.notCovered[0] ?? tooShortReason}`);
-    if (runError === undefined && !run.hasAnomaly)
+    if (runError === undefined && !target.isAnomalous)
       runError = await target
         .confirmRecovery(run.periods.at(-1)?.to ?? Infinity)
         .then(() => undefined, asClusterError);
-    const endReason = runError === undefined && !run.hasAnomaly ? tooShortReason : endedEarlyReason;
-    const gaps = schedule === undefined ? listCoverageGaps(run, layout, requested, endReason) : [];
+    const hasAnomaly = target.isAnomalous;
+    const endReason = runError === undefined && !hasAnomaly ? tooShortReason : endedEarlyReason;
     const { finding: bypass, hasSeenOutage } = target.bypassDetector;
     if (isGenerated && !hasSeenOutage && endReason === tooShortReason)
       target.notCovered.add(
@@ -137,20 +138,67 @@ export function prepareFaults(
       );
     const trafficGaps = listTrafficGaps(target.clients, run.injected);
     for (const { subject, reason } of trafficGaps) target.notCovered.add(`${subject} (${reason})`);
-    const { exits } = target;
-    await Promise.all(layout.targets.map((node) => exits.update(node)));
+    await target.updateExits();
+    const ending = { ...run, hasAnomaly, runError };
+    const coverage = schedule === undefined ? { requested, endReason } : undefined;
+    const summary = await project?.summarize(ending, coverage);
+    const jobs = summary?.jobs ?? [];
+    const omitted = (service.userUnits ?? []).filter(
+      (unit) => !(unit in layout.nodesByUnit) && !jobs.some((job) => job.unit === unit),
+    );
+    const serviceGaps =
+      project === undefined && coverage !== undefined
+        ? listCoverageGaps(run, layout, requested, endReason)
+        : [];
     return {
-      ...run,
-      unexpectedExits: exits.describe(run.periods),
+      ...ending,
+      unexpectedExits: target.exits.describe(run.periods),
       manualRecoveries: target.manualRecoveries.map(
         ({ at, after }) => `${describeTime(at, run.periods)} (${after})`,
       ),
       bypass,
       trafficGaps,
       isRecovered: target.isRecovered,
-      notCovered: [...run.notCovered, ...target.notCovered, ...exits.notCovered, ...gaps],
-      runError,
+      isAnomalyNew: target.isAnomalyNew,
+      usesNodes: target.usesNodes,
+      project: summary,
+      untouchedServices: (
+        summary?.untouched ?? layout.services.filter(({ unit }) => omitted.includes(unit))
+      ).map(({ name }) => name),
+      notCovered: [
+        ...(omitted.length === 0 ? [] : [`${omitted.join(' and ')} (not among the checked units)`]),
+        ...(summary?.gaps.major ?? []),
+        ...run.notCovered,
+        ...target.notCovered,
+        ...target.exits.notCovered,
+        ...(summary?.gaps.minor ?? serviceGaps),
+      ],
     };
+  };
+}
+
+/** Plans the rounds of a single replicated service. */
+function planService(
+  layout: ServiceLayout,
+  generatorOptions: GeneratorOptions & { readonly primary: PrimaryKnowledge },
+  { idleMs = 0, forMs, runsAllSituations = false }: PreparedOptions,
+): RoundPlan {
+  const { kinds, primary } = generatorOptions;
+  const situations = listSituations(layout, kinds, primary).map((round, i) => ({
+    ...round,
+    ...(i === 0 && { restMs: Math.min(warmUpMs - idleMs, Math.round(forMs / 10)) }),
+    // Only a round with a group gives up a pointless wait early. With a primary, that wait may be a failover.
+    ...(primary === 'none' && { group: layout.targets }),
+  }));
+  const first = runsAllSituations ? situations : [];
+  function* generateLater() {
+    yield* situations.slice(first.length);
+    yield* generateRounds(layout, generatorOptions);
+  }
+  return {
+    first,
+    later: generateLater(),
+    expected: situations.flatMap((round) => describeSituation(round) ?? []),
   };
 }
 

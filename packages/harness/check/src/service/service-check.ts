@@ -1,32 +1,39 @@
 // Runs one check of the user's service: their client program sends the requests while a schedule injects faults.
-import type { History, Operation } from '@corral/history-checker';
-import type { SetVerdict } from '@corral/history-checker/internal';
+import type { History } from '@corral/history-checker';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
-import { shiftToZero } from '../check/histories.js';
-import { evaluateHistory } from '../check/verdict.js';
-import type { CheckResult } from '../check/verdict.js';
 import { startStep } from '../engine/progress.js';
-import type { EvaluatedRun } from '../engine/reruns.js';
 import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import { shortHistoryMax } from '../engine/verification-budget.js';
 import { hold } from '../engine/waits.js';
+import { finalConfirmationMs } from '../workload/final-set.js';
 import { ContractError } from '../workload/service-calls.js';
 import { defaultTimeoutMs } from '../workload/service-options.js';
 import type { ClientOptions } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
+import { confirmationMs } from '../workload/set-anomalies.js';
 import { hasUnknownRead } from '../workload/set-reader.js';
 import { ClientErrors } from './client-errors.js';
 import { ClientPool } from './client-pool.js';
 import type { PublishedAddresses } from './client-pool.js';
 import type { ClientCommand } from './client-process.js';
 import type { ClientTrial } from './client-trial.js';
-import { prepareWorkload } from './client-workload.js';
+import { copiesGap, prepareWorkload } from './client-workload.js';
 import type { ClientWorkload, ServiceWorkloadName } from './client-workload.js';
+import {
+  countStalledWrites,
+  evaluate,
+  findShortRecoveryMs,
+  listSilentNodes,
+  withServiceLanes,
+  withoutNodes,
+} from './evaluate-run.js';
+import type { Evaluation } from './evaluate-run.js';
 import { withRecoveryCommand } from './manual-recovery.js';
 import { waitForWrites } from './overtime.js';
 import { ProblemMonitor } from './problem-monitor.js';
 import type { UnitFailure } from './problem-monitor.js';
+import { hasSeveralServices } from './project.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
 import type { FaultableService } from './service-target.js';
@@ -57,21 +64,22 @@ export type ServiceCheckOptions = PreparedOptions &
     readonly workload: ServiceWorkloadName;
     /** Makes the check throw if the service has data from an earlier run. */
     readonly needsEmptyService?: boolean;
+    /** Replaces `recoveryMs` after the service's start, for a rerun that need not wait as long. */
+    readonly shortRecoveryMs?: number | undefined;
     /** Receives the errors of the client and of the units while the check waits for the service. */
     readonly onNotice?: ((text: string) => void) | undefined;
   };
 
-type Anomaly = NonNullable<SetVerdict['anomalies']>[number] | 'not-linearizable' | 'not-recovered';
-
 export type ServiceRun = FaultRun &
-  EvaluatedRun & {
-    /** Its times are relative to the first request or event. */
-    readonly history: History;
-    /** The time 0 of `history`, in the time of `periods`. */
-    readonly historyOrigin: number;
-    readonly result: CheckResult;
+  Evaluation & {
     /** The nodes through which no request has succeeded since the last fault. They may be replicas, or down. */
     readonly silentNodes: readonly string[];
+    /** How long no missing write had arrived when the check gave up on the lost ones. */
+    readonly lateWriteMs: number;
+    /** The number of acknowledged writes at the end, if none of them became readable although no fault was active. */
+    readonly stalledWrites: number | undefined;
+    /** A wait that is probably long enough for the reruns of a project's failure, if it is shorter than this run's. */
+    readonly shortRecoveryMs: number | undefined;
     readonly tookMs: number;
     readonly clientCrashes: number;
     readonly warnings?: readonly string[] | undefined;
@@ -98,17 +106,34 @@ export async function runServiceCheck(
   signal.addEventListener('abort', () => void pool[Symbol.asyncDispose]());
   const clientErrors = new ClientErrors(pool);
   const findUnitFailure = () => service.findUnitFailure().catch(() => undefined);
-  const monitor = new ProblemMonitor({ findUnitFailure, clientErrors, onNotice: options.onNotice });
+  const isProject = hasSeveralServices(service.layout);
+  const monitor = new ProblemMonitor({
+    findUnitFailure,
+    clientErrors,
+    isProject,
+    onNotice: options.onNotice,
+  });
   const watchRecovery = (): Disposable => monitor.watchRecovery();
   let startedAt = 0;
-  const onReady = (writers: readonly string[], primaries: readonly string[]): void => {
+  const onReady = (writers: readonly string[] = [], primaries: readonly string[]): void => {
     const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
-    setup.finish(`${unit} accepts writes${via} · ${describePrimaries(primaries)}`);
+    const isPrimaryShown =
+      !isProject || (primaries.length > 0 && service.layout.targets.length > 1);
+    const roles = isPrimaryShown ? ` · ${describePrimaries(primaries)}` : '';
+    setup.finish(`${isProject ? 'the application' : unit} accepts writes${via}${roles}`);
     monitor.ignoreCurrentErrors();
     startedAt = systemClock.now();
   };
   const { flushMs: idleMs = 0 } = service;
-  const runFaults = prepareFaults(service, { ...options, idleMs, signal, onReady, watchRecovery });
+  const recoveryMs = options.shortRecoveryMs ?? withinMs;
+  const runFaults = prepareFaults(service, {
+    ...options,
+    recoveryMs,
+    idleMs,
+    signal,
+    onReady,
+    watchRecovery,
+  });
 
   const setup = startStep('setup', options);
   setup.update('waiting for the first acknowledged write');
@@ -118,9 +143,11 @@ export async function runServiceCheck(
     { ...options, withinMs, signal },
   );
   await using workload = started.workload;
-  setup.update('looking for the primary');
+  setup.update(
+    isProject ? 'finding the rate that the application sustains' : 'looking for the primary',
+  );
 
-  const faultRun = await runFaults([workload]);
+  const faultRun = await runFaults([workload], started.hasNoPrimary);
   const tookMs = systemClock.now() - startedAt;
   const slowness = faultRun.runError && describeSlowness();
 
@@ -129,7 +156,14 @@ export async function runServiceCheck(
   const readStep = faultRun.runError ? undefined : startStep('final read', options);
   readStep?.update('waiting for the client to read all data');
   const manualRecoveries = [...faultRun.manualRecoveries];
-  const readError = await withRecoveryCommand(() => workload.stop(withinMs, signal), {
+  const stop = async (): Promise<History> => {
+    // Writes that wait in a queue for a service that is down are not lost, so a read could only mislead.
+    if (!isProject || faultRun.runError?.code !== 'E_TIMEOUT')
+      return workload.stop(withinMs, signal);
+    await workload.halt();
+    return workload.history;
+  };
+  const readError = await withRecoveryCommand(stop, {
     watchRecovery,
     // After a failed recovery, the command has already run in vain.
     recover: faultRun.runError ? undefined : options.recover,
@@ -147,7 +181,11 @@ export async function runServiceCheck(
         attributeError(faultRun.runError ?? explainReadError(readError, pool), signal, pool),
         slowness,
       );
-  const evaluation = evaluate(workload.history, runError);
+  const history = faultRun.usesNodes ? workload.history : withoutNodes(workload.history);
+  const evaluation = evaluate(
+    isProject ? withServiceLanes(history, service.layout.services) : history,
+    runError,
+  );
   const readText = `after ${workload.counts.acknowledged} acknowledged writes`;
   if (evaluation.result.verdict === 'violation')
     readStep?.finish(`${readText} · found an anomaly`, 'failed');
@@ -158,15 +196,32 @@ export async function runServiceCheck(
     ...faultRun,
     manualRecoveries,
     silentNodes:
-      violation !== undefined || (faultRun.hasAnomaly && faultRun.isRecovered)
+      violation !== undefined ||
+      !faultRun.usesNodes ||
+      (faultRun.hasAnomaly && faultRun.isRecovered)
         ? []
         : listSilentNodes(workload.history, nodes, faultRun.healedAt),
     ...evaluation,
     // If every round was verified, the search for the smallest schedule starts with the last.
     ...(faultRun.hasAnomaly &&
-      workload.counts.operations <= shortHistoryMax && { anomalyAt: undefined }),
+      (isProject ? faultRun.isAnomalyNew : workload.counts.operations <= shortHistoryMax) && {
+        anomalyAt: undefined,
+      }),
+    lateWriteMs: isProject
+      ? recoveryMs
+      : faultRun.hasAnomaly
+        ? confirmationMs
+        : finalConfirmationMs,
+    shortRecoveryMs: isProject
+      ? findShortRecoveryMs({ ...faultRun, ...evaluation, runError }, withinMs)
+      : undefined,
+    stalledWrites: countStalledWrites(evaluation, faultRun.healedAt),
     runError,
-    notCovered: [...faultRun.notCovered, ...started.notCovered],
+    // A client that talks to a gateway has no nodes whose copies it could read.
+    notCovered: [
+      ...faultRun.notCovered,
+      ...started.notCovered.filter((gap) => faultRun.usesNodes || !gap.startsWith(copiesGap)),
+    ],
     tookMs,
     clientCrashes: pool.crashes,
     warnings: service.listWarnings?.(),
@@ -186,7 +241,9 @@ async function startWorkload(
     readonly monitor: ProblemMonitor;
   },
   options: ServiceCheckOptions & { readonly withinMs: number; readonly signal: AbortSignal },
-): Promise<Pick<ClientWorkload, 'notCovered'> & { readonly workload: ServiceWorkload }> {
+): Promise<
+  Pick<ClientWorkload, 'notCovered' | 'hasNoPrimary'> & { readonly workload: ServiceWorkload }
+> {
   const { clients, rate, withinMs, requestTimeoutMs: timeoutMs = defaultTimeoutMs } = options;
   const { clientNodes: nodes } = service.layout;
   const givenUp = new AbortController();
@@ -205,6 +262,7 @@ async function startWorkload(
     const prepared = await prepareWorkload(clientErrors, {
       ...options,
       nodes,
+      isProject: hasSeveralServices(service.layout),
       timeoutMs,
       signal,
     }).catch(rejectStart);
@@ -224,7 +282,7 @@ async function startWorkload(
     await waitForWrites(workload, 1, withinMs, signal).catch(rejectStart);
     // The first read was of an empty set. A client that cannot read IDs must not look like a failed recovery later.
     await prepared.testRead?.().catch(rejectStart);
-    return { workload, notCovered: prepared.notCovered };
+    return { ...prepared, workload };
   } catch (error) {
     await Promise.all([workload?.halt(), pool[Symbol.asyncDispose]()]);
     throw error;
@@ -298,7 +356,7 @@ function addSlownessAdvice(
   error: ClusterError | undefined,
   slowness = describeSlowness(),
 ): ClusterError | undefined {
-  if (error?.code !== 'E_TIMEOUT') return error;
+  if (error?.code !== 'E_TIMEOUT' || 'isFinal' in error.details) return error;
   const message = `${error.message}; ${slowness}: increase --recovery-time to find out`;
   return new ClusterError(error.code, message, { cause: error, details: error.details });
 }
@@ -316,54 +374,5 @@ function attributeError(
     'E_FAILED',
     `the client keeps crashing, so either it has a bug, or ${error.message}`,
     { cause: error },
-  );
-}
-
-function listSilentNodes(
-  { operations, set }: History,
-  nodes: readonly string[],
-  healedAt: number,
-): readonly string[] {
-  if (set?.copies !== undefined) return [];
-  const successes = operations.filter(
-    ({ invokedAt, outcome }) => invokedAt > healedAt && ['ok', 'refused'].includes(outcome.kind),
-  );
-  return nodes.filter((node) => !successes.some((operation) => operation.node === node));
-}
-
-function evaluate(
-  recorded: History,
-  runError: ClusterError | undefined,
-): Pick<ServiceRun, 'history' | 'historyOrigin' | 'result' | 'anomalies' | 'anomalyAt'> {
-  const history = shiftToZero(recorded);
-  const result = evaluateHistory(history);
-  const { set, lost, linearizable } = result;
-  const anomalies: Anomaly[] = [
-    ...(set?.anomalies ?? (lost.length > 0 ? (['lost'] as const) : [])),
-  ];
-  if (linearizable.kind === 'violation') anomalies.unshift('not-linearizable');
-  if (hasErrorCode(runError, 'E_TIMEOUT')) anomalies.push('not-recovered');
-  const evidence = findNearestOperation(history, result);
-  const anomalyAt =
-    evidence && recorded.operations[history.operations.indexOf(evidence)]?.invokedAt;
-  const historyOrigin =
-    (recorded.operations[0]?.invokedAt ?? 0) - (history.operations[0]?.invokedAt ?? 0);
-  return { history, historyOrigin, result, anomalies, anomalyAt };
-}
-
-/** A fault can lose writes from long before it, but none from after it, so the last lost write is the nearest. */
-function findNearestOperation(
-  { operations, set }: History,
-  { lost, linearizable }: CheckResult,
-): Operation | undefined {
-  if (linearizable.kind === 'violation') return linearizable.impossible;
-  if (lost.length > 0) return lost.at(-1);
-  const suspects = new Set(
-    set?.copies?.flatMap((copy) => ('missing' in copy ? [...copy.missing, ...copy.extra] : [])),
-  );
-  const readIds = new Set<string>();
-  for (const id of set?.finalRead ?? []) (readIds.has(id) ? suspects : readIds).add(id);
-  return operations.findLast(
-    ({ key, outcome }) => suspects.has(key) || (outcome.kind === 'not-taken' && readIds.has(key)),
   );
 }

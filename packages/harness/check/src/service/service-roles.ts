@@ -1,23 +1,35 @@
 // Finds the primaries of a service: the nodes that its client names, or else the only one that acknowledges writes.
 import { isNodeRef, toNodeName } from '../arguments/node-arguments.js';
 import { systemClock } from '@corral/kit';
+import type { Effect } from '../engine/schedule.js';
 import type { Isolation } from '../engine/target.js';
-import { listSentSince, listWriters } from '../engine/traffic.js';
+import {
+  isAcknowledgedWrite,
+  listEndedSince,
+  listSentSince,
+  listWriters,
+} from '../engine/traffic.js';
 import { eventually, hold } from '../engine/waits.js';
 import { callService, reject } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
 import { haveWritesMoved } from './moved-writes.js';
 import type { RunningWorkload } from './node-readiness.js';
+import { listNodes } from './project.js';
+import type { ServiceLayout } from './project.js';
 
 /** How long the nodes get to agree on a primary. A replaced primary may take seconds to step down. */
 const agreementMs = 20_000;
 /** How long writes are observed. The maximum applies if a node does not respond. */
 const observationMs = { min: 500, max: 4_000 };
 const queryIntervalMs = 300;
+/** How long the writes must stay unchanged before a wait for a takeover, or for writes without a replica, ends. */
+const futileMs = { replaced: 10_000, behind: 15_000 };
 
 export class ServiceRoles {
   readonly #workloads: readonly RunningWorkload[];
-  readonly #targets: readonly string[];
+  readonly #clientNodes: readonly string[];
+  /** The nodes that the client may name as a primary. */
+  readonly #candidates: readonly string[];
   readonly #signal: AbortSignal | undefined;
   /** The result of the last search. */
   #primaries: readonly string[] = [];
@@ -26,28 +38,33 @@ export class ServiceRoles {
 
   constructor(
     workloads: readonly RunningWorkload[],
-    targets: readonly string[],
+    { clientNodes, targets, services }: ServiceLayout,
     signal: AbortSignal | undefined,
   ) {
     this.#workloads = workloads;
-    this.#targets = targets;
+    this.#clientNodes = clientNodes;
+    this.#candidates = [...new Set([...targets, ...listNodes(services)])];
     this.#signal = signal;
+  }
+
+  /** Whether the last search found a primary. */
+  get hasPrimary(): boolean {
+    return this.#primaries.length > 0;
   }
 
   /** Waits a while for a primary if the last search found one, and in the first search if the client can name one. */
   async findPrimaries(signal = this.#signal): Promise<readonly string[]> {
-    if (this.#targets.length === 1) return this.#targets;
-    const canName =
-      this.#isFirstSearch &&
-      this.#workloads.some((workload) => workload[probe].findPrimary !== undefined);
+    const canName = this.#workloads.some((workload) => workload[probe].findPrimary !== undefined);
+    if ((canName ? this.#candidates : this.#clientNodes).length === 1) return [];
+    const isExpected = (canName && this.#isFirstSearch) || this.#primaries.length > 0;
     this.#isFirstSearch = false;
-    const deadline = systemClock.now() + (canName || this.#primaries.length > 0 ? agreementMs : 0);
+    const deadline = systemClock.now() + (isExpected ? agreementMs : 0);
     for (;;) {
-      const views = await this.#query(this.#targets);
+      const views = await this.#query(this.#clientNodes);
       this.#isNamed = views.length > 0;
-      const candidates = this.#isNamed
-        ? views
-        : (await this.observeWriters()).map((node) => [node]);
+      // The only node that the clients use may be a gateway.
+      const isInferred = !this.#isNamed && this.#clientNodes.length > 1;
+      const candidates = isInferred ? (await this.observeWriters()).map((node) => [node]) : views;
       this.#primaries = candidates.length === 1 ? candidates.flat() : [];
       const isOver = systemClock.now() >= deadline || signal?.aborted === true;
       if (this.#primaries.length > 0 || isOver) return this.#primaries;
@@ -60,9 +77,12 @@ export class ServiceRoles {
    * acknowledges writes proves nothing, and neither does a write via a node that could always forward it.
    */
   async isReplaced(isolation: Isolation): Promise<boolean> {
-    const { nodes, group = this.#targets, since } = isolation;
-    if (!this.#primaries.some((node) => group.includes(node)))
-      return haveWritesMoved(this.#workloads, isolation);
+    const { nodes, group, since } = isolation;
+    if (!this.#hasPrimaryIn(group)) {
+      // A node that only other services use is out of reach once it is cut from them.
+      const areDown = isolation.areDown || !nodes.some((node) => this.#clientNodes.includes(node));
+      return haveWritesMoved(this.#workloads, { ...isolation, areDown });
+    }
     const isHit = (node: string): boolean => nodes.includes(node);
     if (!this.#primaries.some(isHit)) return false;
     const writers = listWriters(this.#workloads, since).filter((node) => !isHit(node));
@@ -74,9 +94,27 @@ export class ServiceRoles {
     return views.length > 0 && haveWritesMoved(this.#workloads, isolation);
   }
 
-  /** Returns the targets that acknowledge writes now. It is empty unless every target has a client. */
+  /** Returns a reason if the writes have not changed for so long that the effect is unlikely to show. */
+  explainFutileWait(effect: Effect, { nodes, group, since }: Isolation): string | undefined {
+    const unchangedSince = systemClock.now() - futileMs[effect];
+    if (unchangedSince < since) return undefined;
+    const requests = listEndedSince(this.#workloads, unchangedSince);
+    const seconds = futileMs[effect] / 1_000;
+    if (effect === 'behind')
+      return requests.some(isAcknowledgedWrite)
+        ? undefined
+        : `no write succeeded without ${nodes.join(' ')} for ${seconds} s`;
+    const isQuiet =
+      requests.length > 0 &&
+      requests.every(({ outcome }) => ['ok', 'refused'].includes(outcome.kind));
+    return isQuiet && !this.#hasPrimaryIn(group)
+      ? `no request failed for ${seconds} s, so no takeover could be seen: declare "primary" or "no-primary" in the client`
+      : undefined;
+  }
+
+  /** Returns the nodes that acknowledge writes now. It is empty unless each of the clients' nodes has a client. */
   async observeWriters(): Promise<readonly string[]> {
-    const [workloads, targets] = [this.#workloads, this.#targets];
+    const [workloads, targets] = [this.#workloads, this.#clientNodes];
     const served = workloads.flatMap((workload) => workload[probe].nodes ?? []);
     if (!targets.every((node) => served.includes(node))) return [];
     const since = systemClock.now();
@@ -91,6 +129,10 @@ export class ServiceRoles {
       eventually(haveAllResponded, observationMs.max, this.#signal),
     ]);
     return listWriters(workloads, since).filter((node) => targets.includes(node));
+  }
+
+  #hasPrimaryIn(group = this.#clientNodes): boolean {
+    return this.#primaries.some((node) => group.includes(node));
   }
 
   /** Returns the distinct lists of primaries that the client names when it uses `nodes`. */
@@ -113,11 +155,11 @@ export class ServiceRoles {
     const names = [response]
       .flat()
       .map((primary) => (isNodeRef(primary) ? toNodeName(primary) : (primary ?? '')));
-    const valid: readonly unknown[] = ['', ...this.#targets];
+    const valid: readonly unknown[] = ['', ...this.#candidates];
     for (const name of names) {
       if (!valid.includes(name))
-        reject(`the primary must be null or one of ${this.#targets.join(', ')}`, name);
+        reject(`the primary must be null or one of ${this.#candidates.join(', ')}`, name);
     }
-    return this.#targets.filter((node) => names.includes(node));
+    return this.#candidates.filter((node) => names.includes(node));
   }
 }

@@ -1,23 +1,25 @@
 // The user's service as the target of a schedule.
 import { setMaxListeners } from 'node:events';
-import { ClusterError, errorMessage, systemClock } from '@corral/kit';
+import { ClusterError, errorMessage, pluralize, systemClock } from '@corral/kit';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
 import { isAcknowledgedWrite } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
-import { hold } from '../engine/waits.js';
 import { probe } from '../workload/service-workload.js';
+import type { Verification } from '../workload/set-verifier.js';
 import { Workload } from '../workload/workload.js';
 import { BypassDetector } from './bypass-detector.js';
-import type { ServiceLayout } from './project.js';
 import { describeTimeout, withRecoveryCommand } from './manual-recovery.js';
 import type { RecoveryOptions } from './manual-recovery.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from './node-readiness.js';
 import { waitForNode, waitForWrites } from './overtime.js';
+import { hasSeveralServices, listNodes } from './project.js';
+import type { ServiceLayout } from './project.js';
 import { ServiceRoles } from './service-roles.js';
 import { UnexpectedExits } from './unexpected-exits.js';
-import type { ExitSource } from './unexpected-exits.js';
+import type { ExitSource, UnitExit } from './unexpected-exits.js';
+import { ServiceDownError, unitCheckMs, watchUnits } from './unit-watch.js';
 
 /** The part of a cluster that a schedule needs. */
 export interface FaultableService extends FaultInjector, ExitSource {
@@ -26,26 +28,43 @@ export interface FaultableService extends FaultInjector, ExitSource {
   readonly userNodes?: readonly string[];
   /** All units of the user, selected or not. */
   readonly userUnits?: readonly string[];
-  /** Starts the node's units if they are down, and waits until they stay up. Describes those that do not. */
+  /** Returns the nodes on which a service has written to its disk. Default: the layout's `diskTargets`. */
+  listDataNodes?(): Promise<readonly string[]>;
+  /** Called before the first fault of each round. */
+  startRound?(): void;
+  /** Returns what points to the service that has broken since `since`, other than one on `hitNodes`. */
+  findClues?(since: number, hitNodes: readonly string[]): Promise<readonly string[]>;
+  /**
+   * Starts the node's units if they are down, and waits until they stay up. Describes those that do not. Rejects with
+   * `ServiceDownError` if one is down, and must not be started.
+   */
   restoreUnit(node: string, withinMs: number, signal?: AbortSignal): Promise<string | undefined>;
 }
 
 /** A single acknowledgment may be the late response to a write from before the fault. */
 const recoveryWrites = 10;
-const unitCheckMs = 5_000;
 /** A service that has lost data may never recover, so a slow recovery is verified at this interval. */
 const verifyIntervalMs = 10_000;
-/** A unit that has exited by itself has recovered once it has run for this long without another exit. */
-const stableMs = 15_000;
-const exitCheckMs = 2_000;
-/** A unit is in a crash loop only if it has exited this often since the healing. */
-const loopExitsMin = 3;
+/**
+ * How long a unit must run after an exit. Many services of a project exit on purpose when they lose a connection, so
+ * only the end of its run has the long wait.
+ */
+const stableMs = { full: 15_000, betweenRounds: 2_000 };
 
 export class ServiceTarget implements Target {
   readonly layout: ServiceLayout;
   readonly clients: readonly RunningWorkload[];
   readonly control: NodeControl;
   readonly bypassDetector: BypassDetector;
+  readonly hasNoPrimary: boolean;
+  /** Whether the project has several services. */
+  readonly isProject: boolean;
+  /** Whether a request is known to go to its `node`. A project's client may talk only to a gateway. */
+  usesNodes: boolean;
+  /** Set while each round is verified, however long the history is. */
+  verifiesEveryRound = false;
+  /** Whether the last two rounds have been verified, so that an anomaly can only come from the last. */
+  isAnomalyNew = true;
   /** What the clients could not show, with the reasons. */
   readonly notCovered = new Set<string>();
   /** False if the last wait for a recovery did not see it. */
@@ -61,6 +80,8 @@ export class ServiceTarget implements Target {
   readonly #signal: AbortSignal;
   readonly #roles: ServiceRoles;
   readonly #readiness: NodeReadiness;
+  readonly #watchedNodes: readonly string[];
+  #isRoundOver = true;
   #lastFaults = '';
   #verifiedSize = 0;
   #hasAnomaly = false;
@@ -68,9 +89,15 @@ export class ServiceTarget implements Target {
   constructor(
     service: FaultableService,
     workloads: readonly RunningWorkload[],
-    options: RecoveryOptions,
+    options: RecoveryOptions & { readonly hasNoPrimary?: boolean },
   ) {
     this.layout = service.layout;
+    this.hasNoPrimary = options.hasNoPrimary ?? false;
+    this.isProject = hasSeveralServices(service.layout);
+    this.usesNodes = !this.isProject;
+    this.#watchedNodes = [
+      ...new Set([...service.layout.targets, ...listNodes(service.layout.services)]),
+    ];
     this.#workloads = workloads;
     // A workload of etcd must also recover, but its writes say nothing about the service.
     const serviceClients = workloads.filter((workload) => !(workload instanceof Workload));
@@ -82,12 +109,15 @@ export class ServiceTarget implements Target {
     this.#recoveryMs = options.recoveryMs ?? recoveryTimeoutMs;
     this.#signal = AbortSignal.any([options.signal ?? []].flat());
     setMaxListeners(0, this.#signal);
-    this.#roles = new ServiceRoles(this.clients, service.layout.clientNodes, this.#signal);
+    this.#roles = new ServiceRoles(this.clients, service.layout, this.#signal);
     this.#readiness = new NodeReadiness(this.clients, this.#recoveryMs);
     const { userNodes = service.layout.targets } = service;
     this.bypassDetector = new BypassDetector(service, userNodes, serviceClients);
     this.control = {
-      inject: (spec, injectOptions) => this.bypassDetector.inject(spec, injectOptions),
+      inject: async (spec, injectOptions) => {
+        if (this.#isRoundOver) await this.#startRound();
+        return this.bypassDetector.inject(spec, injectOptions);
+      },
       // Replace the error's code, so that a timeout of Corral's own does not count against the service.
       heal: (faults) =>
         this.bypassDetector.heal(faults).catch((cause: unknown) => {
@@ -96,6 +126,7 @@ export class ServiceTarget implements Target {
           });
         }),
       isReplaced: (isolation) => this.#roles.isReplaced(isolation),
+      explainFutileWait: (effect, isolation) => this.#roles.explainFutileWait(effect, isolation),
       isUp: async (node, isHealed) =>
         isHealed && (await service.restoreUnit(node, unitCheckMs, this.#signal)) === undefined,
       createCatchUpTest: () => Promise.resolve(this.#createCatchUpTest()),
@@ -104,15 +135,15 @@ export class ServiceTarget implements Target {
 
   /** Learns how the service behaves without faults, and returns the nodes that acknowledge writes. */
   async observeBaseline(): Promise<readonly string[]> {
-    const { clientNodes, nodesByUnit } = this.layout;
-    const omitted = (this.#service.userUnits ?? []).filter((unit) => !(unit in nodesByUnit));
-    if (omitted.length > 0)
-      this.notCovered.add(`${omitted.join(' and ')} (not among the checked units)`);
+    const { clientNodes } = this.layout;
+    if (this.isProject) await this.#allowLateWrites();
+    if (this.#hasAnomaly) return [];
     await this.#readiness.waitForFirstResponses(clientNodes, this.#signal);
     const writers = await this.#roles.observeWriters();
     const { unresponsive } = this.#readiness;
     this.#readiness.needsWrites = writers.length === clientNodes.length;
-    if (unresponsive.length > 0)
+    this.usesNodes ||= writers.length > 0 && writers.length < clientNodes.length;
+    if (unresponsive.length > 0 && this.usesNodes)
       this.notCovered.add(
         `nodes that hang (requests via ${unresponsive.join(' and ')} timed out even before the first fault)`,
       );
@@ -125,12 +156,19 @@ export class ServiceTarget implements Target {
 
   async findPrimaries(replicas: readonly string[]): Promise<readonly string[]> {
     if (replicas.length === 1) return replicas;
+    if (this.hasNoPrimary || this.#hasAnomaly) return [];
     return (await this.#roles.findPrimaries()).filter((node) => replicas.includes(node));
   }
 
+  /** Whether an anomaly has been confirmed. */
+  get isAnomalous(): boolean {
+    return this.#hasAnomaly;
+  }
+
   /** Also resolves if an anomaly is confirmed in the meantime. */
-  async waitUntilReady(after: string): Promise<void> {
+  async waitUntilReady(after: string, isLast = false): Promise<void> {
     this.isRecovered = false;
+    this.#isRoundOver = true;
     this.#lastFaults = after;
     const ended = new AbortController();
     const signal = AbortSignal.any([ended.signal, this.#signal]);
@@ -138,36 +176,82 @@ export class ServiceTarget implements Target {
     const verifyRepeatedly = async (): Promise<void> => {
       while (!this.#hasAnomaly) {
         await systemClock.sleep(verifyIntervalMs, { signal });
-        if (this.#isVerificationDue) await this.#verify(signal).catch(describeTimeout);
+        if (this.#isVerificationDue)
+          await this.#verify({ signal, keepsWriting: true }).catch(describeTimeout);
       }
     };
-    const recovery = this.#withRecoveryCommand(() => this.#waitForRecovery(after, signal), signal);
-    await Promise.race([recovery, verifyRepeatedly()]).finally(() => ended.abort());
+    const waitMs = this.isProject && !isLast ? stableMs.betweenRounds : stableMs.full;
+    const recovery = this.#withRecoveryCommand(() => this.#waitForRecovery(waitMs, signal), signal);
+    // A missing write proves nothing while a service of a project is still recovering.
+    const waits = this.isProject ? [recovery] : [recovery, verifyRepeatedly()];
+    await Promise.race(waits).finally(() => ended.abort());
   }
 
   /** Waits for another recovery if a unit has exited since `since`, because that may have started a crash loop. */
   async confirmRecovery(since: number): Promise<void> {
-    const exits = await Promise.all(this.layout.targets.map((node) => this.exits.update(node)));
-    if (exits.flat().some(({ at }) => at >= since)) await this.waitUntilReady(this.#lastFaults);
+    const exits = await Promise.all(
+      this.#watchedNodes.map((node) => this.#listRequiredExits(node)),
+    );
+    const from = this.isProject ? Math.min(since, systemClock.now() - stableMs.full) : since;
+    if (exits.flat().some(({ at }) => at >= from))
+      await this.waitUntilReady(this.#lastFaults, true);
   }
 
-  async hasAnomaly(): Promise<boolean> {
+  /** Reads the remaining exits of all services. */
+  async updateExits(): Promise<void> {
+    await Promise.all(this.#watchedNodes.map((node) => this.exits.update(node)));
+  }
+
+  async hasAnomaly(onProgress?: (progress: string) => void): Promise<boolean> {
     if (this.#hasAnomaly) return true;
     if (!this.#isVerificationDue) {
       this.notCovered.add('a read after every round (a long history is read less often)');
+      this.isAnomalyNew = false;
       return false;
     }
     this.#verifiedSize = this.#size;
-    const verify = () =>
-      this.#verify(this.#signal).catch((cause: unknown) => {
-        throw new ClusterError(
-          'E_TIMEOUT',
-          `the service did not recover: ${describeTimeout(cause)}`,
-          { cause },
-        );
+    const onMissing = (count: number): void =>
+      onProgress?.(`waiting for ${pluralize(count, 'missing write')}`);
+    const verify = async (): Promise<void> => {
+      const ended = new AbortController();
+      const signal = AbortSignal.any([ended.signal, this.#signal]);
+      setMaxListeners(0, signal);
+      const verification = this.#verify({ signal, onMissing }).catch((cause: unknown) => {
+        const after = this.isProject ? ` after ${this.#lastFaults}` : '';
+        const message = `${this.#subject} did not recover${after}: ${describeTimeout(cause)}`;
+        throw new ClusterError('E_TIMEOUT', message, { cause });
       });
+      const waits = this.isProject ? [verification, this.#watchServices(signal)] : [verification];
+      await Promise.race(waits).finally(() => ended.abort());
+    };
     await this.#withRecoveryCommand(verify, this.#signal);
+    this.isAnomalyNew ||= !this.isAnomalous;
     return this.#hasAnomaly;
+  }
+
+  get #subject(): string {
+    return this.isProject ? 'the application' : 'the service';
+  }
+
+  async #startRound(): Promise<void> {
+    this.#isRoundOver = false;
+    this.#service.startRound?.();
+    if (this.isProject) this.bypassDetector.forget((await this.#service.listJobs?.()) ?? []);
+  }
+
+  /** Gives each write the recovery time to arrive, and finds a rate at which writes do not pile up. */
+  async #allowLateWrites(): Promise<void> {
+    for (const {
+      [probe]: { verifier, readSet },
+    } of this.clients) {
+      if (verifier === undefined) continue;
+      verifier.lateWriteMs = this.#recoveryMs;
+      if (
+        readSet !== undefined &&
+        (await verifier.rampUp({ withinMs: this.#recoveryMs, signal: this.#signal }))
+      )
+        this.#hasAnomaly = true;
+    }
   }
 
   get #size(): number {
@@ -175,12 +259,12 @@ export class ServiceTarget implements Target {
   }
 
   get #isVerificationDue(): boolean {
-    return isVerificationDue(this.#size, this.#verifiedSize);
+    return this.verifiesEveryRound || isVerificationDue(this.#size, this.#verifiedSize);
   }
 
-  async #verify(signal: AbortSignal): Promise<void> {
+  async #verify(options: Omit<Verification, 'withinMs'>): Promise<void> {
     for (const workload of this.clients) {
-      if ((await workload[probe].hasAnomaly?.(this.#recoveryMs, signal)) === true)
+      if ((await workload[probe].hasAnomaly?.({ ...options, withinMs: this.#recoveryMs })) === true)
         this.#hasAnomaly = true;
     }
   }
@@ -196,35 +280,38 @@ export class ServiceTarget implements Target {
     });
   }
 
-  async #waitForRecovery(after: string, signal: AbortSignal): Promise<void> {
-    const { targets, clientNodes } = this.layout;
+  async #waitForRecovery(stableMs: number, outerSignal: AbortSignal): Promise<void> {
     const deadline = systemClock.now() + this.#recoveryMs;
-    const clientProblems = Promise.all([
-      ...this.#workloads.map((workload) =>
-        waitForWrites(workload, recoveryWrites, this.#recoveryMs, signal).then(
-          () => [],
-          describeTimeout,
-        ),
-      ),
-      ...clientNodes.map((node) => this.#waitForNode(node, signal)),
-    ]);
+    // A unit that is down for good ends all other waits, because they would only delay the verdict.
+    const givenUp = new AbortController();
+    const signal = AbortSignal.any([givenUp.signal, outerSignal]);
     const clientsSettled = new AbortController();
-    setMaxListeners(0, clientsSettled.signal);
+    setMaxListeners(0, signal, clientsSettled.signal);
+    const clientProblems = this.#waitForClients(signal);
     const settledAt = Promise.allSettled([clientProblems]).then(() => {
       clientsSettled.abort();
       return systemClock.now();
     });
     const downNodes: string[] = [];
-    const unitProblems = targets.map(async (node) => {
-      const problem = await this.#watchUnits(node, clientsSettled.signal, signal);
+    const unitProblems = this.#watchedNodes.map(async (node) => {
+      const problem = await watchUnits(node, {
+        restore: () => this.#service.restoreUnit(node, this.#recoveryMs, signal),
+        listExits: () => this.#listRequiredExits(node),
+        recoveryMs: this.#recoveryMs,
+        stableMs,
+        clientsSettled: clientsSettled.signal,
+        signal,
+      });
       if (problem !== undefined) downNodes.push(node);
       return problem ?? [];
     });
-    const problems = (await Promise.all([...unitProblems, clientProblems])).flat(2);
-    if (problems.length > 0)
+    const problems = await Promise.all([...unitProblems, clientProblems])
+      .catch((error: unknown) => this.#rejectDownService(error))
+      .finally(() => givenUp.abort());
+    if (problems.flat().length > 0)
       throw new ClusterError(
         'E_TIMEOUT',
-        `the service did not recover within ${this.#recoveryMs / 1_000} s after ${after}: ${problems.join('; ')}`,
+        `${this.#subject} did not recover within ${this.#recoveryMs / 1_000} s after ${this.#lastFaults}: ${problems.flat().join('; ')}`,
         { details: downNodes.length === 0 ? {} : { downNodes } },
       );
     this.isRecovered = true;
@@ -233,43 +320,50 @@ export class ServiceTarget implements Target {
         `a recovery within ${this.#recoveryMs / 1_000} s (the clients saw it only later, but too few requests failed to blame the service)`,
       );
     // A replaced primary discards its writes only when it steps down, so a read before that proves little.
-    await this.#roles.findPrimaries(signal);
+    if (!this.isProject || this.#roles.hasPrimary) await this.#roles.findPrimaries(outerSignal);
   }
 
-  /**
-   * Returns the problem of a node whose units do not stay up. It keeps checking them until `clientsSettled`, because a
-   * unit may exit some time after the healing, for example when it notices that its lease has expired.
-   */
-  async #watchUnits(
-    node: string,
-    clientsSettled: AbortSignal,
-    signal: AbortSignal,
-  ): Promise<string | undefined> {
-    const since = systemClock.now();
-    let knownExits = 0;
-    let runningSince = Infinity;
+  /** Rejects when a service is down for good. Its queue may hold the writes that a verification is waiting for. */
+  async #watchServices(signal: AbortSignal): Promise<never> {
     for (;;) {
-      signal.throwIfAborted();
-      const haveClientsSettled = clientsSettled.aborted;
-      const problem = await this.#service.restoreUnit(node, this.#recoveryMs, signal);
-      if (problem !== undefined) return problem;
-      if (!haveClientsSettled) {
-        await hold(unitCheckMs, clientsSettled);
-        continue;
-      }
-      const exits = await this.exits.update(node);
-      const last = exits.at(-1);
-      if (last === undefined || last.at < since - stableMs) return undefined;
-      // The delay before a restart does not count, so the time runs only once the unit has been seen after its exit.
-      runningSince =
-        exits.length > knownExits ? Infinity : Math.min(runningSince, systemClock.now());
-      knownExits = exits.length;
-      if (systemClock.now() - runningSince >= stableMs) return undefined;
-      const count = exits.filter(({ unit, at }) => unit === last.unit && at >= since).length;
-      if (last.at >= since + this.#recoveryMs && count >= loopExitsMin)
-        return `${last.unit} keeps exiting on ${node} (${count} times, last with ${last.status})`;
-      await hold(exitCheckMs, signal);
+      await systemClock.sleep(unitCheckMs, { signal });
+      await Promise.all(
+        this.#watchedNodes.map((node) => this.#service.restoreUnit(node, unitCheckMs, signal)),
+      ).catch((error: unknown) => this.#rejectDownService(error));
     }
+  }
+
+  #rejectDownService(cause: unknown): never {
+    if (!(cause instanceof ServiceDownError)) throw cause;
+    const message = `${this.#subject} did not recover after ${this.#lastFaults || 'its start'}: ${cause.message}`;
+    throw new ClusterError('E_TIMEOUT', message, {
+      cause,
+      details: { downNodes: [cause.node], isFinal: true },
+    });
+  }
+
+  async #listRequiredExits(node: string): Promise<readonly UnitExit[]> {
+    const optional = this.layout.services.filter(({ mustRun }) => !mustRun);
+    const exits = await this.exits.update(node);
+    return exits.filter((exit) => !optional.some(({ unit }) => unit === exit.unit));
+  }
+
+  async #waitForClients(signal: AbortSignal): Promise<readonly string[]> {
+    const [writeProblems, nodeProblems] = await Promise.all([
+      Promise.all(
+        this.#workloads.map((workload) =>
+          waitForWrites(workload, recoveryWrites, this.#recoveryMs, signal).then(
+            () => [],
+            describeTimeout,
+          ),
+        ),
+      ),
+      Promise.all(this.layout.clientNodes.map((node) => this.#waitForNode(node, signal))),
+    ]);
+    // Only a client that uses its node can keep failing on some nodes, and not on the others.
+    const { length: unreadyCount } = nodeProblems.flat();
+    this.usesNodes ||= unreadyCount > 0 && unreadyCount < nodeProblems.length;
+    return [...writeProblems, ...(this.usesNodes ? nodeProblems : [])].flat();
   }
 
   /** Returns the problem of a node that does not get ready. */

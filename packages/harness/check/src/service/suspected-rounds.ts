@@ -7,7 +7,8 @@ import type { ServiceRun } from './service-check.js';
 export type AnomalousRun = Pick<
   ServiceRun,
   'history' | 'historyOrigin' | 'result' | 'injected' | 'periods' | 'hasAnomaly' | 'anomalyAt'
->;
+> &
+  Partial<Pick<ServiceRun, 'project' | 'isAnomalyNew'>>;
 
 /**
  * Returns a text such as "round 1: pause w1 for 5 s, or round 2: kill w1 for 3 s". Returns undefined if no round is
@@ -15,6 +16,8 @@ export type AnomalousRun = Pick<
  */
 export function describeSuspectedRounds(run: AnomalousRun): string | undefined {
   const { history, historyOrigin, result, injected, periods, hasAnomaly, anomalyAt } = run;
+  // A queue loses writes that were acknowledged before its round, so their times would point to an earlier one.
+  if (run.project !== undefined && hasAnomaly && run.isAnomalyNew === true) return undefined;
   const loss = findLargestLoss(history, result.lost);
   // A crash loses the writes from just before its round, so a loss lasts until the writes have resumed.
   const endedAt = loss === undefined ? anomalyAt : historyOrigin + loss.resumedAt;

@@ -14,11 +14,13 @@ export type UnitExit = {
 export interface ExitSource {
   /** Returns the exits on the node that no fault caused, since the last call. */
   readExits(node: string): Promise<readonly UnitExit[]>;
+  /** Returns the nodes whose programs have turned out to be one-shot jobs, by completing. */
+  listJobs?(): Promise<readonly string[]>;
 }
 
 export class UnexpectedExits {
   readonly #source: ExitSource;
-  readonly #exits: UnitExit[] = [];
+  #exits: UnitExit[] = [];
   /** The error of each node whose last read has failed. */
   readonly #errors = new Map<string, string>();
 
@@ -30,10 +32,17 @@ export class UnexpectedExits {
     return [...this.#errors].map(([node, error]) => `exits of the service on ${node} (${error})`);
   }
 
+  /** The exits that have been read so far, oldest first. */
+  get all(): readonly UnitExit[] {
+    return this.#exits;
+  }
+
   /** Returns all exits on the node so far, oldest first. */
   async update(node: string): Promise<readonly UnitExit[]> {
     try {
-      this.#exits.push(...(await this.#source.readExits(node)));
+      const exits = await this.#source.readExits(node);
+      const jobs = exits.length === 0 ? [] : ((await this.#source.listJobs?.()) ?? []);
+      this.#exits = [...this.#exits, ...exits].filter((exit) => !jobs.includes(exit.node));
       this.#exits.sort((a, b) => a.at - b.at);
       this.#errors.delete(node);
     } catch (error) {

@@ -15,6 +15,8 @@ type FinalReadOptions = {
   readonly readCopy: ReadIds | undefined;
   readonly nodes: readonly string[];
   readonly acknowledged: readonly string[];
+  /** How long acknowledged IDs must stay missing before they count as lost. Default: 3,000. */
+  readonly lateWriteMs?: number | undefined;
   /** The timeout for reading a copy. */
   readonly timeoutMs: number;
   /** The time that the nodes' copies get to catch up. */
@@ -27,8 +29,7 @@ type FinalReadOptions = {
   readonly onLoss: (finalRead: readonly string[]) => void;
 };
 
-/** How long acknowledged IDs must stay missing before they count as lost. */
-const confirmationMs = 3_000;
+export const finalConfirmationMs = 3_000;
 const rereadBackoff = { firstMs: 250, maxMs: 8_000 };
 
 /** Reads the set once, without the nodes' copies. Rejects like `readFinalSet`. */
@@ -50,6 +51,9 @@ export async function readSetOnce({
  */
 export async function readFinalSet(options: FinalReadOptions): Promise<History['set']> {
   const { reader, readLimits, readCopy, nodes, acknowledged, withinMs, signal } = options;
+  const { lateWriteMs } = options;
+  const confirmationMs = lateWriteMs ?? finalConfirmationMs;
+  const waitMs = lateWriteMs ?? Math.min(confirmationMs, withinMs);
   const delays = backoff(rereadBackoff);
   let finalRead = await reader.read(readLimits);
   const startedAt = systemClock.now();
@@ -63,7 +67,7 @@ export async function readFinalSet(options: FinalReadOptions): Promise<History['
     // A queue may hand out its backlog over many reads, so the time starts again whenever a missing ID arrives.
     const isArriving = missingCount < progress.missingCount && progress.missingCount < Infinity;
     if (missingCount < progress.missingCount) progress = { missingCount, elapsedMs };
-    let limitMs = missingCount > 0 ? progress.elapsedMs + Math.min(confirmationMs, withinMs) : 0;
+    let limitMs = missingCount > 0 ? progress.elapsedMs + waitMs : 0;
     // The copies wait until a loss is certain, because reading one may also drain a queue.
     if (elapsedMs >= limitMs) {
       if (missingCount > 0) {
@@ -73,7 +77,7 @@ export async function readFinalSet(options: FinalReadOptions): Promise<History['
       const copies =
         copyReaders && (await Promise.all(copyReaders.map((compare) => compare(reader.latest))));
       signal.throwIfAborted();
-      limitMs = copies?.every(matchesFinalRead) === false ? withinMs : 0;
+      limitMs = copies?.every(matchesFinalRead) === false ? progress.elapsedMs + withinMs : 0;
       if (elapsedMs >= limitMs) return { finalRead, ...(copies && { copies }) };
     }
     if (!isArriving)

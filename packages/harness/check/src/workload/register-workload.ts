@@ -12,6 +12,7 @@ import { resolveRegisterOptions } from './service-options.js';
 import type { RegisterWorkloadOptions, ResolvedClientOptions } from './service-options.js';
 import { ServiceWorkload, probe } from './service-workload.js';
 import type { ServiceEnvironment, ServiceRequest, WorkloadProbe } from './service-workload.js';
+import type { Verification } from './set-verifier.js';
 
 /**
  * The clients move on to a new key after this many acknowledged writes. Each key is checked separately, so
@@ -45,7 +46,7 @@ export class RegisterWorkload extends ServiceWorkload {
   }
 
   get [probe](): WorkloadProbe {
-    const hasAnomaly = async (withinMs: number, signal: AbortSignal): Promise<boolean> => {
+    const hasAnomaly = async ({ withinMs, signal }: Verification): Promise<boolean> => {
       await this.#readKeys(
         new Set(this.#unreadKeys),
         withinMs,

@@ -11,7 +11,9 @@ import type { OperationCounts } from './recorder.js';
 import { callService } from './service-calls.js';
 import type { CallContext, ContractError } from './service-calls.js';
 import type { ResolvedClientOptions } from './service-options.js';
+import type { SetVerifier, Verification } from './set-verifier.js';
 import { announceStart } from './started-workloads.js';
+import { WritePace } from './write-pace.js';
 
 /**
  * The default time limit of `progress` and `stop`. It is longer than in an etcd workload, because services
@@ -48,13 +50,19 @@ export type WorkloadProbe = Pick<ResolvedClientOptions, 'nodes' | 'timeoutMs' | 
    * Checks the writes that have been acknowledged so far, and returns true for a confirmed anomaly. Rejects with
    * `ClusterError` E_TIMEOUT if they cannot be read. Absent unless `read` is repeatable.
    */
-  readonly hasAnomaly?: ((withinMs: number, signal: AbortSignal) => Promise<boolean>) | undefined;
+  readonly hasAnomaly?: ((verification: Verification) => Promise<boolean>) | undefined;
+  /** Reads a set. Absent unless `read` is repeatable. */
+  readonly readSet?: (context: CallContext) => Promise<readonly string[]>;
+  /** Present for a set. Only `lateWriteMs` applies unless `read` is repeatable. */
+  readonly verifier?: Pick<SetVerifier, 'lateWriteMs' | 'rampUp' | 'isThrottled'>;
+  readonly pace?: Pick<WritePace, 'rate'>;
 };
 
 /** The key of a workload's probe. It is a symbol, because the probe is not part of the public API. */
 export const probe = Symbol('probe');
 
 export abstract class ServiceWorkload {
+  protected readonly pace: WritePace;
   readonly #options: ResolvedClientOptions;
   readonly #environment: ServiceEnvironment;
   readonly #recorder = new Recorder({ tracksLatest: false });
@@ -67,6 +75,7 @@ export abstract class ServiceWorkload {
   /** One controller for each final read in progress. Aborting a controller ends the retries of its read. */
   readonly #activeReads = new Set<AbortController>();
   readonly #inFlight = new Set<Omit<Operation, 'returnedAt' | 'outcome'>>();
+  readonly #calls = new Set<Promise<boolean>>();
   #running: Promise<unknown> | undefined;
   #contractError: ContractError | undefined;
   #startedAt = 0;
@@ -75,6 +84,8 @@ export abstract class ServiceWorkload {
   constructor(options: ResolvedClientOptions, environment: ServiceEnvironment) {
     this.#options = options;
     this.#environment = environment;
+    this.pace = new WritePace(options.rate);
+    this.#halted.signal.addEventListener('abort', () => this.pace.resume());
     setMaxListeners(0, this.#halted.signal);
   }
 
@@ -140,6 +151,7 @@ export abstract class ServiceWorkload {
     this.#validateWait(withinMs);
     if (!Number.isInteger(count))
       throw new ClusterError('E_USAGE', `progress() needs a number of writes, not ${count}`);
+    this.pace.resume();
     const acknowledgedBefore = this.counts.acknowledged;
     const endOfWait = AbortSignal.any([this.#halted.signal, ...(signal ? [signal] : [])]);
     if (await this.#recorder.progress(count, withinMs, endOfWait)) return;
@@ -189,6 +201,11 @@ export abstract class ServiceWorkload {
     this.#recorder.add({ ...read, client: this.#recorder.newClient() });
   }
 
+  /** Resolves when the calls that are now in flight have ended. */
+  protected async waitForCalls(): Promise<void> {
+    await Promise.all(this.#calls);
+  }
+
   #validateWait(withinMs: number): void {
     if (this.#running === undefined)
       throw new ClusterError('E_USAGE', 'this workload has not been started: call start() first');
@@ -206,13 +223,19 @@ export abstract class ServiceWorkload {
   }
 
   async #runClient(node: string | undefined): Promise<void> {
-    const { clients, rate = Infinity } = this.#options;
-    const intervalMs = (1_000 * clients) / rate;
+    const { clients } = this.#options;
     const retryDelays = backoff(retryBackoff);
     let client = this.#recorder.newClient();
     while (!this.isHalted) {
-      const nextAt = systemClock.now() + intervalMs;
-      const hasSucceeded = await this.#send(client, node);
+      if (this.pace.resumption !== undefined) {
+        await this.pace.resumption;
+        continue;
+      }
+      const nextAt = systemClock.now() + (1_000 * clients) / this.pace.rate;
+      const call = this.#send(client, node);
+      this.#calls.add(call);
+      const hasSucceeded = await call;
+      this.#calls.delete(call);
       if (hasSucceeded) retryDelays.reset();
       else client = this.#recorder.newClient();
       const pauseMinMs = hasSucceeded ? pauseMs : retryDelays.next();

@@ -5,58 +5,52 @@ import { checkSet } from '@corral/history-checker/internal';
 import { ClusterError } from '@corral/kit';
 import { readFinalSet, readSetOnce } from './final-set.js';
 import type { IdSequence } from './id-sequence.js';
-import { parseIds, requireSuccess, retryCall } from './service-calls.js';
+import { parseIds, requireSuccess } from './service-calls.js';
 import type { RetryOptions } from './service-calls.js';
 import { resolveSetOptions } from './service-options.js';
 import type { ResolvedClientOptions, SetWorkloadOptions } from './service-options.js';
 import { ServiceWorkload, probe } from './service-workload.js';
 import type { ServiceEnvironment, ServiceRequest, WorkloadProbe } from './service-workload.js';
-import { confirmSetAnomaly } from './set-anomalies.js';
 import { SetReader } from './set-reader.js';
+import { SetVerifier } from './set-verifier.js';
 
 const acknowledgedOutcome = { kind: 'ok', node: undefined, previous: undefined } as const;
 
 export class SetWorkload extends ServiceWorkload {
   readonly #options: Omit<SetWorkloadOptions, 'nodes'> & ResolvedClientOptions;
   readonly #ids: IdSequence;
+  readonly #verifier: SetVerifier;
   /** It outlives a failed `stop`, whose reads may have drained IDs. */
   #reader: SetReader | undefined;
   #finalState: History['set'];
-  #hasAnomaly = false;
 
   constructor(options: SetWorkloadOptions, environment: ServiceEnvironment) {
     const resolved = resolveSetOptions(options);
     super(resolved, environment);
     this.#options = resolved;
     this.#ids = environment.ids;
+    this.#verifier = new SetVerifier({
+      listAdds: () => this.history.operations,
+      read: async (context) => parseIds(await resolved.read(context)),
+      nodes: resolved.nodes,
+      timeoutMs: resolved.readTimeoutMs ?? resolved.timeoutMs,
+      pace: this.pace,
+      waitForAdds: () => this.waitForCalls(),
+    });
   }
 
   get [probe](): WorkloadProbe {
-    const { read, readCopy, isReadRepeatable, readTimeoutMs, ...options } = this.#options;
+    const { read, readCopy, isReadRepeatable, nodes, timeoutMs, findPrimary, clients } =
+      this.#options;
+    const verifier = this.#verifier;
+    const basics = { nodes, timeoutMs, findPrimary, clients, verifier, pace: this.pace };
     // Such reads may drain a queue, or never end while clients write.
-    if (isReadRepeatable !== true) return options;
-    const hasAnomaly = async (withinMs: number, signal: AbortSignal): Promise<boolean> => {
-      let { nodes } = options;
-      const readIds = (): Promise<readonly string[]> => {
-        // Start each read at another node, so that one stale node cannot confirm an anomaly.
-        nodes &&= [...nodes.slice(1), ...nodes.slice(0, 1)];
-        return retryCall(async (context) => parseIds(await read(context)), {
-          ...options,
-          nodes,
-          timeoutMs: readTimeoutMs ?? options.timeoutMs,
-          what: 'a read',
-          attemptsMin: nodes?.length ?? 1,
-          withinMs,
-          signal,
-        });
-      };
-      this.#hasAnomaly ||= await confirmSetAnomaly([...this.history.operations], readIds, signal);
-      return this.#hasAnomaly;
-    };
+    if (isReadRepeatable !== true) return basics;
     return {
-      ...options,
+      ...basics,
+      readSet: async (context) => parseIds(await read(context)),
       readCopy: readCopy && (async (context) => parseIds(await readCopy(context))),
-      hasAnomaly,
+      hasAnomaly: (verification) => verifier.verify(verification),
     };
   }
 
@@ -100,13 +94,15 @@ export class SetWorkload extends ServiceWorkload {
       readLimits: { ...this.#getReadLimits(), withinMs, signal },
       acknowledged: operations.flatMap(({ key, outcome }) => (outcome.kind === 'ok' ? key : [])),
     };
+    const { hasAnomaly, lateWriteMs } = this.#verifier;
     // After a confirmed anomaly, waiting for the nodes' copies would only delay the verdict.
     this.#finalState =
-      nodes === undefined || this.#hasAnomaly
+      hasAnomaly || (nodes ?? lateWriteMs) === undefined
         ? await readSetOnce(options)
         : await readFinalSet({
             ...options,
-            nodes,
+            nodes: nodes ?? [],
+            lateWriteMs,
             timeoutMs,
             withinMs,
             signal,
@@ -114,7 +110,7 @@ export class SetWorkload extends ServiceWorkload {
               readCopy && (async (context) => parseIds(await readCopy(context)).filter(isOwnId)),
             onLoss: (finalRead) => (this.#finalState = { finalRead }),
           });
-    if (this.#hasAnomaly && checkSet(this.history).kind === 'complete')
+    if (hasAnomaly && checkSet(this.history).kind === 'complete')
       throw new ClusterError(
         'E_FAILED',
         'the run ended early because reads were wrong for several seconds, but the final read is right; make read fail on a node whose data may be stale',

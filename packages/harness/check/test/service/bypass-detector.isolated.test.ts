@@ -77,7 +77,7 @@ it('gets an outage from a generated schedule, even if a node has no disk', () =>
   const [crash] = listSituations(
     { ...layout, diskTargets: ['w1', 'w2'] },
     ['power-loss', 'kill'],
-    false,
+    'unknown',
   );
 
   expect(crash).toMatchObject({

@@ -9,12 +9,14 @@ it('aims at the actual primary, and not at the node with that name', () => {
     unit: 'db',
     nodesByUnit: { db: targets },
     targets,
+    clientNodes: targets,
+    services: [],
     diskTargets: [],
     others: [],
     central: [],
   };
 
-  const rounds = listSituations(layout, ['partition', 'kill'], true).filter((round) =>
+  const rounds = listSituations(layout, ['partition', 'kill'], 'known').filter((round) =>
     usesRoles(round, layout),
   );
 

@@ -53,7 +53,7 @@ describe('a generated schedule', () => {
     (count) => {
       const nodes = withTargets(count);
       const rounds = [
-        ...listSituations(nodes, defaultServiceFaults, true),
+        ...listSituations(nodes, defaultServiceFaults, 'known'),
         ...generate(200, {}, nodes),
       ];
 
@@ -74,7 +74,7 @@ describe('a generated schedule', () => {
 
   it.for(serviceFaultKinds)('uses only %s if that is the only kind', (kind) => {
     const faults = [
-      ...listSituations(layout, [kind], true),
+      ...listSituations(layout, [kind], 'known'),
       ...generate(20, { kinds: [kind] }),
     ].flatMap((round) => round.faults);
 
@@ -95,7 +95,7 @@ describe('a generated schedule', () => {
     const faults = listSituations(
       { ...layout, diskTargets: ['w2'] },
       defaultServiceFaults,
-      true,
+      'known',
     ).flatMap((round) => round.faults);
 
     expect(faults.filter(({ kind }) => kind === 'power-loss')).toMatchObject([{ nodes: ['w2'] }]);

@@ -14,6 +14,7 @@ export const layout: ServiceLayout = {
   nodesByUnit: { 'db.service': workers },
   targets: workers,
   clientNodes: workers,
+  services: [{ name: 'db', unit: 'db.service', nodes: workers, group: '', mustRun: true }],
   diskTargets: workers,
   others: ['n1'],
   central: ['n1'],

@@ -12,16 +12,15 @@ import { createWrite } from '../support/fake-service.js';
 const { signal } = new AbortController();
 
 /** The adds of a and b were acknowledged, that of r was rejected, and that of u has an unknown outcome. */
-function confirm(read: () => string | Promise<string>): Promise<boolean> {
+async function confirm(read: () => string | Promise<string>): Promise<boolean> {
   const adds = [
     createWrite('w1', 'a'),
     createWrite('w1', 'b'),
     createWrite('w1', 'r', 'not-taken'),
     createWrite('w1', 'u', 'unknown'),
   ];
-  return installFakeClock().settle(
-    confirmSetAnomaly(adds, async () => (await read()).split(' '), signal),
-  );
+  const source = { listAdds: () => adds, read: async () => (await read()).split(' ') };
+  return (await installFakeClock().settle(confirmSetAnomaly(source, signal))).hasAnomaly;
 }
 
 /** Verifies a running set on three nodes. `read` gets the IDs that have been added when it is called. */
@@ -41,7 +40,7 @@ async function verifySet(
     { ids: new IdSequence() },
   );
   await clock.settle(workload.start());
-  return await clock.settle(workload[probe].hasAnomaly!(10_000, signal));
+  return await clock.settle(workload[probe].hasAnomaly!({ withinMs: 10_000, signal }));
 }
 
 it.for(['a', 'a b b', 'a b r', 'a b u u'])(
@@ -106,7 +105,7 @@ it('does not pass a set whose confirmed anomaly is missing from the final read',
   );
   await clock.settle(workload.start());
 
-  expect(await clock.settle(workload[probe].hasAnomaly!(1_000, signal))).toBe(true);
+  expect(await clock.settle(workload[probe].hasAnomaly!({ withinMs: 1_000, signal }))).toBe(true);
   isStale = false;
 
   await expect(clock.settle(workload.stop())).rejects.toThrow('but the final read is right');
@@ -125,7 +124,7 @@ it('finds the loss of a register that the clients no longer use, also after an e
     },
     { ids: new IdSequence() },
   );
-  const verify = () => clock.settle(workload[probe].hasAnomaly!(1_000, signal));
+  const verify = () => clock.settle(workload[probe].hasAnomaly!({ withinMs: 1_000, signal }));
   await clock.settle(workload.start().then(() => workload.progress(150)));
 
   expect(await verify()).toBe(false);

@@ -93,9 +93,7 @@ export function formatSeconds(milliseconds: number): string {
 export function describeRecovery({ from, to, evidence }: Recovery): string {
   if (evidence === 'none') return 'the service was not seen again before the next fault or the end';
   const delay = `${formatSeconds(to - from)} after the fault ended`;
-  return evidence === 'response'
-    ? `served a request ${delay}`
-    : `the unit ran ${delay}, but served no request`;
+  return `${evidence === 'response' ? 'served a request' : 'the unit ran'} ${delay}`;
 }
 
 function countByBucket(

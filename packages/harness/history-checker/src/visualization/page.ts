@@ -12,18 +12,22 @@ import { htmlPage } from './html.js';
 import { buildDiagram } from './diagram.js';
 import { renderTimeline } from './timeline.js';
 
+type Parts = [title: string, summaryHtml: string, timelineHtml: string];
+
 /**
  * Renders the verdict and the history as an HTML page. The anchor `#first-error` links to the
  * impossible operation. `otherViolations` are the reasons reported by other checkers, such as those
- * for watches and locks. `missingEvidence` says what the history does not prove.
+ * for watches and locks. `missingEvidence` says what the history does not prove. `faultTable` has the
+ * cells of a table of each fault's effects, starting with its header.
  */
 export function renderHistory(
   verdict: Verdict,
   history: History,
   otherViolations: readonly string[] = [],
   missingEvidence: readonly string[] = [],
+  faultTable: readonly (readonly string[])[] = [],
 ): string {
-  const [title, body] =
+  const [title, summary, timeline] =
     history.set === undefined ? renderRegisters(verdict, history) : renderSet(history);
   const renderHeading = (symbol: string, text: string): string =>
     `<h1><b>${symbol}</b> ${escapeHtml(capitalize(text))}</h1>`;
@@ -31,12 +35,29 @@ export function renderHistory(
   return htmlPage(otherViolations[0] ?? (isViolation ? title : (missingEvidence[0] ?? title)), [
     ...otherViolations.map((reason) => renderHeading('✗', reason)),
     ...(isViolation ? [] : missingEvidence.map((reason) => renderHeading('?', reason))),
-    ...body,
+    summary,
+    ...renderFaultTable(faultTable),
+    timeline,
     renderGaps(history),
   ]);
 }
 
-function renderRegisters(verdict: Verdict, history: History): [string, readonly string[]] {
+function renderFaultTable([header, ...rows]: readonly (readonly string[])[]): readonly string[] {
+  if (header === undefined) return [];
+  const renderCells = (tag: string, cells: readonly string[]): string =>
+    cells.map((cell) => `<${tag}>${escapeHtml(cell)}`).join('');
+  return [
+    '<h2>What each fault did</h2>',
+    `<table><tr>${renderCells('th', header).toLowerCase()}</tr>`,
+    ...rows.map((cells) => {
+      const hasFailed = cells.at(-1)?.startsWith('FAIL') === true;
+      return `<tr${hasFailed ? ' class="impossible"' : ''}>${renderCells('td', cells)}</tr>`;
+    }),
+    '</table>',
+  ];
+}
+
+function renderRegisters(verdict: Verdict, history: History): Parts {
   // A history in which the store served no request is trivially linearizable, so show it as undecided.
   const [title, body] = history.operations.some(isServed)
     ? renderVerdict(verdict, history)
@@ -48,10 +69,10 @@ function renderRegisters(verdict: Verdict, history: History): [string, readonly 
       operations: verdict.kind === 'linearizable' ? [] : checkDurability(history).lost,
     },
   ]);
-  return [title, [body, timeline]];
+  return [title, body, timeline];
 }
 
-function renderSet(history: History): [string, readonly string[]] {
+function renderSet(history: History): Parts {
   const { kind, reason, lost, anomalies } = checkSet(history);
   const titleWithoutLoss = anomalies?.[0] === 'diverged' ? 'Diverged copies' : 'Unexpected IDs';
   const { symbol, title } = {
@@ -61,7 +82,7 @@ function renderSet(history: History): [string, readonly string[]] {
   }[kind];
   const timeline = renderTimeline(history, [{ name: 'lost', operations: lost }]);
   const summary = `<p class="reason">${escapeHtml(capitalize(reason))}.</p>`;
-  return [title, [`<h1><b>${symbol}</b> ${title}</h1>`, summary, timeline]];
+  return [title, `<h1><b>${symbol}</b> ${title}</h1>\n${summary}`, timeline];
 }
 
 function renderVerdict(verdict: Verdict, history: History): [string, string] {

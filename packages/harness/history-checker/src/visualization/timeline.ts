@@ -60,7 +60,7 @@ function renderLegend({ range, anomalies, nodes }: Chart): string {
   const recoveries = nodes.flatMap((node) => node.recoveries).filter(({ from }) => from < range.to);
   const recoveryTexts = {
     response: 'recovering, until the node served a request',
-    unit: 'recovering, until the unit ran (no request served)',
+    unit: 'recovering, until the unit ran',
     none: 'service not seen since the fault',
   };
   const entries = [

@@ -6,9 +6,12 @@ import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/k
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import { guardComposeService } from './compose-guard.js';
+import { ComposeRecovery } from './compose-recovery.js';
+import { ComposeStates } from './compose-states.js';
 import { requirePublishedAddress } from './published-address.js';
 import type { HostCluster } from './service-cluster.js';
 import { findLayout, findUserPrograms } from './service-layout.js';
+import { ServiceLogs } from './service-logs.js';
 import { UnitExitReader } from './unit-exits.js';
 import { UnitFailures } from './unit-failures.js';
 import { UnitRecovery } from './unit-recovery.js';
@@ -60,7 +63,12 @@ export async function openService(
   const addresses: Record<string, Record<number, string>> = {};
   for (const { node, port } of plan.publishedPorts ?? [])
     (addresses[node] ??= {})[port] = requirePublishedAddress(plan, node, port).address;
-  const recovery = new UnitRecovery(cluster, layout, options.signal);
+  const logs = new ServiceLogs(cluster, layout, options.environment ?? {});
+  const states = plan.compose && new ComposeStates(cluster, layout);
+  const recovery: Pick<CheckedService, 'inject' | 'heal' | 'restoreUnit' | 'startRound'> = states
+    ? new ComposeRecovery(cluster, states, logs, options.signal)
+    : new UnitRecovery(cluster, layout, options.signal);
+  const requiredUnits = layout.services.flatMap(({ unit, mustRun }) => (mustRun ? unit : []));
   const exits = new UnitExitReader(cluster, layout, options.environment ?? {});
   const service: CheckedService = {
     layout,
@@ -68,7 +76,9 @@ export async function openService(
     flushMs: layout.diskTargets.length === 0 ? 0 : flushMs,
     nodeAddresses: Object.fromEntries(plan.nodes.map(({ name, address }) => [name, address])),
     ...(await findUserPrograms(cluster)),
-    findUnitFailure: () => failures.find(Object.keys(layout.nodesByUnit)),
+    findUnitFailure: () => failures.find(requiredUnits),
+    findClues: (since, hitNodes) => logs.listErrors(since, hitNodes),
+    startRound: () => recovery.startRound?.(),
     syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),
     inject: (spec, injectOptions) => exits.during(spec, () => recovery.inject(spec, injectOptions)),
     heal: (faults) => recovery.heal(faults),
@@ -76,7 +86,7 @@ export async function openService(
     restoreUnit: (...args) => recovery.restoreUnit(...args),
     readExits: (node) => exits.read(node),
   };
-  return plan.compose === undefined ? service : guardComposeService(cluster, service);
+  return states ? guardComposeService(cluster, service, states, logs) : service;
 }
 
 /** The default selection can change during the wait, as when a setup job completes and lets other units start. */

@@ -1,51 +1,67 @@
-// Keeps the translation of a Compose project from making a verdict untrue.
+// Keeps the translation of a Compose project from making a verdict untrue, and adds what only its containers can show.
+import { listNodes } from '@corral/check/internal/service';
 import type { CheckedService } from '@corral/check/internal/service';
-import { ClusterError } from '@corral/kit';
-import { listJobNodes } from './compose-targets.js';
+import { noVolumeReason } from '../../model/reach/reach.js';
+import type { ComposeStates } from './compose-states.js';
 import type { HostCluster } from './service-cluster.js';
+import type { ServiceLogs } from './service-logs.js';
 
 /** Returns `service` with the warnings of the project, and of the faults that have missed files. */
-export function guardComposeService(cluster: HostCluster, service: CheckedService): CheckedService {
+export function guardComposeService(
+  cluster: Pick<HostCluster, 'plan'>,
+  service: CheckedService,
+  states: Pick<ComposeStates, 'inspect' | 'listJobs' | 'listDataNodes' | 'getContainer'>,
+  logs: Pick<ServiceLogs, 'describeExit' | 'listErrors'>,
+): CheckedService {
   /** The remedy for each node on which a fault has missed files. */
   const remedies = new Map<string, string>();
-  let firstJobCheck: Promise<void> | undefined;
-  // A job that no service waits for shows only when it exits. It would look like a replica that never recovers.
-  const rejectJobs = async (): Promise<void> => {
-    const { nodes } = await cluster.status({ units: true, fresh: true });
-    const job = listJobNodes(cluster.plan.nodes, nodes).find((name) =>
-      service.layout.targets.includes(name),
-    );
-    if (job !== undefined)
-      throw new ClusterError(
-        'E_FAILED',
-        `${job} has exited with code 0, so it seems to be a job: name the other services with --unit`,
-      );
-  };
+  /** The jobs that had completed before the first fault, so that no fault can have caused their exits. */
+  let earlyJobs: readonly string[] | undefined;
+  let jobs: readonly string[] = [];
+  const listJobs = async (): Promise<readonly string[]> => (jobs = await states.listJobs());
+  const listLateJobs = (): readonly string[] =>
+    jobs.filter((node) => earlyJobs?.includes(node) === false);
   return {
     ...service,
+    listJobs,
+    listDataNodes: () => states.listDataNodes(),
     async inject(spec, options) {
-      await (firstJobCheck ??= rejectJobs());
+      earlyJobs ??= await listJobs();
       return service.inject(spec, {
         ...options,
         onReach(reach) {
-          for (const { node, cause, remedy } of reach.missed)
+          // A container that has no volume, and has written no file elsewhere, has nothing to lose.
+          const missed = reach.missed.filter(({ message }) => !message.endsWith(noVolumeReason));
+          for (const { node, cause, remedy } of missed)
             if (cause === 'outside-disk') remedies.set(node, remedy);
-          options.onReach(reach);
+          options.onReach({ ...reach, missed });
         },
       });
     },
-    async restoreUnit(...args) {
-      const problem = await service.restoreUnit(...args);
-      if (problem !== undefined) await rejectJobs();
-      return problem;
+    async findClues(since, hitNodes) {
+      await listJobs();
+      const unhealthy = [...(await states.inspect())].filter(
+        ([, { health }]) => health === 'unhealthy',
+      );
+      return [
+        ...(await Promise.all(
+          listLateJobs().map((node) => logs.describeExit(node, states.getContainer(node).unit)),
+        )),
+        ...unhealthy.map(([node]) => `${node} is unhealthy`),
+        ...(await logs.listErrors(since, hitNodes)),
+      ];
     },
     listWarnings: () => [
+      ...toWarning(
+        listLateJobs(),
+        'exited with code 0 after the first fault, and got no more faults as a job; if it must keep running, give it a "restart" policy',
+      ),
       ...toWarning(
         [...remedies.keys()],
         `power losses and disk faults did not cover the files outside volumes; ${[...remedies.values()][0]}`,
       ),
       ...toWarning(
-        listSimilarNodes(cluster, service),
+        listSimilarNodes(service, states).filter((node) => !jobs.includes(node)),
         'not among the targets, despite the same image; name every service that holds the data with --unit',
       ),
       ...(cluster.plan.compose?.warnings ?? []),
@@ -53,15 +69,14 @@ export function guardComposeService(cluster: HostCluster, service: CheckedServic
   };
 }
 
-/** The choice of the targets may have missed a replica that starts with another command. */
+/** The user's choice of the targets may have missed a replica that starts with another command. */
 function listSimilarNodes(
-  { plan }: HostCluster,
-  { layout, userNodes = [] }: CheckedService,
+  { layout: { targets, services } }: CheckedService,
+  states: Pick<ComposeStates, 'getContainer'>,
 ): readonly string[] {
-  const getImage = (node: string) => plan.nodes.find(({ name }) => name === node)?.compose?.image;
-  const images = layout.targets.map(getImage);
-  return userNodes.filter(
-    (node) => !layout.targets.includes(node) && images.includes(getImage(node)),
+  const images = targets.map((node) => states.getContainer(node).image);
+  return listNodes(services).filter(
+    (node) => !targets.includes(node) && images.includes(states.getContainer(node).image),
   );
 }
 

@@ -1,6 +1,8 @@
-// Chooses the services of a Compose project that a check injects its faults into. Does no I/O.
-import { ClusterError, shellQuote } from '@corral/kit';
-import type { ClusterSpec, NodePlan } from '../../model/plan/cluster-plan.js';
+// Chooses the services of a Compose project that a check injects its faults into, and the nodes that its
+// client gets. Does no I/O.
+import type { Service } from '@corral/check/internal/service';
+import { ClusterError } from '@corral/kit';
+import type { ClusterPlan, ClusterSpec, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { ComposeContainer } from '../../model/plan/compose-plan.js';
 import type { NodeStatus } from '../../model/status/status.js';
 
@@ -19,15 +21,12 @@ export function listJobNodes(nodes: Nodes, statuses: Statuses): readonly string[
   return nodes.filter(isJob).map(({ name }) => name);
 }
 
-/**
- * Returns the sorted units of the `requested` services, or else of the largest group with the same image and
- * program. Throws ClusterError E_CONFIG.
- */
-export function selectComposeUnits(
+/** Returns the services that keep running, and the sorted units of those that are targets. Throws ClusterError E_CONFIG. */
+export function selectComposeServices(
   nodes: Nodes,
   statuses: Statuses,
   requested: readonly string[] | undefined,
-): readonly string[] {
+): { readonly services: readonly Service[]; readonly units: readonly string[] } {
   const jobs = listJobNodes(nodes, statuses);
   const candidates = nodes.flatMap(({ name, compose }) =>
     jobs.includes(name) ? [] : (compose ?? []),
@@ -45,40 +44,57 @@ export function selectComposeUnits(
       remedies: [`choose among these services: ${listNames(candidates).join(', ')}`],
     });
   };
-  return [
-    ...new Set((requested?.map(find) ?? findLargestGroup(candidates)).map(({ unit }) => unit)),
-  ].sort();
+  const units = [...new Set((requested?.map(find) ?? candidates).map(({ unit }) => unit))].sort();
+  const services = listNames(candidates).map((name): Service => {
+    const { unit, group, image } = find(name);
+    const hosts = nodes.filter((node) => node.compose?.unit === unit && !jobs.includes(node.name));
+    const isNamed = requested !== undefined && units.includes(unit);
+    return {
+      name,
+      unit,
+      nodes: hosts.map((node) => node.name),
+      group,
+      ...(isNamed && { image }),
+      mustRun: true,
+    };
+  });
+  return { services, units };
+}
+
+/**
+ * Returns the nodes that a client gets if no service is named: those of the largest group. Among equally large
+ * groups, it prefers one that a client can reach, and then one with a volume.
+ */
+export function chooseClientNodes(
+  { nodes, publishedPorts = [] }: Pick<ClusterPlan, 'nodes' | 'publishedPorts'>,
+  services: readonly Service[],
+): readonly string[] {
+  const lasting = nodes.filter(({ name }) =>
+    services.some((service) => service.nodes.includes(name)),
+  );
+  const groups = [...new Set(services.map(({ group }) => group))].map((group) =>
+    lasting.filter(({ compose }) => compose?.group === group),
+  );
+  const isReachable = (group: Nodes): number =>
+    Number(group.some(({ name }) => publishedPorts.some(({ node }) => node === name)));
+  const hasVolume = (group: Nodes): number =>
+    Number(group.some(({ compose }) => Object.keys(compose?.diskPaths ?? {}).length > 0));
+  const [largest = []] = groups.sort(
+    (a, b) => b.length - a.length || isReachable(b) - isReachable(a) || hasVolume(b) - hasVolume(a),
+  );
+  return largest.map(({ name }) => name);
 }
 
 /** Finds a wrong name before the cluster boots. Throws ClusterError E_CONFIG. */
 export function requireComposeServices({ composeProject }: ClusterSpec, requested: unknown): void {
   if (composeProject === undefined || requested === undefined) return;
   const nodes = composeProject.workers.map(({ name, container }) => ({ name, compose: container }));
-  selectComposeUnits(nodes, [], splitUnitNames(requested));
+  selectComposeServices(nodes, [], splitUnitNames(requested));
 }
 
 /** Splits the values of the option `unit`, each of which may be a list such as "db,proxy". */
 export function splitUnitNames(requested: unknown): readonly string[] {
   return [requested].flat().flatMap((list) => String(list).split(/, */));
-}
-
-function findLargestGroup(candidates: readonly ComposeContainer[]): readonly ComposeContainer[] {
-  const groups = [...new Set(candidates.map(({ group }) => group))].map((group) =>
-    candidates.filter((other) => other.group === group),
-  );
-  const sizeMax = Math.max(...groups.map(({ length }) => length));
-  const largest = groups.filter(({ length }) => length === sizeMax);
-  if (largest.length === 1) return largest.flat();
-  const lists = largest.map((group) => listNames(group).join(','));
-  throw new ClusterError(
-    'E_CONFIG',
-    `cannot tell which services to check, because these groups are equally large: ${lists.join(' / ')}`,
-    {
-      remedies: [
-        `name those that hold the data, as in --unit ${shellQuote(lists[0] ?? '')}, or with the option "unit" in a test`,
-      ],
-    },
-  );
 }
 
 function listNames(containers: readonly ComposeContainer[]): readonly string[] {

@@ -30,6 +30,7 @@ export type HostCluster = ServiceCluster &
         options: WaitOptions & { readonly nodes: string | readonly string[] },
       ): Promise<void>;
     };
+    act(node: string, action: 'start'): Promise<unknown>;
     exec(
       node: string,
       command: readonly string[],

@@ -1,12 +1,17 @@
 // Finds the units that make up the user's service, and the nodes that run them.
-import type { CheckedService, ServiceLayout } from '@corral/check/internal/service';
+import type { CheckedService, Service, ServiceLayout } from '@corral/check/internal/service';
 import { withUnitType } from '@corral/fleet/client';
 import { ClusterError } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { capabilitiesOf } from '../../model/runtime/capabilities.js';
 import { isCentral } from '../../model/status/status.js';
 import type { NodeStatus, UserUnit } from '../../model/status/status.js';
-import { listJobNodes, selectComposeUnits, splitUnitNames } from './compose-targets.js';
+import {
+  chooseClientNodes,
+  listJobNodes,
+  selectComposeServices,
+  splitUnitNames,
+} from './compose-targets.js';
 import type { HostCluster } from './service-cluster.js';
 
 /** Throws ClusterError E_CONFIG, or E_FAILED if a node is down. */
@@ -25,21 +30,23 @@ export async function findLayout(
       { remedies: ['start all nodes, and heal their faults first'] },
     );
   }
-  const userUnits = nodes.flatMap((node) => node.userUnits ?? []);
   const names = requested === undefined ? undefined : splitUnitNames(requested);
-  const units =
+  const { units, services } =
     plan.compose === undefined
-      ? await selectUnits(cluster, userUnits, names)
-      : selectComposeUnits(plan.nodes, nodes, names);
-  const listHosts = (unit: string) => listNames(nodes.filter((node) => hasUnit(node, unit)));
+      ? await selectUnitServices(cluster, nodes, names)
+      : selectComposeServices(plan.nodes, nodes, names);
   const otherNodes = nodes.filter((node) => !units.some((unit) => hasUnit(node, unit)));
   const targets = listNames(nodes.filter((node) => !otherNodes.includes(node)));
+  const clientNodes =
+    plan.compose === undefined || names !== undefined ? targets : chooseClientNodes(plan, services);
   const diskNodes = plan.nodes.filter((node) => selectRules(plan.disk, node).length > 0);
   return {
     unit: units.join(', '),
-    nodesByUnit: Object.fromEntries(units.map((unit) => [unit, listHosts(unit)])),
+    nodesByUnit: Object.fromEntries(units.map((unit) => [unit, listHosts(nodes, unit)])),
     targets,
-    clientNodes: targets,
+    clientNodes,
+    defaultGroup: clientNodes,
+    services,
     diskTargets: listNames(diskNodes).filter((name) => targets.includes(name)),
     others: listNames(otherNodes),
     // The services of a Compose project do not use Corral's etcd.
@@ -60,6 +67,28 @@ function explainPartitionLimit(
     ({ name, compose }) => compose !== undefined && !jobs.includes(name),
   );
   return containers.length === 1 ? 'the project has one container that keeps running' : undefined;
+}
+
+/** The selected units form one group. The other units that run on fixed nodes are only watched. */
+async function selectUnitServices(
+  cluster: HostCluster,
+  nodes: readonly NodeStatus[],
+  requested: readonly string[] | undefined,
+): Promise<{ readonly services: readonly Service[]; readonly units: readonly string[] }> {
+  const userUnits = nodes.flatMap((node) => node.userUnits ?? []);
+  const units = await selectUnits(cluster, userUnits, requested);
+  const others = listNames(
+    userUnits.filter(({ name, state }) => state === 'running' && !units.includes(name)),
+  );
+  const movable = await listMovable(cluster, others);
+  const services = [...units, ...others.filter((unit) => !movable.includes(unit))].map((unit) => ({
+    name: unit.replace(/\.service$/, ''),
+    unit,
+    nodes: listHosts(nodes, unit),
+    group: units.includes(unit) ? '' : unit,
+    mustRun: units.includes(unit),
+  }));
+  return { services, units };
 }
 
 /** The result is sorted, so that the faults of a seed do not depend on the order of the options. */
@@ -138,6 +167,10 @@ function createSelectionError(problem: string, units: readonly UserUnit[]): Clus
         : 'name each unit of the service with --unit, or with the option "unit" in a test',
     ],
   });
+}
+
+function listHosts(nodes: readonly NodeStatus[], unit: string): readonly string[] {
+  return listNames(nodes.filter((node) => hasUnit(node, unit)));
 }
 
 function hasUnit({ userUnits = [], service }: NodeStatus, unit: string): boolean {

@@ -1,7 +1,7 @@
 // Finds the exits of the service's units that no fault caused. It reads their logs, because systemd's count of
 // restarts is lost in a reboot, and misses a unit that has no restart policy.
 import type { FaultSpec } from '@corral/check';
-import { listStoppedNodes, listUnitsOn } from '@corral/check/internal/service';
+import { listStoppedNodes, listWatchedUnits } from '@corral/check/internal/service';
 import type { ServiceLayout, UnitExit } from '@corral/check/internal/service';
 import { systemClock } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -56,7 +56,7 @@ export class UnitExitReader {
     const status = await this.#cluster.resolve(node, { units: false });
     const access = this.#cluster.access(status, this.#environment);
     const exits: UnitExit[] = [];
-    for (const unit of listUnitsOn(this.#layout, node)) {
+    for (const unit of listWatchedUnits(this.#layout, node)) {
       const key = `${node} ${unit}`;
       const cursor = this.#cursors.get(key) ?? { time: this.#openedAt, state: 'running' };
       this.#cursors.set(key, cursor);

@@ -22,7 +22,7 @@ const bootPollMs = 500;
  * Starts the unit that is named in `$0`. `reset-failed` also lifts systemd's limit on starts, which repeated
  * kills can reach.
  */
-const startScript = 'systemctl reset-failed -- "$0"; systemctl start --no-block -- "$0"';
+export const startScript = 'systemctl reset-failed -- "$0"; systemctl start --no-block -- "$0"';
 /** A unit with RemainAfterExit=yes stays active when its processes are killed, so a start would do nothing. */
 const startAfterKillScript = `if [ "$(systemctl show --property=SubState -- "$0")" = SubState=exited ]
 then systemctl restart --no-block -- "$0"; else ${startScript}; fi`;
@@ -153,17 +153,20 @@ export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'r
         return [];
       } catch (error) {
         if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-        if (!isLastAttempt) continue;
-        // Extract the unit's state from the timeout message, where it stands between the headline and the unit's log.
-        const message = errorMessage(error);
-        const state = message.split(`\n${unit} on ${node}: `)[1]?.split('\n')[0] ?? message;
-        return [`${unit} never returned on ${node}: ${state}`];
+        if (isLastAttempt) return [describeFailedWait(error, node, unit)];
       }
     }
   }
 }
 
-function failTo(action: string): (cause: unknown) => never {
+/** Extracts the unit's state from the timeout's message, where it stands between the headline and the unit's log. */
+export function describeFailedWait(error: unknown, node: string, unit: string): string {
+  const message = errorMessage(error);
+  const state = message.split(`\n${unit} on ${node}: `)[1]?.split('\n')[0] ?? message;
+  return `${unit} never returned on ${node}: ${state}`;
+}
+
+export function failTo(action: string): (cause: unknown) => never {
   return (cause) => {
     throw new ClusterError('E_FAILED', `cannot ${action}: ${errorMessage(cause)}`, { cause });
   };

@@ -49,6 +49,8 @@ export type ComposeProject = ComposePlan & {
 };
 
 export const composeDiskPath = '/volumes';
+/** The node writes this file when it has created its container, and filled the volumes. */
+export const composeDiskMarker = `${composeDiskPath}/.filled`;
 export const defaultComposeDisk = `worker=${composeDiskPath}:2GiB`;
 export const composeScriptPath = '/usr/lib/corral/compose';
 /** Creates the container. Its prefix keeps it out of the user's units. */

@@ -289,6 +289,8 @@ function findFileMisses(node: NodeFacts, { runtime }: ReachFacts): readonly Faul
   ];
 }
 
+export const noVolumeReason = 'it has no volume';
+
 function findComposeMisses(node: NodeFacts): readonly FaultMiss[] {
   const containers = node.programs.filter(({ name }) => name.startsWith('container '));
   if (node.coverage?.disks.length === 0)
@@ -307,8 +309,7 @@ function findComposeMisses(node: NodeFacts): readonly FaultMiss[] {
     {
       cause: 'outside-disk',
       prefix: 'some files of ',
-      reason:
-        file === undefined ? 'it has no volume' : `it has written ${file}, which is in no volume`,
+      reason: file === undefined ? noVolumeReason : `it has written ${file}, which is in no volume`,
       remedy: `add the directory of its data to the service's volumes, as in volumes: [${file?.replace(/\/[^/]*$/, '') || '/data'}]`,
     },
   );

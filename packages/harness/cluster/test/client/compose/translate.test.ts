@@ -13,7 +13,10 @@ import { guessProgram } from '../../../src/client/compose/program.js';
 import { planStorage } from '../../../src/client/compose/storage.js';
 import { translateProject } from '../../../src/client/compose/translate.js';
 import { resolvePartialSpec, withComposeProject } from '../../../src/client/resolve-spec.js';
-import { selectComposeUnits } from '../../../src/client/services/compose-targets.js';
+import {
+  chooseClientNodes,
+  selectComposeServices,
+} from '../../../src/client/services/compose-targets.js';
 import { parseClusterFile } from '../../../src/model/cluster-file/parse.js';
 import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 import { listDifferences } from '../../../src/model/planner/differences.js';
@@ -217,7 +220,9 @@ describe('the targets of a check', () => {
     const statuses = [
       { name: 'done', userUnits: [{ name: 'done.service', state: 'completed' } as const] },
     ];
-    return selectComposeUnits(testPlan(toSpec(services)).nodes, statuses, requested);
+    const plan = testPlan(toSpec(services));
+    const selection = selectComposeServices(plan.nodes, statuses, requested);
+    return { ...selection, clientNodes: chooseClientNodes(plan, selection.services) };
   };
   const ui = { image: 'ui', depends_on: { job: { condition: 'service_completed_successfully' } } };
 
@@ -235,7 +240,7 @@ describe('the targets of a check', () => {
     expect(guessProgram(service, toImage())).toBe(program);
   });
 
-  it('are the largest group, without jobs', () => {
+  it('are all services but the jobs, and the client gets the largest group', () => {
     const services = {
       primary: { build: { context: '/app' } },
       etcd: { scale: 2 },
@@ -245,18 +250,21 @@ describe('the targets of a check', () => {
       ui,
     };
 
-    expect(select(services)).toEqual(['compose-etcd.service', 'primary.service']);
-    expect(select(services, ['ui.service', 'etcd'])).toEqual([
+    expect(select(services)).toMatchObject({
+      units: ['compose-etcd.service', 'monitor.service', 'primary.service', 'ui.service'],
+      clientNodes: ['etcd-1', 'etcd-2', 'primary'],
+    });
+    expect(select(services, ['ui.service', 'etcd']).units).toEqual([
       'compose-etcd.service',
       'ui.service',
     ]);
     expect(() => select(services, ['job'])).toThrow('"job" is not a service that keeps running');
   });
 
-  it('must be chosen in a tie', () => {
-    expect(() => select({ a: {}, b: {}, ui: { ...ui, scale: 2 } })).toThrow(
-      'equally large: a,b / ui',
-    );
+  it('include the image only of the named services', () => {
+    const { services } = select({ a: {}, b: {} }, ['b']);
+
+    expect(services.map(({ image }) => image !== undefined)).toEqual([false, true]);
   });
 });
 

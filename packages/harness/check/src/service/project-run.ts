@@ -1,0 +1,154 @@
+// Accompanies the rounds of a project with several services: it answers the questions of their plan, and summarizes
+// what they have shown about each service.
+import type { ClusterError } from '@corral/kit';
+import type { RoundsRun } from '../engine/runner.js';
+import { hitsNodes } from '../engine/schedule.js';
+import { listSentSince } from '../engine/traffic.js';
+import { probe } from '../workload/service-workload.js';
+import { listFaultRows } from './fault-effects.js';
+import type { ServiceFaultKind } from './fault-kinds.js';
+import { toUntestedRow } from './fault-table.js';
+import type { FaultRow } from './fault-table.js';
+import type { GeneratorOptions } from './generate-schedule.js';
+import { listProjectGaps, listUntouchedServices } from './project-coverage.js';
+import { ProjectPlan } from './project-plan.js';
+import { withoutJobs } from './project.js';
+import type { Service } from './project.js';
+import { ReadSampler } from './read-sampler.js';
+import type { FaultableService, ServiceTarget } from './service-target.js';
+
+export type ProjectSummary = {
+  readonly table: readonly FaultRow[];
+  /** The services that have completed during the run. */
+  readonly jobs: readonly Service[];
+  readonly untouched: readonly Service[];
+  readonly gaps: ReturnType<typeof listProjectGaps>;
+  /** What points to the service that has broken. Empty unless the run has failed. */
+  readonly clues: readonly string[];
+  /** The writes per second to which the clients slowed down, if they had to. */
+  readonly reducedRate: number | undefined;
+};
+
+type Baseline = { readonly writers: readonly string[]; readonly primaries: readonly string[] };
+
+/** A write that is unreadable for this long is waiting in a queue. */
+const queuedMs = 2_000;
+
+export class ProjectRun implements AsyncDisposable {
+  readonly plan: ProjectPlan;
+  readonly #service: FaultableService;
+  readonly #target: ServiceTarget;
+  readonly #sampler: ReadSampler;
+  readonly #hasRejectingNodes: boolean;
+
+  constructor(
+    service: FaultableService,
+    target: ServiceTarget,
+    options: GeneratorOptions,
+    { writers, primaries }: Baseline,
+  ) {
+    const { layout } = service;
+    this.#service = service;
+    this.#target = target;
+    this.#sampler = new ReadSampler(target.clients);
+    this.#hasRejectingNodes = writers.length > 0 && writers.length < layout.clientNodes.length;
+    target.verifiesEveryRound = true;
+    this.plan = new ProjectPlan(layout, options, {
+      primaries: layout.targets.length === 1 ? [] : primaries,
+      hasNoPrimary: target.hasNoPrimary,
+      listJobs: async () => (await service.listJobs?.()) ?? [],
+      listDataNodes: async () => (await service.listDataNodes?.()) ?? layout.diskTargets,
+      hasQueuedWrites: (time) => this.#hasQueuedWrites(time),
+      onRandomRounds: () => (target.verifiesEveryRound = false),
+    });
+  }
+
+  /** `coverage` is absent for a replay, which has no plan to compare with. */
+  async summarize(
+    run: RoundsRun,
+    coverage?: { readonly requested: readonly ServiceFaultKind[]; readonly endReason: string },
+  ): Promise<ProjectSummary> {
+    const { injected, periods, hasAnomaly, runError } = run;
+    const { clients, exits } = this.#target;
+    const jobNodes = (await this.#service.listJobs?.().catch(() => [])) ?? [];
+    const layout = withoutJobs(this.#service.layout, jobNodes);
+    const failure = describeFailure(hasAnomaly, runError);
+    const rows = listFaultRows(run, layout, {
+      operations: clients
+        .flatMap(({ history }) => history.operations)
+        .sort((a, b) => (a.returnedAt ?? 0) - (b.returnedAt ?? 0)),
+      samples: this.#sampler.samples,
+      exits: exits.all,
+      hasRejectingNodes: this.#hasRejectingNodes,
+      randomRoundsAt: this.plan.randomRoundsAt,
+      failure,
+    });
+    const untouched = listUntouchedServices(layout, injected);
+    const explainUntouched = ({ unit }: Service): string =>
+      unit in layout.nodesByUnit
+        ? (coverage?.endReason ?? 'not in the schedule')
+        : 'not among the checked units';
+    const singleFailures = this.plan.singleFailures.filter(({ services }) =>
+      services.every(({ nodes }) => !nodes.some((node) => jobNodes.includes(node))),
+    );
+    const hitNodes = (injected.at(-1)?.faults ?? []).flatMap(({ kind, nodes }) =>
+      hitsNodes(kind) ? nodes : [],
+    );
+    const throttled = clients.find((workload) => workload[probe].verifier?.isThrottled);
+    return {
+      table: [
+        ...rows,
+        ...(failure === undefined ? untouched : []).map((service) =>
+          toUntestedRow(service.name, 'any', explainUntouched(service)),
+        ),
+      ],
+      jobs: this.#service.layout.services.filter(({ nodes }) =>
+        nodes.every((node) => jobNodes.includes(node)),
+      ),
+      untouched,
+      gaps:
+        coverage === undefined
+          ? { major: [], minor: [] }
+          : listProjectGaps(
+              injected,
+              layout,
+              { singleFailures, kinds: coverage.requested },
+              coverage.endReason,
+            ),
+      clues:
+        hasAnomaly || runError?.code === 'E_TIMEOUT'
+          ? ((await this.#service
+              .findClues?.(periods.at(-1)?.from ?? 0, hitNodes)
+              .catch(() => [])) ?? [])
+          : [],
+      reducedRate: throttled?.[probe].pace?.rate,
+    };
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#sampler[Symbol.asyncDispose]();
+  }
+
+  /** Without samples of reads, any write that succeeds while a service is paused may be in a queue. */
+  #hasQueuedWrites(time: number): boolean {
+    const { samples } = this.#sampler;
+    const requests = listSentSince(this.#target.clients, time);
+    return (
+      requests.every(
+        ({ invokedAt, returnedAt = Infinity, outcome }) =>
+          ['ok', 'refused'].includes(outcome.kind) && returnedAt - invokedAt < queuedMs,
+      ) &&
+      (samples.length === 0 ||
+        samples.some(
+          ({ invokedAt, returnedAt, currentAsOf = -Infinity }) =>
+            invokedAt >= time && returnedAt - currentAsOf >= queuedMs,
+        ))
+    );
+  }
+}
+
+function describeFailure(hasAnomaly: boolean, error: ClusterError | undefined): string | undefined {
+  if (hasAnomaly) return 'FAIL: the data is wrong';
+  if (error === undefined) return undefined;
+  return error.code === 'E_TIMEOUT' ? 'FAIL: no recovery' : 'the check ended early';
+}

@@ -1,0 +1,42 @@
+// Controls how fast a workload's clients write, so that the check itself does not flood a queue.
+
+/** With fewer writes per second, a fault would rarely meet one. */
+const rateMin = 4;
+
+export class WritePace {
+  /** The writes per second that the user has allowed. */
+  readonly rateMax: number;
+  #rate: number;
+  #pause: { readonly ended: Promise<void>; readonly end: () => void } | undefined;
+
+  constructor(rateMax = Infinity) {
+    this.rateMax = rateMax;
+    this.#rate = rateMax;
+  }
+
+  /** The current limit of writes per second. */
+  get rate(): number {
+    return this.#rate;
+  }
+
+  /** Resolves when the pause ends. Undefined if the clients may write. */
+  get resumption(): Promise<void> | undefined {
+    return this.#pause?.ended;
+  }
+
+  limit(rate: number): void {
+    this.#rate = Math.min(this.rateMax, Math.max(rateMin, Math.round(rate)));
+  }
+
+  pause(): void {
+    if (this.#pause !== undefined) return;
+    let end = (): void => undefined;
+    const ended = new Promise<void>((resolve) => (end = resolve));
+    this.#pause = { ended, end };
+  }
+
+  resume(): void {
+    this.#pause?.end();
+    this.#pause = undefined;
+  }
+}

@@ -1,0 +1,83 @@
+// Quotes the logs of the user's services, to show which of them has broken, and why.
+import { summarizeError } from '@corral/check/internal/service';
+import type { ServiceLayout } from '@corral/check/internal/service';
+import { escapeControls, systemClock } from '@corral/kit';
+import type { Environment } from '../../model/runtime/provider.js';
+import type { HostCluster } from './service-cluster.js';
+
+const exitLogLines = 30;
+const errorsMax = 3;
+const errorLengthMax = 200;
+const errorPattern = /error|exception|fatal|panic|fail|refused/i;
+const systemdPattern = /^\S+ systemd\[1\]: /;
+/** The time, and the program with its process ID. */
+const prefixPattern = /^\S+ \S+: /;
+
+export class ServiceLogs {
+  readonly #cluster: HostCluster;
+  readonly #layout: ServiceLayout;
+  readonly #environment: Environment;
+
+  constructor(cluster: HostCluster, layout: ServiceLayout, environment: Environment) {
+    this.#cluster = cluster;
+    this.#layout = layout;
+    this.#environment = environment;
+  }
+
+  /** Describes a container that has exited, and that its restart policy has left down. */
+  async describeExit(node: string, unit: string): Promise<string> {
+    const lines = await (await this.#access(node)).lastLines(unit, exitLogLines);
+    const status = lines.findLast((line) =>
+      /Main process exited|Deactivated successfully/.test(line),
+    );
+    const code = /status=(\d+)/.exec(status ?? '')?.[1] ?? 0;
+    const output = lines
+      .filter((line) => !systemdPattern.test(line))
+      .map((line) => line.replace(prefixPattern, ''));
+    const log = escapeControls(summarizeError(output.join('\n')));
+    return (
+      `${node} exited with code ${code} and stays down, because no "restart" policy starts it again; ` +
+      (log === '' ? 'its log is empty' : `its log ends with: ${log}`)
+    );
+  }
+
+  /** Returns the last error that each service has logged since `since`, the newest first. */
+  async listErrors(since: number, excludedNodes: readonly string[]): Promise<readonly string[]> {
+    const from = new Date(systemClock.wallTime() - (systemClock.now() - since)).toISOString();
+    const searches = this.#layout.services.map(async ({ unit, nodes }) => {
+      const errors = nodes
+        .filter((node) => !excludedNodes.includes(node))
+        .map(async (node) => {
+          const log = (await this.#access(node)).log({ unit, since: from, follow: false });
+          const lines = await log.more().finally(() => log.close());
+          const line = lines.findLast(
+            ({ text, time }) =>
+              time >= from &&
+              !systemdPattern.test(text) &&
+              errorPattern.test(text.replace(prefixPattern, '')),
+          );
+          return line === undefined
+            ? []
+            : { node, time: line.time, text: line.text.replace(prefixPattern, '') };
+        });
+      return newestFirst((await Promise.all(errors)).flat()).slice(0, 1);
+    });
+    return newestFirst((await Promise.all(searches)).flat())
+      .slice(0, errorsMax)
+      .map(
+        ({ node, text }) =>
+          `${node} logged: ${escapeControls(text.trim().slice(0, errorLengthMax))}`,
+      );
+  }
+
+  async #access(node: string) {
+    return this.#cluster.access(
+      await this.#cluster.resolve(node, { units: false }),
+      this.#environment,
+    );
+  }
+}
+
+function newestFirst<T extends { readonly time: string }>(lines: readonly T[]): readonly T[] {
+  return lines.toSorted((a, b) => b.time.localeCompare(a.time));
+}
