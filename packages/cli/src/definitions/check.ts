@@ -51,6 +51,9 @@ schedule of faults that fails in the same way. These options have other values w
   --time      default: 2m, or as long as the planned rounds need
   --rate      default: 200, or less if the service cannot keep up
 
+--probe runs the same check with GET requests in place of a client, by default 20 per second. It
+checks no data, only that the application recovers.
+
 Exit codes:
   0  passed
   1  undecided
@@ -74,7 +77,7 @@ export function addCheckCommands(
     run.optionsGroup('Options for etcd or your service on a Corral cluster:'),
   );
   addEtcdOptions(run.optionsGroup('Options for etcd:'));
-  addServiceOptions(run.optionsGroup('Options for your own service (with --client):'));
+  addServiceOptions(run.optionsGroup('Options for your own service (with --client or --probe):'));
   addExternalClusterOptions(run.optionsGroup('Options for an external etcd (with --endpoints):'));
   run
     .addHelpText('after', runHelpText)
@@ -154,6 +157,11 @@ function addEtcdOptions(run: Command): Command {
 function addServiceOptions(run: Command): Command {
   return run
     .option('--client <command>', 'check your own service, with this program as its client')
+    .option(
+      '--probe <url>',
+      'without a client: check that GET requests such as http://web:8080/orders succeed again after each fault; can be repeated',
+      collect,
+    )
     .option(
       '--unit <name>',
       'a unit or a Compose service to check; can be repeated (default: all your long-running units on a temporary cluster, or all long-running Compose services)',

@@ -71,6 +71,10 @@ export type CheckMetadata = {
   readonly unexpectedExits?: string;
   /** When the service needed `--recovery-command` to recover. */
   readonly manualRecoveries?: string;
+  /** The URLs of a check with `--probe`, which checks no data. */
+  readonly probes?: string;
+  /** Set if the probes depend on no service but those that they are sent to. */
+  readonly isProbeShallow?: boolean;
   /** How long no missing write had arrived when the check gave up on the lost ones. */
   readonly waitedMs?: number;
   /** The number of acknowledged writes at the end of the run, if none of them became readable. */
@@ -230,6 +234,7 @@ export function renderVerdict(
               : describeConvergence(metadata, finding),
           ] as const,
         ]),
+    ['probes', unlessBrief(metadata.probes)],
     ['tested', unlessBrief(tested && `only ${tested}`)],
     ['not tested', notTested && `${notTested}; ${metadata.advice ?? ''}`],
     [
@@ -259,12 +264,23 @@ export function renderVerdict(
   return [
     `${color(label)}  ${headline}`,
     ...(cells.length === 0 ? [] : ['', table, '']),
-    ...rows.flatMap(([name, text]) => (text === undefined ? [] : [` ${name.padEnd(30)}${text}`])),
+    ...rows.flatMap(([name, text]) =>
+      text === undefined || (metadata.probes !== undefined && dataRows.includes(name))
+        ? []
+        : [` ${name.padEnd(30)}${text}`],
+    ),
     '',
   ].join('\n');
 }
 
 const lostWritesRow = 'acknowledged writes lost';
+/** The rows that say nothing in a check with probes. */
+const dataRows = [
+  lostWritesRow,
+  'linearizable',
+  'to check for lost writes',
+  'indeterminate writes',
+];
 
 /** One line of the statistics below the verdict. A row whose `text` is undefined is not printed. */
 type Row = readonly [name: string, text: string | undefined];
@@ -298,8 +314,15 @@ function describePass(result: CheckResult, metadata: CheckMetadata): string {
     tested === undefined
       ? 'the history is linearizable, and no acknowledged write was lost'
       : `${tested} is linearizable in this run, and lost no acknowledged write`;
+  const claim =
+    set === undefined ? registerClaim : 'the final read returned every acknowledged write';
   return [
-    set === undefined ? registerClaim : 'the final read returned every acknowledged write',
+    metadata.probes === undefined
+      ? claim
+      : 'the application recovered from each fault, but no data was checked: that needs --client',
+    ...(metadata.isProbeShallow === true
+      ? ['the probes depend on no service behind the probed one']
+      : []),
     ...(metadata.unexpectedExits === undefined ? [] : ['the service exited unexpectedly']),
     ...(metadata.manualRecoveries === undefined ? [] : ['the service needed the recovery command']),
     ...(String(faults).startsWith('none')
@@ -441,9 +464,10 @@ function hasServiceLostWrites({ lost }: CheckResult, { recovered }: CheckMetadat
  */
 function describeFinding(
   result: CheckResult,
-  { trouble, violation, missingEvidence }: CheckMetadata,
+  { trouble, violation, missingEvidence, probes }: CheckMetadata,
 ): string | undefined {
   if (violation !== undefined) return violation;
+  if (probes !== undefined) return trouble ?? missingEvidence;
   const reason = explainFailure(result);
   return result.verdict === 'violation' ? reason : (trouble ?? reason ?? missingEvidence);
 }

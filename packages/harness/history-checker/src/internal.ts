@@ -5,3 +5,4 @@ export { checkDurability } from './checkers/durability.js';
 export { checkSet } from './checkers/set.js';
 export type { SetVerdict } from './checkers/set.js';
 export { findLargestLoss } from './history/losses.js';
+export { renderProbes } from './visualization/page.js';

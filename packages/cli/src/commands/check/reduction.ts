@@ -7,6 +7,7 @@ import { printErr } from '../../context/context.js';
 import { readDuration } from '../../options/options.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { verdictReason } from '../../render/verdict.js';
+import { isServiceCheck } from './target.js';
 import type { CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
 export type Reduction = Partial<Pick<ShrinkResult<CheckOutcome>, 'smallest'>> & {
@@ -14,9 +15,9 @@ export type Reduction = Partial<Pick<ShrinkResult<CheckOutcome>, 'smallest'>> & 
 };
 
 /** A check of etcd is part of a quick edit cycle, so it searches only on request. */
-export function readShrinkTime({ client, schedule, shrinkTime }: CheckFlags): number {
-  const searchesByDefault = client !== undefined && schedule === undefined;
-  return readDuration('--shrink-time', shrinkTime ?? (searchesByDefault ? '10m' : '0s'));
+export function readShrinkTime(flags: CheckFlags): number {
+  const searchesByDefault = isServiceCheck(flags) && flags.schedule === undefined;
+  return readDuration('--shrink-time', flags.shrinkTime ?? (searchesByDefault ? '10m' : '0s'));
 }
 
 /** Returns undefined if there is nothing to report. */

@@ -2,6 +2,7 @@
 // If the check used a second API, its history is saved in a subdirectory that is named after the API.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { evaluateProbes } from '@corral/check/internal/check';
 import { apiNames } from '@corral/cluster';
 import { evaluateHistory, readResults, writeReport, writeResults } from '@corral/cluster/check';
 import { mergeResults } from '@corral/cluster/internal/check';
@@ -127,7 +128,7 @@ export async function reevaluateHistories(
   const parts = [];
   for (const subdir of listSubdirs(first.meta)) {
     const { history } = subdir === '' ? first : await readResults(join(dir, subdir));
-    const result = evaluateHistory(history);
+    const result = (first.meta['probes'] === undefined ? evaluateHistory : evaluateProbes)(history);
     writeReport(join(dir, subdir), result, history, first.meta);
     parts.push({ result, subdir });
   }

@@ -26,6 +26,7 @@ import { reevaluateHistories, saveOutcome } from './results.js';
 import type { Evaluation } from './results.js';
 import { readServiceParams, rejectOptions, rejectServiceOptions } from './service-options.js';
 import { createServiceTarget } from './service-target.js';
+import { isServiceCheck } from './target.js';
 import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
 export async function runCheckRun(
@@ -51,7 +52,7 @@ export async function runCheckRun(
       flags.schedule === undefined
         ? undefined
         : readSchedule(resolve(context.folder, flags.schedule)),
-    timeMs: readDuration('--time', flags.time ?? (flags.client === undefined ? '30s' : '2m')),
+    timeMs: readDuration('--time', flags.time ?? (isServiceCheck(flags) ? '2m' : '30s')),
     seed,
     clients: readInteger('--clients', flags.clients),
     rate: flags.rate === undefined ? undefined : readInteger('--rate', flags.rate),
@@ -122,14 +123,8 @@ function createTarget(
   context: Context,
   output: { readonly progress: ProgressReporter; readonly dir: string },
 ): Promise<CheckTarget> {
-  const { client } = flags;
-  if (client !== undefined)
-    return createServiceTarget(
-      readServiceParams(params, flags),
-      { ...flags, client },
-      context,
-      output,
-    );
+  if (isServiceCheck(flags))
+    return createServiceTarget(readServiceParams(params, flags), flags, context, output);
   rejectServiceOptions(flags);
   const etcdParams = { ...params, ...readWorkloads(flags) };
   return flags.endpoints === undefined

@@ -2,10 +2,11 @@
 // that the check boots from a cluster file. Only a temporary cluster is ever replaced or removed.
 import { randomBytes } from 'node:crypto';
 import { relative, resolve } from 'node:path';
+import type { HttpProbe } from '@corral/check/internal/service';
 import { Cluster } from '@corral/cluster';
 import type { ClusterSpec, Progress } from '@corral/cluster';
 import { explainSource, resolveSpec, withComposeProject } from '@corral/cluster/internal';
-import { requireComposeServices } from '@corral/cluster/internal/check';
+import { requireComposeServices, withProbedPorts } from '@corral/cluster/internal/check';
 import {
   parseOptions,
   pickOptions,
@@ -33,10 +34,12 @@ export interface ServiceHost extends AsyncDisposable {
 
 export async function openServiceHost(
   flags: CheckFlags,
+  probes: readonly HttpProbe[],
   context: Context,
   onProgress: (progress: Progress) => void,
 ): Promise<ServiceHost> {
-  if (flags.name === undefined || flags.fresh === true) return bootHost(flags, context, onProgress);
+  if (flags.name === undefined || flags.fresh === true)
+    return bootHost(flags, probes, context, onProgress);
   const bootOptions = [
     ...Object.keys(pickOptions(flags)),
     ...(flags.config === undefined ? [] : ['config']),
@@ -61,6 +64,7 @@ export async function openServiceHost(
 
 async function bootHost(
   flags: CheckFlags,
+  probes: readonly HttpProbe[],
   context: Context,
   onProgress: (progress: Progress) => void,
 ): Promise<ServiceHost> {
@@ -71,7 +75,7 @@ async function bootHost(
   const file = await selectClusterFile(undefined, flags, context).catch(rejectBoot);
   if (file === undefined && flags.compose === undefined) {
     throw new UsageError(
-      '--client needs a cluster that runs your service, but this directory has no corral.yaml: add --compose FILE or --config FILE, or name a running cluster',
+      `${probes.length === 0 ? '--client' : '--probe'} needs a cluster that runs your service, but this directory has no corral.yaml: add --compose FILE or --config FILE, or name a running cluster`,
     );
   }
   const request = {
@@ -87,8 +91,9 @@ async function bootHost(
     onProgress,
   }).catch(rejectBoot);
   requireComposeServices(fullSpec, flags.unit);
-  const publish = flags.keepPorts === true ? undefined : dropHostPorts(fullSpec, context);
-  const spec = { ...fullSpec, ...(publish && { publish }) };
+  const publish =
+    flags.keepPorts === true ? undefined : dropHostPorts(fullSpec, probes.length > 0, context);
+  const spec = withProbedPorts({ ...fullSpec, ...(publish && { publish }) }, probes);
   const { name, runtime, central, workers } = spec;
   if (flags.quiet !== true)
     printErr(
@@ -134,12 +139,13 @@ async function bootHost(
 /** The project's own cluster may be using the fixed ports, and the client is given the addresses. */
 function dropHostPorts(
   { publish: rules, compose }: ClusterSpec,
+  isProbed: boolean,
   context: Context,
 ): readonly string[] | undefined {
   const fixed = (rules ?? []).filter((rule) => withoutHostPort(rule) !== rule);
   // The positions of the nodes mean nothing to the author of a Compose file.
   const texts = compose === undefined ? fixed : fixed.map((rule) => rule.replace(/^w\d+=/, ''));
-  if (fixed.length > 0)
+  if (fixed.length > 0 && !isProbed)
     printErr(
       context,
       `warning: the temporary cluster drops the fixed host ports of ${texts.join(', ')}, so the client must use the "addresses" of each request; to keep them, add --keep-ports\n`,

@@ -1,14 +1,21 @@
 // Reads the options of `corral check run --client`, and formats them again for the command that replays it.
 import { validateCheckOptions } from '@corral/check/check';
-import { serviceFaultKinds, serviceWorkloadNames } from '@corral/check/internal/service';
-import type { ServiceCheckOptions } from '@corral/check/internal/service';
+import {
+  parseProbe,
+  serviceFaultKinds,
+  serviceWorkloadNames,
+} from '@corral/check/internal/service';
+import type { HttpProbe, ServiceCheckOptions } from '@corral/check/internal/service';
 import { shellQuote } from '@corral/kit';
 import { readChoice, readDuration } from '../../options/options.js';
 import { UsageError } from '../../render/error.js';
 import { externalOnlyOptions } from './target.js';
 import type { CheckFlags, CheckParams } from './target.js';
 
-export type ServiceParams = Omit<ServiceCheckOptions, 'client'>;
+export type ServiceParams = Omit<ServiceCheckOptions, 'client'> & {
+  /** Empty in a check with a client. */
+  readonly probes: readonly HttpProbe[];
+};
 
 const serviceOnlyOptions = [
   'unit',
@@ -23,29 +30,39 @@ const serviceOnlyOptions = [
 
 /** In requests per second. Without a limit, the clients would starve the service on a small machine. */
 const defaultRate = 200;
+/** A probe may render a whole page, and only has to notice an outage. */
+const defaultProbeRate = 20;
 
 /** Throws UsageError if a check of etcd has an option that needs `--client`. */
 export function rejectServiceOptions(flags: CheckFlags): void {
   rejectOptions(
     flags,
     serviceOnlyOptions,
-    'applies only to a check of your own service: add --client COMMAND',
+    'applies only to a check of your own service: add --client COMMAND or --probe URL',
   );
 }
 
 export function readServiceParams(
-  { seed, timeMs, clients, schedule, rate = defaultRate }: Omit<CheckParams, 'workload' | 'api'>,
+  { seed, timeMs, clients, schedule, rate: requestedRate }: Omit<CheckParams, 'workload' | 'api'>,
   flags: CheckFlags,
 ): ServiceParams {
   rejectOptions(
     flags,
     ['endpoints', 'api', 'loseQuorum', ...externalOnlyOptions],
-    'applies only to a check of etcd, and cannot be used with --client',
+    `applies only to a check of etcd, and cannot be used with ${flags.probe === undefined ? '--client' : '--probe'}`,
   );
+  if (flags.probe !== undefined)
+    rejectOptions(
+      flags,
+      ['client', 'workload'],
+      'cannot be used with --probe, which checks no data',
+    );
+  const rate = requestedRate ?? (flags.probe === undefined ? defaultRate : defaultProbeRate);
   const { workload = 'set', faults, corrupt } = flags;
   validateCheckOptions({ timeMs, rate, clients });
   return {
     workload: readChoice('--workload', workload, serviceWorkloadNames),
+    probes: (flags.probe ?? []).map(parseProbe),
     seed,
     forMs: timeMs,
     runsAllSituations: flags.time === undefined,
@@ -71,14 +88,17 @@ function readTimeLimit(option: string, text: string | undefined): number | undef
 
 /** Omits the options that choose the faults or the cluster. */
 export function formatServiceOptions(
-  { client, workload, seed, clients, rate, recoveryMs, requestTimeoutMs }: ServiceCheckOptions,
+  { workload, seed, clients, rate, recoveryMs, requestTimeoutMs }: ServiceParams,
   unit: string | undefined,
-  { recoveryCommand }: Pick<CheckFlags, 'recoveryCommand'> = {},
+  { client, probe = [], recoveryCommand }: Pick<CheckFlags, 'client' | 'probe' | 'recoveryCommand'>,
 ): readonly string[] {
   return [
-    `--client ${shellQuote(client.command)}`,
+    ...(client === undefined
+      ? probe.map((url) => `--probe ${shellQuote(url)}`)
+      : [`--client ${shellQuote(client)}`]),
     ...(unit === undefined ? [] : [`--unit ${shellQuote(unit)}`]),
-    `--workload ${workload} --seed ${seed} --clients ${clients} --rate ${rate}`,
+    ...(client === undefined ? [] : [`--workload ${workload}`]),
+    `--seed ${seed} --clients ${clients} --rate ${rate}`,
     ...(recoveryCommand === undefined ? [] : [`--recovery-command ${shellQuote(recoveryCommand)}`]),
     ...(recoveryMs === undefined ? [] : [`--recovery-time ${recoveryMs}ms`]),
     ...(requestTimeoutMs === undefined ? [] : [`--request-timeout ${requestTimeoutMs}ms`]),

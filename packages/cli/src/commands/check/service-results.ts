@@ -12,7 +12,13 @@ export function toServiceMetadata(
     unit,
     workload,
     seed,
-  }: { readonly unit: string; readonly workload: string; readonly seed: number },
+    probes = [],
+  }: {
+    readonly unit: string;
+    readonly workload: string;
+    readonly seed: number;
+    readonly probes?: readonly string[];
+  },
 ): CheckMetadata {
   const { faults, situations, tookMs, runError, notCovered, damage } = run;
   const { anomalies, clientCrashes, history, silentNodes, hasAnomaly, warnings = [] } = run;
@@ -26,13 +32,15 @@ export function toServiceMetadata(
   });
   return {
     tested: unit,
-    workload,
+    ...(probes.length === 0 ? { workload } : { probes: probes.join(' ') }),
+    ...(project?.isProbeShallow === true && { isProbeShallow: true }),
     seed,
     faults: describeFaultCounts(faults),
     ...(situations.length > 0 && { situations: situations.join(', ') }),
     ...(failedRound !== undefined && { failedRound }),
     ...(suspectedRounds !== undefined && { suspectedRounds }),
-    ...(run.result.lost.length > 0 && history.set !== undefined && { waitedMs: run.lateWriteMs }),
+    ...(run.result.lost.length > 0 &&
+      history.set !== undefined && { waitedMs: run.lateWriteMs ?? 0 }),
     ...(stalledWrites !== undefined && { stalledWrites }),
     ...(untouchedServices.length > 0 && { untouchedServices: untouchedServices.join(' ') }),
     ...(project && { faultTable: JSON.stringify(project.table) }),

@@ -1,15 +1,22 @@
-// Checks the user's own service, with their `--client` program.
+// Checks the user's own service, with their `--client` program or with probes.
 import { join } from 'node:path';
 import {
+  formatProbe,
   formatUnitFailure,
   listGroups,
   listNodes,
   listWatchedUnits,
+  runProbeCheck,
   runServiceCheck,
   startClientTrial,
 } from '@corral/check/internal/service';
 import type { CheckedService, ClientCommand, ServiceRun } from '@corral/check/internal/service';
-import { openService, runRecoveryCommand, writeUnitLogs } from '@corral/cluster/internal/check';
+import {
+  openService,
+  requireRecoveryScript,
+  runRecoveryCommand,
+  writeUnitLogs,
+} from '@corral/cluster/internal/check';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
@@ -27,7 +34,7 @@ import type { CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
 export async function createServiceTarget(
   params: ServiceParams,
-  flags: CheckFlags & { readonly client: string },
+  flags: CheckFlags,
   context: Context,
   { progress, dir }: { readonly progress: ProgressReporter; readonly dir: string },
 ): Promise<CheckTarget> {
@@ -37,15 +44,21 @@ export async function createServiceTarget(
   };
   const { recoveryCommand } = flags;
   if (recoveryCommand?.trim() === '') throw new UsageError('--recovery-command must not be empty');
+  if (recoveryCommand !== undefined)
+    requireRecoveryScript({ command: recoveryCommand, cwd, environment });
+  const { probes } = params;
   const log = openClientLog(join(dir, 'client.log'));
-  const client = { command: flags.client, cwd, environment, log };
-  const trial = await startClientTrial(client, signal);
-  const host = await openServiceHost(flags, context, progress.on).catch(async (error: unknown) => {
-    await trial[Symbol.asyncDispose]();
-    throw error;
-  });
+  const client = { command: flags.client ?? '', cwd, environment, log };
+  const trial = probes.length === 0 ? await startClientTrial(client, signal) : undefined;
+  const runCheck = probes.length === 0 ? runServiceCheck : runProbeCheck;
+  const host = await openServiceHost(flags, probes, context, progress.on).catch(
+    async (error: unknown) => {
+      await trial?.[Symbol.asyncDispose]();
+      throw error;
+    },
+  );
   const close = async (): Promise<void> => {
-    await Promise.all([trial[Symbol.asyncDispose](), host[Symbol.asyncDispose]()]);
+    await Promise.all([trial?.[Symbol.asyncDispose](), host[Symbol.asyncDispose]()]);
   };
   const recover =
     recoveryCommand === undefined
@@ -54,7 +67,7 @@ export async function createServiceTarget(
   const options = {
     ...params,
     client,
-    trial,
+    ...(trial && { trial }),
     recover,
     signal,
     onProgress: progress.on,
@@ -84,7 +97,7 @@ export async function createServiceTarget(
     shortRecoveryMs: recover === undefined ? run.shortRecoveryMs : undefined,
     clusterFile: host.clusterFile,
     composeProfiles: environment['COMPOSE_PROFILES'],
-    metadata: toServiceMetadata(run, { ...options, unit }),
+    metadata: toServiceMetadata(run, { ...options, unit, probes: probes.map(formatProbe) }),
     replayCommand: [
       'corral check run',
       ...formatServiceOptions(options, units, flags),
@@ -95,10 +108,11 @@ export async function createServiceTarget(
   const rerunClient = { ...client, log: openClientLog(join(dir, 'reruns.log')) };
   return {
     async run() {
-      requireAddresses(service, host);
-      if (host.cluster.plan.compose !== undefined) announce(describeTargets(service));
+      if (probes.length === 0) requireAddresses(service, host);
+      if (host.cluster.plan.compose !== undefined)
+        announce(describeTargets(service, probes.length === 0));
       announce(`seed ${params.seed}`);
-      const run = await runServiceCheck(service, options).catch(async (error: unknown) => {
+      const run = await runCheck(service, options).catch(async (error: unknown) => {
         progress.close();
         await writeLogs(dir);
         announce(`the logs are in ${join(dir, 'logs')}`);
@@ -122,21 +136,24 @@ export async function createServiceTarget(
           signal: rerunSignal,
         };
         const emptyService = await openService(host.cluster, { ...rerunOptions, unit: units });
-        return toOutcome(await runServiceCheck(emptyService, rerunOptions));
+        return toOutcome(await runCheck(emptyService, rerunOptions));
       }),
     writeLogs,
     close,
   };
 }
 
-function describeTargets({ layout: { targets, services, clientNodes } }: CheckedService): string {
+function describeTargets(
+  { layout: { targets, services, clientNodes } }: CheckedService,
+  hasClient: boolean,
+): string {
   const groups = listGroups(services)
     .map((group) => listNodes(group).filter((node) => targets.includes(node)))
     .filter((nodes) => nodes.length > 0);
   const others = listNodes(services).filter((node) => !targets.includes(node));
   return [
     `targets: ${groups.map((nodes) => nodes.join(' ')).join(', ')}`,
-    ...(clientNodes.length < targets.length
+    ...(hasClient && clientNodes.length < targets.length
       ? [`the client's "node" is ${clientNodes.join(' or ')}`]
       : []),
     ...(others.length > 0 ? [`not covered: ${others.join(' ')}`] : []),

@@ -22,6 +22,7 @@ export type CheckFlags = CommonOptions & {
   readonly store?: string;
   readonly failover?: string;
   readonly client?: string;
+  readonly probe?: readonly string[];
   readonly unit?: readonly string[];
   readonly recoveryCommand?: string;
   readonly config?: string;
@@ -45,6 +46,11 @@ export type CheckFlags = CommonOptions & {
   readonly user?: string;
   readonly password?: string;
 };
+
+/** Whether the check is of the user's service, and not of etcd. */
+export function isServiceCheck({ client, probe }: CheckFlags): boolean {
+  return (client ?? probe) !== undefined;
+}
 
 export const externalOnlyOptions = ['nemesis', 'prefix', 'cacert', 'cert', 'key', 'user'] as const;
 

@@ -9,6 +9,7 @@ import {
   writeHistory,
 } from '@corral/history-checker';
 import type { History, HistoryFile, HistoryMetadata } from '@corral/history-checker';
+import { renderProbes } from '@corral/history-checker/internal';
 import { ClusterError, errorMessage, tryOrUndefined } from '@corral/kit';
 import { makeDirs } from '@corral/kit/internal';
 import { formatFaultTable, parseFaultTable } from '../service/fault-table.js';
@@ -93,9 +94,18 @@ export function writeReport(
   dir: string,
   result: CheckResult,
   history: History,
-  { violation, trouble, testFailure, missingEvidence, faultTable }: HistoryMetadata = {},
+  { violation, trouble, testFailure, missingEvidence, faultTable, probes }: HistoryMetadata = {},
 ): string {
   const path = join(dir, reportFileName);
+  const table = formatFaultTable(parseFaultTable(faultTable));
+  if (probes !== undefined) {
+    const problem = trouble ?? missingEvidence;
+    writeFileSync(
+      path,
+      renderProbes(history, problem === undefined ? undefined : String(problem), table),
+    );
+    return path;
+  }
   const { set, linearizability, durability, watches, locks } = getCheckStatuses(result);
   // Do not list lost writes twice. `renderHistory` already shows them for a set workload, and when they break
   // linearizability.
@@ -110,7 +120,6 @@ export function writeReport(
   const gaps = [missingEvidence, ...listReasons('skipped')].filter(
     (reason) => typeof reason === 'string',
   );
-  const table = formatFaultTable(parseFaultTable(faultTable));
   const page = renderHistory(result.linearizable, history, violations, gaps, table);
   writeFileSync(path, page);
   return path;

@@ -22,6 +22,11 @@ export function isAcknowledgedWrite({ action, outcome }: Operation): boolean {
   return action.kind !== 'get' && outcome.kind === 'ok';
 }
 
+/** Whether the service has evaluated the request. A failed compare counts, as does the read of an absent key. */
+export function hasSucceeded({ outcome }: Operation): boolean {
+  return outcome.kind === 'ok' || outcome.kind === 'refused';
+}
+
 /** Returns the nodes that have acknowledged a write that was sent at `time` or later. */
 export function listWriters(clients: Clients, time: number): readonly string[] {
   const writes = listSentSince(clients, time).filter(isAcknowledgedWrite);

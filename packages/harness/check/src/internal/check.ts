@@ -5,7 +5,7 @@ export { chooseSettings, fixedMemberSettings, longLogMember } from '../engine/se
 export type { MemberSettings } from '../engine/settings.js';
 export { shiftToZero } from '../check/histories.js';
 export { listEvidence } from '../check/evidence.js';
-export { getCheckStatuses, mergeResults } from '../check/verdict.js';
+export { evaluateProbes, getCheckStatuses, mergeResults } from '../check/verdict.js';
 export type { CheckStatus } from '../check/verdict.js';
 export { readFromDeposedLeader } from '../check/sequences/deposed-leader.js';
 export { writeToIsolatedLeader } from '../check/sequences/isolated-leader.js';

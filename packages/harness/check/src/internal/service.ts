@@ -1,6 +1,6 @@
 // Fault schedules and checks for the user's service, for Corral's other packages. They may change in any release.
 export { listUnitsOn } from '../engine/layout.js';
-export { unlessAborted } from '../engine/waits.js';
+export { eventually, unlessAborted } from '../engine/waits.js';
 export type { UnitExit } from '../service/unexpected-exits.js';
 export { recoveryTimeoutMs } from '../engine/target.js';
 export { startClientTrial } from '../service/client-trial.js';
@@ -18,14 +18,10 @@ export type { CheckedService, ServiceCheckOptions, ServiceRun } from '../service
 export { describeSlowness } from '../service/slow-service.js';
 export { describeSuspectedRounds } from '../service/suspected-rounds.js';
 export { listStoppedNodes } from '../service/stopped-nodes.js';
-export { eventually } from '../engine/waits.js';
-export {
-  hasSeveralServices,
-  listFamilies,
-  listGroups,
-  listNodes,
-  listWatchedUnits,
-} from '../service/project.js';
+export { listFamilies, listGroups, listNodes, listWatchedUnits } from '../service/project.js';
 export type { Service } from '../service/project.js';
 export { ServiceDownError } from '../service/unit-watch.js';
 export { summarizeError } from '../service/error-summary.js';
+export { formatProbe, parseProbe } from '../service/http-probe.js';
+export type { HttpProbe } from '../service/http-probe.js';
+export { runProbeCheck, toUnknownHostError } from '../service/probe-check.js';

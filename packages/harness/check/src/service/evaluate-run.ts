@@ -37,9 +37,13 @@ export function listSilentNodes(
   return nodes.filter((node) => !successes.some((operation) => operation.node === node));
 }
 
-export function evaluate(recorded: History, runError: ClusterError | undefined): Evaluation {
+export function evaluate(
+  recorded: History,
+  runError: ClusterError | undefined,
+  check = evaluateHistory,
+): Evaluation {
   const history = shiftToZero(recorded);
-  const result = evaluateHistory(history);
+  const result = check(history);
   const { set, lost, linearizable } = result;
   const anomalies: Anomaly[] = [
     ...(set?.anomalies ?? (lost.length > 0 ? (['lost'] as const) : [])),

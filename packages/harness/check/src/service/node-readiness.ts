@@ -2,7 +2,7 @@
 // node is learned before the first fault: a replica may reject every write, or even let it time out.
 import { systemClock } from '@corral/kit';
 import type { Operation } from '@corral/history-checker';
-import { isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
+import { hasSucceeded, isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
 import { hold } from '../engine/waits.js';
 import { callService } from '../workload/service-calls.js';
 import { probe } from '../workload/service-workload.js';
@@ -138,8 +138,4 @@ export class NodeReadiness {
 
 function getDuration({ invokedAt, returnedAt = Infinity }: Operation): number {
   return returnedAt - invokedAt;
-}
-
-function hasSucceeded({ outcome }: Operation): boolean {
-  return outcome.kind === 'ok' || outcome.kind === 'refused';
 }

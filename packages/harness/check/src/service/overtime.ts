@@ -1,18 +1,20 @@
 // Extends a wait for the service until its clients have had a fair chance. A low rate, a long request timeout or
 // the slow start of a client can use up any time limit, so only failed requests count against the service.
 import { hasErrorCode, systemClock } from '@corral/kit';
-import { isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
+import { hasSucceeded, isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
 import { eventually, hold } from '../engine/waits.js';
 import { probe } from '../workload/service-workload.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
 
 type ObservedWorkload = Pick<ServiceWorkload, 'progress' | 'history' | typeof probe> & {
   readonly isHalted?: boolean;
+  readonly failures?: readonly string[];
 };
 
 const pollIntervalMs = 100;
 /** A workload of etcd gets the time for this many requests per write, because it also reads. */
 const requestsPerWrite = 5;
+const streakLength = 10;
 
 /** Like `workload.progress`, but continues after `withinMs` until requests keep failing on every node. */
 export async function waitForWrites(
@@ -44,6 +46,32 @@ export async function waitForWrites(
       if (nodes.every((node) => keepsFailing(workload, node, lastWriteAt, deadline))) throw error;
       await systemClock.sleep(pollIntervalMs, { signal });
     }
+  }
+}
+
+/**
+ * Waits until the clients' last requests have all succeeded, because a gateway may still send some to a broken replica.
+ * Describes the errors if several requests fail even after `withinMs`.
+ */
+export async function waitForStreak(
+  workloads: readonly ObservedWorkload[],
+  withinMs: number,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const since = systemClock.now();
+  for (;;) {
+    const requests = listSentSince(workloads, since);
+    const isStreak =
+      requests.length >= streakLength && requests.slice(-streakLength).every(hasSucceeded);
+    if (isStreak || workloads.some(({ isHalted }) => isHalted)) return undefined;
+    const failures = requests.filter((request) => !hasSucceeded(request));
+    const lastError = workloads.flatMap((workload) => workload.failures ?? []).at(-1) ?? 'none';
+    if (
+      failures.length >= streakLength &&
+      failures.some(({ invokedAt }) => invokedAt >= since + withinMs)
+    )
+      return `${failures.length} of ${requests.length} requests have failed since the healing, and they keep failing; last error: ${lastError}`;
+    await systemClock.sleep(pollIntervalMs, { signal });
   }
 }
 

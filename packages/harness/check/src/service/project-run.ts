@@ -3,7 +3,7 @@
 import type { ClusterError } from '@corral/kit';
 import type { RoundsRun } from '../engine/runner.js';
 import { hitsNodes } from '../engine/schedule.js';
-import { listSentSince } from '../engine/traffic.js';
+import { hasSucceeded, listSentSince } from '../engine/traffic.js';
 import { probe } from '../workload/service-workload.js';
 import { listFaultRows } from './fault-effects.js';
 import type { ServiceFaultKind } from './fault-kinds.js';
@@ -27,6 +27,8 @@ export type ProjectSummary = {
   readonly clues: readonly string[];
   /** The writes per second to which the clients slowed down, if they had to. */
   readonly reducedRate: number | undefined;
+  /** Set if the probes depend on no service but those that they are sent to. */
+  readonly isProbeShallow?: boolean;
 };
 
 type Baseline = { readonly writers: readonly string[]; readonly primaries: readonly string[] };
@@ -134,9 +136,10 @@ export class ProjectRun implements AsyncDisposable {
     const { samples } = this.#sampler;
     const requests = listSentSince(this.#target.clients, time);
     return (
+      this.#service.layout.isProbed !== true &&
       requests.every(
-        ({ invokedAt, returnedAt = Infinity, outcome }) =>
-          ['ok', 'refused'].includes(outcome.kind) && returnedAt - invokedAt < queuedMs,
+        (request) =>
+          hasSucceeded(request) && (request.returnedAt ?? Infinity) - request.invokedAt < queuedMs,
       ) &&
       (samples.length === 0 ||
         samples.some(

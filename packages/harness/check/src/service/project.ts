@@ -20,6 +20,8 @@ export type ServiceLayout = Layout &
     readonly clientNodes: readonly string[];
     /** All services of the project, including those that are not targets. */
     readonly services: readonly Service[];
+    /** Set if the clients only probe `clientNodes`, and check no data. */
+    readonly isProbed?: boolean;
   };
 
 /** Whether the project is an application with several parts, and not just one replicated service. */

@@ -37,7 +37,7 @@ import { hasSeveralServices } from './project.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
 import type { FaultableService } from './service-target.js';
-import { describeSlowness } from './slow-service.js';
+import { addSlownessAdvice, describeSlowness } from './slow-service.js';
 
 export interface CheckedService extends FaultableService {
   readonly addresses: PublishedAddresses;
@@ -75,9 +75,9 @@ export type ServiceRun = FaultRun &
     /** The nodes through which no request has succeeded since the last fault. They may be replicas, or down. */
     readonly silentNodes: readonly string[];
     /** How long no missing write had arrived when the check gave up on the lost ones. */
-    readonly lateWriteMs: number;
+    readonly lateWriteMs?: number;
     /** The number of acknowledged writes at the end, if none of them became readable although no fault was active. */
-    readonly stalledWrites: number | undefined;
+    readonly stalledWrites?: number | undefined;
     /** A wait that is probably long enough for the reruns of a project's failure, if it is shorter than this run's. */
     readonly shortRecoveryMs: number | undefined;
     readonly tookMs: number;
@@ -350,15 +350,6 @@ function explainReadError(
   return new ClusterError('E_TIMEOUT', `the service did not recover: ${error.message}`, {
     cause: error,
   });
-}
-
-function addSlownessAdvice(
-  error: ClusterError | undefined,
-  slowness = describeSlowness(),
-): ClusterError | undefined {
-  if (error?.code !== 'E_TIMEOUT' || 'isFinal' in error.details) return error;
-  const message = `${error.message}; ${slowness}: increase --recovery-time to find out`;
-  return new ClusterError(error.code, message, { cause: error, details: error.details });
 }
 
 /** Decides whether `error` counts against the service. */

@@ -4,6 +4,7 @@ import { systemClock } from '@corral/kit';
 import type { Effect } from '../engine/schedule.js';
 import type { Isolation } from '../engine/target.js';
 import {
+  hasSucceeded,
   isAcknowledgedWrite,
   listEndedSince,
   listSentSince,
@@ -104,9 +105,7 @@ export class ServiceRoles {
       return requests.some(isAcknowledgedWrite)
         ? undefined
         : `no write succeeded without ${nodes.join(' ')} for ${seconds} s`;
-    const isQuiet =
-      requests.length > 0 &&
-      requests.every(({ outcome }) => ['ok', 'refused'].includes(outcome.kind));
+    const isQuiet = requests.length > 0 && requests.every(hasSucceeded);
     return isQuiet && !this.#hasPrimaryIn(group)
       ? `no request failed for ${seconds} s, so no takeover could be seen: declare "primary" or "no-primary" in the client`
       : undefined;

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { ClusterError, errorMessage, pluralize, systemClock } from '@corral/kit';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
-import { isAcknowledgedWrite } from '../engine/traffic.js';
+import { hasSucceeded, isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
 import { probe } from '../workload/service-workload.js';
 import type { Verification } from '../workload/set-verifier.js';
@@ -13,7 +13,7 @@ import { describeTimeout, withRecoveryCommand } from './manual-recovery.js';
 import type { RecoveryOptions } from './manual-recovery.js';
 import { NodeReadiness } from './node-readiness.js';
 import type { RunningWorkload } from './node-readiness.js';
-import { waitForNode, waitForWrites } from './overtime.js';
+import { waitForNode, waitForStreak, waitForWrites } from './overtime.js';
 import { hasSeveralServices, listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';
 import { ServiceRoles } from './service-roles.js';
@@ -57,7 +57,7 @@ export class ServiceTarget implements Target {
   readonly control: NodeControl;
   readonly bypassDetector: BypassDetector;
   readonly hasNoPrimary: boolean;
-  /** Whether the project has several services. */
+  /** Whether the target is checked as an application, as it is with several services or with probes. */
   readonly isProject: boolean;
   /** Whether a request is known to go to its `node`. A project's client may talk only to a gateway. */
   usesNodes: boolean;
@@ -81,6 +81,8 @@ export class ServiceTarget implements Target {
   readonly #roles: ServiceRoles;
   readonly #readiness: NodeReadiness;
   readonly #watchedNodes: readonly string[];
+  /** Set if no request of a project failed before the first fault, so that its errors must also end after each. */
+  #needsStreak = false;
   #isRoundOver = true;
   #lastFaults = '';
   #verifiedSize = 0;
@@ -93,8 +95,9 @@ export class ServiceTarget implements Target {
   ) {
     this.layout = service.layout;
     this.hasNoPrimary = options.hasNoPrimary ?? false;
-    this.isProject = hasSeveralServices(service.layout);
-    this.usesNodes = !this.isProject;
+    const { isProbed = false } = service.layout;
+    this.isProject = isProbed || hasSeveralServices(service.layout);
+    this.usesNodes = isProbed || !this.isProject;
     this.#watchedNodes = [
       ...new Set([...service.layout.targets, ...listNodes(service.layout.services)]),
     ];
@@ -136,18 +139,24 @@ export class ServiceTarget implements Target {
   /** Learns how the service behaves without faults, and returns the nodes that acknowledge writes. */
   async observeBaseline(): Promise<readonly string[]> {
     const { clientNodes } = this.layout;
+    const startedAt = systemClock.now();
     if (this.isProject) await this.#allowLateWrites();
     if (this.#hasAnomaly) return [];
     await this.#readiness.waitForFirstResponses(clientNodes, this.#signal);
     const writers = await this.#roles.observeWriters();
     const { unresponsive } = this.#readiness;
     this.#readiness.needsWrites = writers.length === clientNodes.length;
+    this.#needsStreak =
+      this.isProject && listSentSince(this.clients, startedAt).every(hasSucceeded);
     this.usesNodes ||= writers.length > 0 && writers.length < clientNodes.length;
     if (unresponsive.length > 0 && this.usesNodes)
       this.notCovered.add(
         `nodes that hang (requests via ${unresponsive.join(' and ')} timed out even before the first fault)`,
       );
-    if (this.clients.every((workload) => workload[probe].hasAnomaly === undefined))
+    if (
+      this.layout.isProbed !== true &&
+      this.clients.every((workload) => workload[probe].hasAnomaly === undefined)
+    )
       this.notCovered.add(
         'a read after each round (the client does not declare that its read is repeatable)',
       );
@@ -349,7 +358,7 @@ export class ServiceTarget implements Target {
   }
 
   async #waitForClients(signal: AbortSignal): Promise<readonly string[]> {
-    const [writeProblems, nodeProblems] = await Promise.all([
+    const [writeProblems, nodeProblems, streakProblem] = await Promise.all([
       Promise.all(
         this.#workloads.map((workload) =>
           waitForWrites(workload, recoveryWrites, this.#recoveryMs, signal).then(
@@ -359,11 +368,13 @@ export class ServiceTarget implements Target {
         ),
       ),
       Promise.all(this.layout.clientNodes.map((node) => this.#waitForNode(node, signal))),
+      this.#needsStreak ? waitForStreak(this.clients, this.#recoveryMs, signal) : undefined,
     ]);
     // Only a client that uses its node can keep failing on some nodes, and not on the others.
     const { length: unreadyCount } = nodeProblems.flat();
     this.usesNodes ||= unreadyCount > 0 && unreadyCount < nodeProblems.length;
-    return [...writeProblems, ...(this.usesNodes ? nodeProblems : [])].flat();
+    const problems = [...writeProblems, ...(this.usesNodes ? nodeProblems : [])].flat();
+    return problems.length > 0 || streakProblem === undefined ? problems : [streakProblem];
   }
 
   /** Returns the problem of a node that does not get ready. */

@@ -1,6 +1,6 @@
 // Words a timeout so that it does not call a service broken that may only be slow.
 import { availableParallelism, loadavg } from 'node:os';
-import { pluralize } from '@corral/kit';
+import { ClusterError, pluralize } from '@corral/kit';
 
 export type HostLoad = {
   /** The average number of runnable processes in the last minute. */
@@ -16,6 +16,15 @@ export function describeSlowness({ load, cores }: HostLoad = readHostLoad()): st
   const text = 'it may only be slow';
   if (load < overloadFactor * cores) return text;
   return `${text}, because the host was overloaded (load average ${load.toFixed(1)} on ${pluralize(cores, 'core')})`;
+}
+
+export function addSlownessAdvice(
+  error: ClusterError | undefined,
+  slowness = describeSlowness(),
+): ClusterError | undefined {
+  if (error?.code !== 'E_TIMEOUT' || 'isFinal' in error.details) return error;
+  const message = `${error.message}; ${slowness}: increase --recovery-time to find out`;
+  return new ClusterError(error.code, message, { cause: error, details: error.details });
 }
 
 function readHostLoad(): HostLoad {

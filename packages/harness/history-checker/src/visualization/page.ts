@@ -42,6 +42,21 @@ export function renderHistory(
   ]);
 }
 
+/** Renders a history whose requests checked no data. `problem` says why its check did not pass. */
+export function renderProbes(
+  history: History,
+  problem: string | undefined,
+  faultTable: readonly (readonly string[])[],
+): string {
+  const title = capitalize(problem ?? 'the application recovered from each fault');
+  return htmlPage(title, [
+    `<h1><b>${problem === undefined ? '✓' : '✗'}</b> ${escapeHtml(title)}</h1>`,
+    '<p class="reason">The probes checked no data.</p>',
+    ...renderFaultTable(faultTable),
+    renderTimeline(history, []),
+  ]);
+}
+
 function renderFaultTable([header, ...rows]: readonly (readonly string[])[]): readonly string[] {
   if (header === undefined) return [];
   const renderCells = (tag: string, cells: readonly string[]): string =>

@@ -1,7 +1,10 @@
 // Runs the user's recovery command on the host, where `corral` then acts on the cluster of the check.
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { dirname } from 'node:path';
-import { ClusterError, escapeControls, spawnGuarded } from '@corral/kit';
+import { constants, accessSync, existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { ClusterError, escapeControls, spawnGuarded, tryOrUndefined } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
 import { hostEnvironment } from '../../model/installation/installation.js';
 import type { Environment } from '../../model/runtime/provider.js';
 
@@ -15,6 +18,38 @@ export type RecoveryCommand = {
 };
 
 const quotedLengthMax = 400;
+/** The first two words of a command, unless the shell would expand them. */
+const plainStartPattern = /^\s*([\w./+-]+)(?=[\s;&|]|$)(?:[ \t]+([\w./+][\w./+-]*)(?=[\s;&|]|$))?/;
+const interpreterPattern = /(^|\/)((ba|da|z)?sh|python[\d.]*|node|perl|ruby)$/;
+
+/**
+ * Throws ClusterError E_USAGE if the command's program or script cannot be started. The command itself may first run
+ * minutes later.
+ */
+export function requireRecoveryScript({ command, cwd, environment }: RecoveryCommand): void {
+  const reject = (problem: string, remedy: Remedy): never => {
+    throw new ClusterError('E_USAGE', `--recovery-command cannot run: ${problem}`, {
+      remedies: [remedy],
+    });
+  };
+  const [, program, argument] = plainStartPattern.exec(command) ?? [];
+  if (program === undefined) return;
+  const isPath = program.includes('/');
+  const script = interpreterPattern.test(program) ? argument : undefined;
+  for (const path of [isPath ? program : [], script ?? []].flat())
+    if (!existsSync(resolve(cwd, path)))
+      reject(`${path} does not exist`, 'name the script relative to the current directory');
+  if (isPath) {
+    if (
+      tryOrUndefined(() => (accessSync(resolve(cwd, program), constants.X_OK), true)) === undefined
+    )
+      reject(`${program} is not executable`, 'make it executable with chmod +x');
+    return;
+  }
+  const env = hostEnvironment(environment);
+  if (spawnSync('/bin/sh', ['-c', 'command -v "$0"', program], { cwd, env }).status !== 0)
+    reject(`${program} is not on PATH`, 'name a script with its path, as in ./recover.sh');
+}
 
 /** Throws ClusterError E_FAILED unless the command exits with 0. `signal` kills it. */
 export async function runRecoveryCommand(

@@ -1,0 +1,81 @@
+// Sends the GET requests of a probe to the published address of a node.
+import { request as requestHttp } from 'node:http';
+import { request as requestHttps } from 'node:https';
+import { ClusterError, errorMessage, escapeControls } from '@corral/kit';
+
+export type HttpProbe = {
+  readonly url: URL;
+  /** The name of a service or a node, in lowercase. */
+  readonly host: string;
+  /** The port in the container. */
+  readonly port: number;
+};
+
+/** A response with a status of 400 or more. */
+export class StatusError extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+const quotedLengthMax = 160;
+
+/** Throws `ClusterError` E_USAGE. */
+export function parseProbe(text: string): HttpProbe {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url === undefined || !['http:', 'https:'].includes(url.protocol))
+    throw new ClusterError('E_USAGE', `--probe needs an HTTP URL, not "${text}"`, {
+      remedies: ["name a service and its container's port, as in --probe http://web:8080/orders"],
+    });
+  return {
+    url,
+    host: url.hostname,
+    port: Number(url.port || (url.protocol === 'http:' ? 80 : 443)),
+  };
+}
+
+/** Omits a password, because reports are shared. */
+export function formatProbe({ url }: HttpProbe): string {
+  return `${url.origin}${url.pathname}${url.search}`;
+}
+
+/**
+ * Resolves once a response with a status below 400 has been received in full. Each request has a connection of its own,
+ * so that no fault is hidden or prolonged by an old one. It follows no redirect, which could leave the cluster.
+ */
+export function sendProbe(probe: HttpProbe, address: string, signal: AbortSignal): Promise<void> {
+  const { url } = probe;
+  const [hostname, port] = address.split(':');
+  const send = url.protocol === 'http:' ? requestHttp : requestHttps;
+  // A test cluster's certificate is rarely signed by an authority that the host knows.
+  const tls = { servername: url.hostname, rejectUnauthorized: false };
+  return new Promise((resolve, reject) => {
+    const prefix = `GET ${formatProbe(probe)}`;
+    const fail = (error: unknown): void => reject(new Error(`${prefix}: ${errorMessage(error)}`));
+    const options = { hostname, port, headers: { host: url.host }, agent: false, signal, ...tls };
+    const request = send(url, options, (response) => {
+      const { statusCode = 0 } = response;
+      let body = '';
+      response.setEncoding('utf8').on('error', fail);
+      response.on('data', (text: string) => {
+        if (body.length < 10 * quotedLengthMax) body += text;
+      });
+      response.on('end', () => {
+        if (statusCode < 400) resolve();
+        else reject(new StatusError(statusCode, `${prefix}: status ${statusCode}${quote(body)}`));
+      });
+    });
+    request.on('error', fail).end();
+  });
+}
+
+function quote(body: string): string {
+  const text = body
+    .replaceAll(/<head>[^]*<\/head>|<[^>]*>/gi, ' ')
+    .replaceAll(/\s+/g, ' ')
+    .trim();
+  return text === '' ? '' : ` (${escapeControls(text.slice(0, quotedLengthMax))})`;
+}
