@@ -1,4 +1,5 @@
 // Tests the headline and the rows that only a check of a service has.
+import { evaluateProbes } from '@corral/check/internal/check';
 import { evaluateHistory } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
 import { describe, expect, it } from 'vitest';
@@ -173,4 +174,62 @@ it('names each subject once in the summary of a released run', () => {
   expect(report(passed, { notCovered }).rows['not covered']).toBe(
     'part of a power-loss; --verbose has the details',
   );
+});
+
+describe('the report of an application', () => {
+  const row = {
+    round: 1,
+    service: 'db\u001b',
+    fault: 'crash',
+    failedMs: 1_940,
+    failedRequests: 'reads',
+    recoveryMs: null,
+    note: 'late',
+  };
+  const faultTable = JSON.stringify([row, { service: 7 }, null]);
+
+  it('has the table after its headline and in JSON, without rows that are invalid', () => {
+    const context = { terminal: nonInteractiveTerminal } as Context;
+
+    const text = renderVerdict(passed, { recovered: 'yes', faultTable }, 'out/page', context);
+
+    expect(text).toMatch(
+      /^PASS .*\n\n ROUND +SERVICE +FAULT +REQUESTS FAILED +RECOVERY +NOTE\n 1 +db\S+ +crash +for 1.9 s, only reads +not seen +late\n\n/,
+    );
+    expect(text).not.toContain('\u001b');
+    expect(report(passed, { faultTable }).json['faultTable']).toEqual([row]);
+  });
+
+  it('names the services that got no fault in the headline of a PASS', () => {
+    expect(report(passed, { untouchedServices: 'db web' }).headline).toContain(
+      '; no fault hit db or web',
+    );
+  });
+
+  it('says how long it has waited for the lost writes, and that the writes have stalled', () => {
+    const { headline, rows } = report(evaluate('0'), {
+      faultTable,
+      waitedMs: 60_000,
+      stalledWrites: 3,
+      clues: 'web is unhealthy',
+    });
+
+    expect(headline).toContain('writes are still acknowledged, but none becomes readable any more');
+    expect(rows).toMatchObject({
+      'waited for the lost writes':
+        '60 s; a queue that redelivers later needs a longer --recovery-time',
+      clue: 'web is unhealthy',
+    });
+  });
+
+  it('says nothing about writes after a check with probes, except that no data was checked', () => {
+    const result = evaluateProbes({ operations: [], marks: [] });
+
+    const { headline, rows } = report(result, { probes: 'http://web/', isProbeShallow: true });
+
+    expect(headline).toMatch(
+      /^PASS .*no data was checked: that needs --client; the probes depend on no service behind/,
+    );
+    expect(Object.keys(rows).join()).not.toMatch(/write|linearizable/);
+  });
 });

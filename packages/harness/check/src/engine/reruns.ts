@@ -16,6 +16,7 @@ export type EvaluatedRun = Pick<RoundsRun, 'schedule' | 'injected' | 'periods' |
   readonly anomalies: readonly string[];
   /** When the first of `anomalies` occurred, in the time of `periods`. If undefined, the last round is suspected. */
   readonly anomalyAt: number | undefined;
+  readonly isLastRoundSuspected?: ShrinkOptions<unknown>['isLastRoundSuspected'];
 };
 
 /** Replays a schedule on a new cluster. A reset is not enough, because files outside the disks survive it. */
@@ -30,8 +31,8 @@ type SearchOptions<Run> = Pick<RunnerOptions, 'onProgress'> & {
 
 /** The share of the budget that is kept for confirming the result of quick replays. */
 const confirmationShare = 1 / 3;
-/** A failure may depend on timing. */
-const confirmationAttempts = 2;
+/** A failure may depend on timing, especially if some of its reruns have passed. */
+const confirmationAttempts = { reliable: 2, unreliable: 5 };
 
 /** `failedRun` must have an anomaly. */
 export async function findSmallestSchedule<Run extends EvaluatedRun>(
@@ -55,12 +56,14 @@ export async function findSmallestSchedule<Run extends EvaluatedRun>(
   const quick = await search(createRerun(quickReplay), budgetMs * (1 - confirmationShare));
   const { smallest } = quick;
   if (smallest === undefined) return quick;
+  const attempts =
+    confirmationAttempts[smallest.failures === smallest.reruns ? 'reliable' : 'unreliable'];
   const confirm = createRerun(replay, ' with the full wait');
   const timeUp = new AbortController();
   const timer = systemClock.setTimer(deadline - systemClock.now(), () => timeUp.abort());
   const signal = AbortSignal.any([timeUp.signal, options.signal]);
   try {
-    for (let attempt = 0; attempt < confirmationAttempts; attempt += 1) {
+    for (let attempt = 0; attempt < attempts; attempt += 1) {
       signal.throwIfAborted();
       const result = await confirm(smallest.rounds, signal);
       if (typeof result === 'object') return { ...quick, smallest: { ...smallest, ...result } };

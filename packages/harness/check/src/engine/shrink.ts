@@ -18,6 +18,8 @@ export type ShrinkOptions<Evidence> = {
   readonly periods: readonly Period[];
   /** When the anomaly occurred, if that is known. */
   readonly anomalyAt: number | undefined;
+  /** Set if the target had recovered fully before the last round, so that earlier ones are unlikely to matter. */
+  readonly isLastRoundSuspected?: boolean | undefined;
   readonly budgetMs: number;
   /** Runs the rounds on a new target. Rejecting ends the search. `signal` aborts when the budget is spent. */
   readonly rerun: (rounds: readonly Round[], signal: AbortSignal) => Promise<RerunResult<Evidence>>;
@@ -100,6 +102,7 @@ class Search<Evidence> {
   }
 
   async run(): Promise<void> {
+    const { isLastRoundSuspected = false } = this.#options;
     const ranking = rankRounds(this.#options);
     // A wait in vain takes most of a rerun's time, so the search starts without it.
     const [shortened] = ranking
@@ -108,9 +111,10 @@ class Search<Evidence> {
       .flatMap((round) => this.#listWithShorterHolds([round]));
     if (shortened !== undefined) await this.#try(shortened, 1, 1);
     for (const [i, rounds] of listSuspects(this.#options.rounds, ranking).entries()) {
-      if (this.#best?.failures === rerunsPerResult) break;
-      // The nearest round gets two attempts, because a failure may depend on timing.
-      await this.#try(rounds, (this.#best?.failures ?? 0) + 1, i === 0 ? 2 : 1);
+      if ((this.#best?.failures ?? 0) >= (isLastRoundSuspected ? 1 : rerunsPerResult)) break;
+      // The nearest round gets further attempts, because a failure may depend on timing.
+      const attempts = i > 0 ? 1 : isLastRoundSuspected ? rerunsPerResult : 2;
+      await this.#try(rounds, (this.#best?.failures ?? 0) + 1, attempts);
     }
     for (const candidate of this.#undecided)
       if (this.#best !== undefined && candidate !== this.#best) this.#undecided.delete(candidate);

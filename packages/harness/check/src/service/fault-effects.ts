@@ -6,6 +6,7 @@ import type { Round, ScheduledFault } from '../engine/schedule.js';
 import type { FaultRow } from './fault-table.js';
 import type { Service, ServiceLayout } from './project.js';
 import type { ReadSample } from './read-sampler.js';
+import { backlogSuffix } from './single-failures.js';
 import type { UnitExit } from './unexpected-exits.js';
 
 export type Observations = {
@@ -23,6 +24,7 @@ export type Observations = {
 type Request = { readonly from: number; readonly to: number; readonly hasFailed: boolean };
 type Outage = { readonly from: number; readonly to: number; readonly hasEnded: boolean };
 
+export const noRecovery = 'FAIL: no recovery';
 /** A shorter delay of a request or of a write's arrival is normal on a busy host. */
 const notableMs = 1_000;
 
@@ -34,7 +36,9 @@ export function listFaultRows(
   return periods.flatMap(({ from, healingAt = Infinity }, i) => {
     const round = injected[i];
     const failure = i === periods.length - 1 ? observations.failure : undefined;
-    const subjects = round?.faults.flatMap((fault) => listSubjects(fault, layout)) ?? [];
+    // The pause that builds up a backlog only prepares the round's other fault.
+    const faults = round?.faults.slice(round.name?.endsWith(backlogSuffix) === true ? 1 : 0) ?? [];
+    const subjects = faults.flatMap((fault) => listSubjects(fault, layout));
     if (round === undefined || subjects.length === 0) return [];
     if (from >= observations.randomRoundsAt && failure === undefined) return [];
     const window = { from, healingAt, to: periods[i + 1]?.from ?? Infinity };
@@ -66,6 +70,8 @@ export function isHit({ unit, nodes }: Service, fault: ScheduledFault): boolean 
 
 function describeFaults({ name, faults, holdMs }: Round): string {
   const [first, second] = faults;
+  if (name?.endsWith(backlogSuffix) === true)
+    return name.replace('kill-unit', 'crash').replace(backlogSuffix, ' with a backlog');
   if (name !== undefined && (second !== undefined || !name.endsWith('-during-writes'))) return name;
   const kinds = [...new Set(faults.map(({ kind }) => (kind === 'kill-unit' ? 'crash' : kind)))];
   const seconds = Math.round((holdMs - (first?.atMs ?? 0)) / 1_000);
@@ -99,8 +105,6 @@ function measure(
     findOutage(readRequests),
   ];
   const outages = [writeOutage, readOutage].filter((outage) => outage !== undefined);
-  // The clients' own requests include reads unless the workload is a set.
-  const isSet = operations.every(({ action }) => action.kind === 'create');
   const slowest = [...requests, ...readRequests]
     .filter(({ hasFailed }) => !hasFailed)
     .reduce((max, request) => Math.max(max, request.to - request.from), 0);
@@ -136,12 +140,15 @@ function measure(
     failedRequests:
       outages.length === 0
         ? 'none'
-        : outages.length === 2 || !isSet
+        : outages.length === 2 || samples.length === 0
           ? 'all'
           : writeOutage
             ? 'writes'
             : 'reads',
-    recoveryMs: Number.isFinite(recoveredAt) ? Math.round(recoveredAt - healingAt) : null,
+    recoveryMs:
+      Number.isFinite(recoveredAt) && failure !== noRecovery
+        ? Math.round(recoveredAt - healingAt)
+        : null,
     note: notes.filter((note) => typeof note === 'string').join('; '),
   };
 }

@@ -96,6 +96,7 @@ export async function runProbeCheck(
     notCovered: run.notCovered.map(reword),
     trafficGaps: run.trafficGaps.map((gap) => ({ ...gap, reason: reword(gap.reason) })),
     shortRecoveryMs: findShortRecoveryMs({ ...run, ...evaluation }, withinMs),
+    isLastRoundSuspected: true,
     silentNodes: [],
     tookMs: systemClock.now() - startedAt,
     clientCrashes: 0,

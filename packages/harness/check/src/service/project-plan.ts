@@ -10,8 +10,8 @@ import { generateRounds, listCrashesOfAll, listSituations } from './generate-sch
 import type { GeneratorOptions, PrimaryKnowledge } from './generate-schedule.js';
 import { generateCycles } from './mixed-rounds.js';
 import { hasData, listNodes, listReplicaSets, withoutJobs } from './project.js';
-import type { ServiceLayout } from './project.js';
-import { listSingleFailures, singleRestMs } from './single-failures.js';
+import type { Service, ServiceLayout } from './project.js';
+import { listCrashesWithBacklog, listSingleFailures } from './single-failures.js';
 import type { SingleFailure } from './single-failures.js';
 
 /** What a plan can find out about the running project. */
@@ -34,8 +34,6 @@ type ReplicaSet = {
   readonly primary: PrimaryKnowledge;
   readonly isAimed: boolean;
 };
-
-const backlogMs = 1_000;
 
 export class ProjectPlan {
   /** When the first random round was due, in the time of `systemClock.now()`. */
@@ -137,7 +135,7 @@ export class ProjectPlan {
   ): AsyncGenerator<Round> {
     yield* this.#withoutJobs(aimed);
     const done = new Set<string>();
-    const consumers = new Set<string>();
+    const consumers: Service[] = [];
     // A service may write its first file late, so the second pass adds the power losses that the first has lacked.
     for (let pass = 0; pass < 2; pass += 1) {
       if (pass > 0) await this.#observe();
@@ -149,46 +147,17 @@ export class ProjectPlan {
         yield* this.#withoutJobs([round]);
         const isPause = mode === 'silence' && round.faults[0]?.unit === undefined;
         if (isPause && isWhole && this.#observer.hasQueuedWrites(since))
-          for (const node of listNodes(services)) consumers.add(node);
+          consumers.push(...services);
       }
     }
-    yield* this.#withoutJobs([...this.#listCrashesWithBacklog(consumers), ...crashes]);
+    const { kinds } = this.#options;
+    yield* this.#withoutJobs(
+      listCrashesWithBacklog(this.#layout, kinds, this.#dataNodes, consumers),
+    );
+    yield* this.#withoutJobs(crashes);
     this.randomRoundsAt = systemClock.now();
     this.#observer.onRandomRounds();
     yield* this.#withoutJobs(random);
-  }
-
-  /** A queue with a fast consumer is nearly always empty, so its crash loses something only after a pause of that consumer. */
-  #listCrashesWithBacklog(consumers: ReadonlySet<string>): readonly Round[] {
-    const { kinds } = this.#options;
-    const { targets, diskTargets } = this.#layout;
-    const paused = targets.filter((node) => consumers.has(node));
-    const producers = targets.filter((node) => !consumers.has(node));
-    const stores = producers.filter(
-      (node) =>
-        kinds.includes('power-loss') &&
-        this.#dataNodes.includes(node) &&
-        diskTargets.includes(node),
-    );
-    const crashes = [
-      { kind: 'power-loss', nodes: stores, atMs: backlogMs },
-      {
-        kind: 'kill-unit',
-        nodes: producers.filter((node) => !stores.includes(node)),
-        atMs: backlogMs,
-      },
-    ] as const;
-    const faults = crashes.filter(({ kind, nodes }) => kinds.includes(kind) && nodes.length > 0);
-    if (paused.length === 0 || faults.length === 0 || !kinds.includes('pause')) return [];
-    const pause = { kind: 'pause', nodes: paused, atMs: 0, when: 'writing' } as const;
-    return [
-      {
-        name: 'crash-with-backlog',
-        restMs: singleRestMs,
-        holdMs: backlogMs,
-        faults: [pause, ...faults],
-      },
-    ];
   }
 
   async *#generateLater(

@@ -5,7 +5,7 @@ import type { RoundsRun } from '../engine/runner.js';
 import { hitsNodes } from '../engine/schedule.js';
 import { hasSucceeded, listSentSince } from '../engine/traffic.js';
 import { probe } from '../workload/service-workload.js';
-import { listFaultRows } from './fault-effects.js';
+import { listFaultRows, noRecovery } from './fault-effects.js';
 import type { ServiceFaultKind } from './fault-kinds.js';
 import { toUntestedRow } from './fault-table.js';
 import type { FaultRow } from './fault-table.js';
@@ -153,5 +153,5 @@ export class ProjectRun implements AsyncDisposable {
 function describeFailure(hasAnomaly: boolean, error: ClusterError | undefined): string | undefined {
   if (hasAnomaly) return 'FAIL: the data is wrong';
   if (error === undefined) return undefined;
-  return error.code === 'E_TIMEOUT' ? 'FAIL: no recovery' : 'the check ended early';
+  return error.code === 'E_TIMEOUT' ? noRecovery : 'the check ended early';
 }

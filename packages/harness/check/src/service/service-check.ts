@@ -2,6 +2,7 @@
 import type { History } from '@corral/history-checker';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { startStep } from '../engine/progress.js';
+import type { EvaluatedRun } from '../engine/reruns.js';
 import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import { shortHistoryMax } from '../engine/verification-budget.js';
@@ -71,7 +72,8 @@ export type ServiceCheckOptions = PreparedOptions &
   };
 
 export type ServiceRun = FaultRun &
-  Evaluation & {
+  Evaluation &
+  Pick<EvaluatedRun, 'isLastRoundSuspected'> & {
     /** The nodes through which no request has succeeded since the last fault. They may be replicas, or down. */
     readonly silentNodes: readonly string[];
     /** How long no missing write had arrived when the check gave up on the lost ones. */
@@ -215,6 +217,8 @@ export async function runServiceCheck(
     shortRecoveryMs: isProject
       ? findShortRecoveryMs({ ...faultRun, ...evaluation, runError }, withinMs)
       : undefined,
+    isLastRoundSuspected:
+      isProject && faultRun.isAnomalyNew && (faultRun.hasAnomaly || !!faultRun.runError),
     stalledWrites: countStalledWrites(evaluation, faultRun.healedAt),
     runError,
     // A client that talks to a gateway has no nodes whose copies it could read.

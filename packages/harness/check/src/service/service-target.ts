@@ -374,7 +374,7 @@ export class ServiceTarget implements Target {
     const { length: unreadyCount } = nodeProblems.flat();
     this.usesNodes ||= unreadyCount > 0 && unreadyCount < nodeProblems.length;
     const problems = [...writeProblems, ...(this.usesNodes ? nodeProblems : [])].flat();
-    return problems.length > 0 || streakProblem === undefined ? problems : [streakProblem];
+    return writeProblems.flat().length > 0 ? problems : [...problems, streakProblem ?? []].flat();
   }
 
   /** Returns the problem of a node that does not get ready. */

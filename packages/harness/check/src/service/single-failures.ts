@@ -1,4 +1,4 @@
-// The rounds in which one service of a project fails while the others run.
+// The rounds in which one service of a project fails while the others run, or while its queue fills.
 import type { Round, ScheduledFault } from '../engine/schedule.js';
 import type { ServiceFaultKind } from './fault-kinds.js';
 import {
@@ -30,7 +30,9 @@ type Mode = keyof typeof kindsByMode;
 
 /** A silence outlasts the default timeout of a request, and the shorter ones of most drivers. */
 const silenceMs = 5_000;
-export const singleRestMs = 1_500;
+const singleRestMs = 1_500;
+const backlogMs = 1_000;
+export const backlogSuffix = '-with-backlog';
 
 /** The services with data come first. In each group, one replica fails before all of them do. */
 export function listSingleFailures(
@@ -73,6 +75,44 @@ export function listSingleFailures(
       ...(isReplicated ? failReplicas(services) : []),
       ...failWhole(services),
     ]);
+}
+
+/**
+ * Crashes each other service while the `consumers` of a queue are paused. A queue with a fast consumer is nearly
+ * always empty, so its crash alone would rarely lose anything.
+ */
+export function listCrashesWithBacklog(
+  layout: ServiceLayout,
+  kinds: readonly ServiceFaultKind[],
+  dataNodes: readonly string[],
+  consumers: readonly Service[],
+): readonly Round[] {
+  if (consumers.length === 0 || !kinds.includes('pause')) return [];
+  // The pause of a database stops a worker too, so the workers suffice.
+  const workers = consumers.filter((service) => !hasData([service], dataNodes));
+  const nodes = listNodes(workers.length > 0 ? workers : consumers);
+  const pause = { kind: 'pause', nodes, atMs: 0, when: 'writing' } as const;
+  const others = listTargetServices(layout).filter(
+    ({ unit }) => !consumers.some((consumer) => consumer.unit === unit),
+  );
+  return listFamilies(others)
+    .toSorted((a, b) => listNodes(a).length - listNodes(b).length)
+    .flatMap((services) => {
+      const powerLoss = hasData(services, dataNodes)
+        ? createRound(layout, kinds, services, 'power-loss', undefined)
+        : undefined;
+      const [fault] =
+        (powerLoss ?? createRound(layout, kinds, services, 'crash', undefined))?.faults ?? [];
+      if (fault === undefined) return [];
+      const { when: _when, ...crash } = fault;
+      const faults = [pause, { ...crash, atMs: backlogMs }];
+      return {
+        name: `${crash.kind}${backlogSuffix}`,
+        restMs: singleRestMs,
+        holdMs: backlogMs,
+        faults,
+      };
+    });
 }
 
 /** Returns undefined if none of `kinds` can cause the failure without hitting another service. */

@@ -254,3 +254,72 @@ describe('a long hold', () => {
     expect((await shrinkHold(isolation, heldMs, neededMs)).smallest?.rounds).toEqual([isolation]);
   });
 });
+
+it('settles for an unreliable last round if the earlier ones had been verified in full', async () => {
+  const overrides = { anomalyAt: undefined, isLastRoundSuspected: true };
+
+  const { summary, tried } = await shrink(
+    (_, count) => count === 3 && 'lost',
+    undefined,
+    overrides,
+  );
+
+  expect(summary).toBe('pause w1: 1 of 3');
+  expect(tried.join()).not.toContain('then');
+});
+
+describe('with quick replays', () => {
+  /** Each function says whether a schedule fails with that wait. A full replay takes six times as long. */
+  async function search(
+    failsQuickly: (text: string) => boolean,
+    failsInFull: (text: string) => boolean,
+    budgetMs = 6_000_000,
+  ) {
+    const fullReplays: string[] = [];
+    const createReplay =
+      (fails: (text: string) => boolean, ms: number): Rerun<EvaluatedRun> =>
+      async (schedule, signal) => {
+        await systemClock.sleep(ms, { signal });
+        const anomalies = fails(describeRounds(schedule.rounds)) ? ['lost'] : [];
+        return {
+          ...failedRun,
+          anomalies,
+          anomalyAt: ms,
+          result: { verdict: 'passed' },
+          runError: undefined,
+        };
+      };
+    const replay = createReplay((text) => fullReplays.push(text) > 0 && failsInFull(text), 60_000);
+    const options = {
+      budgetMs,
+      signal: new AbortController().signal,
+      quickReplay: createReplay(failsQuickly, 10_000),
+    };
+    const result = await installFakeClock().settle(
+      findSmallestSchedule(replay, failedRun, options),
+    );
+    return { ...result, text: describeRounds(result.smallest?.rounds ?? []), fullReplays };
+  }
+  const hasPowerLoss = (text: string): boolean => /power-loss [w\d,]*w2/.test(text);
+
+  it('confirms the result once with the full wait, and keeps that run as its evidence', async () => {
+    const result = await search(hasPowerLoss, hasPowerLoss);
+
+    expect(result.fullReplays).toEqual(['power-loss w2 for 2 s']);
+    expect(result.smallest?.evidence.anomalyAt).toBe(60_000);
+    expect(result.isUnconfirmed).toBeUndefined();
+  });
+
+  it('searches again with the full wait if a slow recovery has misled it', async () => {
+    const result = await search((text) => text.includes('pause w3'), hasPowerLoss);
+
+    expect(result.text).toBe('power-loss w2 for 2 s');
+  });
+
+  it('says so if the time ends before the confirmation', async () => {
+    expect(await search(hasPowerLoss, hasPowerLoss, 60_000)).toMatchObject({
+      isUnconfirmed: true,
+      isOutOfTime: true,
+    });
+  });
+});

@@ -132,3 +132,23 @@ it('finds the loss of a register that the clients no longer use, also after an e
 
   expect(await verify()).toBe(true);
 });
+
+it('does not fail a single service while its missing writes arrive, and pauses its writers meanwhile', async () => {
+  const clock = installFakeClock();
+  const ids: number[] = [];
+  const read = () => Promise.resolve(ids.slice(0, Math.floor(systemClock.now() / 250)));
+  await using workload = new SetWorkload(
+    { add: (id) => Promise.resolve(ids.push(id)), read, rate: 10, isReadRepeatable: true },
+    { ids: new IdSequence() },
+  );
+  await clock.settle(workload.start());
+  await clock.advance(10_000);
+
+  expect(await clock.settle(workload[probe].hasAnomaly!({ withinMs: 10_000, signal }))).toBe(false);
+  expect(systemClock.now()).toBeGreaterThan(25_000);
+  expect(ids.length).toBeLessThan(115);
+});
+
+it('finds a duplicate that arrives with the last missing write', async () => {
+  expect(await confirm(() => (systemClock.now() < 1_000 ? 'a' : 'a b a'))).toBe(true);
+});

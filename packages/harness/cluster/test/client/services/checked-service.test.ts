@@ -71,6 +71,8 @@ it('targets the nodes on which the only long-running unit runs', async () => {
     nodesByUnit: { 'db.service': ['w1', 'w2'] },
     targets: ['w1', 'w2'],
     clientNodes: ['w1', 'w2'],
+    defaultGroup: ['w1', 'w2'],
+    services: [{ name: 'db', unit: 'db.service', nodes: ['w1', 'w2'], group: '', mustRun: true }],
     diskTargets: ['w1'],
     others: ['n1', 'w3'],
     central: ['n1'],
@@ -101,6 +103,19 @@ it.for([
   addUnit('job.service');
 
   await expect(openService(cluster, selection)).rejects.toThrow(message);
+});
+
+it('only watches a unit that is not selected, unless it has completed or fleet may move it', async () => {
+  const { cluster, addUnit } = createCluster();
+  addUnit('proxy.service');
+  addUnit('job.service');
+
+  const { layout } = await openService(cluster, { unit: 'proxy' });
+
+  expect(layout.services.map(({ name, mustRun }) => [name, mustRun])).toEqual([
+    ['proxy', true],
+    ['db', false],
+  ]);
 });
 
 it('waits for a selected unit that a setup job has yet to start', async () => {

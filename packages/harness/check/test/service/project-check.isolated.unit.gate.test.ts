@@ -1,0 +1,312 @@
+// Tests whole checks of a simulated application with several services.
+import type { Step } from '@corral/kit';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { readSchedule } from '../../src/engine/parse-schedule.js';
+import { describeLastRound } from '../../src/engine/runner.js';
+import { describeRounds } from '../../src/engine/schedule.js';
+import type { Round } from '../../src/engine/schedule.js';
+import { isolatePrimary, crashAfterCatchUp } from '../../src/engine/situations.js';
+import { ClientPool } from '../../src/service/client-pool.js';
+import { runServiceCheck } from '../../src/service/service-check.js';
+import type { CheckedService, ServiceCheckOptions } from '../../src/service/service-check.js';
+import { describeSuspectedRounds } from '../../src/service/suspected-rounds.js';
+import { installFakeClock } from '../support/fake-clock.js';
+import { toRound } from '../support/fake-service.js';
+import { toProjectLayout } from '../support/project-layout.js';
+import { SimulatedShop, shopServices } from '../support/simulated-shop.js';
+import type { ShopOptions } from '../support/simulated-shop.js';
+
+const replay = (...rounds: readonly Round[]) => ({ schedule: { version: 1, rounds } }) as const;
+
+async function check(
+  simulation: ShopOptions,
+  options: Partial<ServiceCheckOptions> = {},
+  overrides: Partial<CheckedService> = {},
+) {
+  const shop = Object.assign(new SimulatedShop(simulation), overrides);
+  const send = vi
+    .spyOn(ClientPool.prototype, 'send')
+    .mockImplementation((request) => shop.send(request));
+  onTestFinished(() => send.mockRestore());
+  const steps: Step[] = [];
+  const run = await installFakeClock().settle(
+    runServiceCheck(shop, {
+      client: { command: '', cwd: '', environment: {}, log: () => undefined },
+      workload: 'set',
+      seed: 1,
+      forMs: 1,
+      runsAllSituations: true,
+      clients: 2,
+      rate: 10,
+      onProgress: (step) => steps.push(step),
+      ...options,
+    }),
+  );
+  const findRow = (service: string, fault: string) =>
+    run.project?.table.find((row) => row.service === service && row.fault === fault);
+  return { ...run, shop, steps, findRow };
+}
+
+describe('a correct application', () => {
+  it('passes the failure of each service, those with data first, and then a cycle of random rounds', async () => {
+    const run = await check({});
+
+    expect(run).toMatchObject({
+      anomalies: [],
+      runError: undefined,
+      bypass: undefined,
+      untouchedServices: [],
+    });
+    expect(run.project?.table.map(({ service, fault }) => `${service} ${fault}`)).toEqual([
+      ...['db', 'queue'].flatMap((name) => [
+        `${name} crash`,
+        `${name} pause for 5 s`,
+        `${name} power-loss`,
+      ]),
+      ...['api-1 crash', 'api-2 pause for 5 s', 'api crash', 'api pause for 5 s'],
+      ...[
+        'worker crash',
+        'worker pause for 5 s',
+        'queue power-loss with a backlog',
+        'api crash with a backlog',
+        'all power-loss for 2 s',
+      ],
+    ]);
+    expect(run.injected).toHaveLength(15 + 4);
+    expect(run.notCovered.join()).not.toMatch(/bypass|for these rounds|copy/);
+    expect(readSchedule(run.schedule)).toEqual(run.schedule);
+  });
+
+  it('shows for how long each fault made which requests fail, and how long the recovery took', async () => {
+    const { findRow } = await check({ throughput: 20 });
+
+    const about = (ms: number): unknown => expect.closeTo(ms, -3);
+    expect(findRow('queue', 'pause for 5 s')).toMatchObject({
+      failedMs: about(5_000),
+      failedRequests: 'writes',
+      recoveryMs: about(0),
+    });
+    expect(findRow('api', 'crash')).toMatchObject({
+      failedMs: about(1_000),
+      failedRequests: 'all',
+      recoveryMs: about(1_000),
+    });
+    expect(findRow('api-1', 'crash')).toMatchObject({
+      failedMs: 0,
+      failedRequests: 'none',
+      recoveryMs: 0,
+      note: '',
+    });
+    expect(findRow('db', 'pause for 5 s')).toMatchObject({
+      failedMs: about(5_000),
+      failedRequests: 'reads',
+      recoveryMs: about(2_600),
+    });
+    expect(findRow('worker', 'pause for 5 s')).toMatchObject({
+      failedRequests: 'none',
+      recoveryMs: about(2_600),
+      note: expect.stringMatching(/^writes arrived up to 5\.\d s late$/) as string,
+    });
+  });
+
+  it('gets only as many writes as its worker sustains', async () => {
+    const run = await check({ throughput: 10 }, { rate: 200, ...replay(toRound('pause worker')) });
+
+    expect(run).toMatchObject({
+      anomalies: [],
+      project: { reducedRate: expect.closeTo(6, -0.5) as number },
+    });
+    expect(run.shop.backlogMax).toBeLessThan(80);
+  });
+
+  it('gets the full rate if it sustains that', async () => {
+    const run = await check({}, { rate: 200, ...replay(toRound('pause worker')) });
+
+    expect(run.project?.reducedRate).toBeUndefined();
+    expect(run.shop.backlogMax).toBeGreaterThan(900);
+  });
+
+  it.for([['repeatable-read'], []])(
+    'may take longer than the recovery time for a backlog that shrinks, with %j',
+    async (features) => {
+      const round = { ...toRound('pause worker'), holdMs: 30_000 };
+
+      const run = await check(
+        { throughput: 11, features },
+        { recoveryMs: 10_000, ...replay(round) },
+      );
+
+      expect(run).toMatchObject({ anomalies: [], result: { verdict: 'passed' } });
+    },
+  );
+
+  it.for([
+    [50_000, ['repeatable-read'], []],
+    [70_000, ['repeatable-read'], ['lost']],
+    [50_000, [], []],
+    [80_000, [], ['lost']],
+  ] as const)(
+    'that redelivers a job after %i ms, with %j, has the anomalies %j',
+    async ([redeliveryMs, features, anomalies]) => {
+      const run = await check({ redeliveryMs, features }, replay(toRound('kill-unit worker')));
+
+      expect(run).toMatchObject({ anomalies, lateWriteMs: 60_000, stalledWrites: undefined });
+    },
+  );
+
+  it('never says which node a request went to, and has a lane for each service', async () => {
+    const { history, steps } = await check({}, replay(toRound('kill db')));
+
+    expect(history.operations.filter(({ node }) => node !== undefined)).toEqual([]);
+    expect(JSON.stringify(steps)).not.toContain('via');
+    expect(history.marks.flatMap(({ nodes }) => nodes)).toEqual([
+      'api-1',
+      'api-2',
+      'db',
+      'queue',
+      'worker',
+    ]);
+  });
+
+  it('names the services that got no fault', async () => {
+    const layout = toProjectLayout(shopServices, ['db']);
+
+    const run = await check({ layout });
+
+    expect(run.untouchedServices).toEqual(['api', 'queue', 'worker']);
+    expect(run.findRow('queue', 'any')).toMatchObject({
+      round: null,
+      note: 'not tested: not among the checked units',
+    });
+  });
+
+  it('lists the planned rounds first if the time did not suffice for them', async () => {
+    const run = await check({}, { runsAllSituations: false, forMs: 12_000 });
+
+    expect(run.notCovered[0]).toMatch(
+      /kill-unit worker, pause worker \(the run was too short for these rounds\)$/,
+    );
+    expect(run.notCovered[0]).not.toContain('kill-unit db');
+  });
+});
+
+describe('a bug', () => {
+  it.for([
+    ['drops-job', 'lost', 'round 1: kill-unit db'],
+    ['worker-never-reconnects', 'lost', 'round 1: kill-unit db'],
+    ['duplicates-job', 'duplicated', 'round 11: kill-unit worker'],
+    [
+      'volatile-queue',
+      'lost',
+      expect.stringContaining('(kill-unit-with-backlog): pause worker + kill-unit queue'),
+    ],
+  ] as const)(
+    'such as %s shows as %s in the round that causes it',
+    async ([bug, anomaly, round]) => {
+      const run = await check({ bug });
+
+      expect(run).toMatchObject({ anomalies: [anomaly], anomalyAt: undefined });
+      expect(describeLastRound(run)).toEqual(round);
+      expect(describeSuspectedRounds(run)).toBeUndefined();
+      expect(run.stalledWrites !== undefined).toBe(bug === 'worker-never-reconnects');
+      expect(run.shortRecoveryMs).toBe(anomaly === 'lost' ? 15_000 : undefined);
+      expect(run.project?.table.at(-1)?.note).toMatch(/^FAIL/);
+    },
+  );
+
+  it('does not make the backlog behind it count as lost', async () => {
+    const run = await check(
+      { bug: 'drops-job', throughput: 11 },
+      replay({ ...toRound('kill db'), holdMs: 20_000 }),
+    );
+
+    expect(run.result.lost).toHaveLength(1);
+    expect(run.project?.clues).toEqual(['not db']);
+  });
+
+  it.for([
+    [
+      'api-never-reconnects',
+      /^the application did not recover after kill-unit db: a read did not succeed.*no database/,
+    ],
+    [
+      'one-api-breaks',
+      /^the application did not recover within 60 s after kill-unit db: \d+ of \d+ requests have failed.*bad gateway/,
+    ],
+    ['worker-exits', /^the application did not recover after kill-unit db: worker exited$/],
+  ] as const)('such as %s is a failed recovery, and no loss', async ([bug, message]) => {
+    const run = await check({ bug });
+
+    expect(run.anomalies).toEqual(['not-recovered']);
+    expect(run.runError?.message).toMatch(message);
+    expect(run.runError?.message).not.toContain('is not ready');
+    expect(run.shortRecoveryMs).toBe(bug === 'worker-exits' ? undefined : 15_000);
+  });
+
+  it('pauses the writers while a read keeps failing', async () => {
+    const run = await check({ bug: 'api-never-reconnects' });
+
+    expect(run.history.operations.length).toBeLessThan(100);
+  });
+
+  it('gets the shorter wait in a rerun', async () => {
+    const run = await check({ bug: 'drops-job' }, { shortRecoveryMs: 15_000 });
+
+    expect(run).toMatchObject({ anomalies: ['lost'], lateWriteMs: 15_000 });
+    expect(run.tookMs).toBeLessThan(30_000);
+  });
+});
+
+describe('a wait for a situation that cannot arise', () => {
+  const group = ['api-1', 'api-2'];
+
+  it('ends early if no request notices an isolation', async () => {
+    const run = await check({}, replay({ ...isolatePrimary('pause', 0), group }));
+
+    expect(run.injected[0]?.holdMs).toBeLessThan(11_000);
+    expect(run.notCovered[0]).toMatch(
+      /^replaced-primary of api-1,api-2 \(no request failed for 10 s.*"no-primary"/,
+    );
+  });
+
+  it('ends early if the writes stop without a replica', async () => {
+    const [fault] = crashAfterCatchUp('kill', 0).faults;
+    const round = {
+      restMs: 1_000,
+      holdMs: 0,
+      group: ['db', 'queue'],
+      faults: [{ ...fault!, nodes: ['queue'] }],
+    };
+
+    const run = await check({}, replay(round));
+
+    expect(run.injected[0]?.holdMs).toBeLessThan(16_000);
+    expect(run.notCovered[0]).toContain('no write succeeded without queue for 15 s');
+  });
+
+  it('lasts as long as before in a saved round without a group, whose roles are the nodes of the client', async () => {
+    const run = await check({}, replay(isolatePrimary('pause', 0)));
+
+    expect(describeRounds(run.injected)).toMatch(/^pause api-\d for 45 s$/);
+  });
+});
+
+it('injects no fault into a job after it has completed, and does not miss it in the report', async () => {
+  const layout = toProjectLayout([...shopServices, 'seed']);
+  let queries = 0;
+  const listJobs = () => Promise.resolve((queries += 1) > 3 ? ['seed'] : []);
+
+  const run = await check({ layout }, {}, { listJobs });
+
+  expect(run).toMatchObject({ anomalies: [], untouchedServices: [] });
+  expect(run.injected.flatMap(({ faults }) => faults.flatMap(({ nodes }) => nodes))).not.toContain(
+    'seed',
+  );
+  expect(run.notCovered.join()).not.toMatch(/seed|bypass/);
+});
+
+it('rejects a client that declares a primary, and also that there is none', async () => {
+  await expect(check({ features: ['primary', 'no-primary'] })).rejects.toThrow(
+    'both "primary" and "no-primary"',
+  );
+});
