@@ -18,10 +18,10 @@ const repoRoot = join(import.meta.dirname, '../..');
 const stepPattern = /```sh\n(.*?)\n```|In\s`(\S+)`,\schange\s`(\S+)`\sto\s`(\S+)`/gs;
 /** Removes the README's first cluster, and so fails if another section has removed it. */
 const lastCommand = 'npx corral down default';
-/** The NATS example needs Docker and a network, and takes minutes, so it has a test of its own. */
+/** The shop example needs Docker and a network, and takes minutes, so it has a test of its own. */
 const omittedCommands: ReadonlySet<string> = new Set([
   'npx corral image build node',
-  '(cd examples/nats && npx corral check run --compose compose.yaml --client ./client.py)',
+  '(cd examples/shop && npx corral check run --compose compose.yaml --probe http://web:8080/orders)',
 ]);
 /** Matches the source of a test that skips itself somewhere, or that names something that differs between hosts. */
 const hostDependencePattern = new RegExp(

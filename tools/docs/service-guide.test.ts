@@ -1,4 +1,4 @@
-// Keeps the code in docs/guides/write-a-service-test.md equal to that of examples/patroni, which the nightly tests run.
+// Keeps the code in the guides to testing a service equal to that of their examples, which the nightly tests run.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -15,4 +15,10 @@ it('the guide to testing a service quotes its example', () => {
   const blocks = guide.match(/(?<=```(ts|yaml)\n)[^]*?(?=```)/g) ?? [];
   expect(blocks.length).toBeGreaterThan(0);
   expect(blocks.filter((block) => !example.includes(block))).toEqual([]);
+});
+
+it("the guide to checking a service quotes the shop's client", () => {
+  expect(readUnindented('docs/guides/check-your-service.md')).toContain(
+    readUnindented('examples/shop/client.py'),
+  );
 });

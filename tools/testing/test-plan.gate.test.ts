@@ -28,7 +28,7 @@ function findTier(path: string): string {
   const [, suffix] = /\.(quick|gate|slow|nightly)\.test\.ts$/.exec(path) ?? [];
   if (suffix !== undefined) return suffix;
   if (/^(e2e\/tests\/failover|examples\/app)\//.test(path)) return 'gate';
-  if (/^examples\/(nats|patroni)\//.test(path)) return 'nightly';
+  if (/^examples\/(nats|patroni|shop)\//.test(path)) return 'nightly';
   if (path.startsWith('e2e/tests/faults/')) return 'matrix';
   if (path.startsWith('e2e/tests/engines/')) return 'engines';
   return /^(e2e|examples)\//.test(path) ? 'slow' : 'quick';

@@ -56,7 +56,7 @@ export const testGroups = [
         'install/{newcomer,single-container}',
         'harness/{docker-restart,disk-reports}',
       ),
-      'examples/{nats,patroni}/*.test.ts',
+      'examples/{nats,patroni,shop}/*.test.ts',
     ],
     ...alone,
     options: { isolate: true },

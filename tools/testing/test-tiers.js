@@ -12,9 +12,9 @@ export const tierGlobs = {
   slow: [
     '**/*.slow.test.ts',
     `e2e/tests/!(engines|failover|faults)/${withoutSuffix}`,
-    `examples/!(app|nats|patroni)/${withoutSuffix}`,
+    `examples/!(app|nats|patroni|shop)/${withoutSuffix}`,
   ],
-  nightly: ['**/*.nightly.test.ts', `examples/{nats,patroni}/${withoutSuffix}`],
+  nightly: ['**/*.nightly.test.ts', `examples/{nats,patroni,shop}/${withoutSuffix}`],
 };
 const onlyInMatrix = `e2e/tests/faults/${withoutSuffix}`;
 /** .ci/run runs these tests through tools/host/other-engine.sh. */

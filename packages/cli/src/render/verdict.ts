@@ -170,20 +170,43 @@ export function renderVerdict(
   resultsDir = dirname(reportPath),
   isVerbose = false,
 ): string {
-  const { unknown, notTaken, gap } = result;
   const { green, red } = createColors(context, 'stdout');
   const label = verdictLabel(result, metadata);
   const headline = verdictReason(result, metadata) ?? describePass(result, metadata);
+  const rows = listRows(result, metadata, { reportPath, resultsDir, isVerbose }).filter(
+    ([name, text]) =>
+      text !== undefined && !(metadata.probes !== undefined && dataRows.includes(name)),
+  );
+  const cells = formatFaultTable(parseFaultTable(metadata.faultTable));
+  const table = formatTable(cells.map((row) => row.map((cell) => escapeControls(cell))));
+  return [
+    `${(label === 'PASS' ? green : red)(label)}  ${headline}`,
+    ...(cells.length === 0 ? [] : ['', table.replaceAll(/^/gm, ' '), '']),
+    ...rows.map(([name, text]) => ` ${name.padEnd(30)}${text}`),
+    '',
+  ].join('\n');
+}
+
+function listRows(
+  result: CheckResult,
+  metadata: CheckMetadata,
+  {
+    reportPath,
+    resultsDir,
+    isVerbose,
+  }: { readonly reportPath: string; readonly resultsDir: string; readonly isVerbose: boolean },
+): readonly Row[] {
+  const { unknown, notTaken, gap } = result;
   const finding = describeFinding(result, metadata);
   const faultNote = gap?.fault === undefined ? '' : `, during ${gap.fault.text}`;
   const { tested, notTested, faults, tookMs, notCovered, missingEvidence, unexpectedExits } =
     metadata;
   const durationNote = tookMs === undefined ? '' : `, in ${formatSeconds(tookMs)}`;
   const isService = metadata.recovered !== undefined;
-  const isBrief = label === 'FAIL' && !isVerbose;
+  const isBrief = verdictLabel(result, metadata) === 'FAIL' && !isVerbose;
   const unlessBrief = (text: string | undefined): string | undefined =>
     isBrief ? undefined : text;
-  const rows: readonly Row[] = [
+  return [
     ['missing evidence', missingEvidence === finding ? undefined : missingEvidence],
     ['waited for the lost writes', describeWait(metadata)],
     ...toRows('clue', metadata.clues),
@@ -255,22 +278,6 @@ export function renderVerdict(
       isService || metadata.smallest !== undefined ? join(resultsDir, 'repro.sh') : metadata.repeat,
     ],
   ];
-  const color = label === 'PASS' ? green : red;
-  const cells = formatFaultTable(parseFaultTable(metadata.faultTable));
-  const table = formatTable(cells.map((row) => row.map((cell) => escapeControls(cell)))).replaceAll(
-    /^/gm,
-    ' ',
-  );
-  return [
-    `${color(label)}  ${headline}`,
-    ...(cells.length === 0 ? [] : ['', table, '']),
-    ...rows.flatMap(([name, text]) =>
-      text === undefined || (metadata.probes !== undefined && dataRows.includes(name))
-        ? []
-        : [` ${name.padEnd(30)}${text}`],
-    ),
-    '',
-  ].join('\n');
 }
 
 const lostWritesRow = 'acknowledged writes lost';
@@ -327,9 +334,9 @@ function describePass(result: CheckResult, metadata: CheckMetadata): string {
     ...(metadata.manualRecoveries === undefined ? [] : ['the service needed the recovery command']),
     ...(String(faults).startsWith('none')
       ? ['no fault was injected']
-      : untouchedServices === undefined
+      : typeof untouchedServices !== 'string'
         ? []
-        : [`no fault hit ${String(untouchedServices).replaceAll(' ', ' or ')}`]),
+        : [`no fault hit ${untouchedServices.replaceAll(' ', ' or ')}`]),
     ...(String(notCovered).includes(tooShortReason) ? ['some faults need a longer --time'] : []),
     ...(watches?.kind === 'skipped' ? ['watches were not checked'] : []),
     ...(locks?.kind === 'skipped' ? ['locks were not checked'] : []),

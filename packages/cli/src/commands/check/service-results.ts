@@ -39,8 +39,7 @@ export function toServiceMetadata(
     ...(situations.length > 0 && { situations: situations.join(', ') }),
     ...(failedRound !== undefined && { failedRound }),
     ...(suspectedRounds !== undefined && { suspectedRounds }),
-    ...(run.result.lost.length > 0 &&
-      history.set !== undefined && { waitedMs: run.lateWriteMs ?? 0 }),
+    ...(run.result.lost.length > 0 && history.set !== undefined && { waitedMs: run.lateWriteMs }),
     ...(stalledWrites !== undefined && { stalledWrites }),
     ...(untouchedServices.length > 0 && { untouchedServices: untouchedServices.join(' ') }),
     ...(project && { faultTable: JSON.stringify(project.table) }),

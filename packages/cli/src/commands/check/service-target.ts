@@ -43,14 +43,13 @@ export async function createServiceTarget(
     if (flags.quiet !== true) printNotice(context, text);
   };
   const { recoveryCommand } = flags;
-  if (recoveryCommand?.trim() === '') throw new UsageError('--recovery-command must not be empty');
-  if (recoveryCommand !== undefined)
-    requireRecoveryScript({ command: recoveryCommand, cwd, environment });
+  if (recoveryCommand !== undefined) validateRecoveryCommand(recoveryCommand, context);
   const { probes } = params;
+  const hasClient = probes.length === 0;
   const log = openClientLog(join(dir, 'client.log'));
   const client = { command: flags.client ?? '', cwd, environment, log };
-  const trial = probes.length === 0 ? await startClientTrial(client, signal) : undefined;
-  const runCheck = probes.length === 0 ? runServiceCheck : runProbeCheck;
+  const trial = hasClient ? await startClientTrial(client, signal) : undefined;
+  const runCheck = hasClient ? runServiceCheck : runProbeCheck;
   const host = await openServiceHost(flags, probes, context, progress.on).catch(
     async (error: unknown) => {
       await trial?.[Symbol.asyncDispose]();
@@ -85,32 +84,25 @@ export async function createServiceTarget(
       await close();
       throw error;
     });
-  const { unit, nodesByUnit } = service.layout;
   // Naming all services of a Compose project would change the nodes that the client gets.
   const isDefault = flags.unit === undefined && host.cluster.plan.compose !== undefined;
-  const units = isDefault ? undefined : Object.keys(nodesByUnit).join(',');
+  const units = isDefault ? undefined : Object.keys(service.layout.nodesByUnit).join(',');
   const writeLogs = (runDir: string) => saveUnitLogs(runDir, host, service, context);
+  const replayOptions = [...formatServiceOptions(params, units, flags), ...host.arguments];
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
-    ...run,
-    parts: [run],
-    lacksEvidence: describeMissingEvidence(run) !== undefined,
-    shortRecoveryMs: recover === undefined ? run.shortRecoveryMs : undefined,
+    ...toServiceOutcome(run, { ...params, unit: service.layout.unit }),
+    // A shorter wait would run the recovery command for a service that is only slow.
+    ...(recover && { shortRecoveryMs: undefined }),
     clusterFile: host.clusterFile,
     composeProfiles: environment['COMPOSE_PROFILES'],
-    metadata: toServiceMetadata(run, { ...options, unit, probes: probes.map(formatProbe) }),
-    replayCommand: [
-      'corral check run',
-      ...formatServiceOptions(options, units, flags),
-      ...host.arguments,
-    ].join(' '),
+    replayCommand: ['corral check run', ...replayOptions].join(' '),
   });
   const { recreate } = host;
   const rerunClient = { ...client, log: openClientLog(join(dir, 'reruns.log')) };
   return {
     async run() {
-      if (probes.length === 0) requireAddresses(service, host);
-      if (host.cluster.plan.compose !== undefined)
-        announce(describeTargets(service, probes.length === 0));
+      if (hasClient) requireAddresses(service, host);
+      if (host.cluster.plan.compose !== undefined) announce(describeTargets(service, hasClient));
       announce(`seed ${params.seed}`);
       const run = await runCheck(service, options).catch(async (error: unknown) => {
         progress.close();
@@ -140,6 +132,20 @@ export async function createServiceTarget(
       }),
     writeLogs,
     close,
+  };
+}
+
+function validateRecoveryCommand(command: string, { folder: cwd, environment }: Context): void {
+  if (command.trim() === '') throw new UsageError('--recovery-command must not be empty');
+  requireRecoveryScript({ command, cwd, environment });
+}
+
+function toServiceOutcome(run: ServiceRun, params: ServiceParams & { readonly unit: string }) {
+  return {
+    ...run,
+    parts: [run],
+    lacksEvidence: describeMissingEvidence(run) !== undefined,
+    metadata: toServiceMetadata(run, { ...params, probes: params.probes.map(formatProbe) }),
   };
 }
 

@@ -8,6 +8,9 @@ import { evaluateHistory } from '../check/verdict.js';
 import type { CheckResult } from '../check/verdict.js';
 import type { EvaluatedRun } from '../engine/reruns.js';
 import { isAcknowledgedWrite } from '../engine/traffic.js';
+import { shortHistoryMax } from '../engine/verification-budget.js';
+import { finalConfirmationMs } from '../workload/final-set.js';
+import { confirmationMs } from '../workload/set-anomalies.js';
 import type { Service } from './project.js';
 import type { FaultRun } from './run-faults.js';
 
@@ -17,6 +20,15 @@ export type Evaluation = Pick<EvaluatedRun, 'anomalies' | 'anomalyAt'> & {
   /** The time 0 of `history`, in the time of `periods`. */
   readonly historyOrigin: number;
   readonly result: CheckResult;
+};
+
+export type AnomalyDetails = Pick<EvaluatedRun, 'anomalyAt' | 'isLastRoundSuspected'> & {
+  /** How long no missing write had arrived when the check gave up on the lost ones. */
+  readonly lateWriteMs: number;
+  /** The number of acknowledged writes at the end, if none of them became readable although no fault was active. */
+  readonly stalledWrites: number | undefined;
+  /** A wait that is probably long enough for the reruns of a project's failure, if it is shorter than this run's. */
+  readonly shortRecoveryMs: number | undefined;
 };
 
 type Anomaly = NonNullable<SetVerdict['anomalies']>[number] | 'not-linearizable' | 'not-recovered';
@@ -75,8 +87,29 @@ export function withoutNodes(history: History): History {
   };
 }
 
+/** `recoveryMs` is the wait that the run has used, which is shorter than the full one in some reruns. */
+export function explainAnomaly(
+  run: FaultRun & Evaluation,
+  { recoveryMs, fullRecoveryMs }: { readonly recoveryMs: number; readonly fullRecoveryMs: number },
+): AnomalyDetails {
+  const { hasAnomaly, runError, history } = run;
+  const isProject = run.project !== undefined;
+  const isEachRoundVerified = isProject
+    ? run.isAnomalyNew
+    : history.operations.length <= shortHistoryMax;
+  return {
+    // If every round was verified, the search for the smallest schedule starts with the last.
+    anomalyAt: hasAnomaly && isEachRoundVerified ? undefined : run.anomalyAt,
+    isLastRoundSuspected:
+      isProject && isEachRoundVerified && (hasAnomaly || runError !== undefined),
+    lateWriteMs: isProject ? recoveryMs : hasAnomaly ? confirmationMs : finalConfirmationMs,
+    stalledWrites: countStalledWrites(run, run.healedAt),
+    shortRecoveryMs: isProject ? findShortRecoveryMs(run, fullRecoveryMs) : undefined,
+  };
+}
+
 /** Counts the last acknowledged writes if all of them are lost, and enough were sent after the last fault. */
-export function countStalledWrites(
+function countStalledWrites(
   { history, historyOrigin, result }: Evaluation,
   healedAt: number,
 ): number | undefined {
@@ -88,7 +121,7 @@ export function countStalledWrites(
 }
 
 /** Returns twice the longest recovery so far, if the failure has taken a wait that is much longer than that. */
-export function findShortRecoveryMs(
+function findShortRecoveryMs(
   {
     anomalies,
     runError,

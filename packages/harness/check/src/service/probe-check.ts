@@ -9,7 +9,7 @@ import { hold } from '../engine/waits.js';
 import { callService } from '../workload/service-calls.js';
 import type { CallContext } from '../workload/service-calls.js';
 import { defaultTimeoutMs } from '../workload/service-options.js';
-import { evaluate, findShortRecoveryMs, withServiceLanes } from './evaluate-run.js';
+import { evaluate, explainAnomaly, withServiceLanes } from './evaluate-run.js';
 import { StatusError, sendProbe } from './http-probe.js';
 import type { HttpProbe } from './http-probe.js';
 import { markIndependentServices } from './probe-dependencies.js';
@@ -95,8 +95,7 @@ export async function runProbeCheck(
     project: run.project && markIndependentServices(run.project, layout),
     notCovered: run.notCovered.map(reword),
     trafficGaps: run.trafficGaps.map((gap) => ({ ...gap, reason: reword(gap.reason) })),
-    shortRecoveryMs: findShortRecoveryMs({ ...run, ...evaluation }, withinMs),
-    isLastRoundSuspected: true,
+    ...explainAnomaly({ ...run, ...evaluation }, { recoveryMs, fullRecoveryMs: withinMs }),
     silentNodes: [],
     tookMs: systemClock.now() - startedAt,
     clientCrashes: 0,

@@ -2,17 +2,13 @@
 import type { History } from '@corral/history-checker';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { startStep } from '../engine/progress.js';
-import type { EvaluatedRun } from '../engine/reruns.js';
 import { asClusterError } from '../engine/runner.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
-import { shortHistoryMax } from '../engine/verification-budget.js';
 import { hold } from '../engine/waits.js';
-import { finalConfirmationMs } from '../workload/final-set.js';
 import { ContractError } from '../workload/service-calls.js';
 import { defaultTimeoutMs } from '../workload/service-options.js';
 import type { ClientOptions } from '../workload/service-options.js';
 import type { ServiceWorkload } from '../workload/service-workload.js';
-import { confirmationMs } from '../workload/set-anomalies.js';
 import { hasUnknownRead } from '../workload/set-reader.js';
 import { ClientErrors } from './client-errors.js';
 import { ClientPool } from './client-pool.js';
@@ -22,19 +18,19 @@ import type { ClientTrial } from './client-trial.js';
 import { copiesGap, prepareWorkload } from './client-workload.js';
 import type { ClientWorkload, ServiceWorkloadName } from './client-workload.js';
 import {
-  countStalledWrites,
   evaluate,
-  findShortRecoveryMs,
+  explainAnomaly,
   listSilentNodes,
   withServiceLanes,
   withoutNodes,
 } from './evaluate-run.js';
-import type { Evaluation } from './evaluate-run.js';
+import type { AnomalyDetails, Evaluation } from './evaluate-run.js';
 import { withRecoveryCommand } from './manual-recovery.js';
 import { waitForWrites } from './overtime.js';
 import { ProblemMonitor } from './problem-monitor.js';
 import type { UnitFailure } from './problem-monitor.js';
 import { hasSeveralServices } from './project.js';
+import type { ServiceLayout } from './project.js';
 import { prepareFaults } from './run-faults.js';
 import type { FaultRun, PreparedOptions } from './run-faults.js';
 import type { FaultableService } from './service-target.js';
@@ -73,15 +69,9 @@ export type ServiceCheckOptions = PreparedOptions &
 
 export type ServiceRun = FaultRun &
   Evaluation &
-  Pick<EvaluatedRun, 'isLastRoundSuspected'> & {
+  AnomalyDetails & {
     /** The nodes through which no request has succeeded since the last fault. They may be replicas, or down. */
     readonly silentNodes: readonly string[];
-    /** How long no missing write had arrived when the check gave up on the lost ones. */
-    readonly lateWriteMs?: number;
-    /** The number of acknowledged writes at the end, if none of them became readable although no fault was active. */
-    readonly stalledWrites?: number | undefined;
-    /** A wait that is probably long enough for the reruns of a project's failure, if it is shorter than this run's. */
-    readonly shortRecoveryMs: number | undefined;
     readonly tookMs: number;
     readonly clientCrashes: number;
     readonly warnings?: readonly string[] | undefined;
@@ -96,7 +86,7 @@ export async function runServiceCheck(
   options: ServiceCheckOptions,
 ): Promise<ServiceRun> {
   const { clients, trial, recoveryMs: withinMs = recoveryTimeoutMs } = options;
-  const { unit, clientNodes: nodes } = service.layout;
+  const { clientNodes: nodes } = service.layout;
   await using pool = new ClientPool(options.client, service.addresses, {
     clientsPerNode: Math.ceil(clients / nodes.length),
     firstStartMs: withinMs / 2,
@@ -118,11 +108,7 @@ export async function runServiceCheck(
   const watchRecovery = (): Disposable => monitor.watchRecovery();
   let startedAt = 0;
   const onReady = (writers: readonly string[] = [], primaries: readonly string[]): void => {
-    const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
-    const isPrimaryShown =
-      !isProject || (primaries.length > 0 && service.layout.targets.length > 1);
-    const roles = isPrimaryShown ? ` · ${describePrimaries(primaries)}` : '';
-    setup.finish(`${isProject ? 'the application' : unit} accepts writes${via}${roles}`);
+    setup.finish(describeBaseline(service.layout, writers, primaries));
     monitor.ignoreCurrentErrors();
     startedAt = systemClock.now();
   };
@@ -151,6 +137,36 @@ export async function runServiceCheck(
 
   const faultRun = await runFaults([workload], started.hasNoPrimary);
   const tookMs = systemClock.now() - startedAt;
+  const run = await finishRun(faultRun, workload, service.layout, pool, {
+    ...options,
+    withinMs,
+    signal,
+    watchRecovery,
+  });
+  return {
+    ...run,
+    ...explainAnomaly(run, { recoveryMs, fullRecoveryMs: withinMs }),
+    // A client that talks to a gateway has no nodes whose copies it could read.
+    notCovered: [
+      ...faultRun.notCovered,
+      ...started.notCovered.filter((gap) => faultRun.usesNodes || !gap.startsWith(copiesGap)),
+    ],
+    tookMs,
+    clientCrashes: pool.crashes,
+    warnings: service.listWarnings?.(),
+  };
+}
+
+/** Makes the final read, and evaluates the history. */
+async function finishRun(
+  faultRun: FaultRun,
+  workload: ServiceWorkload,
+  layout: ServiceLayout,
+  pool: ClientPool,
+  options: ServiceCheckOptions & { readonly withinMs: number; readonly signal: AbortSignal },
+): Promise<FaultRun & Evaluation & Pick<ServiceRun, 'silentNodes'>> {
+  const { withinMs, signal, watchRecovery } = options;
+  const isProject = faultRun.project !== undefined;
   const slowness = faultRun.runError && describeSlowness();
 
   // Report no new step after a failed round, because the progress output shows the last step as the failed
@@ -159,9 +175,8 @@ export async function runServiceCheck(
   readStep?.update('waiting for the client to read all data');
   const manualRecoveries = [...faultRun.manualRecoveries];
   const stop = async (): Promise<History> => {
-    // Writes that wait in a queue for a service that is down are not lost, so a read could only mislead.
-    if (!isProject || faultRun.runError?.code !== 'E_TIMEOUT')
-      return workload.stop(withinMs, signal);
+    // Writes that wait in a queue for a service that may be down are not lost, so a read could only mislead.
+    if (!isProject || faultRun.runError === undefined) return workload.stop(withinMs, signal);
     await workload.halt();
     return workload.history;
   };
@@ -185,7 +200,7 @@ export async function runServiceCheck(
       );
   const history = faultRun.usesNodes ? workload.history : withoutNodes(workload.history);
   const evaluation = evaluate(
-    isProject ? withServiceLanes(history, service.layout.services) : history,
+    isProject ? withServiceLanes(history, layout.services) : history,
     runError,
   );
   const readText = `after ${workload.counts.acknowledged} acknowledged writes`;
@@ -194,42 +209,12 @@ export async function runServiceCheck(
   else if (readError === undefined) readStep?.finish(readText);
   else if (evaluation.anomalies.length === 0 && !signal.aborted)
     readStep?.finish(readText, 'inconclusive');
-  return {
-    ...faultRun,
-    manualRecoveries,
-    silentNodes:
-      violation !== undefined ||
-      !faultRun.usesNodes ||
-      (faultRun.hasAnomaly && faultRun.isRecovered)
-        ? []
-        : listSilentNodes(workload.history, nodes, faultRun.healedAt),
-    ...evaluation,
-    // If every round was verified, the search for the smallest schedule starts with the last.
-    ...(faultRun.hasAnomaly &&
-      (isProject ? faultRun.isAnomalyNew : workload.counts.operations <= shortHistoryMax) && {
-        anomalyAt: undefined,
-      }),
-    lateWriteMs: isProject
-      ? recoveryMs
-      : faultRun.hasAnomaly
-        ? confirmationMs
-        : finalConfirmationMs,
-    shortRecoveryMs: isProject
-      ? findShortRecoveryMs({ ...faultRun, ...evaluation, runError }, withinMs)
-      : undefined,
-    isLastRoundSuspected:
-      isProject && faultRun.isAnomalyNew && (faultRun.hasAnomaly || !!faultRun.runError),
-    stalledWrites: countStalledWrites(evaluation, faultRun.healedAt),
-    runError,
-    // A client that talks to a gateway has no nodes whose copies it could read.
-    notCovered: [
-      ...faultRun.notCovered,
-      ...started.notCovered.filter((gap) => faultRun.usesNodes || !gap.startsWith(copiesGap)),
-    ],
-    tookMs,
-    clientCrashes: pool.crashes,
-    warnings: service.listWarnings?.(),
-  };
+  const hasSilence =
+    violation === undefined && faultRun.usesNodes && !(faultRun.hasAnomaly && faultRun.isRecovered);
+  const silentNodes = hasSilence
+    ? listSilentNodes(history, layout.clientNodes, faultRun.healedAt)
+    : [];
+  return { ...faultRun, ...evaluation, manualRecoveries, silentNodes, runError };
 }
 
 /** Sets the service up, and resolves when the workload's first write has been acknowledged. */
@@ -293,9 +278,17 @@ async function startWorkload(
   }
 }
 
-function describePrimaries(primaries: readonly string[]): string {
-  if (primaries.length === 0) return 'no primary is known';
-  return `${primaries.length === 1 ? 'primary' : 'primaries'} ${primaries.join(' ')}`;
+function describeBaseline(
+  layout: ServiceLayout,
+  writers: readonly string[],
+  primaries: readonly string[],
+): string {
+  const isProject = hasSeveralServices(layout);
+  const via = writers.length === 0 ? '' : ` via ${writers.join(' ')}`;
+  const text = `${isProject ? 'the application' : layout.unit} accepts writes${via}`;
+  if (isProject && (primaries.length === 0 || layout.targets.length === 1)) return text;
+  if (primaries.length === 0) return `${text} · no primary is known`;
+  return `${text} · ${primaries.length === 1 ? 'primary' : 'primaries'} ${primaries.join(' ')}`;
 }
 
 /** A mistake of the client is not a verdict on the service. */

@@ -64,7 +64,7 @@ export async function openService(
   for (const { node, port } of plan.publishedPorts ?? [])
     (addresses[node] ??= {})[port] = requirePublishedAddress(plan, node, port).address;
   const logs = new ServiceLogs(cluster, layout, options.environment ?? {});
-  const states = plan.compose && new ComposeStates(cluster, layout);
+  const states = plan.compose && new ComposeStates(cluster, layout, logs);
   const recovery: Pick<CheckedService, 'inject' | 'heal' | 'restoreUnit' | 'startRound'> = states
     ? new ComposeRecovery(cluster, states, logs, options.signal)
     : new UnitRecovery(cluster, layout, options.signal);

@@ -10,23 +10,17 @@ import type { ServiceLogs } from './service-logs.js';
 export function guardComposeService(
   cluster: Pick<HostCluster, 'plan'>,
   service: CheckedService,
-  states: Pick<ComposeStates, 'inspect' | 'listJobs' | 'listDataNodes' | 'getContainer'>,
-  logs: Pick<ServiceLogs, 'describeExit' | 'listErrors'>,
+  states: ComposeStates,
+  logs: ServiceLogs,
 ): CheckedService {
   /** The remedy for each node on which a fault has missed files. */
   const remedies = new Map<string, string>();
-  /** The jobs that had completed before the first fault, so that no fault can have caused their exits. */
-  let earlyJobs: readonly string[] | undefined;
-  let jobs: readonly string[] = [];
-  const listJobs = async (): Promise<readonly string[]> => (jobs = await states.listJobs());
-  const listLateJobs = (): readonly string[] =>
-    jobs.filter((node) => earlyJobs?.includes(node) === false);
   return {
     ...service,
-    listJobs,
+    listJobs: () => states.listJobs(),
     listDataNodes: () => states.listDataNodes(),
     async inject(spec, options) {
-      earlyJobs ??= await listJobs();
+      await states.expectFault();
       return service.inject(spec, {
         ...options,
         onReach(reach) {
@@ -39,13 +33,13 @@ export function guardComposeService(
       });
     },
     async findClues(since, hitNodes) {
-      await listJobs();
+      await states.listJobs();
       const unhealthy = [...(await states.inspect())].filter(
         ([, { health }]) => health === 'unhealthy',
       );
       return [
         ...(await Promise.all(
-          listLateJobs().map((node) => logs.describeExit(node, states.getContainer(node).unit)),
+          states.lateJobs.map((node) => logs.describeExit(node, states.getContainer(node).unit)),
         )),
         ...unhealthy.map(([node]) => `${node} is unhealthy`),
         ...(await logs.listErrors(since, hitNodes)),
@@ -53,7 +47,7 @@ export function guardComposeService(
     },
     listWarnings: () => [
       ...toWarning(
-        listLateJobs(),
+        states.lateJobs,
         'exited with code 0 after the first fault, and got no more faults as a job; if it must keep running, give it a "restart" policy',
       ),
       ...toWarning(
@@ -61,7 +55,7 @@ export function guardComposeService(
         `power losses and disk faults did not cover the files outside volumes; ${[...remedies.values()][0]}`,
       ),
       ...toWarning(
-        listSimilarNodes(service, states).filter((node) => !jobs.includes(node)),
+        listSimilarNodes(service, states).filter((node) => !states.isJob(node)),
         'not among the targets, despite the same image; name every service that holds the data with --unit',
       ),
       ...(cluster.plan.compose?.warnings ?? []),
@@ -72,7 +66,7 @@ export function guardComposeService(
 /** The user's choice of the targets may have missed a replica that starts with another command. */
 function listSimilarNodes(
   { layout: { targets, services } }: CheckedService,
-  states: Pick<ComposeStates, 'getContainer'>,
+  states: ComposeStates,
 ): readonly string[] {
   const images = targets.map((node) => states.getContainer(node).image);
   return listNodes(services).filter(

@@ -100,11 +100,11 @@ export class ComposeRecovery implements Pick<
       const { state } = (await this.#states.inspect()).get(node) ?? {};
       if (state === 'running' && !this.#unconfirmed.has(node)) return undefined;
       const isLastAttempt = systemClock.now() >= deadline;
-      if (state === 'completed') {
+      if (state === 'completed' && !(await this.#states.isFaultExit(node))) {
         if ((await this.#states.listJobs()).includes(node)) return undefined;
         // The other replicas of a job may take longer to complete.
         if (isLastAttempt) return this.#logs.describeExit(node, unit);
-      } else if (state === 'failed' || state === 'stopped') {
+      } else if (state === 'failed' || state === 'stopped' || state === 'completed') {
         if (!this.#stopped.has(node))
           throw new ServiceDownError(node, await this.#logs.describeExit(node, unit));
         // The container may have failed because another one was not back yet.

@@ -6,6 +6,7 @@ import type { ComposeContainer } from '../../model/plan/compose-plan.js';
 import { composeDiskMarker } from '../../model/plan/compose-plan.js';
 import type { NodeStatus, UserUnit } from '../../model/status/status.js';
 import type { HostCluster } from './service-cluster.js';
+import type { ServiceLogs } from './service-logs.js';
 
 /** Prints the first file below the paths in the arguments that has changed since the container was created. */
 const findDataScript = `find "$@" -type f -cnewer ${composeDiskMarker} -print -quit`;
@@ -13,11 +14,16 @@ const findDataScript = `find "$@" -type f -cnewer ${composeDiskMarker} -print -q
 export class ComposeStates {
   readonly #cluster: HostCluster;
   readonly #layout: ServiceLayout;
+  readonly #logs: ServiceLogs;
+  readonly #jobs = new Set<string>();
+  /** The jobs that had completed before the first fault. Undefined until that fault. */
+  #earlyJobs: readonly string[] | undefined;
   readonly #dataNodes = new Set<string>();
   /** The query in progress. It runs a command on every node, so concurrent callers share it. */
   #query: Promise<readonly NodeStatus[]> | undefined;
 
-  constructor(cluster: HostCluster, layout: ServiceLayout) {
+  constructor(cluster: HostCluster, layout: ServiceLayout, logs: ServiceLogs) {
+    this.#logs = logs;
     this.#cluster = cluster;
     this.#layout = layout;
   }
@@ -47,13 +53,35 @@ export class ComposeStates {
     );
   }
 
+  /** The jobs that were seen to complete after the first fault. */
+  get lateJobs(): readonly string[] {
+    return [...this.#jobs].filter((node) => this.#earlyJobs?.includes(node) === false);
+  }
+
+  isJob(node: string): boolean {
+    return this.#jobs.has(node);
+  }
+
+  /** Call this before each fault. */
+  async expectFault(): Promise<void> {
+    this.#earlyJobs ??= await this.listJobs();
+  }
+
   /** A replica that has completed beside a running one of the same service is not a job. */
   async listJobs(): Promise<readonly string[]> {
     const states = await this.inspect();
-    return listFamilies(this.#layout.services)
-      .map(listNodes)
-      .filter((nodes) => nodes.every((node) => states.get(node)?.state === 'completed'))
-      .flat();
+    for (const nodes of listFamilies(this.#layout.services).map(listNodes)) {
+      if (!nodes.every((node) => states.get(node)?.state === 'completed')) continue;
+      if ((await Promise.all(nodes.map((node) => this.isFaultExit(node)))).includes(true)) continue;
+      for (const node of nodes) this.#jobs.add(node);
+    }
+    return [...this.#jobs];
+  }
+
+  /** Whether the log of a container that has exited with 0 shows that a fault has caused that. */
+  async isFaultExit(node: string): Promise<boolean> {
+    if (this.#earlyJobs === undefined || this.#jobs.has(node)) return false;
+    return this.#logs.endsWithConnectionError(node, this.getContainer(node).unit);
   }
 
   async listDataNodes(): Promise<readonly string[]> {

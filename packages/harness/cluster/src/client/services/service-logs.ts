@@ -31,13 +31,20 @@ export class ServiceLogs {
       /Main process exited|Deactivated successfully/.test(line),
     );
     const code = /status=(\d+)/.exec(status ?? '')?.[1] ?? 0;
-    const output = lines
-      .filter((line) => !systemdPattern.test(line))
-      .map((line) => line.replace(prefixPattern, ''));
-    const log = escapeControls(summarizeError(output.join('\n')));
+    const log = escapeControls(summarizeError(toOutput(lines).join('\n')));
     return (
       `${node} exited with code ${code} and stays down, because no "restart" policy starts it again; ` +
       (log === '' ? 'its log is empty' : `its log ends with: ${log}`)
+    );
+  }
+
+  async endsWithConnectionError(node: string, unit: string): Promise<boolean> {
+    const lines = await (await this.#access(node)).lastLines(unit, exitLogLines);
+    // The frames of a stack trace are indented.
+    const line = toOutput(lines).findLast((text) => /^\w/.test(text)) ?? '';
+    return (
+      /conn|socket|broken pipe/i.test(line) &&
+      (errorPattern.test(line) || /lost|unexpected|reset|terminated/i.test(line))
     );
   }
 
@@ -80,4 +87,11 @@ export class ServiceLogs {
 
 function newestFirst<T extends { readonly time: string }>(lines: readonly T[]): readonly T[] {
   return lines.toSorted((a, b) => b.time.localeCompare(a.time));
+}
+
+/** Returns what the unit's own programs have printed. */
+function toOutput(lines: readonly string[]): readonly string[] {
+  return lines
+    .filter((line) => !systemdPattern.test(line))
+    .map((line) => line.replace(prefixPattern, ''));
 }

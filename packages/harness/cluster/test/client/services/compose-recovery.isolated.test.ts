@@ -43,9 +43,9 @@ async function openProject() {
     userUnits: [{ name: `${name}.service`, state: 'running', health: 'healthy' }],
   }));
   const unitOf = (node: string) => nodes.find(({ name }) => name === node)!.userUnits[0]!;
-  const start = (node: string, event: string): void => {
+  const start = (node: string, event: string) => {
     events.push(`${event} ${node} at ${clock.now() / 1_000}`);
-    Object.assign(unitOf(node), { state: 'running', health: 'starting' });
+    return Object.assign(unitOf(node), { state: 'running', health: 'starting' });
   };
   const readLog = (node: string) =>
     (logs[node] ?? []).map((line) => `2999-01-01T00:00:00Z ${line}`);
@@ -189,6 +189,28 @@ it('regards a container that has completed as a job, unless another replica stil
   ]);
   expect(events).toEqual([]);
 });
+
+it.for([
+  ['Error: connect ECONNREFUSED', true, false],
+  ['Error: connect ECONNREFUSED', false, true],
+  ['done with 0 errors', true, true],
+  ['closing the connection', true, true],
+] as const)(
+  'if a container exits with 0 after "%s", and a fault before is %s, its being a job is %s',
+  async ([line, hasFault, isJob]) => {
+    const { service, inject, logs, unitOf } = await openProject();
+    if (hasFault) await inject({ kind: 'pause', node: 'db' });
+    logs['seed'] = [`seed[1]: ${line}`, 'seed[1]:     at main.js'];
+    unitOf('seed').state = 'completed';
+
+    const problem = await service.restoreUnit('seed', 60_000).catch(String);
+
+    expect(await service.listJobs?.()).toEqual(isJob ? ['seed'] : []);
+    expect(problem).toEqual(
+      isJob ? undefined : expect.stringContaining('seed exited with code 0 and stays down'),
+    );
+  },
+);
 
 it('points to an unhealthy service, and to the last error of each service that no fault has hit', async () => {
   const { service, logs, unitOf } = await openProject();
