@@ -12,7 +12,7 @@ import type { History, HistoryFile, HistoryMetadata } from '@corral/history-chec
 import { renderProbes } from '@corral/history-checker/internal';
 import { ClusterError, errorMessage, tryOrUndefined } from '@corral/kit';
 import { makeDirs } from '@corral/kit/internal';
-import { formatFaultTable, parseFaultTable } from '../service/fault-table.js';
+import { formatFaultTable, parseFaultTable } from './fault-table.js';
 import { readLines } from './lines.js';
 import { getCheckStatuses } from './verdict.js';
 import type { CheckResult } from './verdict.js';

@@ -30,4 +30,4 @@ export type { ShrinkResult } from '../engine/shrink.js';
 export { compactHistory } from '../check/sequences/compaction.js';
 export { installSnapshotUnderWatch } from '../check/sequences/snapshot-install.js';
 export { compareMemberState, writeLongLivedState } from '../check/member-state.js';
-export { formatFaultTable, parseFaultTable } from '../service/fault-table.js';
+export { formatFaultTable, parseFaultTable } from '../check/fault-table.js';

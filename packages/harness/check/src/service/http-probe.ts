@@ -1,6 +1,5 @@
 // Sends the GET requests of a probe to the published address of a node.
-import { request as requestHttp } from 'node:http';
-import { request as requestHttps } from 'node:https';
+import { request } from 'node:http';
 import { ClusterError, errorMessage, escapeControls } from '@corral/kit';
 
 export type HttpProbe = {
@@ -26,14 +25,18 @@ const quotedLengthMax = 160;
 /** Throws `ClusterError` E_USAGE. */
 export function parseProbe(text: string): HttpProbe {
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url === undefined || !['http:', 'https:'].includes(url.protocol))
-    throw new ClusterError('E_USAGE', `--probe needs an HTTP URL, not "${text}"`, {
-      remedies: ["name a service and its container's port, as in --probe http://web:8080/orders"],
-    });
+  if (url?.protocol !== 'http:')
+    throw new ClusterError(
+      'E_USAGE',
+      `--probe needs a URL that starts with http://, not "${text}"`,
+      {
+        remedies: ["name a service and its container's port, as in --probe http://web:8080/orders"],
+      },
+    );
   return {
     url,
     host: url.hostname,
-    port: Number(url.port || (url.protocol === 'http:' ? 80 : 443)),
+    port: Number(url.port || 80),
   };
 }
 
@@ -49,14 +52,11 @@ export function formatProbe({ url }: HttpProbe): string {
 export function sendProbe(probe: HttpProbe, address: string, signal: AbortSignal): Promise<void> {
   const { url } = probe;
   const [hostname, port] = address.split(':');
-  const send = url.protocol === 'http:' ? requestHttp : requestHttps;
-  // A test cluster's certificate is rarely signed by an authority that the host knows.
-  const tls = { servername: url.hostname, rejectUnauthorized: false };
   return new Promise((resolve, reject) => {
     const prefix = `GET ${formatProbe(probe)}`;
     const fail = (error: unknown): void => reject(new Error(`${prefix}: ${errorMessage(error)}`));
-    const options = { hostname, port, headers: { host: url.host }, agent: false, signal, ...tls };
-    const request = send(url, options, (response) => {
+    const options = { hostname, port, headers: { host: url.host }, agent: false, signal };
+    const outgoing = request(url, options, (response) => {
       const { statusCode = 0 } = response;
       let body = '';
       response.setEncoding('utf8').on('error', fail);
@@ -68,7 +68,7 @@ export function sendProbe(probe: HttpProbe, address: string, signal: AbortSignal
         else reject(new StatusError(statusCode, `${prefix}: status ${statusCode}${quote(body)}`));
       });
     });
-    request.on('error', fail).end();
+    outgoing.on('error', fail).end();
   });
 }
 

@@ -56,8 +56,8 @@ describe('a probe', () => {
     await expect(sendProbe(parseProbe('http://web'), address, signal)).rejects.toThrow(message);
   });
 
-  it.for(['web:8080/orders', 'ftp://web', ''])('cannot be "%s"', (text) => {
-    expect(() => parseProbe(text)).toThrow('--probe needs an HTTP URL');
+  it.for(['web:8080/orders', 'https://web', ''])('cannot be "%s"', (text) => {
+    expect(() => parseProbe(text)).toThrow('starts with http://');
   });
 });
 
@@ -103,7 +103,10 @@ describe('a check with probes', { timeout: 60_000 }, () => {
     return runProbeCheck(service, {
       probes: ['http://web/health', 'http://web/orders'].map(parseProbe),
       schedule: { version: 1, rounds },
-      ...{ seed: 1, forMs: 1, clients: 2, rate: 100 },
+      seed: 1,
+      forMs: 1,
+      clients: 2,
+      rate: 100,
       ...options,
     });
   }

@@ -63,7 +63,10 @@ describe('a correct application', () => {
         `${name} pause for 5 s`,
         `${name} power-loss`,
       ]),
-      ...['api-1 crash', 'api-2 pause for 5 s', 'api crash', 'api pause for 5 s'],
+      'api-1 crash',
+      'api-2 pause for 5 s',
+      'api crash',
+      'api pause for 5 s',
       ...[
         'worker crash',
         'worker pause for 5 s',

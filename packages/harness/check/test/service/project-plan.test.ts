@@ -72,8 +72,11 @@ describe('the failures of single services', () => {
     const layout = toProjectLayout(['a1:a', 'a2:a', 'a3:a', 'b'], ['a1', 'a2', 'a3']);
 
     expect(describeSingles(layout)).toEqual([
-      ...['kill-unit a1', 'pause a2', 'kill-unit a3'],
-      ...['kill-unit a1,a2,a3', 'pause a1,a2,a3'],
+      'kill-unit a1',
+      'pause a2',
+      'kill-unit a3',
+      'kill-unit a1,a2,a3',
+      'pause a1,a2,a3',
     ]);
   });
 
@@ -85,8 +88,11 @@ describe('the failures of single services', () => {
         ['kill-unit', 'power-loss'],
       ),
     ).toEqual([
-      ...['kill-unit db', 'power-loss db'],
-      ...['kill-unit web', 'kill-unit worker', 'kill-unit web,worker'],
+      'kill-unit db',
+      'power-loss db',
+      'kill-unit web',
+      'kill-unit worker',
+      'kill-unit web,worker',
     ]);
   });
 

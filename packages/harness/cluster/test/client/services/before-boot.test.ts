@@ -26,7 +26,7 @@ describe('the host of a probe', () => {
     withProbedPorts(spec, urls.map(parseProbe)).publish;
 
   it('gets its port published once on each replica', () => {
-    expect(publish(compose, 'http://Web/a', 'http://Web/b', 'https://web-1')).toEqual([
+    expect(publish(compose, 'http://Web/a', 'http://Web/b', 'http://web-1:443')).toEqual([
       'w2=8000:80',
       'w3=80',
       'w2=443',
