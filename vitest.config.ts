@@ -9,6 +9,7 @@ import { defaultServerConditions } from 'vite';
 import { defineConfig } from 'vitest/config';
 import type { TestProjectInlineConfiguration } from 'vitest/config';
 import { findPackages } from './packages/kit/src/programs/workspace-packages.js';
+import { requireOwnPackages } from './tools/build/workspace-links.js';
 import { buildBeforeTests } from './tools/testing/build-before-tests.js';
 import type { OutputGroup } from './tools/testing/build-before-tests.js';
 import { builtModulePattern, builtModulesPlugin } from './tools/testing/built-modules.js';
@@ -20,6 +21,7 @@ import './tools/testing/test-temp-dir.js';
 import { listUnselectedGlobs } from './tools/testing/test-tiers.js';
 
 const root = import.meta.dirname;
+requireOwnPackages(root);
 
 // Loading these certificates costs every Node process 40 ms at startup, and nearly all tests
 // connect only to the local machine.

@@ -18,9 +18,11 @@ import { parseArgs } from 'node:util';
 import { kit, kitCode, root } from './kit.js';
 import { lockBuild } from './lock.js';
 import { groups, outputs } from './outputs.js';
+import { requireOwnPackages } from './workspace-links.js';
 
 /** @import { Output } from './outputs.js' */
 
+requireOwnPackages(root);
 const { values: flags, positionals } = parseArgs({
   options: { 'ignore-type-errors': { type: 'boolean' } },
   allowPositionals: true,

@@ -7,8 +7,10 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { requireOwnPackages } from './workspace-links.js';
 
 const root = join(import.meta.dirname, '../..');
+requireOwnPackages(root);
 const shadowRoot = join(root, '.cache/types');
 const [directory = '.'] = process.argv.slice(2);
 const configNames =

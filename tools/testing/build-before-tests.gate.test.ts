@@ -1,7 +1,7 @@
 // Tests that vitest runs the code in the editor, with this repository's configuration in a small working tree.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, symlinkSync } from 'node:fs';
+import { cpSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SmallTree } from '../build/small-tree.js';
@@ -86,3 +86,30 @@ it('reruns the test in watch mode after every save, also after a failed build', 
   await exited;
   expect(output).toContain('1 passed, 0 failed');
 });
+
+it.for(['linked to', 'nested in'])(
+  'refuses to test, build and type-check a worktree that is %s another clone',
+  async (relation) => {
+    const first = await createTree();
+    const second = first.copySources();
+    second.remove('node_modules');
+    second.write(
+      'packages/kv-raft/test/unit.test.ts',
+      `import '@corral/raft'; import { it } from 'vitest'; it('passes', () => {});`,
+    );
+    const dir = relation === 'nested in' ? first.path('worktree') : second.dir;
+    if (dir === second.dir) symlinkSync(first.path('node_modules'), second.path('node_modules'));
+    else renameSync(second.dir, dir);
+
+    for (const args of [
+      [first.path(vitest), 'run', `--root=${dir}`, 'unit.test'],
+      [join(dir, 'tools/build/build.js')],
+      [join(dir, 'tools/build/typecheck.js')],
+    ]) {
+      const { code, output } = await first.start(args).result;
+      expect(output, args[0]).toContain(`node_modules belongs to another working tree`);
+      expect(output, args[0]).toContain('npm ci');
+      expect(code, args[0]).toBe(1);
+    }
+  },
+);
