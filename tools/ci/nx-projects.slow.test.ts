@@ -77,7 +77,7 @@ describe('the nx project graph', () => {
     const targets = Object.values(graph.nodes).flatMap(({ data }) => Object.entries(data.targets));
     const cached = targets.filter(([, { cache }]) => cache === true).map(([name]) => name);
 
-    expect(new Set(cached)).toEqual(new Set(['lint', 'typecheck']));
+    expect(new Set(cached)).toEqual(new Set(['lint']));
   });
 
   it('assigns every test file to a project', () => {
