@@ -19,7 +19,11 @@ const failedIn = (file: string) => ({
 async function createCheckedTree(): Promise<SmallTree> {
   const tree = SmallTree.create();
   tree.write('tsconfig.test.json', '{ "files": [], "references": [] }');
-  tree.edit('packages/kv-raft/src/main.ts', /$/, 'export const all: Record<string, string> = words;');
+  tree.edit(
+    'packages/kv-raft/src/main.ts',
+    /$/,
+    'export const all: Record<string, string> = words;',
+  );
   expect(await check(tree)).toEqual(passed);
   return tree;
 }

@@ -24,7 +24,9 @@ const rootConfigs = configNames.map((name) => join(root, name));
 const projects = new Map();
 for (const config of rootConfigs) writeShadowConfig(config);
 const workspaceHash = kit.hashWorkspace(root);
-const recordSavers = [...projects].flatMap(([config, include]) => invalidateIfStale(config, include));
+const recordSavers = [...projects].flatMap(([config, include]) =>
+  invalidateIfStale(config, include),
+);
 const compiler = join(root, 'node_modules/typescript/bin/tsc');
 const args = [compiler, '-b', '--checkers', '1', ...rootConfigs.map(toShadowPath)];
 const { status } = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });

@@ -14,6 +14,11 @@ import { listPackageDirs, root } from '../build/package-dirs.js';
  * @property {Readonly<Record<string, number>>} [seeds] the number of the simulator's seeds, by profile
  * @property {boolean} [needsCheck]
  * @property {readonly string[]} [failover] files in e2e/tests/failover
+ *
+ * @typedef {object} FeatureRule The tests for code that the check of etcd and the failover tests may never execute.
+ * @property {RegExp} pattern matches the path below `packages/`
+ * @property {readonly string[]} tests files of the gate or the slow tier, relative to the repository
+ * @property {readonly string[]} [checkedOn] the runtimes on which the check does execute this code. On the others, no `Rule` applies to it.
  */
 
 /**
@@ -87,6 +92,43 @@ export const rules = [
   { pattern: /^coreos\/flannel\//, failover: ['flannel', 'production'] },
 ];
 
+const commandTests = 'packages/cli/test/commands';
+const composeTest = `${commandTests}/compose.gate.test.ts`;
+const serviceTests = ['client', 'units'].map(
+  (name) => `${commandTests}/check-${name}.gate.test.ts`,
+);
+
+/** @type {readonly FeatureRule[]} */
+export const featureRules = [
+  { pattern: /^(harness\/cluster|cli)\/src\/.*\bcompose\b/, tests: [composeTest] },
+  {
+    pattern: /^harness\/cluster\/src\/.*(layer|image-sharer|removal-plan|partial-export)/,
+    tests: [`${commandTests}/shared-layers.slow.test.ts`, composeTest],
+  },
+  {
+    pattern: /^harness\/cluster\/src\/nodes\/docker\//,
+    tests: ['e2e/tests/harness/containers.gate.test.ts'],
+    checkedOn: ['docker'],
+  },
+  {
+    pattern:
+      /^harness\/check\/src\/(service\/|workload\/service-)|^cli\/src\/(commands\/check|render)\/service-/,
+    tests: [
+      'packages/harness/check/test/service/client-program.isolated.gate.test.ts',
+      ...serviceTests,
+    ],
+  },
+  {
+    pattern: /^harness\/cluster\/src\/client\/services\//,
+    tests: [...serviceTests, 'e2e/tests/harness/service-helpers.test.ts'],
+  },
+  {
+    pattern: /^harness\/check\/src\/engine\//,
+    tests: serviceTests,
+    checkedOn: ['process', 'docker'],
+  },
+];
+
 const failoverDir = 'e2e/tests/failover';
 const testScript = 'tools/testing/test.js';
 const corral = 'packages/cli/bin/corral.js';
@@ -119,7 +161,13 @@ export function makePlan(paths, { seed, runtime, jobs }) {
   const sources = codePaths
     .filter((path) => dirs.some((dir) => isIn(dir, path) && !isIn(`${dir}/test`, path)))
     .map((path) => path.slice('packages/'.length));
-  const matches = rules.filter(({ pattern }) => sources.some((path) => pattern.test(path)));
+  const features = featureRules.filter(({ pattern }) => sources.some((path) => pattern.test(path)));
+  const checkedSources = sources.filter((path) =>
+    features.every(
+      ({ pattern, checkedOn = [] }) => !pattern.test(path) || checkedOn.includes(runtime),
+    ),
+  );
+  const matches = rules.filter(({ pattern }) => checkedSources.some((path) => pattern.test(path)));
 
   const ownTests = dirs.map((dir) => `${dir}/`);
   const dependentTests = [...new Set(matches.flatMap(({ tests = [] }) => tests))]
@@ -159,6 +207,7 @@ export function makePlan(paths, { seed, runtime, jobs }) {
     steps.push({ name: 'check', args: [corral, 'check', 'run', ...options] });
   }
   addTests('failover tests', 'gate', failover);
+  addTests('feature tests', 'gate,slow', [...new Set(features.flatMap(({ tests }) => tests))]);
   if (steps.length > 0) steps.unshift({ name: 'build', args: ['tools/build/build.js'] });
 
   const otherFailover = allFailover.filter((path) => !failover.includes(path)).map(toTestName);

@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { listPackageDirs, root } from '../build/package-dirs.js';
-import { listComponentFiles, makePlan, rules } from './plan.js';
+import { listComponentFiles, makePlan, featureRules, rules } from './plan.js';
 import { formatCommand } from './run-plan.js';
 
 const options = { seed: 7, runtime: 'process', jobs: 2 };
@@ -34,6 +34,32 @@ it.each([
   ['proxy/src/forward.ts', 'failover/proxies.test.ts'],
 ])('for %s runs %s', (path, text) => {
   expect(listCommands(`packages/${path}`)).toContain(text);
+});
+
+it.each([
+  ['cluster/src/client/compose/translate.ts', 'commands/compose.gate.test.ts'],
+  ['cluster/src/daemon/controller/compose-start.ts', 'commands/compose.gate.test.ts'],
+  ['cluster/src/nodes/docker/layer-program/data-root.ts', 'commands/shared-layers.slow.test.ts'],
+  ['cluster/src/nodes/docker/images/layer-store.ts', 'commands/compose.gate.test.ts'],
+  ['cluster/src/nodes/docker/node.ts', 'harness/containers.gate.test.ts'],
+  ['check/src/service/service-check.ts', 'commands/check-client.gate.test.ts'],
+  ['cluster/src/client/services/unit-recovery.ts', 'commands/check-units.gate.test.ts'],
+])('for harness/%s runs %s in place of the steps that never execute it', (path, test) => {
+  expect(listSteps(`packages/harness/${path}`)).toEqual(['build', 'unit tests', 'feature tests']);
+  expect(listCommands(`packages/harness/${path}`)).toContain(test);
+});
+
+it('keeps the check if it executes any of the changed code', () => {
+  const composeFile = 'packages/harness/cluster/src/client/compose/translate.ts';
+  const runtimeFile = 'packages/harness/cluster/src/nodes/docker/node.ts';
+  const { steps } = makePlan([runtimeFile], { ...options, runtime: 'docker' });
+
+  for (const names of [
+    listSteps(composeFile, raftFile),
+    listSteps('packages/harness/check/src/engine/runner.ts'),
+    steps.map(({ name }) => name),
+  ])
+    expect(names).toEqual(expect.arrayContaining(['check', 'failover tests', 'feature tests']));
 });
 
 it('does not run the tests of a changed component again as those of a dependent', () => {
@@ -84,9 +110,10 @@ it('has only rules that match a source file, and whose tests exist', () => {
   const sources = listPackageDirs()
     .flatMap((dir) => listComponentFiles(dir.replace(/.*\//, '')))
     .map((path) => path.slice('packages/'.length));
-  const isOutdated = ({ pattern, tests = [] }: (typeof rules)[number]): boolean =>
+  const isOutdated = ({ pattern, tests = [] }: (typeof rules)[number], dir: string): boolean =>
     !sources.some((path) => pattern.test(path)) ||
-    tests.some((path) => !existsSync(join(root, 'packages', path)));
+    tests.some((path) => !existsSync(join(root, dir, path)));
 
-  expect(rules.filter(isOutdated)).toEqual([]);
+  expect(rules.filter((rule) => isOutdated(rule, 'packages'))).toEqual([]);
+  expect(featureRules.filter((rule) => isOutdated(rule, '.'))).toEqual([]);
 });
