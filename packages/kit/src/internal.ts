@@ -41,7 +41,7 @@ export {
   startEtcdProbe,
 } from './machine/service-status.js';
 export type { ProblemListener } from './machine/service-status.js';
-export { isAddressInUse, isAddressMissing } from './net/listener.js';
+export { isAddressInUse, isAddressMissing, retryWhileAddressInUse } from './net/listener.js';
 export {
   createNodeDialMap,
   findOutsideAddresses,

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { systemErrorCode } from '../errors/errors.js';
+import type { Clock } from '../seams/clock.js';
 
 export type ListenAddress = {
   readonly host: string;
@@ -22,6 +23,23 @@ export function isAddressMissing(error: unknown): boolean {
 export function isAddressInUse(error: unknown): boolean {
   if (systemErrorCode(error) === 'EADDRINUSE') return true;
   return error instanceof Error && isAddressInUse(error.cause);
+}
+
+/** Calls `bind`, and retries it with growing delays while its address is in use. Rethrows the error at `deadline`. */
+export async function retryWhileAddressInUse(
+  bind: () => Promise<void>,
+  clock: Clock,
+  deadline: number,
+): Promise<void> {
+  for (let delayMs = 5; ; delayMs *= 4) {
+    const remainingMs = deadline - clock.now();
+    try {
+      return await bind();
+    } catch (error) {
+      if (remainingMs <= 0 || !isAddressInUse(error)) throw error;
+    }
+    await clock.sleep(Math.min(delayMs, remainingMs));
+  }
 }
 
 /** Both addresses that `localhost` can resolve to. */

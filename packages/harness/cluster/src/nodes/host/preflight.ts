@@ -1,6 +1,7 @@
 // The checks that run before a process cluster is created: the platform, free addresses and disk
 // space. The first check that fails throws an error, which names the conflicting process if there
 // is one.
+import { once } from 'node:events';
 import { statfsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import {
@@ -10,7 +11,7 @@ import {
   unbracketHost,
   findWildcardConflict,
 } from '@corral/kit';
-import { isOutOfDescriptors, advise } from '@corral/kit/internal';
+import { isOutOfDescriptors, advise, retryWhileAddressInUse } from '@corral/kit/internal';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';
@@ -21,8 +22,8 @@ import { linuxRemedies } from '../../model/plan/bare-limits.js';
 import { currentUrls } from '../../model/store-settings/observed-store.js';
 
 const freeBytesMin = 256 * 1024 * 1024;
-const listenAttemptsMax = 10;
-const listenRetryMs = 20;
+/** How long another Corral command may bind a port while it looks for free ones. */
+const probeTimeoutMs = 200;
 
 export type HostSystem = {
   readonly platform: string;
@@ -87,8 +88,11 @@ export async function requirePorts(node: NodePlan, messageSuffix = ''): Promise<
   return urls.length;
 }
 
-export async function isPortFree(host: string, port: number): Promise<boolean> {
-  return (await tryListen(host, port)) === undefined;
+export function isPortFree(host: string, port: number): Promise<boolean> {
+  return bindBriefly(host, port).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** Throws ClusterError E_PORT_TAKEN if the discovery service cannot listen at this address. */
@@ -147,27 +151,22 @@ async function requireNodePort(host: string, port: number, messageSuffix: string
 
 type ListenFailure = { readonly error: Error; readonly owner: SocketOwner | undefined };
 
-/**
- * Returns why the address cannot be bound, or undefined if it is free. Retries on EADDRINUSE, because another
- * Corral command may be binding the port briefly while it looks for free ones.
- */
+/** Returns why the address cannot be bound, or undefined if it is free. */
 async function findListenFailure(host: string, port: number): Promise<ListenFailure | undefined> {
-  for (let attempt = 1; ; attempt += 1) {
-    const error = await tryListen(host, port);
-    if (error === undefined) return undefined;
-    if (isOutOfDescriptors(error)) throw error;
-    const shouldRetry = systemErrorCode(error) === 'EADDRINUSE' && attempt < listenAttemptsMax;
-    if (!shouldRetry) return { error, owner: findListenerOwner(host, port) };
-    await systemClock.sleep(listenRetryMs);
+  const deadline = systemClock.now() + probeTimeoutMs;
+  try {
+    await retryWhileAddressInUse(() => bindBriefly(host, port), systemClock, deadline);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof Error) || isOutOfDescriptors(error)) throw error;
+    return { error, owner: findListenerOwner(host, port) };
   }
 }
 
-async function tryListen(host: string, port: number): Promise<Error | undefined> {
+async function bindBriefly(host: string, port: number): Promise<void> {
   const conflict = await findWildcardConflict(port);
-  if (conflict !== undefined) return conflict;
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', resolve);
-    server.listen({ host, port }, () => server.close(() => resolve(undefined)));
-  });
+  if (conflict !== undefined) throw conflict;
+  const server = createServer();
+  await once(server.listen({ host, port }), 'listening');
+  await once(server.close(), 'close');
 }

@@ -1,5 +1,5 @@
 // Makes a port of the host accept connection attempts, let them hang or refuse them, as link rules require.
-import { SerialQueue, isAddressInUse, isOutOfDescriptors } from '@corral/kit/internal';
+import { SerialQueue, isOutOfDescriptors, retryWhileAddressInUse } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 import { listenRetryMs } from './connect-target.js';
@@ -69,17 +69,12 @@ export class PortListener {
   }
 
   /** Waits for an address that was released recently, unless `mode` is superseded in the meantime. */
-  async #bind(mode: keyof Binders): Promise<void> {
-    for (let delayMs = 5; mode === this.#desiredMode; delayMs *= 4) {
-      const remainingMs = this.#releasedAt + releaseTimeoutMs - this.#clock.now();
-      try {
-        this.#closeListener = await this.#binders[mode]();
-        this.#mode = mode;
-        return;
-      } catch (error) {
-        if (remainingMs <= 0 || !isAddressInUse(error)) throw error;
-      }
-      await this.#clock.sleep(Math.min(delayMs, remainingMs));
-    }
+  #bind(mode: keyof Binders): Promise<void> {
+    const bind = async (): Promise<void> => {
+      if (mode !== this.#desiredMode) return;
+      this.#closeListener = await this.#binders[mode]();
+      this.#mode = mode;
+    };
+    return retryWhileAddressInUse(bind, this.#clock, this.#releasedAt + releaseTimeoutMs);
   }
 }
