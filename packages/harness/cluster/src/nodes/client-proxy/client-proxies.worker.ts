@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parentPort } from 'node:worker_threads';
 import { errorMessage, fileLogWriter, jsonLogger, randomPrng, systemClock } from '@corral/kit';
+import { KeyedSerialQueue } from '@corral/kit/internal';
 import { DescriptorReserve } from '../relay/descriptor-reserve.js';
 import { ClientProxy } from './client-proxy.js';
 import type { ClientProxyPlan } from './client-proxy.js';
@@ -17,6 +18,8 @@ import type {
 } from './worker-messages.js';
 
 const proxies = new Map<string, ClientProxy>();
+/** Orders the commands for each node, so that none overtakes one that is replacing the node's proxy. */
+const replacements = new KeyedSerialQueue();
 const pendingKills = new Map<number, (error: string | undefined) => void>();
 let lastKillId = 0;
 const pendingRoutes: ((urls: readonly string[]) => void)[] = [];
@@ -35,12 +38,16 @@ const dependencies = {
 async function handleCommand(command: ProxyCommand): Promise<unknown> {
   switch (command.kind) {
     case 'set':
-      return (await ensureProxy(command.node, command.plan)).setState(command.state);
-    case 'remove': {
-      const proxy = proxies.get(command.node);
-      proxies.delete(command.node);
-      return proxy?.close();
-    }
+      // The state is applied outside the queue, so that a newer one can supersede a wait for the port.
+      return replacements
+        .run(command.node, () => ensureProxy(command.node, command.plan))
+        .then((proxy) => proxy.setState(command.state));
+    case 'remove':
+      return replacements.run(command.node, async () => {
+        const proxy = proxies.get(command.node);
+        proxies.delete(command.node);
+        await proxy?.close();
+      });
     case 'reset':
     case 'probe':
       return proxies.get(command.node)?.[command.kind]();
