@@ -13,18 +13,20 @@ export type Http2Handler = (socket: Socket, firstBytes: Buffer, toNodeServer: Ht
 const http2Prefix = Buffer.from('PRI');
 /** How long to wait for the rest of `http2Prefix` after part of it has arrived. */
 const prefixTimeoutMs = 30_000;
+/** How much is read from a connection that waits for the HTTP/2 handler. Flow control keeps real clients far below it. */
+const waitingBytesMax = 256 * 1024;
 const noBytes = Buffer.alloc(0);
 
 export class ProtocolDetector {
   readonly #idleMs: number;
   readonly #onHttp2: (socket: Socket) => void;
   #http2Handler: Http2Handler | undefined;
-  /** HTTP/2 connections that arrived before a handler was set. */
-  #waiting: Parameters<Http2Handler>[] = [];
+  /** For each HTTP/2 connection that arrived before a handler was set, the function that passes it on. */
+  readonly #waiting = new Set<() => void>();
 
   /**
    * A connection that sends nothing for `idleMs` is closed, unless `idleMs` is 0. `onHttp2` is
-   * notified of each HTTP/2 connection.
+   * notified of each HTTP/2 connection when the handler gets it.
    */
   constructor(idleMs: number, onHttp2: (socket: Socket) => void) {
     this.#idleMs = idleMs;
@@ -34,9 +36,7 @@ export class ProtocolDetector {
   /** Sets the handler for HTTP/2 connections, and passes it those that were waiting. */
   serve(handler: Http2Handler): void {
     this.#http2Handler = handler;
-    for (const [socket, ...rest] of this.#waiting.splice(0)) {
-      if (!socket.destroyed) handler(socket, ...rest);
-    }
+    for (const dispatch of this.#waiting) dispatch();
   }
 
   /** Detects a connection's protocol. For HTTP/1.1, calls `onHttp1` with the bytes read so far. */
@@ -57,15 +57,34 @@ export class ProtocolDetector {
   }
 
   #dispatchHttp2(...connection: Parameters<Http2Handler>): void {
-    const [socket] = connection;
-    this.#onHttp2(socket);
-    if (this.#http2Handler !== undefined) {
-      this.#http2Handler(...connection);
+    if (this.#http2Handler === undefined) {
+      this.#waitForHandler(...connection);
       return;
     }
-    socket.on('error', () => undefined);
-    socket.pause();
-    this.#waiting.push(connection);
+    this.#onHttp2(connection[0]);
+    this.#http2Handler(...connection);
+  }
+
+  /** Keeps reading, because a paused socket would not report that its client has given up. */
+  #waitForHandler(socket: Socket, firstBytes: Buffer, toNodeServer: Http1Handler): void {
+    const chunks = [firstBytes];
+    const onData = (chunk: Buffer): void => {
+      chunks.push(chunk);
+      if (socket.bytesRead > waitingBytesMax) socket.pause();
+    };
+    const destroySocket = (): void => void socket.destroy();
+    const dispatch = (): void => {
+      this.#waiting.delete(dispatch);
+      if (socket.destroyed) return;
+      socket.pause().off('data', onData).off('end', destroySocket).off('close', dispatch);
+      this.#dispatchHttp2(socket, Buffer.concat(chunks), toNodeServer);
+    };
+    socket
+      .on('data', onData)
+      .on('end', destroySocket)
+      .on('error', destroySocket)
+      .on('close', dispatch);
+    this.#waiting.add(dispatch);
   }
 }
 

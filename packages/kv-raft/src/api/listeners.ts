@@ -61,7 +61,8 @@ export class ClientListeners {
    * work before `serve` is called.
    */
   readonly #earlyHandlers = new Map<string, RequestListener>();
-  readonly #queuedRequests = new Set<readonly [IncomingMessage, HttpResponse]>();
+  /** The requests that wait for `serve`, each with the function that removes it from this queue. */
+  readonly #queuedRequests = new Map<HttpResponse, () => void>();
   /** The most recent response of each connection. */
   readonly #lastResponses = new WeakMap<Socket, HttpResponse>();
   /** For each connection, the number of pipelined requests that wait for an earlier response. */
@@ -176,21 +177,35 @@ export class ClientListeners {
     const earlyHandler =
       request.method === 'GET' ? this.#earlyHandlers.get(request.url ?? '') : undefined;
     const handler = earlyHandler ?? this.#handler;
-    if (handler !== undefined) {
-      handler(request, response);
-      return;
-    }
-    // Queue the request until `serve` is called. That may never happen if the member cannot reach
-    // quorum, so remove the request when its client disconnects.
-    const entry = [request, response] as const;
-    this.#queuedRequests.add(entry);
-    response.once('close', () => this.#queuedRequests.delete(entry));
+    if (handler === undefined) this.#enqueue(response);
+    else handler(request, response);
+  }
+
+  /**
+   * Queues a request until `serve` is called. That may never happen if the member cannot reach quorum, so the
+   * connection is closed when its client gives up. That looks like a half-close, which does not close `response`.
+   */
+  #enqueue(response: HttpResponse): void {
+    const { socket } = response.req;
+    const dequeue = (): void => {
+      this.#queuedRequests.delete(response);
+      socket.off('end', abandon).off('close', abandon);
+    };
+    const abandon = (): void => {
+      dequeue();
+      socket.destroy();
+    };
+    this.#queuedRequests.set(response, dequeue);
+    socket.on('end', abandon).on('close', abandon);
+    if (socket.readableEnded) abandon();
   }
 
   #flushQueue(): void {
-    const queued = [...this.#queuedRequests];
-    this.#queuedRequests.clear();
-    for (const [request, response] of queued) this.#handle(request, response);
+    // Iterate over a copy, because a request that still has no handler is queued again.
+    for (const [response, dequeue] of new Map(this.#queuedRequests)) {
+      dequeue();
+      this.#handle(response.req, response);
+    }
   }
 
   async #createServer(tls: TlsFiles | undefined): Promise<Server | TlsServer> {

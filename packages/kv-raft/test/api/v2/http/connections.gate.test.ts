@@ -171,3 +171,72 @@ describe('the connection limit', () => {
     expect(response.body).toBe('here');
   });
 });
+
+describe('before the member is ready', () => {
+  const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
+
+  async function bindUnready(): Promise<{ listeners: ClientListeners; url: string }> {
+    const limits = { most: 1_000, mostPerAddress: 0, headBytes: 0, http2: true };
+    const address = { host: '127.0.0.1', port: 0, secure: false };
+    const listeners = await ClientListeners.bind([address], limits);
+    onTestFinished(() => listeners.close());
+    listeners.serveEarly('/early', (_request, response) => response.end('early'));
+    return { listeners, url: `http://127.0.0.1:${listeners.addresses[0]!.port}` };
+  }
+
+  it.each([
+    ['a health check', 'GET /health HTTP/1.1\r\nHost: a\r\n\r\n'],
+    ['a write', 'PUT /v2/keys/a HTTP/1.1\r\nHost: a\r\nContent-Length: 7\r\n\r\nvalue=1'],
+    ['pipelined requests', heldRequest.repeat(2)],
+    ['a request after a probe', `GET /early HTTP/1.1\r\nHost: a\r\n\r\n${heldRequest}`],
+    ['HTTP/2', preface],
+  ])('closes the connection of a client that has given up on %s', async (_, text) => {
+    const { listeners, url } = await bindUnready();
+    const client = await dial(url, text);
+
+    client.socket.end();
+
+    await expect.poll(() => client.socket.closed).toBe(true);
+    const served: unknown[] = [];
+    listeners.serve(
+      (request) => served.push(request.url),
+      undefined,
+      (_socket, bytes) => served.push(bytes),
+    );
+    expect(served).toEqual([]);
+  });
+
+  it('responds to a queued request if its client half-closes once the member is ready', async () => {
+    const { listeners, url } = await bindUnready();
+    const client = await dial(url, heldRequest);
+    // This round trip shows that the first request has been read.
+    await get(url, '/early');
+
+    listeners.serve(({ socket }, response) => socket.once('end', () => response.end('late')));
+    client.socket.end();
+
+    await client.closed;
+    expect(client.text).toContain('late');
+  });
+
+  it('keeps all bytes of a waiting HTTP/2 connection, in order', async () => {
+    const { listeners, url } = await bindUnready();
+    const frames = Array.from({ length: 100_000 }, (_, i) => i).join();
+    const client = await dial(url, preface);
+    await get(url, '/early');
+    client.socket.write(frames);
+    await get(url, '/early');
+
+    let received = '';
+    listeners.serve(
+      () => undefined,
+      undefined,
+      (socket, firstBytes) => {
+        received += firstBytes.toString();
+        socket.on('data', (chunk: Buffer) => (received += chunk.toString())).resume();
+      },
+    );
+
+    await expect.poll(() => received === preface + frames).toBe(true);
+  });
+});
