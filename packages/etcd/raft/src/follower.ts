@@ -1,11 +1,13 @@
 // How a follower handles messages from its leader.
 import type { Core } from './core.js';
-import { invariant } from './errors.js';
-import type { Append, AppendReply, Heartbeat, InstallSnapshot } from './messages.js';
+import { RaftError, invariant } from './errors.js';
+import type { Append, AppendReply, Heartbeat, Index, InstallSnapshot, Term } from './messages.js';
 
 export function onAppend(core: Core, message: Append): void {
   const { prevIndex, prevTerm, entries, commit } = message;
+  requireSameCommittedEntry(core, prevIndex, prevTerm);
   if (prevIndex < core.commit) {
+    for (const { index, term } of entries) requireSameCommittedEntry(core, index, term);
     // Ignore the entries of this stale message, and acknowledge the commit index instead. The log is already
     // known to match the leader's up to that index.
     sendAppendReply(core, message.from, {
@@ -64,6 +66,7 @@ export function onHeartbeat(core: Core, message: Heartbeat): void {
 /** Decides whether to install a snapshot whose data the host has already received. */
 export function onSnapshot(core: Core, message: InstallSnapshot): void {
   const { meta } = message;
+  requireSameCommittedEntry(core, meta.index, meta.term);
   const ack = { accepted: true, index: core.commit, hintIndex: 0, hintTerm: 0 };
   if (meta.index <= core.commit) {
     sendAppendReply(core, message.from, ack);
@@ -84,6 +87,26 @@ export function onSnapshot(core: Core, message: InstallSnapshot): void {
   core.unsavedChanges = [];
   core.snapshotToInstall = meta;
   sendAppendReply(core, message.from, { ...ack, index: meta.index });
+}
+
+/**
+ * Throws if the leader's entry at `index` differs from one that this member has committed. Raft rules that out
+ * unless a majority has lost durable entries. This member could then never apply another entry.
+ */
+function requireSameCommittedEntry(core: Core, index: Index, leaderTerm: Term): void {
+  if (index > core.commit) return;
+  const term = core.log.term(index);
+  // The term of a compacted entry is unknown, but terms never decrease along a log.
+  if (term === undefined ? leaderTerm <= (core.log.snapshot?.term ?? 0) : leaderTerm === term)
+    return;
+  throw new RaftError(
+    'E_RAFT_INVARIANT',
+    `this member has committed another entry ${index} than the leader has: entries that a majority had ` +
+      'acknowledged are gone, for example because data directories were restored from older copies. ' +
+      "To keep the leader's data, remove this member from the cluster and add it again with an empty " +
+      "data directory. To keep this member's data, stop the others, start it with --force-new-cluster, " +
+      'and add them again',
+  );
 }
 
 function sendAppendReply(

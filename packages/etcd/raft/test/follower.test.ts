@@ -35,6 +35,30 @@ describe('an append below the commit index', () => {
   });
 });
 
+describe("a leader whose log contradicts this member's committed entries", () => {
+  const snapshot = (index: number, term: number): Message => {
+    const meta = { index, term, voters: ['a', 'b', 'c'] };
+    return { kind: 'snapshot', from: 'b', to: 'a', term: 3, meta };
+  };
+
+  it.each<[string, Message, number]>([
+    ['a later term at the commit index', append('b', 3, [5, 1], [3]), 6],
+    ['an earlier term at the commit index', append('b', 3, [5, 1], [1]), 6],
+    ['another term before its entries', append('b', 3, [5, 2], [2]), 5],
+    ['another term before entries that follow the commit index', append('b', 3, [6, 3], [3]), 6],
+    ['a later term among the compacted entries', append('b', 3, [2, 1], [1, 3]), 4],
+    ['a snapshot of another term', snapshot(6, 3), 6],
+    ['a snapshot of a later term among the compacted entries', snapshot(3, 3), 3],
+  ])('is fatal if it has %s', (_, message, index) => {
+    expect(() => createCompactedFollower().step(message)).toThrow(
+      expect.objectContaining({
+        code: 'E_RAFT_INVARIANT',
+        message: expect.stringContaining(`entry ${index} `) as string,
+      }) as Error,
+    );
+  });
+});
+
 describe('a snapshot from the leader', () => {
   const snapshotMessage = (index: number, term: number): Message => {
     const meta = { index, term, voters: ['a', 'b', 'c'] };
