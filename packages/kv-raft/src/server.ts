@@ -33,6 +33,7 @@ import { MemberLifecycle } from './member-lifecycle.js';
 import type { Backend } from './member/common/backend.js';
 import type { EtcdServerOptions } from './member/etcd-server-options.js';
 import { peerSilenceTimeoutMs } from './member/requests/failover.js';
+import { requestTimeoutMs } from './member/common/limits.js';
 import type { StateMachine } from './member/state/machine.js';
 import { MemberMetrics } from './member/common/member-metrics.js';
 import { withMemberNames } from './member/common/member-names.js';
@@ -165,6 +166,8 @@ async function startLifecycle(
     metrics,
   });
   options.onLoaded?.();
+  const stopWarning = warnWhileUnready(lifecycle, options);
+  cleanup.push(stopWarning);
   await lifecycle.start();
   const stop: StopMember = ({ graceMs }) => {
     cleanup.length = 0;
@@ -172,7 +175,7 @@ async function startLifecycle(
   };
   options.onRunning?.(stop);
   const clientUrls = listeners.clients.addresses.map(formatListenUrl);
-  await serve(lifecycle, listeners, { ...options, clientUrls });
+  await serve(lifecycle, listeners, { ...options, clientUrls }, stopWarning);
   return {
     kind: 'member',
     clientUrls,
@@ -181,6 +184,16 @@ async function startLifecycle(
     clusterId,
     stop,
   };
+}
+
+/** Logs the reason after every request timeout, as etcd does. Returns the function that stops this. */
+function warnWhileUnready(
+  { server }: MemberLifecycle,
+  { config, clock, logger }: ResolvedOptions,
+): () => void {
+  const warn = (): void => logger.warn(`this member is not ready: ${server.describeUnreadiness()}`);
+  const timer = clock.every(requestTimeoutMs(config.electionMs), warn, { background: true });
+  return () => timer.cancel();
 }
 
 /**
@@ -196,15 +209,19 @@ async function serve(
     logger,
     clientUrls,
   }: ResolvedOptions & { readonly clientUrls: readonly string[] },
+  stopWarning: () => void,
 ): Promise<void> {
   const { servesAlone, startsAlone, electionMs } = config;
   listeners.serveMetrics(lifecycle);
   listeners.serveProbes(lifecycle);
   if (servesAlone) listeners.serveClients(lifecycle, clock);
-  const ready = lifecycle.ready().then(() => {
-    if (!servesAlone) listeners.serveClients(lifecycle, clock);
-    logger.info('ready to serve client requests', { clientUrls });
-  });
+  const ready = lifecycle
+    .ready()
+    .finally(stopWarning)
+    .then(() => {
+      if (!servesAlone) listeners.serveClients(lifecycle, clock);
+      logger.info('ready to serve client requests', { clientUrls });
+    });
   // Avoid an unhandled rejection if this function returns without awaiting `ready`. The member
   // reports its failure elsewhere.
   ready.catch(() => undefined);

@@ -8,6 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { poll, seededPrng, silentLogger, systemClock } from '@corral/kit';
+import type { Clock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import { startEmbeddedStore } from '../src/embedded.js';
 import { startMember } from '../src/server.js';
@@ -351,4 +352,41 @@ describe('two members that advertise the same client URL', () => {
 
     expect(warning).toMatchObject({ level: 'warn', fields: { urls: [plans[0]!.url] } });
   });
+});
+
+it('keeps logging why it is not ready, until it is', async () => {
+  await using directory = await temporaryDirectory();
+  const [first, second] = await createMemberConfigs(directory.path, ['a', 'b']);
+  const log = new RecordingLog();
+  const intervals = new Set<() => void>();
+  // The test runs the intervals of several seconds itself.
+  const clock: Clock = {
+    ...systemClock,
+    every(ms, run, options) {
+      if (ms < 5_000) return systemClock.every(ms, run, options);
+      intervals.add(run);
+      return { cancel: () => void intervals.delete(run) };
+    },
+  };
+  const collectWarnings = (): readonly string[] => {
+    const count = log.lines.length;
+    for (const run of intervals) run();
+    return log.lines
+      .slice(count)
+      .flatMap(({ level, message }) => (level === 'warn' ? message : []));
+  };
+  const warning =
+    'this member is not ready: there is no leader, and too few members are connected to elect one';
+
+  const member = await startFromArgs(first!.args, log, { clock });
+  const whileAlone = [...collectWarnings(), ...collectWarnings()];
+  const peer = await startFromArgs(second!.args);
+  await expect
+    .poll(() => log.lines.map(({ message }) => message))
+    .toContain('ready to serve client requests');
+  const whenReady = collectWarnings();
+  await Promise.all([member, peer].map((running) => running.stop({ graceMs: 0 })));
+
+  expect(whileAlone).toEqual([warning, warning]);
+  expect(whenReady).toEqual([]);
 });

@@ -284,6 +284,19 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     return leader === undefined && voters.size > 0 && reachable.length <= voters.size / 2;
   }
 
+  /** Describes what a member that is not ready is waiting for. */
+  describeUnreadiness(): string {
+    const { leader, term } = this.#core;
+    const { appliedIndex, appliedTerm } = this.#applier;
+    if (this.diskProblem !== undefined) return `the disk is ${this.diskProblem}`;
+    if (this.isAlone) return 'there is no leader, and too few members are connected to elect one';
+    if (leader === undefined) return 'no leader is known';
+    if (appliedTerm !== term)
+      return `it has applied the log up to entry ${appliedIndex}, but no entry of the leader's term ${term}`;
+    if (!this.#housekeeping.isPublished) return 'its name and client URLs are not published yet';
+    return 'it has not caught up with a commit index that a majority has confirmed';
+  }
+
   /** Why this member cannot save writes, if it cannot. */
   get diskProblem(): 'full' | 'stalled' | undefined {
     if (this.#diskFullHandler.isFull) return 'full';
