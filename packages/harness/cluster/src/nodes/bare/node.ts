@@ -107,7 +107,7 @@ export class BareNode implements NodeHandle {
   async kill(): Promise<void> {
     this.#starts.cancel('killed');
     this.#state = 'killed';
-    await this.#stopMember('SIGKILL');
+    await this.machine.killStore(() => this.#stopMember('SIGKILL'));
   }
 
   pause(): Promise<void> {

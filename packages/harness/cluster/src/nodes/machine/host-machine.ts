@@ -10,6 +10,7 @@ import type { MachineOptions } from './machine.js';
 import { undoUnsyncedChanges } from './preload/power-loss.js';
 import type { DiskLocation } from './preload/power-loss.js';
 import { confirmationFileName, confirmationSignal, ruleFileName } from './preload/rule-file.js';
+import { UndoLog } from './preload/undo-log.js';
 
 export type HostMachineOptions = MachineOptions & {
   readonly root: string;
@@ -59,6 +60,14 @@ export class HostMachine extends Machine {
     mkdirSync(this.#dir, { recursive: true });
     for (const [name, text] of Object.entries(files)) this.#writeFile(name, text);
     this.#isInstalled = true;
+  }
+
+  /** Runs `kill`, and then attributes the changes that the store had in progress to the store, however long they took. */
+  async killStore(kill: () => Promise<unknown>): Promise<void> {
+    const wasRunning = this.#options.getStorePid() !== undefined;
+    await kill();
+    // A failure is harmless, because the undo log then judges those changes by their duration.
+    if (wasRunning) tryOrUndefined(() => new UndoLog(this.#undoDir).endInterruptedChanges());
   }
 
   protected writeRule(): Promise<void> {

@@ -226,7 +226,9 @@ export class ProcessNode implements NodeHandle {
   async kill(): Promise<void> {
     this.#starts.cancel('killed');
     this.#state = 'killed';
-    await Promise.all([this.#closeControl(), this.#supervisor?.killAll(), this.#sandbox.destroy()]);
+    await this.machine.killStore(() =>
+      Promise.all([this.#closeControl(), this.#supervisor?.killAll(), this.#sandbox.destroy()]),
+    );
   }
 
   pause(): Promise<void> {

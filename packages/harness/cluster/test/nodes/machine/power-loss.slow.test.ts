@@ -24,7 +24,9 @@ it('loses acknowledged writes in a power loss of all nodes if the store does not
   await put(nodes[0]!, '/keys/synced');
   const code = await buildUnsyncedStore();
   for (const node of nodes) writeCode(node.devDir, 'etcd2', code);
-  await Promise.all(nodes.map((node) => node.reboot()));
+  // Stop all members first. One that still ran the old build could sync an entry that the others later lose.
+  await Promise.all(nodes.map((node) => node.stop()));
+  await Promise.all(nodes.map((node) => node.start()));
   await waitForWrite(nodes[0]!);
   await put(nodes[0]!, '/keys/unsynced');
 

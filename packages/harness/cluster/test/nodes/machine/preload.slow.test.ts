@@ -9,6 +9,7 @@ import {
   statSync,
   symlinkSync,
   truncateSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -61,13 +62,14 @@ async function createDisk(nodeBinary = process.execPath, rule: Partial<MachineRu
   const dir = createTempDir();
   const root = join(dir, 'root');
   mkdirSync(root);
+  let storePid: number | undefined;
   const machine = new HostMachine({
     plan: {},
     node: { name: 'n1' },
     clock: systemClock,
     root,
     getState: () => 'killed',
-    getStorePid: () => undefined,
+    getStorePid: () => storePid,
   });
   machine.install();
   if (Object.keys(rule).length > 0) await machine.setRule({ ...healthyMachineRule, ...rule });
@@ -87,6 +89,11 @@ async function createDisk(nodeBinary = process.execPath, rule: Partial<MachineRu
           .filter((name) => statSync(join(root, name)).isFile())
           .map((name) => [name, readFileSync(join(root, name), 'utf8')]),
       ),
+    /** Imitates a kill of the node, before which its store has done `work`. */
+    kill(work: () => void): Promise<void> {
+      storePid = process.pid;
+      return machine.killStore(() => Promise.resolve(work())).finally(() => (storePid = undefined));
+    },
     listRecords: () => readdirSync(join(dir, 'undo')).filter((name) => /^\d+_/.test(name)),
     run(script: string): string {
       const args = [...machine.storeOptions, '--input-type=module', '-e', prelude + script];
@@ -297,6 +304,48 @@ describe('a power loss', () => {
 
     expect(result).toEqual({ keptWrites: 0, tornWrites: 0, lostWrites: 0 });
     expect(disk.read()).toEqual({ 'data/f': 'NEW', 'data/added': 'new' });
+  });
+
+  describe('after a kill during a write that had waited for a minute', () => {
+    type Disk = Awaited<ReturnType<typeof createDisk>>;
+
+    function dieDuringLateWrite(disk: Disk): void {
+      disk.write({ f: 'old' });
+      disk.run(`fs.write(openSync('f', 'r+'), 'NEW', () => {});
+        while (fs.readFileSync('f', 'utf8') !== 'NEW');
+        die();`);
+      const [undoDir, startedAt] = [join(disk.dir, 'undo'), new Date(Date.now() - 60_000)];
+      for (const name of readdirSync(undoDir))
+        utimesSync(join(undoDir, name), startedAt, startedAt);
+    }
+
+    const countWrites = async ({ machine }: Disk): Promise<number> =>
+      Object.values(await machine.loseUnsyncedData(1)).reduce((sum, count) => sum + count, 0);
+
+    it('can undo that write', async () => {
+      const disk = await createDisk();
+      await disk.kill(() => dieDuringLateWrite(disk));
+
+      expect(await countWrites(disk)).toBe(1);
+    });
+
+    it('spares the file if an operator has since changed it, even after another kill', async () => {
+      const disk = await createDisk();
+      await disk.kill(() => dieDuringLateWrite(disk));
+      const { ctimeMs } = statSync(join(disk.root, 'f'));
+      while (statSync(join(disk.root, 'f')).ctimeMs === ctimeMs) disk.write({ f: 'mine' });
+      await disk.kill(() => undefined);
+
+      expect(await countWrites(disk)).toBe(0);
+    });
+
+    it('spares the file if the store was already dead, because anyone may have changed it', async () => {
+      const disk = await createDisk();
+      dieDuringLateWrite(disk);
+      await disk.machine.killStore(() => Promise.resolve());
+
+      expect(await countWrites(disk)).toBe(0);
+    });
   });
 
   it.each(['run', 'dev/shm', 'var/log'])('covers data in /%s, but not a log', async (dir) => {

@@ -61,8 +61,9 @@ export const undoLimits = { records: 512, bytes: 256 * 1024 * 1024 };
 /** This file in the undo directory exists while changes are not being recorded. */
 export const suspensionFileName = 'suspended';
 /**
- * If a process dies during a change, the inode's new ctime is unknown. A ctime up to this long after the
- * start of the change is then attributed to that change, and not to another program.
+ * If a process dies during a change, the inode's new ctime is unknown. Unless its killer has called
+ * `endInterruptedChanges`, a ctime up to this long after the start of the change is attributed to that change,
+ * and not to another program.
  */
 const changeDurationMaxNs = 1_000_000_000n;
 const recordPattern = /^(\d+)_(\d+)_([\d-]+)_([\d-]*)$/;
@@ -108,10 +109,18 @@ export class UndoLog {
     this.refresh();
     const inodes = this.#records.flatMap(({ owners, subjects }) => [...owners, ...subjects]);
     for (const inode of new Set(inodes)) if (this.locate(inode) === undefined) this.forget(inode);
+    // Otherwise the kill of the next process would count these changes as its own.
+    this.#endChangesInProgress();
     this.#removeUnusedStamps();
     const backupNames = new Set(this.#records.map(({ sequence }) => `${sequence}.kept`));
     for (const name of readdirSync(this.#dir))
       if (name.endsWith('.kept') && !backupNames.has(name)) deleteBackup(join(this.#dir, name));
+  }
+
+  /** Records the ctimes that a killed process has left. Call this before another program can change its files. */
+  endInterruptedChanges(): void {
+    this.refresh();
+    this.#endChangesInProgress();
   }
 
   /** Returns the inode's path, or undefined if it is gone or another program has changed it. */
@@ -235,6 +244,13 @@ export class UndoLog {
     } catch {
       deleteBackup(this.keptPath(sequence));
       return undefined;
+    }
+  }
+
+  #endChangesInProgress(): void {
+    for (const inode of this.#stampedInodes) {
+      const stamp = this.#readStamp(inode);
+      if (stamp !== undefined && stamp.ctimeNs === undefined) this.endChange(inode, [stamp.path]);
     }
   }
 
