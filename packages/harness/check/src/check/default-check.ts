@@ -29,7 +29,6 @@ export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
   ScheduleOptions & {
     readonly apis: readonly ApiName[];
     readonly layout: Layout;
-    /** Whether a new leader restarts the TTLs of all leases, which it does not with quick failover. */
     readonly restartsLeases: boolean;
     readonly members: readonly StoreAddress[];
     /** The addresses of `workers`. */

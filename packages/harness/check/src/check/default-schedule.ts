@@ -13,7 +13,7 @@ import type { NamedStep } from '../engine/target.js';
 import { planInitialFaults, planSeededFaults, toRound } from './fault-schedule.js';
 import type { CheckFaultKind } from './fault-schedule.js';
 import { compactHistory } from './sequences/compaction.js';
-import { readFromDeposedLeader } from './sequences/deposed-leader.js';
+import { deposeLeaderWithLeases, readFromDeposedLeader } from './sequences/deposed-leader.js';
 import { writeToIsolatedLeader } from './sequences/isolated-leader.js';
 import { readFromLaggingFollower } from './sequences/lagging-follower.js';
 import { loseResponseToWorker } from './sequences/lost-response.js';
@@ -40,6 +40,8 @@ export type ScheduleOptions = {
   /** The settings with which the check has booted the cluster, unless they are the fixed ones. */
   readonly settings?: CheckSettings | undefined;
   readonly isRealEtcd?: boolean;
+  /** Whether a new leader restarts the TTLs of all leases, which it does not with quick failover. */
+  readonly restartsLeases?: boolean;
 };
 
 /**
@@ -131,13 +133,20 @@ export function toNamedStep(
 export function listSequences({
   canRunSequences,
   isDisposable,
+  restartsLeases,
   settings,
   workers: [worker],
 }: ScheduleOptions): readonly (readonly [string, Sequence])[] {
   if (!canRunSequences) return [];
   const sequences: [string, Sequence][] = [
     ['lagging-follower', readFromLaggingFollower],
-    ['deposed-leader', readFromDeposedLeader],
+    [
+      'deposed-leader',
+      (cluster, client) =>
+        restartsLeases === true && client.histories.has('v3')
+          ? deposeLeaderWithLeases(cluster, client)
+          : readFromDeposedLeader(cluster, client),
+    ],
     [
       'isolated-leader',
       (cluster, client) =>
