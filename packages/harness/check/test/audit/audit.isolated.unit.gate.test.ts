@@ -83,12 +83,31 @@ function onCall(count: number): () => boolean {
 }
 
 /**
- * Returns a function that is true on every `count`-th call. A single lost event may be impossible to notice,
- * because its client may close the watch at that moment.
+ * Returns a function that is true for a single revision: that of the `count`-th candidate. It stays true for that
+ * revision, because a client that happens to reconnect would otherwise get the event after all.
  */
-function onEveryCall(count: number): () => boolean {
-  let calls = 0;
-  return () => (calls += 1) % count === 0;
+function loseOneRevision(count: number): (revision: number, isCandidate: boolean) => boolean {
+  const isDue = onCall(count);
+  let lostRevision: number | undefined;
+  return (revision, isCandidate) => {
+    if (isCandidate && isDue()) lostRevision = revision;
+    return revision === lostRevision;
+  };
+}
+
+/** Removes one revision from the responses of the watch of the whole directory, or else from those of the others. */
+function loseV3Event(watch: 'complete' | 'partial'): V3Tampering {
+  const isLost = loseOneRevision(watch === 'complete' ? 40 : 1);
+  return changeEvents((response) => {
+    if ((response.watchId === 0) !== (watch === 'complete')) return [response];
+    const lastRevision = response.events.at(-1)?.kv?.modRevision ?? 0;
+    const events = response.events.filter(({ kv }) => {
+      const { modRevision = 0, version = 0 } = kv ?? {};
+      // A put has a response that proves the loss. A partial watch may be canceled before its next response.
+      return !isLost(modRevision, watch === 'complete' ? version > 0 : modRevision < lastRevision);
+    });
+    return events.length === 0 ? [] : [{ ...response, events }];
+  });
 }
 
 describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
@@ -104,7 +123,7 @@ describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
     },
   );
 
-  const [isForgottenRead, isLostEvent] = [onCall(10), onEveryCall(40)];
+  const isForgottenRead = onCall(10);
   it.for<readonly [string, V3Tampering, RegExp]>([
     [
       'a stale read',
@@ -178,11 +197,8 @@ describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
       { put: changeRequests(() => ({ value: 'other' })) },
       /was never sent/,
     ],
-    [
-      'a lost event',
-      changeEvents((response) => (isLostEvent() ? [] : [response])),
-      /watch|returned/,
-    ],
+    ['one lost event', loseV3Event('complete'), /watch|returned/],
+    ['one lost event of a partial watch', loseV3Event('partial'), /a v3 watch .* got /],
     [
       'a repeated event',
       changeEvents((response) => [response, response]),
@@ -355,7 +371,7 @@ describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
   });
 
   const isWatch = (path: string): boolean => path.includes('wait=true');
-  const isLostV2Event = onEveryCall(30);
+  const isLostV2Event = loseOneRevision(30);
   it.for<readonly [string, V2Tampering, RegExp]>([
     [
       'a stale read',
@@ -388,10 +404,13 @@ describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
       /got a malformed event/,
     ],
     [
-      'a lost event',
+      'one lost event',
       {
-        line: (line, path) =>
-          isWatch(path) && path.includes('audit?') && isLostV2Event() ? '' : line,
+        line(line, path) {
+          if (!isWatch(path) || !path.includes('audit?')) return line;
+          const index = Number(/"modifiedIndex":(\d+)/.exec(line)?.[1]);
+          return isLostV2Event(index, line.includes('"action":"set"')) ? '' : line;
+        },
       },
       /a v2 (watch|write|read)/,
     ],
