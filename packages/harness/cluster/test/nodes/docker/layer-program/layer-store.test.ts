@@ -3,50 +3,14 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import {
-  DataRoot,
-  digest,
-  toHex,
-  toLayers,
-} from '../../../../src/nodes/docker/layer-program/data-root.js';
+import { DataRoot, digest, toHex } from '../../../../src/nodes/docker/layer-program/data-root.js';
 import { linkImages } from '../../../../src/nodes/docker/layer-program/link-images.js';
 import type { HostImage } from '../../../../src/nodes/docker/layer-program/protocol.js';
 import { StoreDirectory } from '../../../../src/nodes/docker/layer-program/store-directory.js';
 import { createTempDir } from '../../../support/temp-dir.js';
+import { describeImage, loadLikeDocker, readMountedLayers } from './fake-docker.js';
 
 const holder = 'cluster';
-
-const renderConfig = (diffIds: readonly string[]): string =>
-  JSON.stringify({ rootfs: { diff_ids: diffIds } });
-
-/** Each word is the content of one layer. */
-function describeImage(words: string, name = 'app:1'): HostImage {
-  const diffIds = words.split(' ').map(digest);
-  return { name, id: digest(renderConfig(diffIds)), diffIds };
-}
-
-function write(path: string, text: string): void {
-  fs.mkdirSync(join(path, '..'), { recursive: true });
-  fs.writeFileSync(path, text);
-}
-
-/** Writes the image's missing layers as Docker does, and returns how many those were. */
-function loadLikeDocker({ dir }: DataRoot, { id, diffIds }: HostImage): number {
-  const missing = toLayers(diffIds)
-    .map(({ chainId, diffId }) => ({ hex: toHex(chainId), diffId }))
-    .filter(({ hex }) => !fs.existsSync(join(dir, 'image/overlay2/layerdb/sha256', hex)));
-  for (const { hex, diffId } of missing) {
-    const metadata = { 'cache-id': `own-${hex}`, size: '10', 'tar-split.json.gz': 'split' };
-    for (const [name, text] of Object.entries(metadata))
-      write(join(dir, 'image/overlay2/layerdb/sha256', hex, name), text);
-    write(join(dir, 'overlay2', `own-${hex}`, 'diff/content'), diffId);
-    write(join(dir, 'overlay2', `own-${hex}`, 'link'), `OWN${hex.slice(0, 8)}`);
-    fs.mkdirSync(join(dir, 'overlay2/l'), { recursive: true });
-    fs.symlinkSync(`../own-${hex}/diff`, join(dir, 'overlay2/l', `OWN${hex.slice(0, 8)}`));
-  }
-  write(join(dir, 'image/overlay2/imagedb/content/sha256', toHex(id)), renderConfig(diffIds));
-  return missing.length;
-}
 
 function createFixture() {
   const dir = createTempDir();
@@ -62,18 +26,7 @@ function createFixture() {
   };
   const link = (image: { name: string; id: string | undefined }, keepsExisting = false): boolean =>
     linkImages(store, root, { holder, images: [image], keepsExisting });
-  /** Reads the layers that Docker would mount for the image, starting with the lowest. */
-  const readMountedLayers = ({ diffIds }: HostImage): readonly string[] => {
-    const read = (...names: string[]): string => fs.readFileSync(join(root.dir, ...names), 'utf8');
-    const top = toHex(toLayers(diffIds).at(-1)!.chainId);
-    const cacheId = read('image/overlay2/layerdb/sha256', top, 'cache-id');
-    const links = `l/${read('overlay2', cacheId, 'link')}:${read('overlay2', cacheId, 'lower')}`;
-    return links
-      .split(':')
-      .map((path) => read('overlay2', path, 'content'))
-      .reverse();
-  };
-  return { storeDir, store, root, add, link, readMountedLayers };
+  return { storeDir, store, root, add, link };
 }
 
 describe('filling the store', () => {
@@ -98,7 +51,7 @@ describe('filling the store', () => {
   });
 
   it('ignores and replaces the files of a fill that was killed', () => {
-    const { storeDir, store, add, link, readMountedLayers } = createFixture();
+    const { storeDir, store, root, add, link } = createFixture();
     const image = describeImage('base v1');
     store.lease({ holder, imageId: image.id });
     loadLikeDocker(new DataRoot(join(storeDir, 'work/docker')), image);
@@ -108,7 +61,7 @@ describe('filling the store', () => {
     expect(add(image)).toBe(2);
 
     expect(link(image)).toBe(true);
-    expect(readMountedLayers(image)).toEqual(image.diffIds);
+    expect(readMountedLayers(root, image)).toEqual(image.diffIds);
   });
 
   it('counts a new lease as a use of the image', () => {
@@ -126,7 +79,7 @@ describe('filling the store', () => {
 
 describe('removing an image', () => {
   it('keeps the layers that another image has', () => {
-    const { store, add, link, readMountedLayers } = createFixture();
+    const { store, root, add, link } = createFixture();
     const [old, current] = [describeImage('base v1'), describeImage('base v2')];
     for (const image of [old, current]) add(image);
 
@@ -135,20 +88,20 @@ describe('removing an image', () => {
     expect(Object.keys(store.list().layerBytes)).toHaveLength(2);
     expect(store.list().leases).toEqual([{ holder, imageId: current.id }]);
     expect([link(old), link(current)]).toEqual([false, true]);
-    expect(readMountedLayers(current)).toEqual(current.diffIds);
+    expect(readMountedLayers(root, current)).toEqual(current.diffIds);
   });
 });
 
 describe('linking an image into a node', () => {
   it('stacks shared layers on those that the node has copied', () => {
-    const { root, add, link, readMountedLayers } = createFixture();
+    const { root, add, link } = createFixture();
     const image = describeImage('base lib v2');
     loadLikeDocker(root, describeImage('base'));
     add(image);
 
     expect(link(image)).toBe(true);
 
-    expect(readMountedLayers(image)).toEqual(image.diffIds);
+    expect(readMountedLayers(root, image)).toEqual(image.diffIds);
     expect(root.findImage('app:1')).toBe(image.id);
   });
 
