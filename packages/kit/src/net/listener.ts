@@ -34,7 +34,8 @@ export async function retryWhileAddressInUse(
   for (let delayMs = 5; ; delayMs *= 4) {
     const remainingMs = deadline - clock.now();
     try {
-      return await bind();
+      await bind();
+      return;
     } catch (error) {
       if (remainingMs <= 0 || !isAddressInUse(error)) throw error;
     }

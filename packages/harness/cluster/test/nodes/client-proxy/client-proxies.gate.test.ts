@@ -16,7 +16,9 @@ const node = 'n1';
 /** The returned function sends all its commands at once, and resolves to their responses in order. */
 function startWorker(): (...commands: ProxyCommand[]) => Promise<readonly WorkerResponse[]> {
   const worker = new Worker(findInstallation().doors, { execArgv: [] });
-  onTestFinished(async () => void (await worker.terminate()));
+  onTestFinished(async () => {
+    await worker.terminate();
+  });
   return async (...commands) => {
     const messages = on(worker, 'message') as AsyncIterable<[WorkerResponse]>;
     for (const [id, order] of commands.entries()) worker.postMessage({ id, order });

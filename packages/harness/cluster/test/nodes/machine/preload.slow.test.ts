@@ -92,7 +92,9 @@ async function createDisk(nodeBinary = process.execPath, rule: Partial<MachineRu
     /** Imitates a kill of the node, before which its store has done `work`. */
     kill(work: () => void): Promise<void> {
       storePid = process.pid;
-      return machine.killStore(() => Promise.resolve(work())).finally(() => (storePid = undefined));
+      return machine
+        .killStore(() => Promise.resolve().then(work))
+        .finally(() => (storePid = undefined));
     },
     listRecords: () => readdirSync(join(dir, 'undo')).filter((name) => /^\d+_/.test(name)),
     run(script: string): string {
