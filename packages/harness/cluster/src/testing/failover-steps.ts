@@ -62,7 +62,14 @@ export async function restartAndWaitForLeader(
       within: '40s',
     },
   );
-  return Promise.race([election, restart.then(() => election)]);
+  // A member exits if the new leader lacks its committed entries. That leader is then the cause to report.
+  const findWrongLeader = async (error: unknown): Promise<string> => {
+    const status = await cluster.status({ units: false }).catch(() => undefined);
+    const leader = status?.nodes.find(({ raft }) => raft?.role === 'leader');
+    if (leader === undefined || members.includes(leader.name)) throw error;
+    return leader.name;
+  };
+  return Promise.race([election, restart.then(() => election, findWrongLeader)]);
 }
 
 /** Waits until a member has applied a write. Unlike a linearizable read, this adds nothing to the log. */
