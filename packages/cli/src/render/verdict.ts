@@ -79,6 +79,8 @@ export type CheckMetadata = {
   readonly waitedMs?: number;
   /** The number of acknowledged writes at the end of the run, if none of them became readable. */
   readonly stalledWrites?: number;
+  /** The containers that exited with 0 after the first fault, and were then regarded as jobs. */
+  readonly lateJobs?: string;
   /** The services that got no fault. */
   readonly untouchedServices?: string;
   /** The rows for each service and fault as JSON. Only a project with several services has them. */
@@ -331,6 +333,9 @@ function describePass(result: CheckResult, metadata: CheckMetadata): string {
       ? ['the probes depend on no service behind the probed one']
       : []),
     ...(metadata.unexpectedExits === undefined ? [] : ['the service exited unexpectedly']),
+    ...(metadata.lateJobs === undefined
+      ? []
+      : [`${metadata.lateJobs} exited with 0 and stayed down, like a job`]),
     ...(metadata.manualRecoveries === undefined ? [] : ['the service needed the recovery command']),
     ...(String(faults).startsWith('none')
       ? ['no fault was injected']

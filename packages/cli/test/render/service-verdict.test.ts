@@ -206,6 +206,10 @@ describe('the report of an application', () => {
     );
   });
 
+  it('names a container that it has taken for a job in the headline of a PASS', () => {
+    expect(report(passed, { lateJobs: 'mailer' }).headline).toContain('; mailer exited with 0');
+  });
+
   it('says how long it has waited for the lost writes, and that the writes have stalled', () => {
     const { headline, rows } = report(evaluate('0'), {
       faultTable,

@@ -23,6 +23,7 @@ export function toServiceMetadata(
   const { faults, situations, tookMs, runError, notCovered, damage } = run;
   const { anomalies, clientCrashes, history, silentNodes, hasAnomaly, warnings = [] } = run;
   const { project, untouchedServices, stalledWrites } = run;
+  const lateJobs = project?.lateJobs ?? [];
   const failedRound = hasAnomaly ? describeLastRound(run) : undefined;
   const suspectedRounds = describeSuspectedRounds(run);
   const missingEvidence = describeMissingEvidence(run);
@@ -42,6 +43,7 @@ export function toServiceMetadata(
     ...(run.result.lost.length > 0 && history.set !== undefined && { waitedMs: run.lateWriteMs }),
     ...(stalledWrites !== undefined && { stalledWrites }),
     ...(untouchedServices.length > 0 && { untouchedServices: untouchedServices.join(' ') }),
+    ...(lateJobs.length > 0 && { lateJobs: lateJobs.join(', ') }),
     ...(project && { faultTable: JSON.stringify(project.table) }),
     ...(project && project.clues.length > 0 && { clues: project.clues.join('\n') }),
     ...(project?.reducedRate !== undefined && { reducedRate: project.reducedRate }),

@@ -1,5 +1,6 @@
 // Runs one check of an application with probes in place of a client. It checks only that the application recovers.
 // The engine treats each probe as a write, so this rewords what it reports.
+import { setMaxListeners } from 'node:events';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { evaluateProbes } from '../check/verdict.js';
@@ -53,9 +54,16 @@ export async function runProbeCheck(
 
   const setup = startStep('setup', options);
   setup.update('waiting for each probe to succeed');
+  const ended = new AbortController();
+  const limits = {
+    withinMs,
+    timeoutMs,
+    signal: AbortSignal.any([ended.signal, signal ?? []].flat()),
+  };
+  setMaxListeners(0, limits.signal);
   await Promise.all(
-    endpoints.map((endpoint) => waitForSuccess(endpoint, { ...options, withinMs, timeoutMs })),
-  );
+    endpoints.map((endpoint) => waitForSuccess(endpoint, { ...options, ...limits })),
+  ).finally(() => ended.abort());
   // A power loss must not undo the application's installation.
   await hold(service.flushMs ?? 0, signal);
   await service.syncDisks();

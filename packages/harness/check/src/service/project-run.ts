@@ -21,6 +21,8 @@ export type ProjectSummary = {
   readonly table: readonly FaultRow[];
   /** The services that have completed during the run. */
   readonly jobs: readonly Service[];
+  /** The nodes of the jobs that completed after the first fault, which may therefore have ended them. */
+  readonly lateJobs: readonly string[];
   readonly untouched: readonly Service[];
   readonly gaps: ReturnType<typeof listProjectGaps>;
   /** What points to the service that has broken. Empty unless the run has failed. */
@@ -100,13 +102,14 @@ export class ProjectRun implements AsyncDisposable {
     return {
       table: [
         ...rows,
-        ...(failure === undefined ? untouched : []).map((service) =>
+        ...(failure === undefined && rows.length > 0 ? untouched : []).map((service) =>
           toUntestedRow(service.name, 'any', explainUntouched(service)),
         ),
       ],
       jobs: this.#service.layout.services.filter(({ nodes }) =>
         nodes.every((node) => jobNodes.includes(node)),
       ),
+      lateJobs: this.#service.listLateJobs?.() ?? [],
       untouched,
       gaps:
         coverage === undefined

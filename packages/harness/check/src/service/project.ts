@@ -10,6 +10,8 @@ export type Service = {
   readonly group: string;
   /** Set if the user has named the service. Those with the same image may be a primary and its replicas. */
   readonly image?: string;
+  /** Set for a Compose service with a volume or a writable bind mount. */
+  readonly hasVolume?: boolean;
   /** Whether the project has not recovered while the service is down. Otherwise, its exits are only reported. */
   readonly mustRun: boolean;
 };
@@ -26,7 +28,10 @@ export type ServiceLayout = Layout &
 
 /** Whether the project is an application with several parts, and not just one replicated service. */
 export function hasSeveralServices({ services }: Pick<ServiceLayout, 'services'>): boolean {
-  return listFamilies(services).length > 1;
+  // Containers that all run one program on volumes of their own are replicas, whatever their names are.
+  const areReplicas =
+    listGroups(services).length === 1 && services.every(({ hasVolume }) => hasVolume);
+  return !areReplicas && listFamilies(services).length > 1;
 }
 
 export function listTargetServices({ services, nodesByUnit }: ServiceLayout): readonly Service[] {

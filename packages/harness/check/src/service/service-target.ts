@@ -30,8 +30,10 @@ export interface FaultableService extends FaultInjector, ExitSource {
   readonly userUnits?: readonly string[];
   /** Returns the nodes on which a service has written to its disk. Default: the layout's `diskTargets`. */
   listDataNodes?(): Promise<readonly string[]>;
-  /** Called before the first fault of each round. */
-  startRound?(): void;
+  /** Returns the nodes of the jobs that have completed after the first fault. */
+  listLateJobs?(): readonly string[];
+  /** Called when the service has recovered from a round. */
+  endRound?(): void;
   /** Returns what points to the service that has broken since `since`, other than one on `hitNodes`. */
   findClues?(since: number, hitNodes: readonly string[]): Promise<readonly string[]>;
   /**
@@ -244,22 +246,25 @@ export class ServiceTarget implements Target {
 
   async #startRound(): Promise<void> {
     this.#isRoundOver = false;
-    this.#service.startRound?.();
     if (this.isProject) this.bypassDetector.forget((await this.#service.listJobs?.()) ?? []);
   }
 
   /** Gives each write the recovery time to arrive, and finds a rate at which writes do not pile up. */
   async #allowLateWrites(): Promise<void> {
-    for (const {
-      [probe]: { verifier, readSet },
-    } of this.clients) {
+    for (const workload of this.clients) {
+      const { verifier, readSet } = workload[probe];
       if (verifier === undefined) continue;
       verifier.lateWriteMs = this.#recoveryMs;
-      if (
-        readSet !== undefined &&
-        (await verifier.rampUp({ withinMs: this.#recoveryMs, signal: this.#signal }))
-      )
-        this.#hasAnomaly = true;
+      if (readSet === undefined) continue;
+      // Replace the error's code, because there is no fault yet from which the service could fail to recover.
+      this.#hasAnomaly ||= await verifier
+        .rampUp({ withinMs: this.#recoveryMs, signal: this.#signal })
+        .catch((cause: unknown) => {
+          throw new ClusterError('E_FAILED', `cannot start the check: ${describeTimeout(cause)}`, {
+            cause,
+            remedies: ['increase --request-timeout if a read is slow, or lower --rate'],
+          });
+        });
     }
   }
 
@@ -324,6 +329,7 @@ export class ServiceTarget implements Target {
         { details: downNodes.length === 0 ? {} : { downNodes } },
       );
     this.isRecovered = true;
+    this.#service.endRound?.();
     if ((await settledAt) > deadline)
       this.notCovered.add(
         `a recovery within ${this.#recoveryMs / 1_000} s (the clients saw it only later, but too few requests failed to blame the service)`,
@@ -354,7 +360,12 @@ export class ServiceTarget implements Target {
   async #listRequiredExits(node: string): Promise<readonly UnitExit[]> {
     const optional = this.layout.services.filter(({ mustRun }) => !mustRun);
     const exits = await this.exits.update(node);
-    return exits.filter((exit) => !optional.some(({ unit }) => unit === exit.unit));
+    // Many workers exit with 0 after some jobs, so that their restart policy replaces them.
+    const isRoutine = ({ status }: UnitExit): boolean =>
+      this.isProject && status.endsWith('status=0');
+    return exits.filter(
+      (exit) => !isRoutine(exit) && !optional.some(({ unit }) => unit === exit.unit),
+    );
   }
 
   async #waitForClients(signal: AbortSignal): Promise<readonly string[]> {

@@ -51,7 +51,7 @@ export class SetVerifier {
   /** Finds the rate that the service sustains without faults. Returns and rejects like `verify`. */
   async rampUp(verification: Verification): Promise<boolean> {
     const { pace } = this.#options;
-    for (const rate of rampUp.rates) {
+    for (const rate of this.isThrottled ? [] : rampUp.rates) {
       pace.limit(rate);
       await systemClock.sleep(rampUp.stepMs, { signal: verification.signal });
       if ((await this.verify(verification)) || this.isThrottled || rate >= pace.rateMax) break;
@@ -77,7 +77,8 @@ export class SetVerifier {
     };
     try {
       const { hasAnomaly, arrivalRate = Infinity } = await confirmSetAnomaly(source, signal);
-      if (arrivalRate < throughputShare.sufficient * pace.rate && !keepsWriting) {
+      // The lag of a single service after a fault says little about its throughput.
+      if (this.lateWriteMs !== undefined && arrivalRate < throughputShare.sufficient * pace.rate) {
         pace.limit(throughputShare.used * arrivalRate);
         this.isThrottled = true;
       }

@@ -1,4 +1,5 @@
 // Tests whole checks of a simulated application with several services.
+import { systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { readSchedule } from '../../src/engine/parse-schedule.js';
@@ -306,6 +307,49 @@ it('injects no fault into a job after it has completed, and does not miss it in 
     'seed',
   );
   expect(run.notCovered.join()).not.toMatch(/seed|bypass/);
+});
+
+it.for([
+  ['code=exited, status=0', undefined],
+  ['code=exited, status=1/FAILURE', expect.stringContaining('worker.service keeps exiting')],
+] as const)('judges a worker that exits every 5 s with %s', async ([status, message]) => {
+  let at = 0;
+  const readExits = (node: string) =>
+    Promise.resolve(
+      node === 'worker' && systemClock.now() >= at + 5_000
+        ? [{ unit: 'worker.service', node, at: (at = systemClock.now()), status }]
+        : [],
+    );
+
+  const run = await check({}, replay(toRound('kill db')), { readExits });
+
+  expect(run.runError?.message).toEqual(message);
+  expect(run.unexpectedExits[0]).toContain('worker.service exited');
+});
+
+it('tells the cluster about each recovery, so that it repairs nothing afterward', async () => {
+  const endRound = vi.fn();
+
+  await check({}, replay(toRound('kill db'), toRound('kill queue')), { endRound });
+
+  expect(endRound).toHaveBeenCalledTimes(2);
+});
+
+it('has no table without faults', async () => {
+  expect((await check({}, { faults: [], forMs: 2_000 })).project?.table).toEqual([]);
+});
+
+it('does not blame a recovery if reads start to fail before the first fault', async () => {
+  const shop = new SimulatedShop({});
+  const send = (request: { op?: string }) =>
+    request.op === 'read' && systemClock.now() > 500
+      ? Promise.resolve({ id: 0, type: 'fail', error: 'busy' })
+      : shop.send(request);
+
+  await expect(check({}, {}, { send } as object)).rejects.toMatchObject({
+    code: 'E_FAILED',
+    message: expect.stringMatching(/^cannot start the check: .*busy/) as string,
+  });
 });
 
 it('rejects a client that declares a primary, and also that there is none', async () => {

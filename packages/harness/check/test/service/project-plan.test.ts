@@ -67,6 +67,15 @@ it.for([
   expect(hasSeveralServices(toProjectLayout(services))).toBe(expected);
 });
 
+it('regards a project as one service if it is one group in which each container has a volume', () => {
+  const withVolumes = (texts: readonly string[]) => ({
+    services: toProjectLayout(texts).services.map((service) => ({ ...service, hasVolume: true })),
+  });
+
+  expect(hasSeveralServices(withVolumes(['alpha:db', 'beta:db']))).toBe(false);
+  expect(hasSeveralServices(withVolumes(['alpha:db', 'beta']))).toBe(true);
+});
+
 describe('the failures of single services', () => {
   it('hit each of the numbered copies, and then all of them', () => {
     const layout = toProjectLayout(['a1:a', 'a2:a', 'a3:a', 'b'], ['a1', 'a2', 'a3']);

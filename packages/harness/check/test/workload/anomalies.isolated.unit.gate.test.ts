@@ -147,6 +147,7 @@ it('does not fail a single service while its missing writes arrive, and pauses i
   expect(await clock.settle(workload[probe].hasAnomaly!({ withinMs: 10_000, signal }))).toBe(false);
   expect(systemClock.now()).toBeGreaterThan(25_000);
   expect(ids.length).toBeLessThan(115);
+  expect(workload[probe].pace?.rate).toBe(10);
 });
 
 it('finds a duplicate that arrives with the last missing write', async () => {

@@ -65,7 +65,7 @@ export async function openService(
     (addresses[node] ??= {})[port] = requirePublishedAddress(plan, node, port).address;
   const logs = new ServiceLogs(cluster, layout, options.environment ?? {});
   const states = plan.compose && new ComposeStates(cluster, layout, logs);
-  const recovery: Pick<CheckedService, 'inject' | 'heal' | 'restoreUnit' | 'startRound'> = states
+  const recovery: Pick<CheckedService, 'inject' | 'heal' | 'restoreUnit' | 'endRound'> = states
     ? new ComposeRecovery(cluster, states, logs, options.signal)
     : new UnitRecovery(cluster, layout, options.signal);
   const requiredUnits = layout.services.flatMap(({ unit, mustRun }) => (mustRun ? unit : []));
@@ -78,7 +78,7 @@ export async function openService(
     ...(await findUserPrograms(cluster)),
     findUnitFailure: () => failures.find(requiredUnits),
     findClues: (since, hitNodes) => logs.listErrors(since, hitNodes),
-    startRound: () => recovery.startRound?.(),
+    endRound: () => recovery.endRound?.(),
     syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),
     inject: (spec, injectOptions) => exits.during(spec, () => recovery.inject(spec, injectOptions)),
     heal: (faults) => recovery.heal(faults),

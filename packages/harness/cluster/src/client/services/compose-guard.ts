@@ -18,6 +18,7 @@ export function guardComposeService(
   return {
     ...service,
     listJobs: () => states.listJobs(),
+    listLateJobs: () => states.lateJobs,
     listDataNodes: () => states.listDataNodes(),
     async inject(spec, options) {
       await states.expectFault();

@@ -20,7 +20,7 @@ const attemptMs = 4_000;
 
 export class ComposeRecovery implements Pick<
   CheckedService,
-  'inject' | 'heal' | 'restoreUnit' | 'startRound'
+  'inject' | 'heal' | 'restoreUnit' | 'endRound'
 > {
   readonly #cluster: HostCluster;
   readonly #states: ComposeStates;
@@ -47,7 +47,7 @@ export class ComposeRecovery implements Pick<
     this.#signal = signal;
   }
 
-  startRound(): void {
+  endRound(): void {
     this.#stopped.clear();
     this.#starts.clear();
   }

@@ -7,6 +7,7 @@ import { composeDiskMarker } from '../../model/plan/compose-plan.js';
 import type { NodeStatus, UserUnit } from '../../model/status/status.js';
 import type { HostCluster } from './service-cluster.js';
 import type { ServiceLogs } from './service-logs.js';
+import { failTo } from './unit-recovery.js';
 
 /** Prints the first file below the paths in the arguments that has changed since the container was created. */
 const findDataScript = `find "$@" -type f -cnewer ${composeDiskMarker} -print -quit`;
@@ -38,7 +39,7 @@ export class ComposeStates {
   async inspect(): Promise<ReadonlyMap<string, UserUnit>> {
     this.#query ??= this.#cluster
       .status({ units: true, fresh: true })
-      .then(({ nodes }) => nodes)
+      .then(({ nodes }) => nodes, failTo('inspect the containers'))
       .finally(() => (this.#query = undefined));
     const statuses = await this.#query;
     return new Map(
@@ -90,7 +91,9 @@ export class ComposeStates {
       const paths = Object.values(this.getContainer(node).diskPaths);
       if (paths.length === 0 || this.#dataNodes.has(node)) return;
       const command = ['sh', '-c', findDataScript, 'sh', ...paths];
-      const { code, stdout } = await this.#cluster.exec(node, command);
+      const { code, stdout } = await this.#cluster
+        .exec(node, command)
+        .catch(failTo(`look for data on ${node}`));
       // The search fails if a file disappears meanwhile, which also shows that the service writes.
       if (stdout !== '' || code !== 0) this.#dataNodes.add(node);
     });

@@ -28,8 +28,20 @@ export function selectComposeServices(
   requested: readonly string[] | undefined,
 ): { readonly services: readonly Service[]; readonly units: readonly string[] } {
   const jobs = listJobNodes(nodes, statuses);
+  // The boot tolerates the failure of an optional dependency, and no fault is to blame for it.
+  const isAbandoned = (node: string, { service, unit }: ComposeContainer): boolean => {
+    const { userUnits = [] } = statuses.find(({ name }) => name === node) ?? {};
+    const uses = nodes
+      .flatMap(({ compose }) => compose?.dependsOn ?? [])
+      .filter((use) => use.service === service);
+    return (
+      uses.length > 0 &&
+      uses.every(({ isRequired }) => !isRequired) &&
+      userUnits.some(({ name, state }) => name === unit && state !== 'running')
+    );
+  };
   const candidates = nodes.flatMap(({ name, compose }) =>
-    jobs.includes(name) ? [] : (compose ?? []),
+    compose === undefined || jobs.includes(name) || isAbandoned(name, compose) ? [] : compose,
   );
   if (candidates.length === 0)
     throw new ClusterError(
@@ -46,7 +58,7 @@ export function selectComposeServices(
   };
   const units = [...new Set((requested?.map(find) ?? candidates).map(({ unit }) => unit))].sort();
   const services = listNames(candidates).map((name): Service => {
-    const { unit, group, image } = find(name);
+    const { unit, group, image, diskPaths } = find(name);
     const hosts = nodes.filter((node) => node.compose?.unit === unit && !jobs.includes(node.name));
     const isNamed = requested !== undefined && units.includes(unit);
     return {
@@ -55,6 +67,7 @@ export function selectComposeServices(
       nodes: hosts.map((node) => node.name),
       group,
       ...(isNamed && { image }),
+      hasVolume: Object.keys(diskPaths).length > 0,
       mustRun: true,
     };
   });

@@ -5,7 +5,9 @@ import { escapeControls, systemClock } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { HostCluster } from './service-cluster.js';
 
-const exitLogLines = 30;
+/** A crash may end with the dump of a large object. */
+const exitLogLines = 500;
+const quotedLinesMax = 5;
 const errorsMax = 3;
 const errorLengthMax = 200;
 const errorPattern = /error|exception|fatal|panic|fail|refused/i;
@@ -31,7 +33,7 @@ export class ServiceLogs {
       /Main process exited|Deactivated successfully/.test(line),
     );
     const code = /status=(\d+)/.exec(status ?? '')?.[1] ?? 0;
-    const log = escapeControls(summarizeError(toOutput(lines).join('\n')));
+    const log = escapeControls(summarizeError(toMessages(lines).slice(-quotedLinesMax).join('\n')));
     return (
       `${node} exited with code ${code} and stays down, because no "restart" policy starts it again; ` +
       (log === '' ? 'its log is empty' : `its log ends with: ${log}`)
@@ -40,8 +42,7 @@ export class ServiceLogs {
 
   async endsWithConnectionError(node: string, unit: string): Promise<boolean> {
     const lines = await (await this.#access(node)).lastLines(unit, exitLogLines);
-    // The frames of a stack trace are indented.
-    const line = toOutput(lines).findLast((text) => /^\w/.test(text)) ?? '';
+    const line = toMessages(lines).at(-1) ?? '';
     return (
       /conn|socket|broken pipe/i.test(line) &&
       (errorPattern.test(line) || /lost|unexpected|reset|terminated/i.test(line))
@@ -57,15 +58,13 @@ export class ServiceLogs {
         .map(async (node) => {
           const log = (await this.#access(node)).log({ unit, since: from, follow: false });
           const lines = await log.more().finally(() => log.close());
-          const line = lines.findLast(
-            ({ text, time }) =>
-              time >= from &&
-              !systemdPattern.test(text) &&
-              errorPattern.test(text.replace(prefixPattern, '')),
-          );
-          return line === undefined
-            ? []
-            : { node, time: line.time, text: line.text.replace(prefixPattern, '') };
+          return lines
+            .filter(({ time }) => time >= from)
+            .flatMap(({ time, text: line }) =>
+              toMessages([line]).map((text) => ({ node, time, text })),
+            )
+            .filter(({ text }) => errorPattern.test(text))
+            .slice(-1);
         });
       return newestFirst((await Promise.all(errors)).flat()).slice(0, 1);
     });
@@ -89,9 +88,10 @@ function newestFirst<T extends { readonly time: string }>(lines: readonly T[]): 
   return lines.toSorted((a, b) => b.time.localeCompare(a.time));
 }
 
-/** Returns what the unit's own programs have printed. */
-function toOutput(lines: readonly string[]): readonly string[] {
+/** Returns what the unit's own programs have printed, without the indented lines of stack traces and dumps. */
+function toMessages(lines: readonly string[]): readonly string[] {
   return lines
     .filter((line) => !systemdPattern.test(line))
-    .map((line) => line.replace(prefixPattern, ''));
+    .map((line) => line.replace(prefixPattern, ''))
+    .filter((text) => /^\S/.test(text) && /\p{L}/u.test(text));
 }

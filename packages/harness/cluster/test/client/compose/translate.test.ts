@@ -219,6 +219,7 @@ describe('the targets of a check', () => {
   const select = (services: Services, requested?: readonly string[]) => {
     const statuses = [
       { name: 'done', userUnits: [{ name: 'done.service', state: 'completed' } as const] },
+      { name: 'down', userUnits: [{ name: 'down.service', state: 'failed' } as const] },
     ];
     const plan = testPlan(toSpec(services));
     const selection = selectComposeServices(plan.nodes, statuses, requested);
@@ -259,6 +260,15 @@ describe('the targets of a check', () => {
       'ui.service',
     ]);
     expect(() => select(services, ['job'])).toThrow('"job" is not a service that keeps running');
+  });
+
+  it.each([
+    [false, ['a.service']],
+    [true, ['a.service', 'down.service']],
+  ])('with a failed dependency whose "required" is %s are %j', (required, units) => {
+    const a = { depends_on: { down: { condition: 'service_started', required } } };
+
+    expect(select({ a, down: {} }).units).toEqual(units);
   });
 
   it('include the image only of the named services', () => {

@@ -271,7 +271,13 @@ it.for([
     const { cluster, nodes } = createCluster();
     const containers = states.map((state, i) =>
       Object.assign(nodes[i + 1] ?? {}, {
-        compose: { service: `w${i + 1}`, unit: 'db.service', isJob: state === 'job' },
+        compose: {
+          service: `w${i + 1}`,
+          unit: 'db.service',
+          isJob: state === 'job',
+          dependsOn: [],
+          diskPaths: {},
+        },
         userUnits: [{ name: 'db.service', state: state === 'job' ? 'running' : state }],
       }),
     );

@@ -161,12 +161,14 @@ it('starts a container again only in the round that has stopped it, and otherwis
   await service.restoreUnit('seed', 0);
   logs['seed'] = [
     'seed[7]: lost the connection',
+    ...Array.from({ length: 100 }, () => 'seed[7]:   field: 1,'),
+    'seed[7]: }',
     'systemd[1]: seed.service: Main process exited, code=exited, status=3/X',
   ];
 
   unitOf('seed').state = 'failed';
   expect(await service.restoreUnit('seed', 0)).toBeUndefined();
-  service.startRound?.();
+  service.endRound?.();
   await inject({ kind: 'pause', node: 'seed' });
   unitOf('seed').state = 'failed';
 
@@ -191,7 +193,7 @@ it('regards a container that has completed as a job, unless another replica stil
 });
 
 it.for([
-  ['Error: connect ECONNREFUSED', true, false],
+  ['[ERROR] connection lost', true, false],
   ['Error: connect ECONNREFUSED', false, true],
   ['done with 0 errors', true, true],
   ['closing the connection', true, true],
@@ -219,6 +221,7 @@ it('points to an unhealthy service, and to the last error of each service that n
   logs['web'] = [
     'web[1]: Error: first',
     'web[1]: Error: last',
+    'web[1]:   error: [Function],',
     'web[1]: GET /',
     'systemd[1]: Failed with result',
   ];
