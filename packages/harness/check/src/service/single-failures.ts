@@ -31,7 +31,7 @@ type Mode = keyof typeof kindsByMode;
 /** A silence outlasts the default timeout of a request, and the shorter ones of most drivers. */
 const silenceMs = 5_000;
 const singleRestMs = 1_500;
-const backlogMs = 1_000;
+const backlogMs = 2_000;
 export const backlogSuffix = '-with-backlog';
 
 /** The services with data come first. In each group, one replica fails before all of them do. */
@@ -78,8 +78,8 @@ export function listSingleFailures(
 }
 
 /**
- * Crashes each other service while the `consumers` of a queue are paused. A queue with a fast consumer is nearly
- * always empty, so its crash alone would rarely lose anything.
+ * Crashes each other service while the `consumers` of a queue are paused, and each worker just after its pause. A queue
+ * with a fast worker is nearly always empty, and that worker idle, so a crash alone would rarely lose anything.
  */
 export function listCrashesWithBacklog(
   layout: ServiceLayout,
@@ -95,24 +95,30 @@ export function listCrashesWithBacklog(
   const others = listTargetServices(layout).filter(
     ({ unit }) => !consumers.some((consumer) => consumer.unit === unit),
   );
-  return listFamilies(others)
-    .toSorted((a, b) => listNodes(a).length - listNodes(b).length)
-    .flatMap((services) => {
-      const powerLoss = hasData(services, dataNodes)
-        ? createRound(layout, kinds, services, 'power-loss', undefined)
-        : undefined;
-      const [fault] =
-        (powerLoss ?? createRound(layout, kinds, services, 'crash', undefined))?.faults ?? [];
-      if (fault === undefined) return [];
-      const { when: _when, ...crash } = fault;
-      const faults = [pause, { ...crash, atMs: backlogMs }];
-      return {
-        name: `${crash.kind}${backlogSuffix}`,
-        restMs: singleRestMs,
-        holdMs: backlogMs,
-        faults,
-      };
-    });
+  const crashAfter = (first: ScheduledFault, services: readonly Service[]): Round | [] => {
+    const powerLoss = hasData(services, dataNodes)
+      ? createRound(layout, kinds, services, 'power-loss', undefined)
+      : undefined;
+    const [fault] =
+      (powerLoss ?? createRound(layout, kinds, services, 'crash', undefined))?.faults ?? [];
+    if (fault === undefined) return [];
+    const { when: _when, ...crash } = fault;
+    const faults = [first, { ...crash, atMs: backlogMs }];
+    return {
+      name: `${crash.kind}${backlogSuffix}`,
+      restMs: singleRestMs,
+      holdMs: backlogMs,
+      faults,
+    };
+  };
+  return [
+    ...listFamilies(others)
+      .toSorted((a, b) => listNodes(a).length - listNodes(b).length)
+      .flatMap((services) => crashAfter(pause, services)),
+    ...listFamilies(workers).flatMap((services) =>
+      crashAfter({ ...pause, nodes: listNodes(services), healAtMs: backlogMs }, services),
+    ),
+  ];
 }
 
 /** Returns undefined if none of `kinds` can cause the failure without hitting another service. */

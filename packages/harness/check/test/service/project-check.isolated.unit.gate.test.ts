@@ -73,10 +73,11 @@ describe('a correct application', () => {
         'worker pause for 5 s',
         'queue power-loss with a backlog',
         'api crash with a backlog',
+        'worker crash with a backlog',
         'all power-loss for 2 s',
       ],
     ]);
-    expect(run.injected).toHaveLength(15 + 4);
+    expect(run.injected).toHaveLength(16 + 4);
     expect(run.notCovered.join()).not.toMatch(/bypass|for these rounds|copy/);
     expect(readSchedule(run.schedule)).toEqual(run.schedule);
   });

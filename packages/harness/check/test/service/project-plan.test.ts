@@ -10,7 +10,7 @@ import { ProjectPlan } from '../../src/service/project-plan.js';
 import type { ProjectObserver } from '../../src/service/project-plan.js';
 import { hasSeveralServices } from '../../src/service/project.js';
 import type { ServiceLayout } from '../../src/service/project.js';
-import { listSingleFailures } from '../../src/service/single-failures.js';
+import { listCrashesWithBacklog, listSingleFailures } from '../../src/service/single-failures.js';
 import { layout as replicated } from '../support/fake-service.js';
 import { toProjectLayout } from '../support/project-layout.js';
 
@@ -141,6 +141,24 @@ describe('the failures of single services', () => {
       'pause b for 5 s, then power-loss a for a moment',
     );
   });
+});
+
+it('crashes a queue while its worker is paused, and that worker when it has resumed', () => {
+  const layout = toProjectLayout(['db', 'queue', 'worker']);
+  const consumers = layout.services.filter(({ name }) => name !== 'queue');
+
+  const rounds = listCrashesWithBacklog(layout, defaultServiceFaults, ['db', 'queue'], consumers);
+
+  expect(
+    rounds.map(({ faults }) =>
+      faults.map(({ kind, nodes, atMs, healAtMs }) =>
+        [kind, ...nodes, atMs, healAtMs].join(' ').trim(),
+      ),
+    ),
+  ).toEqual([
+    ['pause worker 0', 'power-loss queue 2000'],
+    ['pause worker 0 2000', 'kill-unit worker 2000'],
+  ]);
 });
 
 describe('the aimed rounds', () => {
