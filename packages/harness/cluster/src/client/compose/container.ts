@@ -2,46 +2,7 @@
 // JSON, so no shell and no unit file ever interprets them. Does no I/O.
 import { parseGoDuration } from '@corral/kit';
 import type { Healthcheck, Service } from './config.js';
-
-/** The keys that need no conversion, each with its field in the request. */
-const configFields = {
-  command: 'Cmd',
-  entrypoint: 'Entrypoint',
-  user: 'User',
-  working_dir: 'WorkingDir',
-  hostname: 'Hostname',
-  domainname: 'Domainname',
-  labels: 'Labels',
-  tty: 'Tty',
-  stdin_open: 'OpenStdin',
-  stop_signal: 'StopSignal',
-};
-const hostFields = {
-  cap_add: 'CapAdd',
-  cap_drop: 'CapDrop',
-  group_add: 'GroupAdd',
-  init: 'Init',
-  read_only: 'ReadonlyRootfs',
-  security_opt: 'SecurityOpt',
-  cpuset: 'CpusetCpus',
-  dns_search: 'DnsSearch',
-  dns_opt: 'DnsOptions',
-  oom_kill_disable: 'OomKillDisable',
-  annotations: 'Annotations',
-};
-const numericHostFields = {
-  mem_limit: 'Memory',
-  mem_reservation: 'MemoryReservation',
-  memswap_limit: 'MemorySwap',
-  mem_swappiness: 'MemorySwappiness',
-  shm_size: 'ShmSize',
-  cpu_shares: 'CpuShares',
-  cpu_period: 'CpuPeriod',
-  cpu_quota: 'CpuQuota',
-  pids_limit: 'PidsLimit',
-};
-
-export const copiedKeys = Object.keys({ ...configFields, ...hostFields, ...numericHostFields });
+import { listCopiedFields } from './keys.js';
 
 export function toCreateRequest(
   service: Service,
@@ -56,7 +17,7 @@ export function toCreateRequest(
   return {
     Image: image,
     Hostname: node,
-    ...copyFields(service, configFields),
+    ...copyFields(service, listCopiedFields('config')),
     // A name without a value removes that variable of the image.
     Env: Object.entries(environment).map(([name, value]) =>
       value === null ? name : `${name}=${value}`,
@@ -66,8 +27,8 @@ export function toCreateRequest(
     HostConfig: {
       // The container has the node's address, which is where link faults apply.
       NetworkMode: 'host',
-      ...copyFields(service, hostFields),
-      ...copyFields(service, numericHostFields, Number),
+      ...copyFields(service, listCopiedFields('host')),
+      ...copyFields(service, listCopiedFields('numeric-host'), Number),
       ...copyFields(limits, { memory: 'Memory', pids: 'PidsLimit' }, Number),
       ...copyFields(reservations, { memory: 'MemoryReservation' }, Number),
       NanoCpus: Math.round(Number(limits.cpus ?? service['cpus'] ?? 0) * 1e9),

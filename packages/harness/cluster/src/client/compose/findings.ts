@@ -1,61 +1,14 @@
-// Finds everything in a Compose project that Corral would not honor. A key is rejected unless it is listed here or in
-// container.ts, so that a newer Compose cannot add one that is dropped silently.
+// Finds everything in a Compose project that Corral would not honor.
 import { existsSync, statSync } from 'node:fs';
 import { tryOrUndefined } from '@corral/kit';
 import { nodeCapabilities } from '../../nodes/docker/container/node-container.js';
 import { countReplicas, expandPortRange, listFiles, listServices } from './config.js';
 import type { ComposeConfig, Service, Volume } from './config.js';
-import { copiedKeys } from './container.js';
+import { getTreatment, noDevices, noDocker } from './keys.js';
 
 /** A finding with a `remedy` is an error, and any other is a warning. No finding may quote an environment value. */
 type Finding = { readonly key: string; readonly reason: string; readonly remedy?: string };
 
-const translatedKeys = [
-  ...copiedKeys,
-  ...`attach build configs container_name cpus depends_on deploy env_file environment expose extra_hosts healthcheck
-    image label_file links networks platform ports profiles pull_policy restart scale secrets stop_grace_period sysctls
-    tmpfs ulimits volumes`.split(/\s+/),
-];
-const ignoredKeys: Readonly<Record<string, string>> = {
-  logging: "the output goes to the node's journal",
-  develop: 'Corral does not watch files',
-  dns: "the node's resolver is used, which knows the services",
-  'network_mode: "bridge"': "all services are on the cluster's network",
-  'ipc: "private"': 'that is the default',
-  'ipc: "shareable"': 'no other container is on the node',
-  oom_score_adj: "the node's score applies",
-};
-const ownNode = {
-  reason: 'each container has a node of its own',
-  remedy: 'remove it, and connect to other services by name',
-};
-const noDevices = { reason: "a node has none of the host's devices", remedy: 'remove it' };
-const noDocker = {
-  reason: "a container cannot use the host's Docker, sockets or devices",
-  remedy: 'remove it, or give the service a profile so that it does not start',
-};
-const noHooks = {
-  reason: 'Corral does not run hooks',
-  remedy: 'move the command into the entrypoint, or into a one-shot service',
-};
-const rejectedKeys: Readonly<Record<string, Omit<Finding, 'key'>>> = {
-  privileged: {
-    reason: 'a node is not privileged itself',
-    remedy: 'remove it, and list what the service needs in cap_add',
-  },
-  network_mode: ownNode,
-  pid: ownNode,
-  ipc: ownNode,
-  uts: ownNode,
-  external_links: ownNode,
-  volumes_from: { ...ownNode, remedy: 'give the service its own volumes' },
-  devices: noDevices,
-  gpus: noDevices,
-  use_api_socket: noDocker,
-  post_start: noHooks,
-  pre_stop: noHooks,
-};
-const unknownKey = { reason: 'Corral cannot translate this key', remedy: 'remove it' };
 const availableCapabilities: readonly string[] = [
   ...nodeCapabilities,
   ...'CHOWN DAC_OVERRIDE FOWNER FSETID KILL NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'.split(
@@ -93,11 +46,10 @@ export function listFindings(config: ComposeConfig): {
 
 function* checkKeys(service: Service): Generator<Finding> {
   const { cap_add: capabilities = [], security_opt: securityOptions = [], deploy } = service;
-  for (const key of listOtherKeys(service, translatedKeys)) {
-    const reason = ignoredKeys[key] ?? ignoredKeys[`${key}: ${JSON.stringify(service[key])}`];
-    yield reason === undefined
-      ? { key, ...(rejectedKeys[key] ?? unknownKey) }
-      : { key, reason: `ignored, because ${reason}` };
+  for (const key of listOtherKeys(service, [])) {
+    const treatment = getTreatment(key, service[key]);
+    if (treatment.kind === 'rejected') yield { key, ...treatment };
+    if (treatment.kind === 'ignored') yield { key, reason: `ignored, because ${treatment.reason}` };
   }
   // Compose itself ignores the other parts of `deploy`, which are for Swarm.
   for (const [kind, resources] of Object.entries(deploy?.resources ?? {})) {
