@@ -13,6 +13,7 @@ type TranslatedNode = Pick<
 > & {
   readonly node: string;
   readonly hasImage: boolean;
+  readonly sharedVolumes: Readonly<Record<string, string>>;
   readonly hostPaths: readonly string[];
   readonly ports: readonly { readonly port: number; readonly hostPort: number | null }[];
 };
@@ -79,6 +80,7 @@ export function describeTranslation(
       isJob,
       dependsOn,
       diskPaths,
+      sharedVolumes: container.sharedVolumes ?? {},
       hostPaths: mount.filter(isOwn).map(({ source }) => source),
       ports: publish.filter(isOwn).map(({ port, hostPort = null }) => ({ port, hostPort })),
     };
@@ -94,6 +96,10 @@ export function formatTranslation(nodes: readonly TranslatedNode[]): string {
     ...node.hostPaths.map((path) => `    reads  ${path}`),
     ...Object.entries(node.diskPaths).map(
       ([target, path]) => `    disk   ${target}, at ${path} on the node`,
+    ),
+    ...Object.entries(node.sharedVolumes).map(
+      ([target, volume]) =>
+        `    shares ${target}, the volume ${volume}, which no power loss reaches`,
     ),
     ...node.ports.map(
       ({ port, hostPort }) =>

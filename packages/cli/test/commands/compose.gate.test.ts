@@ -84,8 +84,8 @@ cd /proc/sys; cat kernel/hostname kernel/msgmax net/core/somaxconn
 cd /sys/fs/cgroup; grep -sh . memory.max cpu.max memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us
 grep -oE ' /(conf|seed|var/db|scratch|run/secrets/file) r[ow]' /proc/1/mountinfo | sort
 stat -fc '%n %T %b' /scratch /dev/shm
-for path in /conf/* /seed/* /var/db/* /inline /run/secrets/*; do stat -c '%n %u:%g %a' $path; cat $path; done
-stat -c '%n %u:%g %a' /var/db /seed
+for path in /conf/* /seed/* /var/db/* /uploads/* /inline /run/secrets/*; do stat -c '%n %u:%g %a' $path; cat $path; done
+stat -c '%n %u:%g %a' /var/db /seed /uploads
 for name in etcd worker leader alias host.example extra ${project}-named ${project}-worker-2; do
   echo $name $(getent ahostsv4 $name | grep -c STREAM)
 done`;
@@ -137,6 +137,16 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
     expect(view).toContain(`TRICKY=a b\n'c' "d" $HOME $$ %H \\n $private_ipv4`);
     expect(view).toContain(`/run/secrets/renamed 0:0 404\n${password}`);
     expect(view).toContain('worker 2\n');
+    expect(view).toContain(
+      '/uploads/file 70:71 644\nfrom the image\n/uploads/job 0:0 644\nfrom the job',
+    );
+  });
+
+  it('shows a write through each mount of the same file', async () => {
+    const script = 'echo edited >/seed/file; cat /seed-file; echo initial >/seed/file';
+
+    expect(await shell('leader', script)).toBe('edited\n');
+    await corral('exec', 'leader', '--', 'sync', '--file-system', '/volumes');
   });
 
   it('has started the containers in order', async () => {
@@ -167,15 +177,18 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
 
   it('loses unsynced data only in volumes, and reboots without its dependencies', async () => {
     await corral('fault', 'kill', 'etcd,n1');
-    await shell('leader', 'for dir in /var/db /seed /tmp; do echo $dir >$dir/new; done');
+    await shell('leader', 'for dir in /var/db /seed /tmp /uploads; do echo $dir >$dir/new; done');
 
     const fault = await corral('fault', 'power-loss', 'leader');
     await corral('node', 'start', 'leader');
 
     expect(fault).toContain('it has written /tmp/new, which is in no volume');
+    expect(fault).toContain('misses the files in /uploads of leader.service');
     await expect
-      .poll(() => shell('leader', 'cat /var/db/* /seed/* /tmp/new'), { timeout: 60_000 })
-      .toBe('from the image\ninitial\n/tmp\n');
+      .poll(() => shell('leader', 'cat /var/db/* /seed/* /tmp/new /uploads/new'), {
+        timeout: 60_000,
+      })
+      .toBe('from the image\ninitial\n/tmp\n/uploads\n');
     expect(existsSync(join(dir, 'seed/new'))).toBe(false);
     await waitForStatus(/^DEGRADED +5 containers: etcd n1 killed, 3 running/m);
   });
@@ -230,6 +243,7 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
       'from the image\nchecked\nhealthy\n',
     );
     expect(await countJobRuns()).toBe(2);
+    expect(await shell('leader', 'cat /uploads/*')).toBe('from the image\nfrom the job\n');
   });
 
   it('fails if an edit breaks a service, and keeps the cluster', async () => {
@@ -243,6 +257,7 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
 
     expect(await shell('etcd', 'cat /var/db/file')).toBe('from the image\n');
     await corral('down', 'default');
+    expect(docker('volume', 'ls', '-q', `--filter=label=io.corral.home=${home}`)).toBe('');
   });
 
   it('rejects an unknown target before it boots', async () => {

@@ -110,6 +110,7 @@ export const missCauses = [
   'published-port',
   'unknown-container',
   'node-down',
+  'shared-volume',
 ] as const;
 
 export type FaultMiss = {

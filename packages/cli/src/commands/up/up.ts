@@ -220,9 +220,10 @@ async function loadCompose(
   context: Context,
 ): Promise<ClusterSpec> {
   if (spec.compose === undefined) return spec;
-  const { dryRun, pull, timeout } = flags;
+  const { dryRun, pull, recreate, timeout } = flags;
+  const { home, environment } = context;
   const progress = createProgress(flags, context, 'corral up --compose');
-  const options = { environment: context.environment, onProgress: progress.on, dryRun, pull };
+  const options = { home, environment, onProgress: progress.on, dryRun, pull, recreate };
   return withTimeout(
     {
       context,

@@ -14,7 +14,8 @@ services:
     volumes: [data:/var/db]
   n1:
     image: $IMAGE
-    command: [sh, -c, 'echo the job runs; perl -e "sleep 1"']
+    command: [sh, -c, 'echo the job runs; echo from the job >>/var/db/job; perl -e "sleep 1"']
+    volumes: [uploads:/var/db]
     depends_on: { etcd: { condition: service_healthy } }
   leader:
     <<: *service
@@ -41,7 +42,7 @@ services:
     ulimits: { nofile: { soft: 500, hard: 600 }, core: 0 }
     sysctls: { net.core.somaxconn: 77, kernel.msgmax: 4444 }
     tmpfs: /scratch:size=1m
-    volumes: [./conf:/conf:ro, ./seed:/seed]
+    volumes: [./conf:/conf:ro, ./seed:/seed, ./seed/file:/seed-file:ro, same-uploads:/uploads]
     configs: [inline]
     secrets: [file, { source: variable, target: renamed, mode: 0o404 }]
   worker:
@@ -51,6 +52,8 @@ services:
 
 volumes:
   data:
+  uploads: { name: $COMPOSE_PROJECT_NAME-uploads }
+  same-uploads: { name: $COMPOSE_PROJECT_NAME-uploads }
 configs:
   inline: { content: "it's $$5\n\n" }
 secrets:

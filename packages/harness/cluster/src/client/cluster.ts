@@ -165,6 +165,7 @@ export class Cluster extends FaultShorthands {
    * API offers the same feature.
    */
   readonly requests: RequestFaultClient;
+  readonly #home: string;
   readonly #state: ClusterState;
   readonly #daemon: DaemonClient;
   readonly #environment: Environment;
@@ -175,6 +176,7 @@ export class Cluster extends FaultShorthands {
     this.#environment = { PATH: '/usr/local/bin:/usr/bin:/bin', ...environment };
     this.waitFor = new ServiceWaiter(this, this.#environment);
     this.name = name;
+    this.#home = home;
     this.#state = new ClusterState(home, name);
     this.#daemon = new DaemonClient(this.#state);
     this.#eventReader = new EventReader(this.#daemon, this.timeline);
@@ -218,7 +220,7 @@ export class Cluster extends FaultShorthands {
     spec: ClusterSpec,
     environment?: Environment,
   ): Promise<readonly PlanWarning[]> {
-    const fullSpec = await withComposeProject(spec, { environment, dryRun: true });
+    const fullSpec = await withComposeProject(spec, { home, environment, dryRun: true });
     const warnings = await checkNewCluster({
       home,
       spec: fullSpec,
@@ -233,7 +235,10 @@ export class Cluster extends FaultShorthands {
    */
   async checkSame(spec: ClusterSpec): Promise<void> {
     await requireApplicable(
-      await withValidators(await withComposeProject(spec, { dryRun: true }), this.#state),
+      await withValidators(
+        await withComposeProject(spec, { home: this.#home, dryRun: true }),
+        this.#state,
+      ),
       this.plan,
       await this.isRunning(),
     );

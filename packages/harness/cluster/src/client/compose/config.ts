@@ -1,5 +1,6 @@
 // The parts of the output of `docker compose config --format json` that Corral reads. Compose has already turned
 // each short syntax into its long form, and made the paths absolute.
+import { posix } from 'node:path';
 
 type Dictionary<Value> = Readonly<Record<string, Value>>;
 /** Compose prints sizes as strings, and other numbers as either type, depending on its version. */
@@ -15,6 +16,8 @@ export type ComposeConfig = {
 };
 
 export type Resource = {
+  /** The name in Docker, which may differ from the key in the file. */
+  readonly name?: string;
   readonly external?: boolean;
   readonly driver?: string;
   readonly driver_opts?: object;
@@ -127,6 +130,10 @@ export function listFiles(
       return { ...config[key]?.[source], ...reference, key, target: `${dir}${target}` };
     }),
   );
+}
+
+export function normalizeTarget(target: string): string {
+  return posix.resolve('/', target);
 }
 
 /** Returns the ports of a text such as "8000" or "8000-8002". */

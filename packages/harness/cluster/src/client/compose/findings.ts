@@ -1,7 +1,9 @@
 // Finds everything in a Compose project that Corral would not honor.
 import { existsSync, statSync } from 'node:fs';
 import { tryOrUndefined } from '@corral/kit';
+import { pathsOverlap } from '../../model/mounts/path-overlap.js';
 import { nodeCapabilities } from '../../nodes/docker/container/node-container.js';
+import { listBindSources, listStalePaths } from './binds.js';
 import { countReplicas, expandPortRange, listFiles, listServices } from './config.js';
 import type { ComposeConfig, Service, Volume } from './config.js';
 import { getTreatment, noDevices, noDocker } from './keys.js';
@@ -28,6 +30,7 @@ export function listFindings(config: ComposeConfig): {
       ...checkNetworks(config, service),
       ...checkPorts(config, service),
       ...(service.volumes ?? []).flatMap((volume) => checkVolume(config, volume) ?? []),
+      ...checkOverlaps(service),
       ...checkFiles(config, service),
       ...checkJobOutputs(config, service),
     ];
@@ -153,34 +156,31 @@ function checkVolume(config: ComposeConfig, volume: Volume): Finding | undefined
       remedy: 'use a whole volume, a bind mount or tmpfs',
     };
   if (source === '') return undefined;
-  const overlaps = (other: Volume): boolean =>
-    other.type === type &&
-    (`${source}/`.startsWith(`${other.source}/`) || `${other.source}/`.startsWith(`${source}/`));
-  const users = listServices(config)
-    .map(([, service]) => service)
-    .filter(({ volumes = [] }) => volumes.some(overlaps));
-  const isShared =
-    users.reduce((sum, user) => sum + countReplicas(user), 0) > 1 &&
-    users.some(({ volumes = [] }) =>
-      volumes.some((other) => overlaps(other) && other.read_only !== true),
-    );
-  if (type === 'bind') return checkBind(key, volume, isShared);
+  if (type === 'bind') return checkBind(key, volume, isSharedBind(config, source));
   const { external, driver = 'local', driver_opts: options } = config.volumes?.[source] ?? {};
-  if (isShared)
-    return {
-      key,
-      reason: 'several containers share it, but each node has its own disk',
-      remedy: 'give each its own volume, and pass common files in a read-only bind mount',
-    };
   if (driver !== 'local' || options !== undefined)
     return {
       key,
-      reason: "it has a driver or driver options, but must be on the node's disk",
+      reason: 'it has a driver or driver options, but Corral must create it',
       remedy: 'remove them, or use a bind mount',
     };
   return external === true
     ? { key, reason: 'the node gets a new volume in place of the external one' }
     : undefined;
+}
+
+function isSharedBind(config: ComposeConfig, source: string): boolean {
+  const overlaps = (other: Volume): boolean =>
+    other.type === 'bind' && pathsOverlap(source, other.source ?? '');
+  const users = listServices(config)
+    .map(([, service]) => service)
+    .filter(({ volumes = [] }) => volumes.some(overlaps));
+  return (
+    users.reduce((sum, user) => sum + countReplicas(user), 0) > 1 &&
+    users.some(({ volumes = [] }) =>
+      volumes.some((other) => overlaps(other) && other.read_only !== true),
+    )
+  );
 }
 
 function checkBind(
@@ -203,18 +203,38 @@ function checkBind(
     };
   if (stats === undefined && (bind === undefined || bind.create_host_path === false))
     return { key, reason: `${source} does not exist`, remedy: 'create it, or correct the path' };
-  const sharing = isShared ? ", and no container sees another's writes" : '';
+  const sharing = isShared
+    ? ", and no container sees another's writes; use a named volume to share files"
+    : '';
   if (stats === undefined)
     return {
       key,
-      reason: `its source does not exist, so the node gets an empty directory${sharing}`,
+      reason: `${source} does not exist, so the node gets an empty directory${sharing}`,
     };
   return isReadOnly === true
     ? undefined
     : {
         key,
-        reason: `it is writable, so the node gets a copy, with any data in it${sharing}`,
+        reason: `it is writable, so the node gets a copy of ${source}, with any data in it${sharing}`,
       };
+}
+
+function* checkOverlaps(service: Service): Generator<Finding> {
+  const sources = listBindSources(service, true);
+  for (const source of sources) {
+    const { path, exists, targets, parent } = source;
+    for (const stalePath of exists ? [] : listStalePaths(source, sources, service))
+      yield {
+        key: `bind ${targets[0]}`,
+        reason: `its files do not appear at ${stalePath}, unless you create ${path}`,
+      };
+    // The user expects a single file to follow edits, as it does in any other mount.
+    if (parent !== undefined && tryOrUndefined(() => statSync(path))?.isFile() === true)
+      yield {
+        key: `bind ${targets[0]}`,
+        reason: `it is in the node's copy of ${parent.path}, so an edit of ${path} needs "corral reset"`,
+      };
+  }
 }
 
 /** A directory that is still missing, and that a job writes to before the service starts, is meant to pass files. */
@@ -234,7 +254,7 @@ function* checkJobOutputs(
         yield {
           key: `bind ${target}`,
           reason: `it would lack what ${job} writes there on another node`,
-          remedy: `create those files first, with "docker compose run ${job}"`,
+          remedy: `use a named volume, or create those files first, with "docker compose run ${job}"`,
         };
     }
   }

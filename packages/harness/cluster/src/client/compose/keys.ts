@@ -132,7 +132,7 @@ export const serviceKeys = {
   pid: ownNode,
   uts: ownNode,
   external_links: ownNode,
-  volumes_from: { ...ownNode, remedy: 'give the service its own volumes' },
+  volumes_from: { ...ownNode, remedy: 'mount the same named volumes in both services' },
   devices: noDevices,
   gpus: noDevices,
   use_api_socket: noDocker,

@@ -9,6 +9,7 @@ import { composeDiskPath, defaultComposeDisk } from '../../model/plan/compose-pl
 import { optionError } from '../../model/plan/option-error.js';
 import { clusterOptions } from '../../model/plan/options.js';
 import { parseDiskRules, parsePublishRule, withoutHostPort } from '../../model/plan/rule-syntax.js';
+import { readPlans } from '../../model/state/cluster-state.js';
 import { requirePublishedPorts } from '../../nodes/host/local-port.js';
 import { ComposeCli } from './compose-cli.js';
 import type { CliOptions } from './compose-cli.js';
@@ -20,7 +21,13 @@ import { provideImages } from './images.js';
 import type { ImageOptions } from './images.js';
 import { translateProject } from './translate.js';
 
-export type ComposeOptions = CliOptions & ImageOptions;
+export type ComposeOptions = CliOptions &
+  ImageOptions & {
+    /** Where the spec's cluster is stored, if it may exist. */
+    readonly home?: string | undefined;
+    /** Whether that cluster is about to be replaced. */
+    readonly recreate?: boolean | undefined;
+  };
 
 /** Returns `spec` with the translation of its Compose files. Throws ClusterError. */
 export async function loadComposeProject(
@@ -37,14 +44,21 @@ export async function loadComposeProject(
   if (root !== undefined) requireConfinedConfig(config, root);
   const engine = await connectEngine(options.environment ?? {});
   const images = await provideImages(config, { ...options, engine, cli });
-  const { workers, warnings: nameWarnings, ...fields } = translateProject(config, images);
+  const plans = options.home === undefined ? [] : readPlans(options.home);
+  const stored = plans.find(({ name }) => name === spec.name && options.recreate !== true);
+  const {
+    workers,
+    warnings: nodeWarnings,
+    sharesMounts,
+    ...fields
+  } = translateProject(config, images, stored?.compose);
   const publish = await withUsableHostPorts(fields.publish, (text) => warnings.push(text));
   const hasDisks = !isRootless(await readEngineInfo(engine));
   if (!hasDisks)
     warnings.push(
       'a rootless engine has no disks, so no power loss, disk fault or reset reaches the volumes',
     );
-  const texts = [...new Set([...warnings, ...nameWarnings])].map((text) => escapeControls(text));
+  const texts = [...new Set([...warnings, ...nodeWarnings])].map((text) => escapeControls(text));
   for (const text of texts) options.onProgress?.({ kind: 'warning', text });
   return {
     ...spec,
@@ -53,7 +67,7 @@ export async function loadComposeProject(
     workers: workers.length,
     publish,
     disk: spec.disk ?? (hasDisks ? [defaultComposeDisk] : []),
-    composeProject: { files, root, workers, warnings: texts },
+    composeProject: { files, root, workers, sharesMounts, warnings: texts },
   };
 }
 

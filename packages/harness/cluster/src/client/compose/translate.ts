@@ -5,6 +5,7 @@ import type { ClusterSpec, NodeSlot } from '../../model/plan/cluster-plan.js';
 import { composeCentralName } from '../../model/plan/compose-plan.js';
 import type {
   ComposeContainer,
+  ComposePlan,
   ComposeProject,
   DependencyCondition,
 } from '../../model/plan/compose-plan.js';
@@ -19,7 +20,7 @@ import { planStorage } from './storage.js';
 import type { Storage } from './storage.js';
 import { renderCloudConfig, toContainerName } from './units.js';
 
-export type Translation = Pick<ComposeProject, 'workers' | 'warnings'> &
+export type Translation = Pick<ComposeProject, 'workers' | 'warnings' | 'sharesMounts'> &
   Pick<ClusterSpec, 'cloudConfigs'> &
   Readonly<Record<'mount' | 'loadImage' | 'publish', readonly string[]>>;
 
@@ -48,11 +49,30 @@ const exposedPortsMax = 32;
 /** The default limit of Linux. */
 const defaultLockedBytes = 8 * 1024 ** 2;
 
+/** `stored` is the project of the cluster that the translation will be applied to, if that exists. */
 export function translateProject(
   config: ComposeConfig,
   images: ReadonlyMap<string, ServiceImage>,
+  stored?: ComposePlan,
 ): Translation {
-  const instances = listInstances(config, images);
+  const translation = translate(config, images, true);
+  if (stored === undefined || stored.sharesMounts === true) return translation;
+  // The data of an older cluster must stay where it is.
+  const separate = translate(config, images, false);
+  const nodes = separate.workers
+    .filter(({ container }, i) => container.version !== translation.workers[i]?.container.version)
+    .map(({ name }) => name);
+  if (nodes.length === 0) return translation;
+  const warning = `${nodes.join(', ')}: some mounts of the same files stay separate copies, because an older release created the cluster; "corral up --recreate" joins them, but deletes the data`;
+  return { ...separate, warnings: [...separate.warnings, warning] };
+}
+
+function translate(
+  config: ComposeConfig,
+  images: ReadonlyMap<string, ServiceImage>,
+  sharesMounts: boolean,
+): Translation {
+  const instances = listInstances(config, images, sharesMounts);
   const toRules = (list: (instance: Instance) => readonly string[]): readonly string[] =>
     instances.flatMap((instance) => list(instance).map((text) => `${instance.slot}=${text}`));
   const cloudConfigs = instances.map((instance) => {
@@ -61,6 +81,7 @@ export function translateProject(
     return [slot, { file: `the service ${name}`, text }] as const;
   });
   return {
+    sharesMounts,
     workers: instances.map((instance) => ({
       name: instance.node,
       container: toContainer(instance, instances, config.name),
@@ -81,6 +102,7 @@ export function translateProject(
 function listInstances(
   config: ComposeConfig,
   images: ReadonlyMap<string, ServiceImage>,
+  sharesMounts: boolean,
 ): readonly Instance[] {
   const instances: Instance[] = [];
   for (const [name, service] of listServices(config)) {
@@ -89,7 +111,7 @@ function listInstances(
       image.layers.length > 0 ? image.layers : image.name,
       guessProgram(service, image),
     ]);
-    const storage = planStorage(config, service, image);
+    const storage = planStorage(config, service, image, sharesMounts);
     const unit = `${isUserService(`${name}.service`) && /^\w/.test(name) ? '' : 'compose-'}${name}.service`;
     const isFree = (node: string): boolean =>
       !reservedNames.includes(node) &&
@@ -118,6 +140,8 @@ function toContainer(
   project: string,
 ): ComposeContainer {
   const { name, service, node, unit, image, group, storage } = instance;
+  const { shared } = storage;
+  const sharedPaths = shared.filter(({ isReadOnly }) => !isReadOnly).map(({ target }) => target);
   const definition = {
     request: toCreateRequest(service, {
       node,
@@ -129,6 +153,7 @@ function toContainer(
     sysctls: Object.entries(service.sysctls ?? {})
       .filter(([key]) => isNodeSysctl(key))
       .map((entry) => entry.join('=')),
+    ...(shared.length > 0 && { sharedDirs: shared.map(({ path }) => path) }),
   };
   const version = digest([definition, image.config, image.layers]);
   const lockedBytesMax = listUlimits(service).find(({ Name }) => Name === 'memlock')?.Hard ?? 0;
@@ -149,6 +174,10 @@ function toContainer(
       }),
     ),
     diskPaths: Object.fromEntries(storage.entries.map(({ target, path }) => [target, path])),
+    ...(shared.length > 0 && {
+      sharedVolumes: Object.fromEntries(shared.map(({ target, volume }) => [target, volume])),
+    }),
+    ...(sharedPaths.length > 0 && { sharedPaths }),
     ...((lockedBytesMax < 0 || lockedBytesMax > defaultLockedBytes) && { lockedBytesMax }),
     version,
     files: [

@@ -2,6 +2,7 @@
 // does. A node remembers that its container was started, and starts it at every later boot without this code.
 import { ClusterError } from '@corral/kit';
 import type { Clock } from '@corral/kit';
+import { sortByDependencies } from '../../model/plan/compose-order.js';
 import { composeScriptPath, composeSetupUnit } from '../../model/plan/compose-plan.js';
 import type { ComposeContainer, DependencyCondition } from '../../model/plan/compose-plan.js';
 import type { NodeHandle, NodeUnitInfo } from '../../model/runtime/runtime.js';
@@ -77,6 +78,7 @@ export class ComposeStart {
    * `onFailure`, it reports that instead, and continues with the containers that do not depend on the failed one.
    */
   async run(signal: AbortSignal, onFailure?: (error: ClusterError) => void): Promise<void> {
+    await this.#createWithSharedVolumes(signal);
     for (;;) {
       const errors = await Promise.all(this.#members.map((member) => this.#observe(member)));
       signal.throwIfAborted();
@@ -92,6 +94,18 @@ export class ComposeStart {
       if (startable.length === 0 && !this.#members.some(isPending)) return;
       await Promise.all(startable.map((member) => this.#start(member)));
       await this.#clock.sleep(pollIntervalMs, { signal });
+    }
+  }
+
+  /**
+   * The first image with files at a volume's path fills the volume. Like Compose, this therefore creates the containers
+   * in the order of their dependencies, before any of them starts. `#observe` reports a failure.
+   */
+  async #createWithSharedVolumes(signal: AbortSignal): Promise<void> {
+    for (const node of sortByDependencies(this.#members.map((member) => member.node))) {
+      if (node.plan.compose?.sharedVolumes === undefined) continue;
+      signal.throwIfAborted();
+      await node.run?.(`${composeScriptPath} create`);
     }
   }
 

@@ -75,7 +75,9 @@ export async function collectNodeFacts(
     programs,
     isOutdated,
     wasDown,
-    ...(node.compose && { compose: { layerFile } }),
+    ...(node.compose && {
+      compose: { unit: node.compose.unit, sharedPaths: node.compose.sharedPaths ?? [], layerFile },
+    }),
   };
 }
 

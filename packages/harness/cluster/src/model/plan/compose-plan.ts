@@ -22,6 +22,10 @@ export type ComposeContainer = {
   }[];
   /** Each path in the container that is on the node's disk, with its path on the node. */
   readonly diskPaths: Readonly<Record<string, string>>;
+  /** Each path in the container at which a shared volume is mounted, with the volume's name. Absent if there is none. */
+  readonly sharedVolumes?: Readonly<Record<string, string>>;
+  /** The paths of `sharedVolumes` that the container can write to. No fault reaches them. Absent if there is none. */
+  readonly sharedPaths?: readonly string[];
   /** The limit of locked memory that the node needs, or -1 for none. A node cannot raise its own limit. */
   readonly lockedBytesMax?: number;
   /** Changes whenever the container has to be created again. */
@@ -39,6 +43,11 @@ export type ComposePlan = {
   readonly files: readonly string[];
   /** See `ClusterSpec.composeRoot`. */
   readonly root?: string | undefined;
+  /**
+   * False or absent if the cluster has its data where an older release put it. That release made a separate copy of
+   * overlapping bind mounts, and of a volume that is only read or has two keys.
+   */
+  readonly sharesMounts?: boolean | undefined;
   /** The differences from Compose that are usually harmless. */
   readonly warnings: readonly string[];
 };
@@ -52,8 +61,14 @@ export const composeDiskPath = '/volumes';
 /** The node writes this file when it has created its container, and filled the volumes. */
 export const composeDiskMarker = `${composeDiskPath}/.filled`;
 export const defaultComposeDisk = `worker=${composeDiskPath}:2GiB`;
+/** A node has one mount in this directory for each of its shared volumes. */
+export const composeSharedDir = '/mnt/compose-shared';
 export const composeScriptPath = '/usr/lib/corral/compose';
 /** Creates the container. Its prefix keeps it out of the user's units. */
 export const composeSetupUnit = 'corral-compose.service';
 /** The name of the central node. A service may be called n1. */
 export const composeCentralName = 'corral-etcd';
+
+export function listSharedVolumes(container: ComposeContainer | undefined): readonly string[] {
+  return [...new Set(Object.values(container?.sharedVolumes ?? {}))].sort();
+}

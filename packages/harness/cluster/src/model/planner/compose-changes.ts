@@ -2,6 +2,7 @@
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterPlan, ClusterSpec, NodePlan } from '../plan/cluster-plan.js';
+import { listSharedVolumes } from '../plan/compose-plan.js';
 import { selectRules } from '../plan/node-rules.js';
 import { slotOf } from '../plan/node-slots.js';
 import { formatRule } from '../plan/rule-syntax.js';
@@ -44,6 +45,12 @@ export function listComposeChanges(spec: ClusterSpec, plan: ClusterPlan): readon
   };
   return [
     ...describe('bind mounts', true, (node) => differ('mount', node)),
+    ...describe(
+      'shared volumes',
+      true,
+      ({ compose }, i) =>
+        !isDeepStrictEqual(listSharedVolumes(compose), listSharedVolumes(workers[i]?.container)),
+    ),
     ...describe('disks', true, (node) => differ('disk', node)),
     ...describe(
       'memlock limit',

@@ -5,7 +5,9 @@ import type { Fault, LinkFault } from '@corral/check/faults';
 import { getMachineEffect, listClientPeers, getUnit } from '@corral/check/internal/faults';
 import type { FaultMiss, FaultReach } from '@corral/check/internal/faults';
 import { formatList } from '../events/describe-fault.js';
+import { isWithin } from '../mounts/path-overlap.js';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
+import type { ComposeContainer } from '../plan/compose-plan.js';
 import { capabilitiesOf } from '../runtime/capabilities.js';
 import type { DiskCoverage } from '../runtime/machine-faults.js';
 import type { UnitTarget } from '../runtime/unit-faults.js';
@@ -43,7 +45,9 @@ export type NodeFacts = {
   /** Whether the node was down before the fault. */
   readonly wasDown?: boolean;
   /** Present on a node of a Compose service. `layerFile` is a file that its container has written outside its volumes. */
-  readonly compose?: { readonly layerFile: string | undefined };
+  readonly compose?: Required<Pick<ComposeContainer, 'unit' | 'sharedPaths'>> & {
+    readonly layerFile: string | undefined;
+  };
   /** The targeted unit. Present only for a fault on a single unit. */
   readonly unit?: UnitTarget | undefined;
 };
@@ -254,7 +258,8 @@ function toWriteBackMiss({ name }: NodeFacts): FaultMiss {
 
 function findFileMisses(node: NodeFacts, { runtime }: ReachFacts): readonly FaultMiss[] {
   const { programs, coverage, dataDir, slot } = node;
-  if (node.compose !== undefined) return findComposeMisses(node);
+  if (node.compose !== undefined)
+    return [...findComposeMisses(node), ...findSharedVolumeMisses(node)];
   const cause = runtime === 'process' ? 'process-node' : 'outside-disk';
   const missFiles = (missed: readonly UserProgram[], reason: string, path = 'PATH') =>
     toMisses(node, missed, {
@@ -300,12 +305,17 @@ function findComposeMisses(node: NodeFacts): readonly FaultMiss[] {
       reason: 'the node has no disk',
       remedy: 'use an engine that is not rootless',
     });
+  const { sharedPaths = [], layerFile } = node.compose ?? {};
   const file =
-    containers.find(({ fileOutsideDisks }) => fileOutsideDisks)?.fileOutsideDisks ??
-    node.compose?.layerFile;
+    containers
+      .flatMap(({ fileOutsideDisks }) => fileOutsideDisks ?? [])
+      .find((path) => !sharedPaths.some((dir) => isWithin(path, dir))) ?? layerFile;
   return toMisses(
     node,
-    containers.filter(({ mountsNoDisk }) => file !== undefined || mountsNoDisk === true),
+    containers.filter(
+      ({ mountsNoDisk }) =>
+        file !== undefined || (mountsNoDisk === true && sharedPaths.length === 0),
+    ),
     {
       cause: 'outside-disk',
       prefix: 'some files of ',
@@ -313,6 +323,16 @@ function findComposeMisses(node: NodeFacts): readonly FaultMiss[] {
       remedy: `add the directory of its data to the service's volumes, as in volumes: [${file?.replace(/\/[^/]*$/, '') || '/data'}]`,
     },
   );
+}
+
+function findSharedVolumeMisses(node: NodeFacts): readonly FaultMiss[] {
+  if (node.compose === undefined || node.compose.sharedPaths.length === 0) return [];
+  return toMisses(node, [{ name: node.compose.unit }], {
+    cause: 'shared-volume',
+    prefix: `the files in ${formatList(node.compose.sharedPaths)} of `,
+    reason: "a volume that several containers share is on no node's disk",
+    remedy: 'put the data to test in a volume that only this container uses',
+  });
 }
 
 type Explanation = {

@@ -22,8 +22,8 @@ export interface ApplicationControl {
    */
   stop(): Promise<void>;
   /**
-   * Deletes the files on the disks, except for the data of etcd and Docker, and returns the directories that
-   * were kept. Bind mounts work again after `start`.
+   * Deletes the files on the disks and in shared volumes, except for the data of etcd and Docker, and returns the
+   * directories that were kept. Bind mounts work again after `start`.
    */
   emptyDisks(): Promise<readonly PreservedDir[]>;
   /** Applies the cloud-config as a boot does, and starts what `stop` has stopped. Call it even if `stop` failed. */

@@ -4,6 +4,7 @@ import { ClusterError } from '@corral/kit';
 import { parseShowOutput } from '@corral/units/internal';
 import type { UnitProperties } from '@corral/units/internal';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
+import { composeScriptPath } from '../../model/plan/compose-plan.js';
 import { isUserService, stackServicePattern } from '../../model/reach/user-programs.js';
 import type { ApplicationControl, PreservedDir } from '../../model/runtime/application.js';
 import { currentDataDirs } from '../../model/store-settings/observed-store.js';
@@ -160,6 +161,8 @@ export class ContainerApplication implements ApplicationControl {
         ...kept.map((file) => `keep=${file.slice(path.length)}`),
       ]);
     }
+    if (this.#node.plan.compose?.sharedVolumes !== undefined)
+      await this.#run('empty the shared volumes', `${composeScriptPath} empty-shared`);
     return plans.flatMap(({ spared }) => spared);
   }
 

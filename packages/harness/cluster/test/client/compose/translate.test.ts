@@ -160,6 +160,18 @@ describe('an edit', () => {
   });
 });
 
+it('needs new nodes once a volume is shared', () => {
+  const db = { volumes: [data] };
+
+  const differences = listDifferences(
+    toSpec({ db, ui: db }),
+    testPlan(toSpec({ db, ui: {} })),
+    false,
+  );
+
+  expect(differences).toContain('the shared volumes of db ui');
+});
+
 describe('the findings', () => {
   const find = (services: Services, rest: Partial<ComposeConfig> = {}) =>
     listFindings({ name: 'app', services, ...rest });
@@ -171,22 +183,12 @@ describe('the findings', () => {
     ['security_opt seccomp=x.json', { security_opt: ['no-new-privileges', 'seccomp=x.json'] }],
     ['bind /x', { volumes: [{ ...bind('/nowhere/docker.sock'), read_only: true }] }],
     ['bind /x', { volumes: [{ type: 'bind', source: '/nowhere', target: '/x' }] }],
-    ['volume data', { scale: 2, volumes: [data] }],
     ['volume data', { volumes: [data] }, { volumes: { data: { driver_opts: { type: 'nfs' } } } }],
     ['networks.n.ipv4_address', { networks: { n: { ipv4_address: '10.0.0.2' } as object } }],
     ['host port 80', { scale: 2, ports: [{ target: 8, published: '80' }] }],
     ['secrets s', { secrets: [{ source: 's' }] }, { secrets: { s: { environment: 'UNSET' } } }],
   ])('reject %s, with a reason and a remedy', (key, db, rest) => {
     expect(find({ db }, rest).errors).toEqual([expect.stringMatching(`^db: ${key}: .+; .+`)]);
-  });
-
-  it('name all services that share a volume, unless they only read it', () => {
-    const reader = { volumes: [{ ...data, read_only: true }] };
-
-    expect(find({ a: { volumes: [data] }, b: reader }).errors).toEqual([
-      expect.stringMatching(/^a, b: volume data/),
-    ]);
-    expect(find({ a: reader, b: reader })).toEqual({ errors: [], warnings: [] });
   });
 
   it('reject a directory that a job fills for a service', () => {
@@ -210,7 +212,7 @@ describe('the findings', () => {
 
     expect(errors).toEqual([]);
     expect(warnings.join('\n')).toMatch(
-      /^a: logging.*\na, b: networks.*\na, b: bind .*another's writes\nb: port 53.*$/,
+      /^a: logging.*\na, b: networks.*\na, b: bind .*copy of \/.*compose,.*use a named volume.*\nb: port 53.*$/,
     );
   });
 });

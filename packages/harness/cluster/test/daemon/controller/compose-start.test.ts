@@ -61,6 +61,27 @@ function start(
   return project;
 }
 
+it('creates the containers with shared volumes in the order of their dependencies, before any start', async () => {
+  const commands: string[] = [];
+  const sharedVolumes = { '/data': 'data' };
+  const after = (service: string) => [{ service, condition: 'started' }];
+  const nodes = [
+    { service: 'proxy', dependsOn: after('web'), sharedVolumes },
+    { service: 'web', dependsOn: after('writer') },
+    { service: 'writer', dependsOn: [], sharedVolumes },
+  ].map((compose) => ({
+    plan: { name: compose.service, compose },
+    run: (script: string) =>
+      Promise.resolve(commands.push(`${compose.service} ${script.split(' ')[1]}`)),
+  }));
+  const clock = new ManualClock();
+
+  void new ComposeStart(nodes as unknown as NodeHandle[], clock).run(new AbortController().signal);
+  await clock.advance(1);
+
+  expect(commands).toEqual(['writer create', 'proxy create', 'writer start']);
+});
+
 it.each([
   ['started', created, running()],
   ['healthy', running('starting'), running('healthy')],

@@ -103,6 +103,17 @@ it.each<[Fault, Setup, string, string[], string]>([
     ['a'],
     '-v /data:',
   ],
+  [
+    power,
+    {
+      ...withDisk,
+      programs: [{ name: 'container db', mountsNoDisk: true, fileOutsideDisks: '/data/log' }],
+      compose: { unit: 'db.service', sharedPaths: ['/data'], layerFile: undefined },
+    },
+    'shared-volume',
+    ['db.service'],
+    'misses the files in /data of db.service on w1',
+  ],
   [clientCut, withPort, 'published-port', [], '--published'],
 ])('%j with %j warns of %s', (spec, setup, cause, units, text) => {
   const { missed } = decide(spec, setup);

@@ -3,6 +3,7 @@
 import type Docker from 'dockerode';
 import { macAddress } from '../../../model/plan/addresses.js';
 import type { MountRule, NodePlan } from '../../../model/plan/cluster-plan.js';
+import { composeSharedDir, listSharedVolumes } from '../../../model/plan/compose-plan.js';
 import { publicHost } from '../../../model/plan/discovery-url.js';
 import { initialDataContainerPath } from '../../../model/plan/initial-data.js';
 import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
@@ -11,7 +12,13 @@ import type { NodeState } from '../../../model/runtime/runtime.js';
 import { readOnlyMount } from './mounted-dirs.js';
 import type { MountedDirs } from './mounted-dirs.js';
 import { layerStoreMount } from '../engine/layer-volume.js';
-import { leaseHolderLabel, resourceName, pinnedImageLabel, nodeLabels } from '../engine/labels.js';
+import {
+  clusterLabels,
+  leaseHolderLabel,
+  resourceName,
+  pinnedImageLabel,
+  nodeLabels,
+} from '../engine/labels.js';
 import type { ClusterKey } from '../engine/labels.js';
 import { limitedLogConfig } from '../engine/log-config.js';
 import { diskFilesDir, loopDeviceRules } from '../engine/disk-tool.js';
@@ -162,13 +169,17 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
 
 function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
   const { key, node, volume, diskVolume, mountedDirs, etcd, data, hostMounts = [] } = spec;
-  const toVolumeMount = (name: string, path: string): Docker.MountSettings => ({
+  const toVolumeMount = (
+    name: string,
+    path: string,
+    labels = nodeLabels(key, node),
+  ): Docker.MountSettings => ({
     Type: 'volume',
     Source: name,
     Target: path,
     VolumeOptions: {
       NoCopy: true,
-      Labels: nodeLabels(key, node),
+      Labels: labels,
       DriverConfig: { Name: 'local', Options: {} },
     },
   });
@@ -179,6 +190,14 @@ function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
     ...(data === undefined ? [] : [readOnlyMount(data, initialDataContainerPath)]),
     toVolumeMount(volume, '/var/lib/docker'),
     ...(diskVolume === undefined ? [] : [toVolumeMount(diskVolume, diskFilesDir)]),
+    // A shared volume belongs to the cluster, so it outlasts the removal of a node.
+    ...listSharedVolumes(node.compose).map((name) =>
+      toVolumeMount(
+        resourceName(key, `${name}-shared`),
+        `${composeSharedDir}/${name}`,
+        clusterLabels(key),
+      ),
+    ),
     ...(spec.leaseHolder === undefined ? [] : [layerStoreMount('read-only')]),
   ];
 }
