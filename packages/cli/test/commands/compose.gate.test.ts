@@ -1,7 +1,7 @@
 // Tests `--compose` on real nodes, with Docker Compose as the reference. The tests of the project run in order.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { nodeImageReference } from '@corral/cluster/images';
@@ -276,6 +276,25 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
   });
 
   const idle = { image, command: 'perl -e sleep', init: true };
+
+  it("builds an image from another service's current image, under Compose's names", async () => {
+    const [base, app] = ['base', 'app'].map((name) => `${project}_${name}`) as [string, string];
+    onTestFinished(() => void docker('rmi', '--force', base, app));
+    appendFileSync(join(dir, '.env'), 'COMPOSE_COMPATIBILITY=true\n');
+    writeFileSync(join(dir, 'app.Dockerfile'), `FROM ${base}\nENV APP=1\n`);
+    writeFileSync(join(dir, 'base.Dockerfile'), `FROM ${image}\nENV CODE=new\n`);
+    docker('tag', image, base);
+    const build = (name: string) => ({ context: 'conf', dockerfile: `../${name}.Dockerfile` });
+    const services = {
+      app: { build: build('app'), command: `sh -c 'echo code: $$CODE; getent hosts ${app}_1'` },
+      base: { build: build('base'), deploy: { replicas: 0 } },
+    };
+
+    await corral('up', 'built', '--compose', writeProject('built.json', services));
+
+    expect(await corral('logs', '-n', 'built')).toContain('code: new');
+    await corral('down', 'built');
+  });
 
   it.each([
     ['a broken file', { db: { image, port: 1 } }, /Compose cannot read .*port/],

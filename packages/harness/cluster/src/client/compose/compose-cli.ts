@@ -25,9 +25,16 @@ const quotedValuePattern =
 export class ComposeCli {
   readonly #command: readonly string[];
   readonly #files: readonly string[];
+  readonly #version: string;
   readonly #options: CliOptions;
 
-  private constructor(command: readonly string[], files: readonly string[], options: CliOptions) {
+  private constructor(
+    command: readonly string[],
+    version: string,
+    files: readonly string[],
+    options: CliOptions,
+  ) {
+    this.#version = version;
     this.#command = [...command, '--ansi=never', ...files.map((file) => `--file=${file}`)];
     this.#files = files;
     this.#options = options;
@@ -40,8 +47,9 @@ export class ComposeCli {
       const result = await run([...command, 'version', '--short'], options).catch(() => undefined);
       options.signal?.throwIfAborted();
       if (result?.code !== 0) continue;
-      if (!/^v?1\./.test(result.stdout)) return new ComposeCli(command, files, options);
-      reason = `${command.join(' ')} is version ${result.stdout.trim()}`;
+      const version = result.stdout.trim().replace(/^v/, '');
+      if (!version.startsWith('1.')) return new ComposeCli(command, version, files, options);
+      reason = `${command.join(' ')} is version ${version}`;
     }
     throw new ClusterError(
       'E_UNSUPPORTED_SYSTEM',
@@ -60,7 +68,10 @@ export class ComposeCli {
     readonly config: ComposeConfig;
     readonly warnings: readonly string[];
   }> {
-    const { config, stderr } = await this.#readConfig();
+    const [{ config, stderr }, separator] = await Promise.all([
+      this.#readConfig(),
+      this.#readSeparator(),
+    ]);
     const warnings = [...stderr.matchAll(warningPattern)]
       .map(([, text = '']) => text.replaceAll(/\\(["\\])/g, '$1'))
       // Anything else after a dollar sign is probably a part of a password.
@@ -85,34 +96,47 @@ export class ComposeCli {
         ]),
       );
     return {
-      config: { ...config, configs: withValues(configs), secrets: withValues(secrets) },
+      config: { ...config, separator, configs: withValues(configs), secrets: withValues(secrets) },
       warnings,
     };
   }
 
-  /** Builds or pulls the image of a service. Throws ClusterError E_IMAGE_MISSING. */
-  async provideImage(
+  /** Builds or pulls the images of `services`, in Compose's own order. Throws ClusterError E_IMAGE_MISSING. */
+  async provideImages(
     action: 'build' | 'pull',
-    { service, image }: { readonly service: string; readonly image: string },
+    services: readonly { readonly service: string; readonly image: string }[],
     onLine: (line: string) => void,
   ): Promise<void> {
-    const { code, stdout, stderr } = await run([...this.#command, action, '--', service], {
+    const names = services.map(({ service }) => service);
+    const { code, stdout, stderr } = await run([...this.#command, action, '--', ...names], {
       ...this.#options,
       onLine,
     });
     if (code === 0) return;
-    throw new ClusterError(
-      'E_IMAGE_MISSING',
-      `cannot ${action} the image ${image} of the service ${service}`,
-      {
-        details: { log: toLines(`${stdout}\n${stderr}`).slice(-logLineCount) },
-        remedies: [
-          action === 'build'
-            ? 'fix the cause that the log shows'
-            : "check the image's name and your access to its registry, or build the image first",
-        ],
-      },
+    const subjects = services.map(
+      ({ service, image }) => `the image ${image} of the service ${service}`,
     );
+    throw new ClusterError('E_IMAGE_MISSING', `cannot ${action} ${subjects.join(' or ')}`, {
+      details: { log: toLines(`${stdout}\n${stderr}`).slice(-logLineCount) },
+      remedies: [
+        action === 'build'
+          ? 'fix the cause that the log shows'
+          : "check the image's name and your access to its registry, or build the image first",
+      ],
+    });
+  }
+
+  /**
+   * Compose lists the names of images without their services, so this lets it name the image of one more service.
+   * If Compose fails, `#readConfig` reports the cause.
+   */
+  async #readSeparator(): Promise<string> {
+    // These versions list names with an underscore, although they build names with a hyphen.
+    if (/^2\.([89]|1[0-3])\./.test(this.#version)) return '-';
+    const input = JSON.stringify({ services: { 'corral-probe': { build: '.' } } });
+    const command = [...this.#command, '--file=-', 'config', '--images'];
+    const { stdout } = await run(command, { ...this.#options, input });
+    return /(.)corral-probe$/m.exec(stdout)?.[1] ?? '-';
   }
 
   /** Only Compose knows the values from `.env`, so this reads them as the environment of one more service. */

@@ -8,6 +8,8 @@ export type Numeric = number | string;
 
 export type ComposeConfig = {
   readonly name: string;
+  /** What joins the parts of default names. It is not in Compose's output, and defaults to a hyphen. */
+  readonly separator?: string;
   readonly services?: Dictionary<Service>;
   readonly volumes?: Dictionary<Resource>;
   readonly networks?: Dictionary<Resource>;
@@ -71,7 +73,11 @@ type Resources = { readonly cpus?: Numeric; readonly memory?: Numeric; readonly 
 
 export type Service = Dictionary<unknown> & {
   readonly image?: string;
-  readonly build?: { readonly context?: string; readonly dockerfile?: string };
+  readonly build?: {
+    readonly context?: string;
+    readonly dockerfile?: string;
+    readonly no_cache?: boolean;
+  };
   readonly platform?: string;
   readonly pull_policy?: string;
   readonly command?: readonly string[] | null;
@@ -116,6 +122,15 @@ export function listServices({
   return Object.entries(services)
     .filter(([, service]) => countReplicas(service) > 0)
     .sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
+}
+
+/** Returns the name that Compose gives to a built image, or with `replica` to a container. */
+export function getDefaultName(
+  { name, separator = '-' }: ComposeConfig,
+  service: string,
+  replica?: number,
+): string {
+  return [name, service, replica ?? []].flat().join(separator);
 }
 
 /** Returns the service's configs and secrets, each with its definition and its absolute path in the container. */

@@ -6,7 +6,7 @@ import { parseAllDocuments } from 'yaml';
 import { canonicalPath, decodeText, tryOrUndefined } from '@corral/kit';
 import { confinementError } from '../../model/cluster-file/read.js';
 import { isWithin } from '../../model/mounts/path-overlap.js';
-import { listFiles, listServices } from './config.js';
+import { countReplicas, listFiles } from './config.js';
 import type { ComposeConfig } from './config.js';
 
 type RawService = {
@@ -58,14 +58,16 @@ export function requireConfinedSources(files: readonly string[], root: string): 
 
 /** Checks the mounts and the builds. Throws ClusterError E_CONFIG. */
 export function requireConfinedConfig(config: ComposeConfig, root: string): void {
-  for (const [name, service] of listServices(config)) {
+  for (const [name, service] of Object.entries(config.services ?? {})) {
     const { volumes = [], build = {} } = service;
     const { context = root, dockerfile = '.' } = build;
     const key = Object.keys(build).find((other) => !plainBuildKeys.includes(other));
     if (key !== undefined) throw confinementError(`the service ${name} sets build.${key}`);
     const binds = volumes.flatMap(({ type, source = '' }) => (type === 'bind' ? source : []));
     const files = listFiles(config, service).flatMap(({ file }) => file ?? []);
-    requireInside([context, dockerfile, ...binds, ...files], context, root);
+    // A service without replicas is built, but mounts nothing.
+    const mounts = countReplicas(service) > 0 ? [...binds, ...files] : [];
+    requireInside([context, dockerfile, ...mounts], context, root);
   }
 }
 

@@ -1,12 +1,14 @@
 // Builds and pulls the images of a Compose project on the host, and reads what the translation needs from them.
+import { isDeepStrictEqual } from 'node:util';
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import { systemClock } from '@corral/kit';
 import type { UpOptions } from '../../model/planner/up-options.js';
 import { inspectHostImage, missingImageError } from '../../nodes/docker/images/host-images.js';
 import type { ComposeCli } from './compose-cli.js';
-import { listServices } from './config.js';
-import type { ComposeConfig, Service } from './config.js';
+import type { ComposeConfig } from './config.js';
+import { planImageSources } from './image-sources.js';
+import type { ImageSource, ImageSources } from './image-sources.js';
 
 export type ServiceImage = {
   readonly name: string;
@@ -26,7 +28,10 @@ export type ImageOptions = Pick<UpOptions, 'onProgress' | 'pull'> & {
   readonly dryRun?: boolean | undefined;
 };
 
-type Host = ImageOptions & { readonly engine: Engine; readonly cli: ComposeCli };
+type Host = ImageOptions & {
+  readonly engine: Engine;
+  readonly cli: Pick<ComposeCli, 'provideImages'>;
+};
 
 /** The output of a build may contain its arguments, so only these parts of it count as progress. */
 const progressPattern = /Step \d+\/\d+|\[[\w .-]*\d+\/\d+\]|[\d.]+[kMG]B(\/[\d.]+[kMG]B)?$/;
@@ -36,76 +41,103 @@ export async function provideImages(
   config: ComposeConfig,
   host: Host,
 ): Promise<ReadonlyMap<string, ServiceImage>> {
+  const { dryRun = false, pull = true } = host;
+  const { byService, pulls, builds } = planImageSources(config);
+  const pulled = new Set<string>();
+  // The pulls come first, because a build may use a pulled image.
+  for (const source of pull ? pulls : []) {
+    if (!source.isForced && (await inspect(source, host)) !== undefined) continue;
+    pulled.add(source.image);
+    if (!dryRun) await runStep('pull', [source], host, (run) => run([source]));
+  }
+  if (!dryRun && builds.length > 0)
+    await runStep('build', builds, host, (run) => buildUntilStable(builds, host, run));
   const images = new Map<string, ServiceImage>();
-  const bySource = new Map<string, ServiceImage>();
-  // The builds come first, because another service may use a built image by its name.
-  const services = listServices(config).toSorted(
-    ([, a], [, b]) => Number(a.build === undefined) - Number(b.build === undefined),
-  );
-  for (const [name, service] of services) {
-    const source = service.image ?? JSON.stringify([service.build, service.platform]);
-    const image =
-      bySource.get(source) ??
-      (await provideImage(name, service.image ?? `${config.name}-${name}`, service, host));
-    bySource.set(source, image);
-    images.set(name, image);
+  for (const [service, source] of byService) {
+    const { image: name, platform } = source;
+    const info = await inspect(source, host);
+    const isExpected = dryRun && (source.isBuilt || pulled.has(name));
+    if (info === undefined && !isExpected) throw missingImageError(host.engine, name, platform);
+    images.set(
+      service,
+      info === undefined
+        ? { name, config: {}, layers: [] }
+        : { name, tag: await provideTag(name, info, host), ...readContent(info) },
+    );
   }
   return images;
 }
 
-async function provideImage(
-  service: string,
-  name: string,
-  definition: Service,
+/**
+ * Builds every time, so that a check never runs outdated code. Compose does not know that one image is built from
+ * another, and may build the two in parallel, so the build is repeated while it changes a possible base image.
+ */
+async function buildUntilStable(
+  builds: ImageSources['builds'],
   host: Host,
-): Promise<ServiceImage> {
-  const { engine, cli, onProgress, dryRun = false } = host;
-  let info = await inspectHostImage(engine, name);
-  // Like Compose, treat an image for another platform as missing.
-  const architecture = definition.platform
+  build: (sources: readonly ImageSource[]) => Promise<void>,
+): Promise<void> {
+  const readAll = (): Promise<readonly unknown[]> =>
+    Promise.all(
+      builds.map(async (source) => {
+        const info = await inspect(source, host);
+        return info && readContent(info);
+      }),
+    );
+  let pending = builds;
+  // No chain of base images is longer than the number of images.
+  for (let pass = 1; pass <= builds.length && pending.length > 0; pass += 1) {
+    const before = await readAll();
+    await build(pending);
+    const after = await readAll();
+    const changed = builds.filter((_, i) => !isDeepStrictEqual(before[i], after[i]));
+    // An image without a cache changes in every pass, so two such images would keep rebuilding each other.
+    pending = builds.filter((source) =>
+      changed.some(
+        (other) => other !== source && (source.usesCache || other.usesCache || pass === 1),
+      ),
+    );
+  }
+}
+
+/** Reports one step, in which `use` may run Compose any number of times. */
+async function runStep(
+  action: 'build' | 'pull',
+  sources: readonly ImageSource[],
+  { cli, onProgress }: Host,
+  use: (run: (selected: readonly ImageSource[]) => Promise<void>) => Promise<void>,
+): Promise<void> {
+  const step = { kind: 'step', name: `${action} image` } as const;
+  const text = sources.map(({ image }) => image).join(' ');
+  const startedAt = systemClock.now();
+  onProgress?.({ ...step, state: 'started' });
+  onProgress?.({ ...step, state: 'started', progress: text });
+  await use((selected) =>
+    cli.provideImages(action, selected, (line) => {
+      const [detail] = progressPattern.exec(line) ?? [];
+      if (detail !== undefined)
+        onProgress?.({ ...step, state: 'started', progress: `${text} ${detail}` });
+    }),
+  );
+  onProgress?.({ ...step, state: 'done', ms: Math.round(systemClock.now() - startedAt), text });
+}
+
+/** Like Compose, treats an image for another platform as missing. */
+async function inspect(
+  { image, platform }: ImageSource,
+  { engine }: Host,
+): Promise<Docker.ImageInspectInfo | undefined> {
+  const info = await inspectHostImage(engine, image);
+  const architecture = platform
     ?.split('/')[1]
     ?.replace('x86_64', 'amd64')
     .replace('aarch64', 'arm64');
-  if (architecture !== undefined && architecture !== info?.Architecture) info = undefined;
-  const action = chooseAction(definition, info !== undefined, host);
-  if (action !== undefined && dryRun) {
-    if (info === undefined) return { name, config: {}, layers: [] };
-  } else if (action !== undefined) {
-    const step = { kind: 'step', name: `${action} image` } as const;
-    const startedAt = systemClock.now();
-    onProgress?.({ ...step, state: 'started' });
-    onProgress?.({ ...step, state: 'started', progress: name });
-    await cli.provideImage(action, { service, image: name }, (line) => {
-      const [detail] = progressPattern.exec(line) ?? [];
-      if (detail !== undefined)
-        onProgress?.({ ...step, state: 'started', progress: `${name} ${detail}` });
-    });
-    onProgress?.({
-      ...step,
-      state: 'done',
-      ms: Math.round(systemClock.now() - startedAt),
-      text: name,
-    });
-    info = await inspectHostImage(engine, name);
-  }
-  if (info === undefined) throw missingImageError(engine, name, definition.platform);
-  const { Labels: _labels, Image: _parent, ...config } = info.Config;
-  return {
-    name,
-    tag: await provideTag(name, info, host),
-    config,
-    layers: info.RootFS.Layers ?? [],
-  };
+  return architecture === undefined || architecture === info?.Architecture ? info : undefined;
 }
 
-/** An image with `build` is built every time, so that a check never runs outdated code. */
-function chooseAction(
-  { build, pull_policy: policy }: Service,
-  isPresent: boolean,
-  { pull = true }: ImageOptions,
-): 'build' | 'pull' | undefined {
-  if (build !== undefined) return 'build';
-  return pull && policy !== 'never' && (!isPresent || policy === 'always') ? 'pull' : undefined;
+function readContent(info: Docker.ImageInspectInfo): Pick<ServiceImage, 'config' | 'layers'> {
+  const { Labels: _labels, Image: _parent, ...config } = info.Config;
+  return { config, layers: info.RootFS.Layers ?? [] };
 }
 
 /** A node cannot find an image by its digest or its ID, so such an image gets a tag on the host. */

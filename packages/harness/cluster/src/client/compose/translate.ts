@@ -11,7 +11,7 @@ import type {
 } from '../../model/plan/compose-plan.js';
 import { slotName } from '../../model/plan/node-slots.js';
 import { isUserService } from '../../model/reach/user-programs.js';
-import { countReplicas, expandPortRange, listServices } from './config.js';
+import { countReplicas, expandPortRange, getDefaultName, listServices } from './config.js';
 import type { ComposeConfig, Service } from './config.js';
 import { isNodeSysctl, listUlimits, toCreateRequest } from './container.js';
 import type { ServiceImage } from './images.js';
@@ -84,7 +84,7 @@ function translate(
     sharesMounts,
     workers: instances.map((instance) => ({
       name: instance.node,
-      container: toContainer(instance, instances, config.name),
+      container: toContainer(instance, instances, config),
     })),
     warnings: instances
       .filter(({ name, node, replica, service }) => node !== getUsualName(name, service, replica))
@@ -137,7 +137,7 @@ function getUsualName(name: string, service: Service, replica: number): string {
 function toContainer(
   instance: Instance,
   all: readonly Instance[],
-  project: string,
+  config: ComposeConfig,
 ): ComposeContainer {
   const { name, service, node, unit, image, group, storage } = instance;
   const { shared } = storage;
@@ -161,7 +161,7 @@ function toContainer(
     service: name,
     unit,
     image: image.name,
-    aliases: listAliases(instance, all, project),
+    aliases: listAliases(instance, all, config),
     group,
     isJob: all.some(
       (other) => conditions[other.service.depends_on?.[name]?.condition ?? ''] === 'completed',
@@ -194,13 +194,13 @@ function toContainer(
 function listAliases(
   { name, service, replica, node }: Instance,
   all: readonly Instance[],
-  project: string,
+  config: ComposeConfig,
 ): readonly string[] {
   const { hostname, domainname, networks = {} } = service;
   const links = all.flatMap((other) => other.service.links ?? []).map((link) => link.split(':'));
   const names = [
     name,
-    service.container_name ?? `${project}-${name}-${replica}`,
+    service.container_name ?? getDefaultName(config, name, replica),
     hostname ?? [],
     domainname === undefined ? [] : `${hostname ?? node}.${domainname}`,
     Object.values(networks).flatMap((network) => network?.aliases ?? []),

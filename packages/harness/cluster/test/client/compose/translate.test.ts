@@ -310,6 +310,7 @@ describe('the Compose file of a cluster file that was not named', () => {
       requireConfinedConfig({ name: 'app', services: { db } }, dir);
 
     expect(check({ volumes: [bind(`${dir}/conf`)], build: { context: dir } })).not.toThrow();
+    expect(check({ scale: 0, build: { context: `${dir}/link` } })).toThrow('may be outside');
     expect(check({ volumes: [bind(`${dir}/link`)] })).toThrow('may be outside');
     expect(check({ build: { context: dir, dockerfile: '../Dockerfile' } })).toThrow(
       'may be outside',
