@@ -15,6 +15,11 @@ type RunOptions = { readonly input?: string; readonly onLine?: (line: string) =>
 type RunResult = { readonly code: number | null; readonly stdout: string; readonly stderr: string };
 
 const candidates = [['docker', 'compose'], ['docker-compose']];
+/** The only releases of Compose 2 or later whose `config` is known to be wrong, each with its fault. */
+const brokenVersions = [
+  [/^2\.24\.7(?!\d)/, 'leaves env_file unresolved, so services would lack those variables'],
+  [/^2\.25\.0(?!\d)/, 'prints YAML when it is asked for JSON'],
+] as const;
 const logLineCount = 15;
 /** The format of Compose's warnings, if its stderr is not a terminal. */
 const warningPattern = /^time="[^"]*" level=warning msg="(.*)"$/gm;
@@ -40,27 +45,28 @@ export class ComposeCli {
     this.#options = options;
   }
 
-  /** Throws ClusterError E_UNSUPPORTED_SYSTEM unless Compose 2 or later is installed. */
+  /** Throws ClusterError E_UNSUPPORTED_SYSTEM unless a usable Compose is installed. */
   static async find(files: readonly string[], options: CliOptions): Promise<ComposeCli> {
-    let reason = 'neither "docker compose" nor "docker-compose" is installed';
+    const requirement = 'Docker Compose 2 or later';
+    let problem = `${requirement}, but neither "docker compose" nor "docker-compose" is installed`;
     for (const command of candidates) {
       const result = await run([...command, 'version', '--short'], options).catch(() => undefined);
       options.signal?.throwIfAborted();
       if (result?.code !== 0) continue;
       const version = result.stdout.trim().replace(/^v/, '');
-      if (!version.startsWith('1.')) return new ComposeCli(command, version, files, options);
-      reason = `${command.join(' ')} is version ${version}`;
+      const [, fault] = brokenVersions.find(([pattern]) => pattern.test(version)) ?? [];
+      const installed = `${command.join(' ')} is version ${version}`;
+      if (fault !== undefined)
+        problem = `another version of Docker Compose, but ${installed}, whose "config" command ${fault}`;
+      else if (version.startsWith('1.')) problem = `${requirement}, but ${installed}`;
+      else return new ComposeCli(command, version, files, options);
     }
-    throw new ClusterError(
-      'E_UNSUPPORTED_SYSTEM',
-      `reading a Compose file needs Docker Compose 2 or later, but ${reason}`,
-      {
-        remedies: [
-          'install it: https://docs.docker.com/compose/install/',
-          'install the package docker-compose (Debian 13, Homebrew, conda-forge) or docker-compose-v2 (Ubuntu)',
-        ],
-      },
-    );
+    throw new ClusterError('E_UNSUPPORTED_SYSTEM', `reading a Compose file needs ${problem}`, {
+      remedies: [
+        'install a current version: https://docs.docker.com/compose/install/',
+        'install the package docker-compose (Debian 13, Homebrew, conda-forge) or docker-compose-v2 (Ubuntu)',
+      ],
+    });
   }
 
   /** Configs and secrets that come from a variable get its value as their `content`. Throws ClusterError E_CONFIG. */

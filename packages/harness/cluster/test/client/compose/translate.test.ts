@@ -318,13 +318,24 @@ describe('the Compose file of a cluster file that was not named', () => {
   });
 });
 
-it('says how to get Compose if only version 1 is installed', async () => {
-  const dir = createTempDir();
-  writeFileSync(join(dir, 'docker-compose'), '#!/bin/sh\necho 1.29.2\n', { mode: 0o755 });
+describe('the version of Compose', () => {
+  function find(version: string): Promise<ComposeCli> {
+    const dir = createTempDir();
+    writeFileSync(join(dir, 'docker-compose'), `#!/bin/sh\necho ${version}\n`, { mode: 0o755 });
+    return ComposeCli.find([], { environment: { PATH: dir } });
+  }
 
-  await expect(ComposeCli.find([], { environment: { PATH: dir } })).rejects.toThrow(
-    'needs Docker Compose 2 or later, but docker-compose is version 1.29.2',
-  );
+  it.each([
+    ['1.29.2', 'needs Docker Compose 2 or later, but docker-compose is version 1.29.2'],
+    ['v2.24.7', 'version 2.24.7, whose "config" command leaves env_file unresolved'],
+    ['2.25.0-desktop.1', 'prints YAML'],
+  ])('%s is rejected with its cause', async (version, message) => {
+    await expect(find(version)).rejects.toThrow(message);
+  });
+
+  it.each(['2.24.6', '2.26.0', '5.0.0'])('%s is accepted', async (version) => {
+    await expect(find(version)).resolves.toBeInstanceOf(ComposeCli);
+  });
 });
 
 it('rejects the options that the Compose file would override', async () => {
