@@ -49,6 +49,11 @@ const waitForStatus = (pattern: RegExp): Promise<void> =>
 const countJobRuns = async (): Promise<number> =>
   (await corral('logs', 'n1')).split('the job runs').length - 1;
 
+async function readTime(node: string, field: string): Promise<number> {
+  const format = `--format={{.State.${field}}}`;
+  return Date.parse((await corral('exec', node, '--', 'docker', 'inspect', format, node)).trim());
+}
+
 function writeProject(name: string, services: object): string {
   writeFileSync(join(dir, name), JSON.stringify({ services }));
   return join(dir, name);
@@ -150,21 +155,6 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
   });
 
   it('has started the containers in order', async () => {
-    const readTime = async (node: string, field: string): Promise<number> =>
-      Date.parse(
-        (
-          await corral(
-            'exec',
-            node,
-            '--',
-            'docker',
-            'inspect',
-            `--format={{.State.${field}}}`,
-            node,
-          )
-        ).trim(),
-      );
-
     const times = [
       Number(await shell('etcd', 'stat -c %.3Y /tmp/checked')) * 1_000,
       await readTime('n1', 'StartedAt'),
@@ -234,6 +224,15 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
     expect(await shell('etcd', 'cat /var/db/file /tmp/kept')).toBe('volume\nlayer\n');
     expect(await corral('logs', 'etcd')).toContain('got USR1');
     expect(await countJobRuns()).toBe(1);
+  });
+
+  it('stops a container before those that it depends on', async () => {
+    await corral('stop');
+    await corral('start');
+
+    expect(await readTime('leader', 'FinishedAt')).toBeLessThan(
+      await readTime('etcd', 'FinishedAt'),
+    );
   });
 
   it('starts over after a reset', async () => {

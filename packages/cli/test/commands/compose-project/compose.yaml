@@ -19,7 +19,8 @@ services:
     depends_on: { etcd: { condition: service_healthy } }
   leader:
     <<: *service
-    entrypoint: [perl, -e, '$$SIG{USR1} = sub { exit }; sleep', --]
+    # It stops slowly, so that its dependencies would stop first if nothing ordered them.
+    entrypoint: [perl, -e, '$$SIG{USR1} = sub { sleep 2; exit }; sleep', --]
     command: ["a b\n'c' \"d\" $$HOME %H \\n", '', $$private_ipv4]
     environment:
       TRICKY: "a b\n'c' \"d\" $$HOME $$$$ %H \\n $$private_ipv4 é"

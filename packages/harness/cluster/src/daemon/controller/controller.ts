@@ -22,6 +22,7 @@ import { withoutRemovedNodes } from '../../model/status/membership.js';
 import { planAddableRules } from '../../model/planner/node-rules.js';
 import { planToSpec } from '../../model/planner/up-command.js';
 import type { ClusterSpec } from '../../model/plan/cluster-plan.js';
+import { stopDependentsFirst } from '../../model/plan/compose-order.js';
 import type { HealTarget, InspectOptions } from '../../model/runtime/runtime.js';
 import type { ClusterStatus, StepTiming } from '../../model/status/status.js';
 import { UpgradeManager } from '../upgrade/upgrade-manager.js';
@@ -246,7 +247,7 @@ export class Controller implements ControllerParts {
     const [workers = [], ...memberGroups] = groupLeaderLast(nodes, leader).map((group) =>
       group.map(({ name }) => this.nodes.getHandle(name)),
     );
-    await Promise.all(workers.map((handle) => this.lifecycle.stop(handle, warn)));
+    await stopDependentsFirst(workers, (handle) => this.lifecycle.stop(handle, warn));
     await Promise.all(
       memberGroups.flat().map((handle) => this.lifecycle.stopStoreClients(handle, warn)),
     );
