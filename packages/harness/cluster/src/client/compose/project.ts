@@ -3,20 +3,21 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { connectEngine } from '@corral/images/engine';
 import { isRootless, readEngineInfo } from '@corral/images/internal';
-import { ClusterError, escapeControls, systemErrorCode, tryOrUndefined } from '@corral/kit';
-import type { ClusterSpec } from '../../model/plan/cluster-plan.js';
+import { ClusterError, escapeControls, tryOrUndefined } from '@corral/kit';
+import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { composeDiskPath, defaultComposeDisk } from '../../model/plan/compose-plan.js';
 import { optionError } from '../../model/plan/option-error.js';
 import { clusterOptions } from '../../model/plan/options.js';
-import { parseDiskRules, parsePublishRule, withoutHostPort } from '../../model/plan/rule-syntax.js';
-import { readPlans } from '../../model/state/cluster-state.js';
-import { requirePublishedPorts } from '../../nodes/host/local-port.js';
+import { parseDiskRules } from '../../model/plan/rule-syntax.js';
+import { ClusterState, readPlans } from '../../model/state/cluster-state.js';
+import { DaemonClient } from '../daemon-client.js';
 import { ComposeCli } from './compose-cli.js';
 import type { CliOptions } from './compose-cli.js';
 import { countReplicas, listServices } from './config.js';
 import type { ComposeConfig } from './config.js';
 import { requireConfinedConfig, requireConfinedSources } from './confinement.js';
 import { listFindings } from './findings.js';
+import { chooseHostPorts } from './host-ports.js';
 import { provideImages } from './images.js';
 import type { ImageOptions } from './images.js';
 import { translateProject } from './translate.js';
@@ -44,15 +45,30 @@ export async function loadComposeProject(
   if (root !== undefined) requireConfinedConfig(config, root);
   const engine = await connectEngine(options.environment ?? {});
   const images = await provideImages(config, { ...options, engine, cli });
-  const plans = options.home === undefined ? [] : readPlans(options.home);
-  const stored = plans.find(({ name }) => name === spec.name && options.recreate !== true);
+  const { home = '', recreate = false } = options;
+  const plans = home === '' ? [] : readPlans(home);
+  const stored = plans.find(({ name }) => name === spec.name);
   const {
     workers,
     warnings: nodeWarnings,
     sharesMounts,
+    ports,
     ...fields
-  } = translateProject(config, images, stored?.compose);
-  const publish = await withUsableHostPorts(fields.publish, (text) => warnings.push(text));
+  } = translateProject(config, images, recreate ? undefined : stored?.compose);
+  const publish = await chooseHostPorts(ports, {
+    storedRules: stored?.publish,
+    heldPorts: {
+      own: await listHeldPorts(
+        home,
+        plans.filter((plan) => plan === stored),
+      ),
+      others: await listHeldPorts(
+        home,
+        plans.filter((plan) => plan !== stored),
+      ),
+    },
+    warn: (text) => warnings.push(text),
+  });
   const hasDisks = !isRootless(await readEngineInfo(engine));
   if (!hasDisks)
     warnings.push(
@@ -147,22 +163,14 @@ function checkConfig(config: ComposeConfig, files: readonly string[]): readonly 
   });
 }
 
-/** Docker publishes ports as root, but Corral's daemon runs as the user. */
-async function withUsableHostPorts(
-  rules: readonly string[],
-  warn: (text: string) => void,
-): Promise<readonly string[]> {
-  const usable = new Set<string>();
-  for (const rule of rules) {
-    const { hostPort = Infinity } = parsePublishRule(rule);
-    const isDenied =
-      hostPort < 1024 &&
-      (await requirePublishedPorts([hostPort]).then(
-        () => false,
-        (error: unknown) => systemErrorCode((error as Error).cause) === 'EACCES',
-      ));
-    if (isDenied) warn(`host port ${hostPort} needs root, so a free port replaces it`);
-    usable.add(isDenied ? withoutHostPort(rule) : rule);
-  }
-  return [...usable];
+async function listHeldPorts(
+  home: string,
+  plans: readonly ClusterPlan[],
+): Promise<readonly number[]> {
+  const lists = plans.map(async ({ name, ports = [], publishedPorts = [] }) =>
+    (await new DaemonClient(new ClusterState(home, name)).isListening())
+      ? [...ports, ...publishedPorts.map(({ hostPort }) => hostPort)]
+      : [],
+  );
+  return (await Promise.all(lists)).flat();
 }

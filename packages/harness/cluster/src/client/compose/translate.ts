@@ -22,7 +22,16 @@ import { renderCloudConfig, toContainerName } from './units.js';
 
 export type Translation = Pick<ComposeProject, 'workers' | 'warnings' | 'sharesMounts'> &
   Pick<ClusterSpec, 'cloudConfigs'> &
-  Readonly<Record<'mount' | 'loadImage' | 'publish', readonly string[]>>;
+  Readonly<Record<'mount' | 'loadImage', readonly string[]>> & {
+    readonly ports: readonly PortRequest[];
+  };
+
+/** A port to publish on one of `hostPorts`, or on any free port if that is empty. */
+export type PortRequest = {
+  readonly target: NodeSlot;
+  readonly port: number;
+  readonly hostPorts: readonly number[];
+};
 
 /** One container of a service. */
 type Instance = {
@@ -95,7 +104,7 @@ function translate(
     cloudConfigs: Object.fromEntries(cloudConfigs),
     mount: toRules(({ storage }) => storage.hostMounts),
     loadImage: toRules(({ image }) => (image.tag === undefined ? [] : [image.tag])),
-    publish: toRules(createPortPlanner(instances)),
+    ports: instances.flatMap((instance) => listPortRequests(instance, instances)),
   };
 }
 
@@ -210,29 +219,19 @@ function listAliases(
   return [...new Set(names)].filter((alias) => alias !== node && /^[\w-]+(\.[\w-]+)*$/.test(alias));
 }
 
-/**
- * The returned function lists the `[HOST_PORT:]PORT` values of an instance. It adds a free host port for each port
- * that any member of its group exposes or publishes, so that a client reaches every replica.
- */
-function createPortPlanner(all: readonly Instance[]): (instance: Instance) => readonly string[] {
-  const ranges = all.flatMap(({ service }) =>
-    listTcpPorts(service).map(({ published }) => expandPortRange(published)),
-  );
-  const taken = new Set(ranges.filter((range) => range.length === 1).flat());
-  return ({ service, group }) => {
-    const fixed = listTcpPorts(service).flatMap(({ target, published }) => {
-      const range = expandPortRange(published);
-      const hostPort = range.find((port) => range.length === 1 || !taken.has(port));
-      if (hostPort === undefined) return [];
-      taken.add(hostPort);
-      return `${hostPort}:${target}`;
-    });
-    const others = all
-      .filter((other) => other.group === group)
-      .flatMap(listContainerPorts)
-      .filter((port) => !fixed.some((text) => text.endsWith(`:${port}`)));
-    return [...new Set([...fixed, ...others.map(String)])];
-  };
+/** Adds each port that any member of the instance's group exposes or publishes, so that a client reaches every replica. */
+function listPortRequests(
+  { service, group, slot: target }: Instance,
+  all: readonly Instance[],
+): readonly PortRequest[] {
+  const fixed = listTcpPorts(service)
+    .map(({ target: port, published }) => ({ target, port, hostPorts: expandPortRange(published) }))
+    .filter(({ hostPorts }) => hostPorts.length > 0);
+  const others = all
+    .filter((other) => other.group === group)
+    .flatMap(listContainerPorts)
+    .filter((port) => fixed.every((request) => request.port !== port));
+  return [...fixed, ...others.map((port) => ({ target, port, hostPorts: [] }))];
 }
 
 function listContainerPorts({ service, image }: Instance): readonly number[] {

@@ -39,7 +39,10 @@ function toSpec(services: Services, file = '/app/compose.yaml'): ClusterSpec {
   const images = new Map(
     Object.entries(services).map(([name, { image }]) => [name, toImage(image)]),
   );
-  const { workers, warnings, ...fields } = translateProject({ name: 'app', services }, images);
+  const { workers, warnings, ports, ...fields } = translateProject(
+    { name: 'app', services },
+    images,
+  );
   const composeProject = { files: [file], workers, warnings };
   return {
     name: 'x',
@@ -49,6 +52,14 @@ function toSpec(services: Services, file = '/app/compose.yaml'): ClusterSpec {
     ignoreUnknown: false,
     compose: file,
     composeProject,
+    publish: [
+      ...new Set(
+        ports.map(
+          ({ target, port, hostPorts }) =>
+            `${target}=${[...hostPorts.slice(0, 1), port].join(':')}`,
+        ),
+      ),
+    ],
     ...fields,
   };
 }
@@ -71,7 +82,7 @@ describe('the translation', () => {
     expect(spec.composeProject?.warnings).toHaveLength(2);
   });
 
-  it('publishes the ports of a group on each member, and spreads a range over replicas', () => {
+  it('publishes the ports of a group on each member', () => {
     const { publish } = toSpec({
       a: {
         ports: [
@@ -80,17 +91,10 @@ describe('the translation', () => {
         ],
       },
       b: {},
-      c: { image: 'web', scale: 2, ports: [{ target: 7000, published: '8000-8005' }] },
+      c: { image: 'web' },
     });
 
-    expect(publish).toEqual([
-      'w1=8000:80',
-      'w1=7000',
-      'w2=80',
-      'w2=7000',
-      'w3=8001:7000',
-      'w4=8002:7000',
-    ]);
+    expect(publish).toEqual(['w1=8000:80', 'w1=7000', 'w2=80', 'w2=7000', 'w3=7000']);
   });
 
   it.each([
