@@ -61,7 +61,7 @@ function writeProject(name: string, services: object): string {
 
 /** Builds an image from the node image's programs, so that its architecture and libraries fit. */
 function buildImage(): void {
-  const script = `programs=$(which sh cat ls grep sort stat getent perl)
+  const script = `programs=$(which sh sed hostname cat ls grep sort stat getent perl)
     mkdir /var/db && echo from the image >/var/db/file && chown -R 70:71 /var/db
     echo db:x:70:71::/:/bin/sh >>/etc/passwd
     tar -ch $(ldd $programs | grep -o '/[^ :]*' | sort -u) /bin/sh /etc/passwd /usr/lib/*/perl-base /var/db --no-recursion /tmp 2>/dev/null`;
@@ -84,10 +84,11 @@ function buildImage(): void {
 
 const describeContainer = String.raw`exec 2>&1
 cat -v /proc/1/cmdline; echo; sort -z /proc/1/environ | cat -v; echo; pwd
+grep host.example /etc/hosts | sed 's/^[0-9.]*/ADDRESS/'; hostname -f
 grep -E '^(Uid|Gid|Groups|CapBnd)' /proc/1/status; grep -E 'open files|core file' /proc/1/limits
 cd /proc/sys; cat kernel/hostname kernel/msgmax net/core/somaxconn
 cd /sys/fs/cgroup; grep -sh . memory.max cpu.max memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us
-grep -oE ' /(conf|seed|var/db|scratch|run/secrets/file) r[ow]' /proc/1/mountinfo | sort
+grep -oE ' /(conf|seed|var/db|scratch|inline|run/secrets/[a-z]*) r[ow]' /proc/1/mountinfo | sort
 stat -fc '%n %T %b' /scratch /dev/shm
 for path in /conf/* /seed/* /var/db/* /uploads/* /inline /run/secrets/*; do stat -c '%n %u:%g %a' $path; cat $path; done
 stat -c '%n %u:%g %a' /var/db /seed /uploads
@@ -142,6 +143,7 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
     expect(view).toContain(`TRICKY=a b\n'c' "d" $HOME $$ %H \\n $private_ipv4`);
     expect(view).toContain(`/run/secrets/renamed 0:0 404\n${password}`);
     expect(view).toContain('worker 2\n');
+    expect(view).toContain('ADDRESS\thost.example host\n');
     expect(view).toContain(
       '/uploads/file 70:71 644\nfrom the image\n/uploads/job 0:0 644\nfrom the job',
     );
@@ -320,6 +322,11 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
       'a service that never gets healthy',
       { db: { ...idle, healthcheck: { test: 'echo refused; exit 1', interval: '100ms' } } },
       /the service db is unhealthy[^]*exited with 1: refused/,
+    ],
+    [
+      "a limit above the node's",
+      { db: { ...idle, ulimits: { rtprio: 99 } } },
+      /db cannot be created[^]*ulimits.rtprio is 99, but the node's hard limit is 0/,
     ],
     [
       'a setting that Docker rejects',
