@@ -92,7 +92,8 @@ grep -oE ' /(conf|seed|var/db|scratch|inline|run/secrets/[a-z]*) r[ow]' /proc/1/
 stat -fc '%n %T %b' /scratch /dev/shm
 for path in /conf/* /seed/* /var/db/* /uploads/* /inline /run/secrets/*; do stat -c '%n %u:%g %a' $path; cat $path; done
 stat -c '%n %u:%g %a' /var/db /seed /uploads
-for name in etcd worker leader alias host.example extra ${project}-named ${project}-worker-2; do
+for name in etcd worker leader alias host.example extra ${project}-named ${project}-worker-2 \
+  worker.${project}_default alias.${project}_default ${project}-named.${project}_default; do
   echo $name $(getent ahostsv4 $name | grep -c STREAM)
 done`;
 

@@ -171,6 +171,9 @@ function toContainer(
     unit,
     image: image.name,
     aliases: listAliases(instance, all, config),
+    networks: Object.keys(service.networks ?? { default: null })
+      .map((key) => config.networks?.[key]?.name ?? `${config.name}_${key}`)
+      .filter(isDnsName),
     group,
     isJob: all.some(
       (other) => conditions[other.service.depends_on?.[name]?.condition ?? ''] === 'completed',
@@ -215,8 +218,12 @@ function listAliases(
     Object.values(networks).flatMap((network) => network?.aliases ?? []),
     links.flatMap(([target, alias]) => (target === name ? (alias ?? []) : [])),
   ].flat();
-  // Anything else is no DNS name, and would break the files of the nodes' resolver.
-  return [...new Set(names)].filter((alias) => alias !== node && /^[\w-]+(\.[\w-]+)*$/.test(alias));
+  return [...new Set(names)].filter((alias) => alias !== node && isDnsName(alias));
+}
+
+/** Any other name would break the files of the nodes' resolver. */
+function isDnsName(name: string): boolean {
+  return /^[\w-]{1,63}(\.[\w-]{1,63})*$/.test(name);
 }
 
 /** Adds each port that any member of the instance's group exposes or publishes, so that a client reaches every replica. */

@@ -11,6 +11,8 @@ export type ComposeContainer = {
   readonly image: string;
   /** The names that resolve to the node, besides its own. */
   readonly aliases: readonly string[];
+  /** The networks whose names are suffixes of the node's names, as in NAME.NETWORK. Older releases did not store them. */
+  readonly networks?: readonly string[];
   /** Equal for the containers that have the same image and program. */
   readonly group: string;
   /** Whether another service waits for this one to complete. */

@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterPlan, ClusterSpec, NodePlan } from '../plan/cluster-plan.js';
 import { listSharedVolumes } from '../plan/compose-plan.js';
+import type { ComposeContainer } from '../plan/compose-plan.js';
 import { selectRules } from '../plan/node-rules.js';
 import { slotOf } from '../plan/node-slots.js';
 import { formatRule } from '../plan/rule-syntax.js';
@@ -62,10 +63,15 @@ export function listComposeChanges(spec: ClusterSpec, plan: ClusterPlan): readon
       'definition or image',
       false,
       (node, i) =>
-        !isDeepStrictEqual(node.compose, workers[i]?.container) ||
+        isEdited(node.compose, workers[i]?.container) ||
         node.cloudConfig.text !== spec.cloudConfigs[slotOf(node)]?.text,
     ),
   ];
+}
+
+/** A field that an older release did not store is no edit. Any optional field that matters also changes `version`. */
+function isEdited(stored?: ComposeContainer, requested?: ComposeContainer): boolean {
+  return !isDeepStrictEqual({ ...requested, ...stored }, requested);
 }
 
 /** Gives the nodes of `plan` the containers, ports and images of `spec`, if it has a Compose project. */

@@ -18,7 +18,7 @@ import {
   selectComposeServices,
 } from '../../../src/client/services/compose-targets.js';
 import { parseClusterFile } from '../../../src/model/cluster-file/parse.js';
-import type { ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
+import type { ClusterPlan, ClusterSpec } from '../../../src/model/plan/cluster-plan.js';
 import { listDifferences } from '../../../src/model/planner/differences.js';
 import { withCloudConfigs } from '../../../src/model/planner/reload.js';
 import { testPlan } from '../../support/plan.js';
@@ -162,6 +162,29 @@ describe('an edit', () => {
     expect(listDifferences(spec, plan, false).length === 0).toBe(isApplied);
     if (isApplied) expect(listDifferences(spec, withCloudConfigs(plan, spec).plan)).toEqual([]);
   });
+});
+
+it('finds no edit in a cluster whose release did not store the networks', () => {
+  const spec = toSpec({ db: {} });
+  const text = JSON.stringify(testPlan(spec), (key, value: unknown) =>
+    key === 'networks' ? undefined : value,
+  );
+
+  expect(listDifferences(spec, JSON.parse(text) as ClusterPlan)).toEqual([]);
+});
+
+it('keeps the version of a container, so that an update of Corral does not replace it', () => {
+  const db = {
+    init: true,
+    user: 'db',
+    command: ['serve'],
+    mem_limit: '1024',
+    cap_add: ['IPC_LOCK'],
+    volumes: [data, bind('/nowhere'), { type: 'tmpfs', target: '/tmp' }],
+    configs: [{ source: 'inline' }],
+  };
+
+  expect(toSpec({ db }).composeProject?.workers[0]?.container.version).toBe('9c85122a024ad217');
 });
 
 it('needs new nodes once a volume is shared', () => {

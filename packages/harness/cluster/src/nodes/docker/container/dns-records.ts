@@ -39,10 +39,12 @@ export function dnsFiles(plan: ClusterPlan, interfaces: HostInterfaces): readonl
 export function listNodeRecords(
   nodes: readonly NodePlan[],
 ): readonly { readonly address: string; readonly names: readonly string[] }[] {
-  return nodes.map(({ address, hostname, name, compose }) => ({
-    address,
-    names: [...new Set([hostname, name, ...(compose?.aliases ?? [])])],
-  }));
+  return nodes.map(({ address, hostname, name, compose }) => {
+    const { aliases = [], networks = [] } = compose ?? {};
+    const names = [hostname, name, ...aliases];
+    const qualified = networks.flatMap((network) => names.map((other) => `${other}.${network}`));
+    return { address, names: [...new Set([...names, ...qualified])] };
+  });
 }
 
 /** Returns the address at which nodes reach the host, or undefined if the engine must resolve the host's name. */
