@@ -86,6 +86,7 @@ const describeContainer = String.raw`exec 2>&1
 cat -v /proc/1/cmdline; echo; sort -z /proc/1/environ | cat -v; echo; pwd
 grep host.example /etc/hosts | sed 's/^[0-9.]*/ADDRESS/'; hostname -f
 grep -E '^(Uid|Gid|Groups|CapBnd)' /proc/1/status; grep -E 'open files|core file' /proc/1/limits
+perl -MIO::Socket::INET -e 'print IO::Socket::INET->new(LocalPort => 22, Listen => 1) ? qq(22 is free\n) : $!'
 cd /proc/sys; cat kernel/hostname kernel/msgmax net/core/somaxconn
 cd /sys/fs/cgroup; grep -sh . memory.max cpu.max memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us
 grep -oE ' /(conf|seed|var/db|scratch|inline|run/secrets/[a-z]*) r[ow]' /proc/1/mountinfo | sort
@@ -144,6 +145,7 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
     expect(view).toContain(`TRICKY=a b\n'c' "d" $HOME $$ %H \\n $private_ipv4`);
     expect(view).toContain(`/run/secrets/renamed 0:0 404\n${password}`);
     expect(view).toContain('worker 2\n');
+    expect(view).toContain('22 is free');
     expect(view).toContain('ADDRESS\thost.example host\n');
     expect(view).toContain(
       '/uploads/file 70:71 644\nfrom the image\n/uploads/job 0:0 644\nfrom the job',

@@ -42,6 +42,7 @@ export function renderCloudConfig(
     `ExecStart=${composeScriptPath} set-up`,
   ];
   const units = [
+    // A node that an older release created has its sshd on port 22.
     ...(usesSshPort ? [{ name: 'sshd.socket', command: 'stop' }] : []),
     {
       name: 'containerd.service',

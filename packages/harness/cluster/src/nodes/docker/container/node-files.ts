@@ -15,6 +15,7 @@ import {
 } from '../../../model/store-settings/fleet-and-locksmith.js';
 import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
 import type { ArchiveFile } from '../archive/tar.js';
+import { sshPort } from '../published-ports.js';
 
 export type NodeFilesOptions = {
   readonly plan: ClusterPlan;
@@ -63,8 +64,17 @@ export function nodeFiles({
     { path: '/etc/systemd/system/docker.service.d/20-flannel.conf', text: dockerDropIn(node) },
     ...storeOverrides(node, command, preStartCommand),
     ...listOptionDropIns(node),
-    ...(node.compose?.files ?? []),
+    ...composeFiles(node),
   ];
+}
+
+function composeFiles(node: NodePlan): readonly ArchiveFile[] {
+  if (node.compose === undefined) return [];
+  const sshDropIn = {
+    path: '/etc/systemd/system/sshd.socket.d/20-compose.conf',
+    text: `[Socket]\nListenStream=\nListenStream=${sshPort(node)}\n`,
+  };
+  return [...node.compose.files, sshDropIn];
 }
 
 /**
