@@ -54,7 +54,11 @@ export async function listOutdatedImages(
     if (!selectRules(rules, node).some((rule) => rule.image === image)) return false;
     const { state, container } = nodes.find(({ name }) => name === node.name) ?? {};
     if (state !== 'running' || typeof container !== 'string') return false;
-    return (await prepareCopy({ engine, node: node.name, container }, image, signal)) !== undefined;
+    const platforms = node.compose?.imagePlatforms;
+    return (
+      (await prepareCopy({ engine, node: node.name, container, platforms }, image, signal)) !==
+      undefined
+    );
   };
 
   const outdatedImages = [];
@@ -82,13 +86,18 @@ export async function loadImages(
   for (const { text } of await requireHostImages(engine, rules))
     onProgress?.({ kind: 'warning', text });
   const { nodes } = await cluster.status({ units: false });
-  const load = async (image: string, node: string, send: SendImage): Promise<ImageLoad> => {
+  const load = async (
+    image: string,
+    { name: node, compose }: NodePlan,
+    send: SendImage,
+  ): Promise<ImageLoad> => {
     const { state = 'stopped', container } = nodes.find(({ name }) => name === node) ?? {};
     if (state !== 'running' || typeof container !== 'string') {
       onProgress?.({ kind: 'warning', text: `${node} is ${state}, so it did not get ${image}` });
       return { image, node, result: 'not-running' };
     }
-    const isCopied = await copyImage({ engine, node, container }, image, send, signal);
+    const platforms = compose?.imagePlatforms;
+    const isCopied = await copyImage({ engine, node, container, platforms }, image, send, signal);
     return { image, node, result: isCopied ? 'loaded' : 'up-to-date' };
   };
 
@@ -99,7 +108,7 @@ export async function loadImages(
     onProgress?.({ ...step, state: 'started' });
     const receivers = plan.nodes.filter((node) => selectRules([rule], node).length > 0);
     const loads = await withImageExports(engine, signal, (send) =>
-      Promise.all(receivers.map(({ name }) => load(rule.image, name, send))),
+      Promise.all(receivers.map((node) => load(rule.image, node, send))),
     );
     const ms = Math.round(systemClock.now() - startedAt);
     const summary = loads.map(({ node, result }) => `${node} ${result}`).join(', ') || 'no nodes';

@@ -122,17 +122,11 @@ async function runStep(
   onProgress?.({ ...step, state: 'done', ms: Math.round(systemClock.now() - startedAt), text });
 }
 
-/** Like Compose, treats an image for another platform as missing. */
-async function inspect(
+function inspect(
   { image, platform }: ImageSource,
   { engine }: Host,
 ): Promise<Docker.ImageInspectInfo | undefined> {
-  const info = await inspectHostImage(engine, image);
-  const architecture = platform
-    ?.split('/')[1]
-    ?.replace('x86_64', 'amd64')
-    .replace('aarch64', 'arm64');
-  return architecture === undefined || architecture === info?.Architecture ? info : undefined;
+  return inspectHostImage(engine, image, platform);
 }
 
 function readContent(info: Docker.ImageInspectInfo): Pick<ServiceImage, 'config' | 'layers'> {

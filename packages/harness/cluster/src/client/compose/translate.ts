@@ -170,6 +170,9 @@ function toContainer(
     service: name,
     unit,
     image: image.name,
+    ...(service.platform !== undefined && {
+      imagePlatforms: { [image.tag ?? image.name]: service.platform },
+    }),
     aliases: listAliases(instance, all, config),
     networks: Object.keys(service.networks ?? { default: null })
       .map((key) => config.networks?.[key]?.name ?? `${config.name}_${key}`)

@@ -9,6 +9,8 @@ export type ComposeContainer = {
   readonly unit: string;
   /** The image's name in the Compose file. */
   readonly image: string;
+  /** The service's `platform`, by the tag under which the node gets its image. */
+  readonly imagePlatforms?: Readonly<Record<string, string>>;
   /** The names that resolve to the node, besides its own. */
   readonly aliases: readonly string[];
   /** The networks whose names are suffixes of the node's names, as in NAME.NETWORK. Older releases did not store them. */

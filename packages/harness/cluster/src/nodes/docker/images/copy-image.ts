@@ -14,6 +14,8 @@ export type ImageDestination = {
   readonly engine: Engine;
   readonly node: string;
   readonly container: string;
+  /** The platform to copy of each image that needs a particular one. */
+  readonly platforms?: Readonly<Record<string, string>> | undefined;
   /** The socket of a Docker daemon in the node. Defaults to that of docker.service. */
   readonly socket?: string;
   /** If true, an image that the node already has is not replaced, even if the host has a different build of it. */
@@ -61,11 +63,18 @@ export async function copyImage(
 
 /** Returns a function that copies the image, or undefined if there is nothing to copy. Throws ClusterError. */
 export async function prepareCopy(
-  { engine, node, container, socket = '/run/docker.sock', keepsExisting = false }: ImageDestination,
+  {
+    engine,
+    node,
+    container,
+    socket = '/run/docker.sock',
+    keepsExisting = false,
+    platforms,
+  }: ImageDestination,
   image: string,
   signal?: AbortSignal,
 ): Promise<((send?: SendImage) => Promise<unknown>) | undefined> {
-  const hostImage = await findHostImage(engine, image);
+  const hostImage = await findHostImage(engine, image, platforms?.[image]);
   const fail = (error: unknown): never => {
     signal?.throwIfAborted();
     const message = `cannot load ${image} into ${node}: ${engineErrorMessage(error)}`;

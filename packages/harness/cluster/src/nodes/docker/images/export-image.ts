@@ -5,21 +5,28 @@ import type { Engine } from '@corral/images/engine';
 import { requestEngine } from '@corral/images/internal';
 import { ClusterError } from '@corral/kit';
 import type { HostImage } from '../layer-program/protocol.js';
+import { oldEngineError } from './host-images.js';
 
 const tailLength = 4096;
 
 /**
- * Passes the image to `receive` as a tar stream. Throws ClusterError E_FAILED if the export fails. Other
+ * Passes the image to `receive` as a tar stream. Throws ClusterError if the export fails. Other
  * errors of `receive` are rethrown.
  */
 export async function exportImage<T>(
   engine: Engine,
-  { name: image, id, indexId = id }: Pick<HostImage, 'name' | 'id' | 'indexId'>,
+  { name: image, id, indexId = id, platform }: Omit<HostImage, 'diffIds'>,
   receive: (archive: Readable) => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
   const fail = (cause: unknown): never => {
     signal?.throwIfAborted();
+    // Without a platform, containerd's image store exports the engine's own, even if only another one was pulled.
+    if (
+      platform === undefined &&
+      engineErrorMessage(cause).includes('unable to create manifests file')
+    )
+      throw oldEngineError(engine, image, cause);
     const message = `the Docker daemon at ${engine.address} cannot export ${image}: ${engineErrorMessage(cause)}`;
     throw new ClusterError('E_FAILED', message, {
       cause,
@@ -34,6 +41,7 @@ export async function exportImage<T>(
   const archive = await requestEngine(engine, {
     method: 'GET',
     path,
+    ...(platform !== undefined && { query: { platform: JSON.stringify(platform) } }),
     isStream: true,
     signal,
   }).catch(fail);

@@ -46,8 +46,9 @@ export class NodeImages {
       // After the first boot, only warn. A missing image must not prevent access to the node's data.
       warnings.push(errorMessage(error));
     };
+    const platforms = node.compose?.imagePlatforms;
     const hostImages = await Promise.all(
-      names.map((name) => findHostImage(engine, name).catch(failOrWarn)),
+      names.map((name) => findHostImage(engine, name, platforms?.[name]).catch(failOrWarn)),
     );
     // A healed node keeps the images that it has, so it does not wait for a newer build to be stored. The
     // container of an older release, or one that got its first image rule later, cannot see the store.
@@ -62,7 +63,7 @@ export class NodeImages {
       keepsExisting: isHealing,
     });
     const container = resourceName(key, node.name);
-    const destination = { engine, node: node.name, container, keepsExisting: isHealing };
+    const destination = { engine, node: node.name, container, platforms, keepsExisting: isHealing };
     const complete = async (): Promise<void> => {
       this.warnings = [];
       await this.#track(loadBootImages(destination, names)).catch(failOrWarn);

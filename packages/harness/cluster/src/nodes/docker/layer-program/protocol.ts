@@ -9,6 +9,13 @@ export const storeDir = '/usr/lib/corral/layers';
  */
 export const idMapDirName = 'corral-image-ids';
 
+/** The platform object of the OCI image specification. */
+export type ImagePlatform = {
+  readonly os: string;
+  readonly architecture: string;
+  readonly variant?: string | undefined;
+};
+
 /** One build of an image in the host's Docker. */
 export type HostImage = {
   readonly name: string;
@@ -16,6 +23,8 @@ export type HostImage = {
   readonly id: string;
   /** The digest of that index, by which the host finds the image. */
   readonly indexId?: string;
+  /** The platform of that manifest. The host needs it to export an image whose index has several. */
+  readonly platform?: ImagePlatform;
   /** The digests of the image's uncompressed layers, starting with the lowest. */
   readonly diffIds: readonly string[];
 };

@@ -36,6 +36,14 @@ it("shows the host's error if it rejects the export", async () => {
   ).rejects.toThrow(/cannot export app:1: no layer$/);
 });
 
+it('names the cause if an older engine cannot export a foreign platform', async () => {
+  const body = '{"message":"unable to create manifests file: NotFound: content digest"}';
+
+  await expect(exportWith((response) => response.writeHead(500).end(body))).rejects.toThrow(
+    /needs Docker 28.1 .* API 1.45$/,
+  );
+});
+
 it('shows an error that the host appends to the archive', async () => {
   const body = 'tar\0{"errorDetail":{"message":"no \\"layer\\""},"error":"no \\"layer\\""}\r\n';
 

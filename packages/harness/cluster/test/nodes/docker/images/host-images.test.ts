@@ -1,0 +1,72 @@
+// Tests what Corral reads from engines that the tests cannot run. The fake engine responds as those versions do.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { connectEngine } from '@corral/images/engine';
+import type { Engine } from '@corral/images/engine';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { exportImage } from '../../../../src/nodes/docker/images/export-image.js';
+import { findHostImage } from '../../../../src/nodes/docker/images/host-images.js';
+
+async function connectFake(ApiVersion: string, respond: (url: URL) => unknown): Promise<Engine> {
+  const server = createServer((request, response) => {
+    const url = new URL(request.url ?? '', 'http://engine');
+    const version = { Version: '28', ApiVersion, Arch: 'arm64' };
+    response.end(JSON.stringify(url.pathname.endsWith('/version') ? version : respond(url)));
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return connectEngine({
+    DOCKER_HOST: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`,
+  });
+}
+
+describe("containerd's image store", () => {
+  /** The engine shows the first of the `present` architectures by default. An export is the platform's name. */
+  const connectStore = (api: string, present: readonly string[]): Promise<Engine> =>
+    connectFake(api, ({ pathname, searchParams }) => {
+      if (pathname.endsWith('/info'))
+        return { DriverStatus: [['driver-type', 'io.containerd.snapshotter.v1']] };
+      const requested = /amd64|arm64/.exec(searchParams.get('platform') ?? '')?.[0];
+      if (pathname.endsWith('/images/index/get')) return requested ?? 'arm64';
+      const selected = api >= '1.49' ? requested : undefined;
+      const manifests = ['arm64', 'amd64'].map((architecture) => ({
+        ID: architecture,
+        Available: present.includes(architecture),
+        ImageData: { Platform: { os: 'linux', architecture } },
+      }));
+      return {
+        Id: selected ?? 'index',
+        Architecture: selected ?? present[0],
+        RootFS: { Layers: [selected ?? present[0]] },
+        ...(api >= '1.48' && searchParams.has('manifests') && { Manifests: manifests }),
+      };
+    });
+
+  it.each([
+    [['amd64'], undefined, 'amd64'],
+    [['arm64', 'amd64'], undefined, 'arm64'],
+    [['arm64', 'amd64'], 'linux/amd64', 'amd64'],
+  ])('with %j and the platform %s exports %s', async (present, platform, expected) => {
+    const engine = await connectStore('1.51', present);
+
+    const image = await findHostImage(engine, 'app', platform);
+
+    expect(image).toMatchObject({ id: expected, diffIds: [expected] });
+    expect(image && (await exportImage(engine, image, text))).toBe(`"${expected}"`);
+  });
+
+  it.each([
+    ['1.51', ['arm64'], 'linux/amd64'],
+    ['1.47', ['amd64'], 'linux/arm64'],
+  ])('of API %s with %j lacks %s, which a pull can add', async (api, present, platform) => {
+    expect(await findHostImage(await connectStore(api, present), 'app', platform)).toBeUndefined();
+  });
+
+  it.each(['1.47', '1.48'])('of API %s cannot select a second platform', async (api) => {
+    const engine = await connectStore(api, ['arm64', 'amd64']);
+
+    await expect(findHostImage(engine, 'app', 'linux/amd64')).rejects.toThrow('needs Docker 28.1');
+  });
+});
