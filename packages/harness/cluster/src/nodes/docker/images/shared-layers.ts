@@ -3,6 +3,7 @@
 import { imageLabel } from '@corral/images';
 import { engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
+import { requestEngine } from '@corral/images/internal';
 import { clusterLabel, leaseHolderLabel } from '../engine/labels.js';
 import { layerVolume } from '../engine/layer-volume.js';
 import { findHostImage } from './host-images.js';
@@ -110,9 +111,18 @@ async function findAnyNodeImage({ docker }: Engine): Promise<string | undefined>
   return (ownImage ?? images[0])?.Id;
 }
 
-async function measureVolume({ docker }: Engine): Promise<number> {
-  type Usage = { readonly Name: string; readonly UsageData?: { readonly Size: number } };
-  const { Volumes: volumes } = (await docker.df()) as { readonly Volumes: readonly Usage[] | null };
+async function measureVolume(engine: Engine): Promise<number> {
+  type Usages = readonly {
+    readonly Name: string;
+    readonly UsageData?: { readonly Size: number };
+  }[];
+  // API 1.52 moved the volumes to `VolumeUsage`, which lists them only in a verbose response.
+  const request = { method: 'GET', path: '/system/df', query: { verbose: true } } as const;
+  const usage = (await requestEngine(engine, request)) as {
+    readonly Volumes?: Usages | null;
+    readonly VolumeUsage?: { readonly Items?: Usages };
+  };
+  const volumes = usage.VolumeUsage?.Items ?? usage.Volumes;
   return Math.max(0, volumes?.find(({ Name }) => Name === layerVolume)?.UsageData?.Size ?? 0);
 }
 

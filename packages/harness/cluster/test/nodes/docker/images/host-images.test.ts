@@ -8,6 +8,7 @@ import type { Engine } from '@corral/images/engine';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { exportImage } from '../../../../src/nodes/docker/images/export-image.js';
 import { findHostImage } from '../../../../src/nodes/docker/images/host-images.js';
+import { listSharedLayers } from '../../../../src/nodes/docker/images/shared-layers.js';
 
 async function connectFake(ApiVersion: string, respond: (url: URL) => unknown): Promise<Engine> {
   const server = createServer((request, response) => {
@@ -69,4 +70,15 @@ describe("containerd's image store", () => {
 
     await expect(findHostImage(engine, 'app', 'linux/amd64')).rejects.toThrow('needs Docker 28.1');
   });
+});
+
+it.each(['1.41', '1.53'])('reads the size of the shared layers from API %s', async (api) => {
+  const Items = [{ Name: 'corral-layers', UsageData: { Size: 7 } }];
+  const engine = await connectFake(api, ({ pathname, searchParams }) => {
+    if (!pathname.endsWith('/system/df')) return [];
+    if (api === '1.41') return { Volumes: Items };
+    return { VolumeUsage: searchParams.has('verbose') ? { Items } : {} };
+  });
+
+  expect(await listSharedLayers(engine)).toEqual({ bytes: 7, images: [] });
 });
