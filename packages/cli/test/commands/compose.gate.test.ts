@@ -281,6 +281,23 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
 
   const idle = { image, command: 'perl -e sleep', init: true };
 
+  it('mounts an inline config where a copy is impossible', async () => {
+    const configs = [{ source: 'inline', target: '/var/a b&c/inline' }];
+    const job = { image, configs, command: ['cat', '/var/a b&c/inline'] };
+    const services = {
+      copied: job,
+      hidden: { ...job, tmpfs: ['/var/a b&c'] },
+      locked: { ...job, read_only: true },
+    };
+    const content = { services, configs: { inline: { content: 'the text\n' } } };
+    writeFileSync(join(dir, 'configs.json'), JSON.stringify(content));
+
+    await corral('up', 'configs', '--compose', join(dir, 'configs.json'));
+
+    expect((await corral('logs', '-n', 'configs')).match(/the text/g)).toHaveLength(3);
+    await corral('down', 'configs');
+  });
+
   it("builds an image from another service's current image, under Compose's names", async () => {
     const [base, app] = ['base', 'app'].map((name) => `${project}_${name}`) as [string, string];
     onTestFinished(() => void docker('rmi', '--force', base, app));
