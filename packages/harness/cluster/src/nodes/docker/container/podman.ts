@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
+import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { seccompProfile } from './node-container.js';
 
@@ -17,7 +18,12 @@ export async function adaptForPodman(
   const { HostConfig: config = {} } = options;
   for (const { Type: type, Source: name, VolumeOptions: volume } of config.Mounts ?? []) {
     if (type === 'volume') {
-      await engine.docker.createVolume({ Name: name, Labels: volume?.Labels ?? {} });
+      await engine.docker
+        .createVolume({ Name: name, Labels: volume?.Labels ?? {} })
+        .catch((error: unknown) => {
+          // Podman accepts an existing volume, unless another node creates that shared volume at the same time.
+          if (!engineErrorMessage(error).includes('volume already exists')) throw error;
+        });
     }
   }
   const profilePath = join(clusterDir, 'system-calls.json');

@@ -49,3 +49,15 @@ it('passes Podman a seccomp file, the capabilities that it omits by default, lab
     { Name: 'x-n1-docker', Labels: expect.objectContaining({ 'io.corral.node': 'n1' }) as unknown },
   ]);
 });
+
+it('accepts a volume that another node has just created, but no other error', async () => {
+  const adapt = (message: string) =>
+    adaptForPodman(
+      { docker: { createVolume: () => Promise.reject(new Error(message)) } } as unknown as Engine,
+      { HostConfig: { Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] } },
+      { clusterDir: createTempDir() },
+    );
+
+  await expect(adapt('volume already exists')).resolves.toBeDefined();
+  await expect(adapt('no space left')).rejects.toThrow('no space left');
+});
