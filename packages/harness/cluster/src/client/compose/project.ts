@@ -4,13 +4,13 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { connectEngine } from '@corral/images/engine';
 import { isRootless, readEngineInfo } from '@corral/images/internal';
 import { ClusterError, escapeControls, tryOrUndefined } from '@corral/kit';
+import { isDaemonListening } from '../../daemon/rpc/control-socket.js';
 import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { composeDiskPath, defaultComposeDisk } from '../../model/plan/compose-plan.js';
 import { optionError } from '../../model/plan/option-error.js';
 import { clusterOptions } from '../../model/plan/options.js';
 import { parseDiskRules } from '../../model/plan/rule-syntax.js';
 import { ClusterState, readPlans } from '../../model/state/cluster-state.js';
-import { DaemonClient } from '../daemon-client.js';
 import { ComposeCli } from './compose-cli.js';
 import type { CliOptions } from './compose-cli.js';
 import { countReplicas, listServices } from './config.js';
@@ -168,7 +168,7 @@ async function listHeldPorts(
   plans: readonly ClusterPlan[],
 ): Promise<readonly number[]> {
   const lists = plans.map(async ({ name, ports = [], publishedPorts = [] }) =>
-    (await new DaemonClient(new ClusterState(home, name)).isListening())
+    (await isDaemonListening(new ClusterState(home, name)))
       ? [...ports, ...publishedPorts.map(({ hostPort }) => hostPort)]
       : [],
   );

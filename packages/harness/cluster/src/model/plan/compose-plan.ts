@@ -76,3 +76,11 @@ export const composeCentralName = 'corral-etcd';
 export function listSharedVolumes(container: ComposeContainer | undefined): readonly string[] {
   return [...new Set(Object.values(container?.sharedVolumes ?? {}))].sort();
 }
+
+/**
+ * A service has its node's ports and may need port 22, so sshd uses one above Linux's ephemeral ports. The node of an
+ * older release has already published port 22, and cannot publish another.
+ */
+export function getComposeSshPort(published: Readonly<Record<string, number>> | undefined): number {
+  return published?.[22] === undefined ? 61_022 : 22;
+}

@@ -5,20 +5,17 @@ import { clientPorts } from '../../model/store-settings/store-urls.js';
 import { getUserData } from '../../model/plan/cloud-config.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import type { ClusterPlan, EngineLocation, NodePlan } from '../../model/plan/cluster-plan.js';
+import { getComposeSshPort } from '../../model/plan/compose-plan.js';
 import { allocatePort, firstContainerPort } from '../host/plan-inputs.js';
 import { currentUrls } from '../../model/store-settings/observed-store.js';
 import { findContainerPort } from '../client-proxy/proxy-plan.js';
-
-/** A Compose service has its node's ports, and may need port 22. This one is above Linux's ephemeral ports. */
-const composeSshPort = 61_022;
 
 export function portsToPublish(node: NodePlan): readonly number[] {
   return [...new Set([...clientPorts(node), ...socketPorts(node, () => true), sshPort(node)])];
 }
 
 export function sshPort(node: NodePlan): number {
-  // The node of an older release has published port 22, and cannot publish another.
-  if (node.compose !== undefined && node.published?.[22] === undefined) return composeSshPort;
+  if (node.compose !== undefined) return getComposeSshPort(node.published);
   const socketPort = socketPorts(node, (name) => name === 'sshd.socket').at(-1);
   return sshdConfigPort(node) ?? socketPort ?? 22;
 }

@@ -4,6 +4,7 @@
 import { quoteUnitFileWord, withMarkerVariables } from '@corral/kit';
 import { planCloudConfig } from '@corral/cloudinit';
 import { getUserData } from '../../../model/plan/cloud-config.js';
+import { getComposeSshPort } from '../../../model/plan/compose-plan.js';
 import { listOptionDropIns } from '../../../model/store-settings/component-options.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
 import { redirectVariables } from '../../../model/store-settings/outside-etcd.js';
@@ -15,7 +16,6 @@ import {
 } from '../../../model/store-settings/fleet-and-locksmith.js';
 import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
 import type { ArchiveFile } from '../archive/tar.js';
-import { sshPort } from '../published-ports.js';
 
 export type NodeFilesOptions = {
   readonly plan: ClusterPlan;
@@ -72,7 +72,7 @@ function composeFiles(node: NodePlan): readonly ArchiveFile[] {
   if (node.compose === undefined) return [];
   const sshDropIn = {
     path: '/etc/systemd/system/sshd.socket.d/20-compose.conf',
-    text: `[Socket]\nListenStream=\nListenStream=${sshPort(node)}\n`,
+    text: `[Socket]\nListenStream=\nListenStream=${getComposeSshPort(node.published)}\n`,
   };
   return [...node.compose.files, sshDropIn];
 }
