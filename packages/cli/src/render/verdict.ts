@@ -81,6 +81,8 @@ export type CheckMetadata = {
   readonly stalledWrites?: number;
   /** The containers that exited with 0 after the first fault, and were then regarded as jobs. */
   readonly lateJobs?: string;
+  /** The services whose shared volumes no power loss reaches. */
+  readonly sharingServices?: string;
   /** The services that got no fault. */
   readonly untouchedServices?: string;
   /** The rows for each service and fault as JSON. Only a project with several services has them. */
@@ -211,6 +213,12 @@ function listRows(
   return [
     ['missing evidence', missingEvidence === finding ? undefined : missingEvidence],
     ['waited for the lost writes', describeWait(metadata)],
+    [
+      'likely cause',
+      result.set?.anomalies?.[0] === 'duplicated' && metadata.faultTable !== undefined
+        ? 'a retry or a redelivery has repeated a write that is not idempotent'
+        : undefined,
+    ],
     ...toRows('clue', metadata.clues),
     ['unexpected exits', unexpectedExits && `${unexpectedExits}; see ${join(resultsDir, 'logs')}`],
     ['manual recoveries', metadata.manualRecoveries],
@@ -342,6 +350,9 @@ function describePass(result: CheckResult, metadata: CheckMetadata): string {
       : typeof untouchedServices !== 'string'
         ? []
         : [`no fault hit ${untouchedServices.replaceAll(' ', ' or ')}`]),
+    ...(metadata.sharingServices === undefined
+      ? []
+      : [`no power loss reached the shared volumes of ${metadata.sharingServices}`]),
     ...(String(notCovered).includes(tooShortReason) ? ['some faults need a longer --time'] : []),
     ...(watches?.kind === 'skipped' ? ['watches were not checked'] : []),
     ...(locks?.kind === 'skipped' ? ['locks were not checked'] : []),

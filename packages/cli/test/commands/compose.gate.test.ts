@@ -422,4 +422,64 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
       /marker=db.json[^]*PROFILES=full[^]* --compose db.json /,
     );
   });
+
+  it('checks an application with a probe, and does not repair a container that exits by itself', async () => {
+    const toCommand = (script: string) => [
+      'perl',
+      '-MIO::Socket::INET',
+      '-e',
+      script.replaceAll('$', '$$$$'),
+    ];
+    const serve = (body: string) =>
+      toCommand(`$SIG{PIPE} = 'IGNORE';
+        $server = IO::Socket::INET->new(LocalPort => 8000, Listen => 64, ReuseAddr => 1) or die;
+        while ($client = $server->accept) { 1 while <$client> =~ /\\S/; ${body}; print $client "HTTP/1.0 200 OK\\r\\n\\r\\n"; close $client }`);
+    const services = {
+      db: { ...idle, command: serve(''), volumes: ['files:/files'], restart: 'always' },
+      backup: { ...idle, volumes: ['files:/files:ro'] },
+      web: {
+        ...idle,
+        entrypoint: ['sh', '-c', '"$$@"', 'web'],
+        command: serve('IO::Socket::INET->new("db:8000") or die "lost the database\\n"'),
+        depends_on: ['db'],
+      },
+    };
+    const project = join(dir, 'app.json');
+    writeFileSync(project, JSON.stringify({ services, volumes: { files: {} } }));
+    const check = (out: string, ...flags: string[]) =>
+      run(
+        'check',
+        'run',
+        `--compose=${project}`,
+        '--probe=http://web:8000/',
+        `--out=${dir}/${out}`,
+        '--shrink-time=0s',
+        ...flags,
+      );
+    const faults = [{ kind: 'power-loss', nodes: ['backup', 'db', 'web'], atMs: 0 }];
+    writeFileSync(
+      join(dir, 'all.json'),
+      JSON.stringify({ version: 1, rounds: [{ restMs: 3_000, holdMs: 0, faults }] }),
+    );
+
+    const dryRun = await corral('up', 'app', `--compose=${project}`, '--dry-run');
+    const passed = await check('passed', '--unit=backup,db,web', `--schedule=${dir}/all.json`);
+    const failed = await check('failed', '--unit=db', '--faults=kill-unit');
+
+    expect(dryRun).toContain('  group  db\n');
+    expect(passed.output).toMatch(
+      /^PASS .*no data was checked.*no power loss reached the shared volumes of db\n[^]* db +power-loss .*not tested/m,
+    );
+    expect(failed.output).toMatch(
+      /^FAIL .*after kill-unit db: web exited .*"restart" policy.*lost the database/m,
+    );
+    expect(readFileSync(join(dir, 'failed/logs/web.log'), 'utf8')).toContain('lost the database');
+    expect(readFileSync(join(dir, 'failed/timeline.html'), 'utf8')).toMatch(
+      /<td>db<td>crash<td>[^]*<title>backup<\/title>/,
+    );
+    expect(await run('check', 'report', join(dir, 'passed'))).toMatchObject({ code: 0 });
+    expect(readFileSync(join(dir, 'failed/repro.sh'), 'utf8')).toContain(
+      '--probe http://web:8000/ --unit db.service',
+    );
+  });
 });

@@ -210,6 +210,13 @@ describe('the report of an application', () => {
     expect(report(passed, { lateJobs: 'mailer' }).headline).toContain('; mailer exited with 0');
   });
 
+  it('explains a duplicate', () => {
+    expect(report(evaluate('0 1 2 3 3'), { faultTable }).rows['likely cause']).toContain(
+      'not idempotent',
+    );
+    expect(report(evaluate('0'), { faultTable }).rows).not.toHaveProperty('likely cause');
+  });
+
   it('says how long it has waited for the lost writes, and that the writes have stalled', () => {
     const { headline, rows } = report(evaluate('0'), {
       faultTable,

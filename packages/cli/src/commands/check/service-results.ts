@@ -43,6 +43,7 @@ export function toServiceMetadata(
     ...(run.result.lost.length > 0 && history.set !== undefined && { waitedMs: run.lateWriteMs }),
     ...(stalledWrites !== undefined && { stalledWrites }),
     ...(untouchedServices.length > 0 && { untouchedServices: untouchedServices.join(' ') }),
+    ...(run.sharingServices.length > 0 && { sharingServices: run.sharingServices.join(', ') }),
     ...(lateJobs.length > 0 && { lateJobs: lateJobs.join(', ') }),
     ...(project && { faultTable: JSON.stringify(project.table) }),
     ...(project && project.clues.length > 0 && { clues: project.clues.join('\n') }),

@@ -102,6 +102,11 @@ export class ProjectRun implements AsyncDisposable {
     return {
       table: [
         ...rows,
+        ...(rows.length > 0 && failure === undefined ? layout.services : [])
+          .filter(({ sharesVolume }) => sharesVolume)
+          .map(({ name }) =>
+            toUntestedRow(name, 'power-loss', 'it does not reach a shared volume'),
+          ),
         ...(failure === undefined && rows.length > 0 ? untouched : []).map((service) =>
           toUntestedRow(service.name, 'any', explainUntouched(service)),
         ),

@@ -12,6 +12,8 @@ export type Service = {
   readonly image?: string;
   /** Set for a Compose service with a volume or a writable bind mount. */
   readonly hasVolume?: boolean;
+  /** Set if it can write to a volume that other services use too, which no power loss reaches. */
+  readonly sharesVolume?: boolean;
   /** Whether the project has not recovered while the service is down. Otherwise, its exits are only reported. */
   readonly mustRun: boolean;
 };

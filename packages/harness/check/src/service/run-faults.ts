@@ -65,6 +65,8 @@ export type FaultRun = RoundsRun &
     readonly trafficGaps: readonly TrafficGap[];
     /** The services that got no fault. */
     readonly untouchedServices: readonly string[];
+    /** The services whose shared volumes no power loss reaches. */
+    readonly sharingServices: readonly string[];
     /** Set for a project with several services. */
     readonly project: ProjectSummary | undefined;
   };
@@ -162,6 +164,9 @@ export function prepareFaults(
       isAnomalyNew: target.isAnomalyNew,
       usesNodes: target.usesNodes,
       project: summary,
+      sharingServices: layout.services.flatMap(({ name, sharesVolume }) =>
+        sharesVolume === true ? name : [],
+      ),
       untouchedServices: (
         summary?.untouched ?? layout.services.filter(({ unit }) => omitted.includes(unit))
       ).map(({ name }) => name),

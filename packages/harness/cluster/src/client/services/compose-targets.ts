@@ -58,7 +58,7 @@ export function selectComposeServices(
   };
   const units = [...new Set((requested?.map(find) ?? candidates).map(({ unit }) => unit))].sort();
   const services = listNames(candidates).map((name): Service => {
-    const { unit, group, image, diskPaths } = find(name);
+    const { unit, group, image, diskPaths, sharedPaths } = find(name);
     const hosts = nodes.filter((node) => node.compose?.unit === unit && !jobs.includes(node.name));
     const isNamed = requested !== undefined && units.includes(unit);
     return {
@@ -68,6 +68,7 @@ export function selectComposeServices(
       group,
       ...(isNamed && { image }),
       hasVolume: Object.keys(diskPaths).length > 0,
+      sharesVolume: sharedPaths !== undefined,
       mustRun: true,
     };
   });
