@@ -5,6 +5,7 @@ import { narrowLayout } from '../engine/layout.js';
 import type { RoundPlan, RoundSource } from '../engine/runner.js';
 import { describeSituation } from '../engine/schedule.js';
 import type { Round } from '../engine/schedule.js';
+import { isIsolation } from '../engine/situations.js';
 import { explainExcluded } from './fault-kinds.js';
 import { generateRounds, listCrashesOfAll, listSituations } from './generate-schedule.js';
 import type { GeneratorOptions, PrimaryKnowledge } from './generate-schedule.js';
@@ -55,14 +56,13 @@ export class ProjectPlan {
   async create(runsInFull: boolean): Promise<RoundPlan<RoundSource>> {
     await this.#observe();
     const sets = this.#listReplicaSets();
-    const aimed = sets.flatMap(({ group, layout, primary, isAimed }) =>
-      isAimed
-        ? listSituations(layout, this.#listKinds(layout), primary).map((round) => ({
-            ...round,
-            group,
-          }))
-        : [],
-    );
+    const aimed = sets.flatMap(({ group, layout, primary, isAimed }) => {
+      const rounds = isAimed ? listSituations(layout, this.#listKinds(layout), primary) : [];
+      // The other rounds may show that the group needs all its nodes, which ends a guessed isolation early.
+      const isLast = ({ name = '' }: Round): number =>
+        Number(primary === 'unknown' && isIsolation(name));
+      return rounds.toSorted((a, b) => isLast(a) - isLast(b)).map((round) => ({ ...round, group }));
+    });
     const hasCrashedAll = aimed.some(({ group }) => group.length === this.#layout.targets.length);
     const crashes = hasCrashedAll ? [] : listCrashesOfAll(this.#layout, this.#options.kinds);
     const cycles = generateCycles(

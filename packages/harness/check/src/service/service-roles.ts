@@ -24,7 +24,7 @@ const agreementMs = 20_000;
 const observationMs = { min: 500, max: 4_000 };
 const queryIntervalMs = 300;
 /** How long the writes must stay unchanged before a wait for a takeover, or for writes without a replica, ends. */
-const futileMs = { replaced: 10_000, behind: 15_000 };
+const futileMs = { quiet: 10_000, stall: 15_000, repeatedStall: 3_000 };
 
 export class ServiceRoles {
   readonly #workloads: readonly RunningWorkload[];
@@ -34,6 +34,8 @@ export class ServiceRoles {
   readonly #signal: AbortSignal | undefined;
   /** The result of the last search. */
   #primaries: readonly string[] = [];
+  /** The nodes without which the writes have stalled. */
+  readonly #neededNodes = new Set<string>();
   #isNamed = false;
   #isFirstSearch = true;
 
@@ -96,18 +98,30 @@ export class ServiceRoles {
   }
 
   /** Returns a reason if the writes have not changed for so long that the effect is unlikely to show. */
-  explainFutileWait(effect: Effect, { nodes, group, since }: Isolation): string | undefined {
-    const unchangedSince = systemClock.now() - futileMs[effect];
-    if (unchangedSince < since) return undefined;
-    const requests = listEndedSince(this.#workloads, unchangedSince);
-    const seconds = futileMs[effect] / 1_000;
-    if (effect === 'behind')
-      return requests.some(isAcknowledgedWrite)
-        ? undefined
-        : `no write succeeded without ${nodes.join(' ')} for ${seconds} s`;
-    const isQuiet = requests.length > 0 && requests.every(hasSucceeded);
-    return isQuiet && !this.#hasPrimaryIn(group)
-      ? `no request failed for ${seconds} s, so no takeover could be seen: declare "primary" or "no-primary" in the client`
+  explainFutileWait(effect: Effect, { nodes, group = [], since }: Isolation): string | undefined {
+    const now = systemClock.now();
+    const isStalled = (ms: number): boolean =>
+      now - since >= ms && !listEndedSince(this.#workloads, now - ms).some(isAcknowledgedWrite);
+    const describeStall = (ms: number): string =>
+      `no write succeeded without ${nodes.join(' ')} for ${ms / 1_000} s`;
+    if (effect === 'behind') {
+      const limitMs = nodes.some((node) => this.#neededNodes.has(node))
+        ? futileMs.repeatedStall
+        : futileMs.stall;
+      if (!isStalled(limitMs)) return undefined;
+      for (const node of nodes) this.#neededNodes.add(node);
+      return describeStall(limitMs);
+    }
+    if (this.#hasPrimaryIn(group)) return undefined;
+    // Two replicas cannot both be the primary, so a group that stalls without either needs all its nodes.
+    if (
+      group.some((node) => !nodes.includes(node) && this.#neededNodes.has(node)) &&
+      isStalled(futileMs.stall)
+    )
+      return describeStall(futileMs.stall);
+    const requests = listEndedSince(this.#workloads, now - futileMs.quiet);
+    return now - since >= futileMs.quiet && requests.length > 0 && requests.every(hasSucceeded)
+      ? `no request failed for ${futileMs.quiet / 1_000} s, so no takeover could be seen: declare "primary" or "no-primary" in the client`
       : undefined;
   }
 

@@ -289,6 +289,37 @@ describe('a wait for a situation that cannot arise', () => {
     expect(run.notCovered[0]).toContain('no write succeeded without queue for 15 s');
   });
 
+  it.for([
+    [['api-1'], 45],
+    [['db'], 15],
+  ] as const)(
+    'ends early after the writes have stalled only if they also did without %j: %i s',
+    async ([nodes, seconds]) => {
+      const members = ['queue', ...nodes];
+      const toAimed = (node: string, until: 'behind' | 'replaced'): Round => ({
+        restMs: 1_000,
+        holdMs: 0,
+        group: members,
+        faults: [{ kind: 'pause', nodes: [node], atMs: 0, until }],
+      });
+      const shop = new SimulatedShop({});
+      // This shop cannot accept a write without its database either.
+      const inject: CheckedService['inject'] = (spec) =>
+        shop.inject('node' in spec && spec.node === 'db' ? { ...spec, node: 'db,queue' } : spec);
+      const overrides = { inject, heal: shop.heal.bind(shop), send: shop.send.bind(shop) };
+      const rounds = [
+        toAimed(nodes[0], 'behind'),
+        toAimed(nodes[0], 'behind'),
+        toAimed('queue', 'replaced'),
+      ];
+
+      const { injected } = await check({}, replay(...rounds), overrides);
+
+      expect(injected[1]?.holdMs).toBeLessThan(4_000);
+      expect(injected[2]?.holdMs).toBeCloseTo(seconds * 1_000, -3);
+    },
+  );
+
   it('lasts as long as before in a saved round without a group, whose roles are the nodes of the client', async () => {
     const run = await check({}, replay(isolatePrimary('pause', 0)));
 

@@ -190,6 +190,12 @@ describe('the aimed rounds', () => {
     expect(cut).toHaveProperty('links.length', 2 * 9);
   });
 
+  it('isolate a guessed primary last', async () => {
+    expect(listSituations(await plan(layout, { data: ['db-1'] }))[3]).toBe(
+      'isolated-primary of db-1,db-2,db-3',
+    );
+  });
+
   it('include no isolation if the client says that there is no primary', async () => {
     const rounds = await plan(layout, { data: ['db-1'], hasNoPrimary: true, count: 100 });
 
