@@ -228,8 +228,8 @@ function* checkOverlaps(service: Service): Generator<Finding> {
         key: `bind ${targets[0]}`,
         reason: `its files do not appear at ${stalePath}, unless you create ${path}`,
       };
-    // The user expects a single file to follow edits, as it does in any other mount.
-    if (parent !== undefined && tryOrUndefined(() => statSync(path))?.isFile() === true)
+    // The user expects a single file or a read-only directory to follow edits, as it does in any other mount.
+    if (parent !== undefined && exists)
       yield {
         key: `bind ${targets[0]}`,
         reason: `it is in the node's copy of ${parent.path}, so an edit of ${path} needs "corral reset"`,

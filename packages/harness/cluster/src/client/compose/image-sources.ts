@@ -13,7 +13,7 @@ export type ImageSources = {
   /** The image of each service that has a container, by the service's name. */
   readonly byService: ReadonlyMap<string, ImageSource & { readonly isBuilt: boolean }>;
   readonly pulls: readonly (ImageSource & { readonly isForced: boolean })[];
-  readonly builds: readonly (ImageSource & { readonly usesCache: boolean })[];
+  readonly builds: readonly ImageSource[];
 };
 
 type Entry = readonly [name: string, service: Service];
@@ -50,13 +50,7 @@ export function planImageSources(config: ComposeConfig): ImageSources {
       pulled.map((entry) => ({ ...toSource(entry), isForced: entry[1].pull_policy === 'always' })),
       ({ image, platform, isForced }) => `${image} ${platform} ${isForced}`,
     ),
-    builds: keepFirst(
-      sortByLinks(needed).map((entry) => ({
-        ...toSource(entry),
-        usesCache: entry[1].build?.no_cache !== true,
-      })),
-      ({ image }) => normalizeName(image),
-    ),
+    builds: keepFirst(sortByLinks(needed).map(toSource), ({ image }) => normalizeName(image)),
   };
 }
 

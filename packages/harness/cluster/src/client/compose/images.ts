@@ -88,15 +88,16 @@ async function buildUntilStable(
   // No chain of base images is longer than the number of images.
   for (let pass = 1; pass <= builds.length && pending.length > 0; pass += 1) {
     const before = await readAll();
-    await build(pending);
+    await build(pending).catch(async (error: unknown) => {
+      if (pending.length === 1 || pass === builds.length || !before.includes(undefined))
+        throw error;
+      // The build may have lacked a base image, whose own build it has then canceled.
+      for (const source of pending) await build([source]).catch(() => undefined);
+      if (isDeepStrictEqual(before, await readAll())) throw error;
+    });
     const after = await readAll();
     const changed = builds.filter((_, i) => !isDeepStrictEqual(before[i], after[i]));
-    // An image without a cache changes in every pass, so two such images would keep rebuilding each other.
-    pending = builds.filter((source) =>
-      changed.some(
-        (other) => other !== source && (source.usesCache || other.usesCache || pass === 1),
-      ),
-    );
+    pending = builds.filter((source) => changed.some((other) => other !== source));
   }
 }
 

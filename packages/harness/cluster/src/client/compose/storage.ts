@@ -91,10 +91,10 @@ export function planStorage(
 function addBind({ mounts, hostMounts, entries }: Storage, volume: Volume, bind: BindSource): void {
   const target = normalizeTarget(volume.target);
   const name = getBindName(bind);
-  const hasOriginal = bind.exists && bind.parent === undefined;
   // Compose would create a missing directory on the host.
-  const original = hasOriginal ? `${hostMountDir}/${name}` : '';
-  if (hasOriginal && name === toFileName(target)) hostMounts.push(`${volume.source}:${original}`);
+  const original = bind.exists ? locateOriginal(bind) : '';
+  if (bind.exists && bind.parent === undefined && name === toFileName(target))
+    hostMounts.push(`${volume.source}:${original}`);
   mounts.push(toMount(volume, bind.isCopied ? locateCopy(bind) : original));
   if (!bind.isCopied) return;
   const entry = { target, path: locateCopy(bind), source: original };
@@ -106,6 +106,13 @@ function addBind({ mounts, hostMounts, entries }: Storage, volume: Volume, bind:
 /** All mounts of one source must see the same files, so the first one names their copy. */
 function getBindName({ targets: [first = ''] }: BindSource): string {
   return toFileName(normalizeTarget(first));
+}
+
+function locateOriginal(bind: BindSource): string {
+  const { path, parent } = bind;
+  return parent === undefined
+    ? `${hostMountDir}/${getBindName(bind)}`
+    : posix.join(locateOriginal(parent), posix.relative(parent.path, path));
 }
 
 function locateCopy(bind: BindSource): string {

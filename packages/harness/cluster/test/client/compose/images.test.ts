@@ -27,6 +27,8 @@ async function provide(
         provideImages(action, sources) {
           runs.push([action, ...sources.map(({ service }) => service)].join(' '));
           const before = new Map(host);
+          if (sources.some(({ image }) => image in bases && !host.has(bases[image] ?? '')))
+            return Promise.reject(new Error('no such base image'));
           for (const { image } of sources)
             host.set(image, [...(before.get(bases[image] ?? '') ?? []), 'new']);
           return Promise.resolve();
@@ -52,6 +54,21 @@ it('builds an image from the current base images, even if those have no replicas
   expect(images).toEqual({
     a: expect.objectContaining({ layers: ['new', 'new', 'new'] }) as object,
   });
+});
+
+it('builds a chain of images on a host that has none of them, even without a cache', async () => {
+  const uncached = (image: string) => ({ image, build: { context: `/${image}`, no_cache: true } });
+  const services = { a: uncached('a'), b: uncached('b'), c: built('c') };
+
+  const { images } = await provide({ services }, {}, { a: 'b', b: 'c' });
+
+  expect(images['a']?.layers).toEqual(['new', 'new', 'new']);
+});
+
+it('reports a build that fails even when the others have succeeded', async () => {
+  const services = { a: built('a'), b: built('b'), c: built('c') };
+
+  await expect(provide({ services }, {}, { a: 'nowhere' })).rejects.toThrow('no such base image');
 });
 
 it('runs Compose once if no image changes', async () => {

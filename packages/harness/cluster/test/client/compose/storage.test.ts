@@ -103,6 +103,16 @@ describe('bind mounts with overlapping sources', () => {
     );
   });
 
+  it('get their files even if the outer copy is older than they are', () => {
+    const { entries } = plan(['site:/a', 'site/conf:/b:ro', 'site/new:/c']);
+
+    expect(entries.map(({ source }) => source)).toEqual([
+      '/mnt/compose/_a',
+      '/mnt/compose/_a/conf',
+      '',
+    ]);
+  });
+
   it('are copied from the outside in', () => {
     const { entries } = plan(['site/public:/b', 'site:/a']);
 
@@ -112,6 +122,7 @@ describe('bind mounts with overlapping sources', () => {
   it.each([
     [['site:/a:ro', 'site/new:/b'], 'bind /b: its files do not appear at /a/new'],
     [['site:/a', 'site/conf:/b:ro'], 'site/conf needs "corral reset"'],
+    [['site:/a', 'site/public:/b:ro'], 'site/public needs "corral reset"'],
   ])('%j cause a warning', (texts, text) => {
     const { warnings } = listFindings({ name: 'app', services: { a: mount(texts, createSite()) } });
 
