@@ -268,7 +268,10 @@ function listRows(
           ] as const,
         ]),
     ['probes', unlessBrief(metadata.probes)],
-    ['tested', unlessBrief(tested && `only ${tested}`)],
+    [
+      'tested',
+      metadata.faultTable === undefined ? unlessBrief(tested && `only ${tested}`) : undefined,
+    ],
     ['not tested', notTested && `${notTested}; ${metadata.advice ?? ''}`],
     [
       'not covered',

@@ -90,7 +90,13 @@ const noWritesReason = 'no write was acknowledged, so the history proves nothing
 
 /** The requests of a probe have no values, so its history cannot be wrong. Only a failed recovery fails such a check. */
 export function evaluateProbes(history: History): CheckResult {
-  return { ...evaluateHistory({ ...history, operations: [] }), verdict: 'passed' };
+  const result = evaluateHistory({ ...history, operations: [] });
+  const reason = 'probes check no data';
+  return {
+    ...result,
+    verdict: 'passed',
+    skippedChecks: (result.skippedChecks ?? []).map(({ check }) => ({ check, reason })),
+  };
 }
 
 export function evaluateHistory(history: History): CheckResult {

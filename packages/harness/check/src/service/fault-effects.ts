@@ -15,12 +15,11 @@ export type Observations = {
   readonly exits: readonly UnitExit[];
   /** Set if some nodes reject writes even without a fault, so that only a time without any write is an outage. */
   readonly hasRejectingNodes: boolean;
-  /** The rounds from this time on get a row only if the run has ended with them. */
-  readonly randomRoundsAt: number;
   /** What ended the run in its last round, such as "did not recover". */
   readonly failure: string | undefined;
 };
 
+type Place = Pick<ScheduledFault, 'nodes' | 'unit'>;
 type Request = { readonly from: number; readonly to: number; readonly hasFailed: boolean };
 type Outage = { readonly from: number; readonly to: number; readonly hasEnded: boolean };
 
@@ -40,21 +39,20 @@ export function listFaultRows(
     const faults = round?.faults.slice(round.name?.endsWith(backlogSuffix) === true ? 1 : 0) ?? [];
     const subjects = faults.flatMap((fault) => listSubjects(fault, layout));
     if (round === undefined || subjects.length === 0) return [];
-    if (from >= observations.randomRoundsAt && failure === undefined) return [];
     const window = { from, healingAt, to: periods[i + 1]?.from ?? Infinity };
     const names = [...new Set(subjects)];
     const isAll = names.length > 1 && layout.services.every(({ name }) => names.includes(name));
     return {
       round: i + 1,
       service: isAll ? 'all' : names.join(','),
-      fault: describeFaults(round),
+      fault: describeFaults(round, layout),
       ...measure(window, observations, failure),
     };
   });
 }
 
 /** Lists the services that the fault hits. It names the node instead if other replicas of the service are spared. */
-function listSubjects(fault: ScheduledFault, { services }: ServiceLayout): readonly string[] {
+function listSubjects(fault: Place, { services }: ServiceLayout): readonly string[] {
   return services
     .filter((service) => isHit(service, fault))
     .flatMap(({ name, nodes }) => {
@@ -64,16 +62,20 @@ function listSubjects(fault: ScheduledFault, { services }: ServiceLayout): reado
     });
 }
 
-export function isHit({ unit, nodes }: Service, fault: ScheduledFault): boolean {
+export function isHit({ unit, nodes }: Service, fault: Place): boolean {
   return (fault.unit ?? unit) === unit && nodes.some((node) => fault.nodes.includes(node));
 }
 
-function describeFaults({ name, faults, holdMs }: Round): string {
+function describeFaults({ name, faults, holdMs }: Round, layout: ServiceLayout): string {
   const [first, second] = faults;
   if (name?.endsWith(backlogSuffix) === true)
     return name.replace('kill-unit', 'crash').replace(backlogSuffix, ' with a backlog');
   if (name !== undefined && (second !== undefined || !name.endsWith('-during-writes'))) return name;
-  const kinds = [...new Set(faults.map(({ kind }) => (kind === 'kill-unit' ? 'crash' : kind)))];
+  const describe = ({ kind, peers = [] }: ScheduledFault): string => {
+    const others = listSubjects({ nodes: peers }, layout);
+    return `${kind === 'kill-unit' ? 'crash' : kind}${others.length === 0 ? '' : ` from ${others.join(',')}`}`;
+  };
+  const kinds = [...new Set(faults.map(describe))];
   const seconds = Math.round((holdMs - (first?.atMs ?? 0)) / 1_000);
   return `${kinds.join(' + ')}${seconds === 0 || faults.every(isInstant) ? '' : ` for ${seconds} s`}`;
 }

@@ -129,7 +129,7 @@ function listEndpoints(
     if (address !== undefined) return { probe, node, address };
     throw new ClusterError(
       'E_CONFIG',
-      `cannot probe ${node}, because its port ${probe.port} is not published`,
+      `cannot probe ${node}, because its port ${probe.port} is not published (published ports: ${Object.keys(addresses[node] ?? {}).join(', ') || 'none'})`,
       {
         remedies: [
           'add the port to "expose" in the Compose file, or to "publish" in the cluster file',

@@ -37,8 +37,6 @@ type ReplicaSet = {
 };
 
 export class ProjectPlan {
-  /** When the first random round was due, in the time of `systemClock.now()`. */
-  randomRoundsAt = Infinity;
   /** The failures that the plan has for each service, whether or not the run has reached them. */
   singleFailures: readonly SingleFailure[] = [];
   #layout: ServiceLayout;
@@ -155,7 +153,6 @@ export class ProjectPlan {
       listCrashesWithBacklog(this.#layout, kinds, this.#dataNodes, consumers),
     );
     yield* this.#withoutJobs(crashes);
-    this.randomRoundsAt = systemClock.now();
     this.#observer.onRandomRounds();
     yield* this.#withoutJobs(random);
   }

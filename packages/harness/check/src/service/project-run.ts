@@ -84,7 +84,6 @@ export class ProjectRun implements AsyncDisposable {
       samples: this.#sampler.samples,
       exits: exits.all,
       hasRejectingNodes: this.#hasRejectingNodes,
-      randomRoundsAt: this.plan.randomRoundsAt,
       failure,
     });
     const untouched = listUntouchedServices(layout, injected);

@@ -58,7 +58,8 @@ describe('a correct application', () => {
       bypass: undefined,
       untouchedServices: [],
     });
-    expect(run.project?.table.map(({ service, fault }) => `${service} ${fault}`)).toEqual([
+    const rows = run.project?.table.map(({ service, fault }) => `${service} ${fault}`) ?? [];
+    expect(rows.slice(0, 16)).toEqual([
       ...['db', 'queue'].flatMap((name) => [
         `${name} crash`,
         `${name} pause for 5 s`,
@@ -77,7 +78,8 @@ describe('a correct application', () => {
         'all power-loss for 2 s',
       ],
     ]);
-    expect(run.injected).toHaveLength(16 + 4);
+    expect(rows).toHaveLength(16 + 4);
+    expect(rows).toContainEqual(expect.stringMatching(/^\w+ partition from \w+ for \d+ s$/));
     expect(run.notCovered.join()).not.toMatch(/bypass|for these rounds|copy/);
     expect(readSchedule(run.schedule)).toEqual(run.schedule);
   });
