@@ -50,14 +50,12 @@ export async function createServiceTarget(
   const client = { command: flags.client ?? '', cwd, environment, log };
   const trial = hasClient ? await startClientTrial(client, signal) : undefined;
   const runCheck = hasClient ? runServiceCheck : runProbeCheck;
+  const closeTrial = async (): Promise<void> => trial?.[Symbol.asyncDispose]();
   const host = await openServiceHost(flags, probes, context, progress.on).catch(
-    async (error: unknown) => {
-      await trial?.[Symbol.asyncDispose]();
-      throw error;
-    },
+    rethrowAfter(closeTrial),
   );
   const close = async (): Promise<void> => {
-    await Promise.all([trial?.[Symbol.asyncDispose](), host[Symbol.asyncDispose]()]);
+    await Promise.all([closeTrial(), host[Symbol.asyncDispose]()]);
   };
   const recover =
     recoveryCommand === undefined
@@ -80,10 +78,7 @@ export async function createServiceTarget(
   });
   const service = await progress
     .during('service', opening, 'waiting for its units to run')
-    .catch(async (error: unknown) => {
-      await close();
-      throw error;
-    });
+    .catch(rethrowAfter(close));
   // Naming all services of a Compose project would change the nodes that the client gets.
   const isDefault = flags.unit === undefined && host.cluster.plan.compose !== undefined;
   const units = isDefault ? undefined : Object.keys(service.layout.nodesByUnit).join(',');
@@ -132,6 +127,13 @@ export async function createServiceTarget(
       }),
     writeLogs,
     close,
+  };
+}
+
+function rethrowAfter(cleanUp: () => Promise<void>): (error: unknown) => Promise<never> {
+  return async (error) => {
+    await cleanUp();
+    throw error;
   };
 }
 
