@@ -359,6 +359,7 @@ it.for([
 
   expect(run.runError?.message).toEqual(message);
   expect(run.unexpectedExits[0]).toContain('worker.service exited');
+  expect(run.project?.table[0]?.note).toContain('worker exited');
 });
 
 it('tells the cluster about each recovery, so that it repairs nothing afterward', async () => {

@@ -259,6 +259,12 @@ describe('the random rounds', () => {
     ]).toEqual([expect.stringMatching(/^db-/)]);
   });
 
+  it('cut a named service from one that is not named', async () => {
+    const rounds = await plan(toProjectLayout(['web', 'db'], ['db']));
+
+    expect(describeRounds(rounds)).toContain('partition db -x- web');
+  });
+
   it('hit only the named services', async () => {
     const rounds = await plan(toProjectLayout(['web', 'db'], ['db']), { count: 40 });
 
