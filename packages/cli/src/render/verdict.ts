@@ -213,12 +213,7 @@ function listRows(
   return [
     ['missing evidence', missingEvidence === finding ? undefined : missingEvidence],
     ['waited for the lost writes', describeWait(metadata)],
-    [
-      'likely cause',
-      result.set?.anomalies?.[0] === 'duplicated' && metadata.faultTable !== undefined
-        ? 'a retry or a redelivery has repeated a write that is not idempotent'
-        : undefined,
-    ],
+    ['likely cause', explainDuplicates(result, metadata)],
     ...toRows('clue', metadata.clues),
     ['unexpected exits', unexpectedExits && `${unexpectedExits}; see ${join(resultsDir, 'logs')}`],
     ['manual recoveries', metadata.manualRecoveries],
@@ -248,14 +243,7 @@ function listRows(
       unlessBrief(`${unknown}; requests that failed with no effect: ${notTaken}`),
     ],
     ['faults', faults && `${faults}${durationNote}`],
-    [
-      'write rate',
-      unlessBrief(
-        metadata.reducedRate === undefined
-          ? undefined
-          : `lowered to ${metadata.reducedRate} per second, because the application could not keep up`,
-      ),
-    ],
+    ['write rate', unlessBrief(describeRate(metadata))],
     ['situations', unlessBrief(metadata.situations)],
     ...(isService
       ? listServiceRows(metadata, finding, isBrief)
@@ -307,6 +295,19 @@ type Row = readonly [name: string, text: string | undefined];
 
 function toRows(name: string, lines: unknown): readonly Row[] {
   return typeof lines === 'string' ? lines.split('\n').map((line) => [name, line]) : [];
+}
+
+function explainDuplicates(
+  { set }: CheckResult,
+  { faultTable }: CheckMetadata,
+): string | undefined {
+  if (set?.anomalies?.[0] !== 'duplicated' || faultTable === undefined) return undefined;
+  return 'a retry or a redelivery has repeated a write that is not idempotent';
+}
+
+function describeRate({ reducedRate }: CheckMetadata): string | undefined {
+  if (reducedRate === undefined) return undefined;
+  return `lowered to ${reducedRate} per second, because the application could not keep up`;
 }
 
 function describeWait({ waitedMs, faultTable }: CheckMetadata): string | undefined {
