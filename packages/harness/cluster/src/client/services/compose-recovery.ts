@@ -59,7 +59,8 @@ export class ComposeRecovery implements Pick<
     // A fault that interrupts a boot would make the healing of the previous fault fail.
     await Promise.allSettled(nodes.flatMap((node) => this.#starts.get(node) ?? []));
     const record = await this.#cluster.inject(spec, options);
-    for (const node of nodes) this.#unconfirmed.add(node);
+    const ends = 'links' in spec ? spec.links.flatMap(({ from, to }) => [from, to]) : [];
+    for (const node of [...nodes, ...ends]) this.#unconfirmed.add(node);
     for (const node of listStoppedNodes(spec)) {
       this.#stopped.add(node);
       this.#starts.delete(node);

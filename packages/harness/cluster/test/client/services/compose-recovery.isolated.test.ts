@@ -67,7 +67,7 @@ async function openProject() {
       spec: FaultSpec & { readonly node: string },
       { onReach }: { onReach: (reach: object) => void },
     ) {
-      for (const node of spec.kind === 'pause' ? [] : spec.node.split(','))
+      for (const node of ['pause', 'cut'].includes(spec.kind) ? [] : spec.node.split(','))
         unitOf(node).state = 'failed';
       const missed = ['it has no volume', 'it has written /f, which is in no volume'].map(
         (reason, i) => ({
@@ -109,7 +109,7 @@ async function openProject() {
     });
     return record === undefined ? [] : [record];
   };
-  return { service, inject, clock, events, logs, unitOf, reaches };
+  return { cluster, service, inject, clock, events, logs, unitOf, reaches };
 }
 
 it.for([
@@ -213,6 +213,15 @@ it.for([
     );
   },
 );
+
+it('marks a container as running on the timeline after a cut of its link', async () => {
+  const { cluster, service, inject } = await openProject();
+  await inject({ kind: 'cut', links: [{ from: 'web', to: 'db' }] });
+
+  for (const node of ['web', 'seed']) await service.restoreUnit(node, 0);
+
+  expect(cluster.timeline.marks.map(({ text }) => text)).toEqual(['web.service runs on web']);
+});
 
 it('points to an unhealthy service, and to the last error of each service that no fault has hit', async () => {
   const { service, logs, unitOf } = await openProject();
