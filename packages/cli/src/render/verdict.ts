@@ -212,7 +212,6 @@ function listRows(
     isBrief ? undefined : text;
   return [
     ['missing evidence', missingEvidence === finding ? undefined : missingEvidence],
-    ['waited for the lost writes', describeWait(metadata)],
     ['likely cause', explainDuplicates(result, metadata)],
     ...toRows('clue', metadata.clues),
     ['unexpected exits', unexpectedExits && `${unexpectedExits}; see ${join(resultsDir, 'logs')}`],
@@ -222,6 +221,7 @@ function listRows(
       'runs',
       metadata.runs === undefined ? undefined : `${metadata.passedRuns} of ${metadata.runs} passed`,
     ],
+    ['waited for the lost writes', describeWait(metadata)],
     ['details', unlessBrief(hasServiceLostWrites(result, metadata) ? finding : undefined)],
     ...listCheckRows(result, finding, isBrief).filter(
       ([name]) => !isBrief || name !== lostWritesRow || !hasServiceLostWrites(result, metadata),
