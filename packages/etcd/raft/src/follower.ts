@@ -7,7 +7,7 @@ export function onAppend(core: Core, message: Append): void {
   const { prevIndex, prevTerm, entries, commit } = message;
   requireSameCommittedEntry(core, prevIndex, prevTerm);
   if (prevIndex < core.commit) {
-    for (const { index, term } of entries) requireSameCommittedEntry(core, index, term);
+    for (const { index, term, data } of entries) requireSameCommittedEntry(core, index, term, data);
     // Ignore the entries of this stale message, and acknowledge the commit index instead. The log is already
     // known to match the leader's up to that index.
     sendAppendReply(core, message.from, {
@@ -93,12 +93,19 @@ export function onSnapshot(core: Core, message: InstallSnapshot): void {
  * Throws if the leader's entry at `index` differs from one that this member has committed. Raft rules that out
  * unless a majority has lost durable entries. This member could then never apply another entry.
  */
-function requireSameCommittedEntry(core: Core, index: Index, leaderTerm: Term): void {
+function requireSameCommittedEntry(
+  core: Core,
+  index: Index,
+  leaderTerm: Term,
+  leaderData?: Uint8Array,
+): void {
   if (index > core.commit) return;
   const term = core.log.term(index);
   // The term of a compacted entry is unknown, but terms never decrease along a log.
-  if (term === undefined ? leaderTerm <= (core.log.snapshot?.term ?? 0) : leaderTerm === term)
-    return;
+  const isSameTerm =
+    term === undefined ? leaderTerm <= (core.log.snapshot?.term ?? 0) : leaderTerm === term;
+  // A majority that has also lost its term may use it again for other entries.
+  if (isSameTerm && mayBeEqual(core.log.at(index)?.data, leaderData)) return;
   throw new RaftError(
     'E_RAFT_INVARIANT',
     `this member has committed another entry ${index} than the leader has: entries that a majority had ` +
@@ -107,6 +114,11 @@ function requireSameCommittedEntry(core: Core, index: Index, leaderTerm: Term): 
       "data directory. To keep this member's data, stop the others, start it with --force-new-cluster, " +
       'and add them again',
   );
+}
+
+function mayBeEqual(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
+  if (a === undefined || b === undefined) return true;
+  return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }
 
 function sendAppendReply(

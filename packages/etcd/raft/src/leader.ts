@@ -136,7 +136,12 @@ export function onAppendReply(core: Core, message: AppendReply): void {
     return;
   }
   if (message.index > core.log.lastIndex) {
+    // The follower has committed entries that a majority has lost. It stops when it learns that this log has no
+    // entry there, which the term 0 says.
     core.dropped += 1;
+    const { id: from, term } = core;
+    const probe = { prevIndex: message.index, prevTerm: 0, entries: [], commit: 0 };
+    core.send({ kind: 'append', from, to: message.from, term, ...probe });
     return;
   }
   if (progress.onAccepted(message.index)) maybeCommit(core);

@@ -2,7 +2,7 @@
 // accurate too.
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
-import { Harness, append, heartbeat } from './support/harness.js';
+import { Harness, append, entry, heartbeat } from './support/harness.js';
 
 /** Creates a follower with entries 1 to 5 compacted, entries 6 and 7 in its log, and commit index 6. */
 function createCompactedFollower(): Harness {
@@ -46,6 +46,12 @@ describe("a leader whose log contradicts this member's committed entries", () =>
     ['an earlier term at the commit index', append('b', 3, [5, 1], [1]), 6],
     ['another term before its entries', append('b', 3, [5, 2], [2]), 5],
     ['another term before entries that follow the commit index', append('b', 3, [6, 3], [3]), 6],
+    ['no entry at the commit index', append('b', 3, [6, 0], []), 6],
+    [
+      'other data in the same term',
+      { ...append('b', 3, [5, 1], []), entries: [entry(6, 2, Uint8Array.of(1))] },
+      6,
+    ],
     ['a later term among the compacted entries', append('b', 3, [2, 1], [1, 3]), 4],
     ['a snapshot of another term', snapshot(6, 3), 6],
     ['a snapshot of a later term among the compacted entries', snapshot(3, 3), 3],

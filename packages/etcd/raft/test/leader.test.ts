@@ -139,6 +139,14 @@ describe('an acknowledgment', () => {
     ]);
   });
 
+  it('past the end of the log makes the leader tell the follower that it has no such entry', () => {
+    const sent = createStableLeader().step(appendAck('b', 1, 9));
+
+    expect(sent).toMatchObject([
+      { kind: 'append', to: 'b', prevIndex: 9, prevTerm: 0, entries: [] },
+    ]);
+  });
+
   it('does not trigger a leadership transfer while the target is still lagging', () => {
     const harness = createStableLeader();
     harness.propose();

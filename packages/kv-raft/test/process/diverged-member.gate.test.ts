@@ -24,39 +24,48 @@ async function write({ url }: MemberConfig): Promise<number> {
   return term;
 }
 
-it('exits with the cause and the remedies if a majority is restored from older copies', async () => {
-  await using directory = await temporaryDirectory();
-  const configs = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
-  const [intact, ...restored] = configs as [MemberConfig, MemberConfig, MemberConfig];
-  const dataDirs = ['b', 'c'].map((name) => join(directory.path, name));
-  {
-    await using _members = start(configs);
-    for (const config of configs) await write(config);
-  }
-  const filter = (path: string): boolean => !path.endsWith('.socket');
-  for (const dir of dataDirs) cpSync(dir, `${dir}.copy`, { recursive: true, filter });
-  let lostTerm = 0;
-  {
-    await using _others = start(restored);
-    // This member stops first, so that it sees no election after its last write.
-    await using _member = start([intact]);
-    for (let i = 0; i < 20; i += 1) lostTerm = await write(intact);
-  }
-  for (const dir of dataDirs) {
-    rmSync(dir, { recursive: true });
-    renameSync(`${dir}.copy`, dir);
-  }
-  // Each start is an election. The restored members must pass the term that the intact one has reached.
-  for (let term = 0; term <= lostTerm + 1;) {
-    await using _members = start(restored);
-    term = await write(restored[0]);
-  }
-  await using _members = start(restored);
-  await write(restored[0]);
+it.each([
+  ['the same', 0],
+  ['a later', 2],
+])(
+  'exits with the cause and the remedies if a restored majority is in %s term',
+  async (_, lead) => {
+    await using directory = await temporaryDirectory();
+    const configs = await createMemberConfigs(directory.path, ['a', 'b', 'c']);
+    const [intact, ...restored] = configs as [MemberConfig, MemberConfig, MemberConfig];
+    const dataDirs = ['b', 'c'].map((name) => join(directory.path, name));
+    {
+      await using _members = start(configs);
+      for (const config of configs) await write(config);
+    }
+    const filter = (path: string): boolean => !path.endsWith('.socket');
+    for (const dir of dataDirs) cpSync(dir, `${dir}.copy`, { recursive: true, filter });
+    let lostTerm = 0;
+    {
+      await using _others = start(restored);
+      await using member = spawnEtcd2(intact.args);
+      for (let i = 0; i < 20; i += 1) lostTerm = await write(intact);
+      // A clean stop could transfer the leadership, which would raise this member's term.
+      member.child.kill('SIGKILL');
+      await member.waitForExit();
+    }
+    for (const dir of dataDirs) {
+      rmSync(dir, { recursive: true });
+      renameSync(`${dir}.copy`, dir);
+    }
+    // Each start is an election, which raises the term of the restored members.
+    for (;;) {
+      await using _members = start(restored);
+      if ((await write(restored[0])) < lostTerm + lead) continue;
 
-  await using member = spawnEtcd2(intact.args);
+      await using member = spawnEtcd2(intact.args);
 
-  await expect.poll(() => member.child.exitCode).toBe(1);
-  await member.waitForExit();
-  expect(member.log().at(-1)?.msg).toMatch(/older copies.*empty data directory.*force-new-cluster/);
-});
+      await expect.poll(() => member.child.exitCode).toBe(1);
+      await member.waitForExit();
+      expect(member.log().at(-1)?.msg).toMatch(
+        /older copies.*empty data directory.*force-new-cluster/,
+      );
+      return;
+    }
+  },
+);
