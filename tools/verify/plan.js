@@ -129,6 +129,11 @@ export const featureRules = [
   },
 ];
 
+/** Files of the node image that count as sources of a component, with the path that the rules see. */
+const nodeScripts = new Map([
+  ['docker/node/usr/lib/corral/compose', 'harness/cluster/src/client/compose'],
+]);
+
 const failoverDir = 'e2e/tests/failover';
 const testScript = 'tools/testing/test.js';
 const corral = 'packages/cli/bin/corral.js';
@@ -160,7 +165,8 @@ export function makePlan(paths, { seed, runtime, jobs }) {
   const dirs = listPackageDirs().filter((dir) => codePaths.some((path) => isIn(dir, path)));
   const sources = codePaths
     .filter((path) => dirs.some((dir) => isIn(dir, path) && !isIn(`${dir}/test`, path)))
-    .map((path) => path.slice('packages/'.length));
+    .map((path) => path.slice('packages/'.length))
+    .concat(codePaths.flatMap((path) => nodeScripts.get(path) ?? []));
   const features = featureRules.filter(({ pattern }) => sources.some((path) => pattern.test(path)));
   const checkedSources = sources.filter((path) =>
     features.every(
@@ -212,7 +218,8 @@ export function makePlan(paths, { seed, runtime, jobs }) {
 
   const otherFailover = allFailover.filter((path) => !failover.includes(path)).map(toTestName);
   const otherPaths = codePaths.filter(
-    (path) => !dirs.some((dir) => isIn(dir, path)) && !failover.includes(path),
+    (path) =>
+      !dirs.some((dir) => isIn(dir, path)) && !failover.includes(path) && !nodeScripts.has(path),
   );
   const omissions = [
     seedCounts.size === 0 && 'the simulator',

@@ -49,6 +49,14 @@ it.each([
   expect(listCommands(`packages/harness/${path}`)).toContain(test);
 });
 
+it("runs the tests of Compose for the node's script that runs its containers", () => {
+  const path = 'docker/node/usr/lib/corral/compose';
+
+  expect(listSteps(path)).toEqual(['build', 'feature tests']);
+  expect(listCommands(path)).toContain('commands/compose.gate.test.ts');
+  expect(makePlan([path], options).omissions.join()).not.toContain(path);
+});
+
 it('keeps the check if it executes any of the changed code', () => {
   const composeFile = 'packages/harness/cluster/src/client/compose/translate.ts';
   const runtimeFile = 'packages/harness/cluster/src/nodes/docker/node.ts';
