@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { ClusterError } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
-import type { ComposeConfig, FileResource } from './config.js';
+import type { ComposeConfig, FileResource, Service } from './config.js';
 
 export type CliOptions = {
   /** Defaults to the environment of this process. */
@@ -101,8 +101,15 @@ export class ComposeCli {
           { ...file, content: values[file.environment ?? ''] ?? file.content },
         ]),
       );
+    const services = this.#withDefaultPlatform(config.services ?? {});
     return {
-      config: { ...config, separator, configs: withValues(configs), secrets: withValues(secrets) },
+      config: {
+        ...config,
+        separator,
+        services,
+        configs: withValues(configs),
+        secrets: withValues(secrets),
+      },
       warnings,
     };
   }
@@ -130,6 +137,17 @@ export class ComposeCli {
           : "check the image's name and your access to its registry, or build the image first",
       ],
     });
+  }
+
+  /** Compose applies this variable when it builds, pulls or runs an image, but leaves it out of its `config`. */
+  #withDefaultPlatform(services: Readonly<Record<string, Service>>): Record<string, Service> {
+    const { DOCKER_DEFAULT_PLATFORM: platform = '' } = this.#options.environment ?? process.env;
+    return Object.fromEntries(
+      Object.entries(services).map(([name, service]) => [
+        name,
+        platform === '' ? service : { platform, ...service },
+      ]),
+    );
   }
 
   /**

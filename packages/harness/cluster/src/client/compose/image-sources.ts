@@ -33,7 +33,7 @@ export function planImageSources(config: ComposeConfig): ImageSources {
     builders.find((other) => identify(other) === identify(entry)) ?? entry;
   const getName = (entry: Entry): string => normalizeName(toSource(entry).image);
   const isBuilt = (entry: Entry): boolean => builders.map(getName).includes(getName(entry));
-  // Of equal builds, the others are only needed if another service may refer to their names.
+  // If all builds are equal, one is enough, unless a service runs the image of another one by its name.
   const isReferable =
     new Set(builders.map(identify)).size > 1 ||
     running.some((entry) => entry[1].build === undefined && isBuilt(entry));

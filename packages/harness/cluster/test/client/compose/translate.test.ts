@@ -365,6 +365,27 @@ describe('the version of Compose', () => {
   });
 });
 
+it.each([
+  ['linux/amd64', 'linux/amd64'],
+  ['', undefined],
+])(
+  'gives DOCKER_DEFAULT_PLATFORM=%s to the services without a platform',
+  async (value, platform) => {
+    const dir = createTempDir();
+    const output = JSON.stringify({
+      name: 'app',
+      services: { a: {}, b: { platform: 'linux/arm' } },
+    });
+    const script = `#!/bin/sh\n[ "$1" = version ] && echo 2.26.0 || echo '${output}'\n`;
+    writeFileSync(join(dir, 'docker-compose'), script, { mode: 0o755 });
+    const environment = { PATH: dir, DOCKER_DEFAULT_PLATFORM: value };
+
+    const result = await (await ComposeCli.find([], { environment })).readConfig();
+
+    expect(result.config.services).toEqual({ a: { platform }, b: { platform: 'linux/arm' } });
+  },
+);
+
 it('rejects the options that the Compose file would override', async () => {
   const { spec } = await resolvePartialSpec('library', {
     compose: 'x.yaml',
