@@ -7,7 +7,7 @@ import { shiftToZero } from '../check/histories.js';
 import { evaluateHistory } from '../check/verdict.js';
 import type { CheckResult } from '../check/verdict.js';
 import type { EvaluatedRun } from '../engine/reruns.js';
-import { isAcknowledgedWrite } from '../engine/traffic.js';
+import { hasSucceeded, isAcknowledgedWrite } from '../engine/traffic.js';
 import { shortHistoryMax } from '../engine/verification-budget.js';
 import { finalConfirmationMs } from '../workload/final-set.js';
 import { confirmationMs } from '../workload/set-anomalies.js';
@@ -44,7 +44,7 @@ export function listSilentNodes(
 ): readonly string[] {
   if (set?.copies !== undefined) return [];
   const successes = operations.filter(
-    ({ invokedAt, outcome }) => invokedAt > healedAt && ['ok', 'refused'].includes(outcome.kind),
+    (operation) => operation.invokedAt > healedAt && hasSucceeded(operation),
   );
   return nodes.filter((node) => !successes.some((operation) => operation.node === node));
 }
