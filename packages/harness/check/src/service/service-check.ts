@@ -304,7 +304,7 @@ function toStartError(error: unknown, unitFailure: UnitFailure | undefined): Clu
     cause: error,
     details: unitFailure?.error.details ?? {},
     remedies: [
-      "read the service's logs for the reason",
+      "read client.log for the client's errors, and the service's logs for its own",
       'check that the client flushes its stdout after each response, and that it can reach the service',
       'increase --recovery-time if the service or the client is slow to start, or --request-timeout if a request is slow',
     ],
