@@ -60,7 +60,8 @@ export function isGoalMet(metric: Metric): boolean | undefined {
 
 export function renderTable(results: readonly BenchmarkResult[], sides: PerSide<string>): string {
   const headings = ['', '', ...formatSideNames(results, sides), 'ratio', 'goal', ''];
-  const table = [headings, ...results.flatMap(toTableLines).map(toCells)];
+  const lines = results.flatMap(toTableLines);
+  const table = [headings, ...lines.map((line) => [...toCells(line), line.goal, line.verdict])];
   const widths = headings.map((_, i) => Math.max(...table.map((cells) => cells[i]?.length ?? 0)));
   const isNumericColumn = (i: number): boolean => i >= 2 && i <= 4;
   return table
@@ -87,16 +88,17 @@ function formatSideNames(
   ];
 }
 
+/** Renders the published results. They leave out the goals, which concern only Corral's developers. */
 export function renderMarkdown(
   results: readonly BenchmarkResult[],
   runInfo: RunInfo,
   chartFile: string,
 ): string {
   const { sides, commit, date, host, load } = runInfo;
-  const headings = ['', '', ...formatSideNames(results, sides), 'ratio', 'goal', ''];
+  const headings = ['', '', ...formatSideNames(results, sides), 'ratio'];
   const table = [
     headings,
-    ['---', '---', '---:', '---:', '---:', '---', '---'],
+    ['---', '---', '---:', '---:', '---:'],
     ...results.flatMap(toTableLines).map(toCells),
   ];
   return `# ${formatSideNames(results, sides).join(' compared with ')}
@@ -169,8 +171,8 @@ export function parseResults(json: string, sides: PerSide<string>): readonly Ben
 }
 
 /**
- * Renders an SVG bar chart of the ratios that have a goal. Longer bars are better, and the dashed
- * line marks parity.
+ * Renders an SVG bar chart of the ratios that have a goal, which tells whether more or less is better.
+ * Longer bars are better, and the dashed line marks parity.
  */
 export function renderChart(results: readonly BenchmarkResult[], sides: PerSide<string>): string {
   const bars = results.flatMap(({ what: description, figures: metrics }) =>
@@ -180,26 +182,22 @@ export function renderChart(results: readonly BenchmarkResult[], sides: PerSide<
       .map((metric) => {
         const ratio = medianRatio(metric);
         const speedup = metric.goal?.ratioLeast === undefined ? 1 / ratio : ratio;
-        return {
-          label: `${description}: ${metric.what}`,
-          speedup,
-          isMet: isGoalMet(metric) === true,
-        };
+        return { label: `${description}: ${metric.what}`, speedup };
       }),
   );
   const height = (bars.length + 2) * lineHeight;
   const scale = barWidth / chartRatioMax;
-  const rows = bars.map(({ label, speedup, isMet }, i) => {
+  const rows = bars.map(({ label, speedup }, i) => {
     const y = (i + 1) * lineHeight;
     const width = Math.max(1, Math.min(chartRatioMax, speedup) * scale);
     return `  <text x="${labelWidth - 8}" y="${y + 15}" text-anchor="end">${escapeXml(label)}</text>
-  <rect x="${labelWidth}" y="${y + 4}" width="${width.toFixed(1)}" height="14" fill="${isMet ? '#2a7f62' : '#c0653a'}"/>
+  <rect x="${labelWidth}" y="${y + 4}" width="${width.toFixed(1)}" height="14" fill="${speedup >= 1 ? '#2a7f62' : '#c0653a'}"/>
   <text x="${(labelWidth + width + 6).toFixed(1)}" y="${y + 15}">${formatNumber(speedup)}x</text>`;
   });
   const parityX = labelWidth + scale;
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${labelWidth + barWidth + 60}" height="${height}" font-family="sans-serif" font-size="12">
   <rect width="100%" height="100%" fill="#fff"/>
-  <text x="${labelWidth}" y="15">times better than ${escapeXml(formatSideNames(results, sides)[1])}; green: goal met</text>
+  <text x="${labelWidth}" y="15">times better than ${escapeXml(formatSideNames(results, sides)[1])}</text>
 ${rows.join('\n')}
   <line x1="${parityX}" y1="${lineHeight}" x2="${parityX}" y2="${height - lineHeight / 2}" stroke="#333" stroke-dasharray="3 3"/>
 </svg>
@@ -266,15 +264,8 @@ function toTableLines({ what: description, figures: metrics }: BenchmarkResult):
   });
 }
 
-function toCells({
-  benchmarkLabel,
-  metricLabel,
-  values,
-  ratio,
-  goal,
-  verdict,
-}: TableLine): string[] {
-  return [benchmarkLabel, metricLabel, ...values, ratio, goal, verdict];
+function toCells({ benchmarkLabel, metricLabel, values, ratio }: TableLine): string[] {
+  return [benchmarkLabel, metricLabel, ...values, ratio];
 }
 
 function formatGoal(goal: Goal | undefined, unit: string): string {

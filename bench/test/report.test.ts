@@ -92,7 +92,13 @@ it('includes the commit, the host and the round counts in the Markdown', () => {
 
   expect(text).toContain('2026-01-02, commit abc1234. Node v20, 2 cores, load average 0.3');
   expect(text).toContain('- 1 round: start\n- 3 rounds: put\n');
-  expect(text).toContain('| PUT | requests | 20,000 /s | 10,000 | 2.10 | >= 2x | met |');
+  expect(text).toContain('| PUT | requests | 20,000 /s | 10,000 | 2.10 |\n');
+});
+
+it('publishes no goals in the Markdown or the chart', () => {
+  const text = renderMarkdown(results, runInfo, 'results.svg');
+
+  expect(text + renderChart(results, runInfo.sides)).not.toMatch(/\b(goal|met|missed)\b/);
 });
 
 it('draws a bar for each ratio that has a goal', () => {
