@@ -1,5 +1,8 @@
 // Finds import cycles, including those through type imports and `import()`. A file or directory in
 // a cycle cannot be understood or moved without the rest of the cycle.
+//
+// oxlint's `import/no-cycle` misses cycles through `import()` and between directories. dependency-cruiser 17
+// misses cycles that involve a subdirectory, and cannot parse TypeScript 7.
 import { dirname, join, normalize } from 'node:path';
 
 const importPattern = /(?:^(?:import|export)\s[^;]*?from |\bimport\()'(\.[^']+)\.js'/gm;

@@ -1,5 +1,7 @@
 // Renders terminal output as an animated SVG. The screen is a grid of styled cells, and each
 // version of a row becomes a text element that is visible for a time interval.
+//
+// svg-term-cli and termtosvg are unmaintained, drop dim text and ignore `prefers-reduced-motion`.
 
 /** @typedef {{ readonly text: string, readonly style: string }} Cell */
 /** @typedef {{ readonly atMs: number, readonly rows: readonly (readonly Cell[])[] }} Frame */

@@ -1,5 +1,5 @@
 // Runs a command on an imitation of a Mac: node e2e/support/macos/run.js COMMAND...
-// docs/development/build-test-release.md lists what is imitated. Needs Linux with user namespaces, and a built Corral.
+// e2e/README.md lists what is imitated. Needs Linux with user namespaces, and a built Corral.
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';

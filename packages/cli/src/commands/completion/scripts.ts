@@ -1,6 +1,8 @@
 // The shell completion scripts. Each script passes the command line up to the cursor to `corral __complete`,
 // without evaluating the line, and completes file names if there are no candidates. Users save these scripts,
 // so the arguments and the output of `corral __complete` must stay compatible.
+//
+// The bash script of `@bomb.sh/tab` 0.0.23 evaluates the unfinished line, so there Tab would run a `$(…)` in it.
 
 export type Shell = keyof typeof scripts;
 
