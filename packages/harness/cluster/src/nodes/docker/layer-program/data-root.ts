@@ -1,6 +1,8 @@
-// Reads and writes the data root of a Docker daemon that is not running. This is the only code that depends
-// on Docker's private layout for the overlay2 driver. shared-layers.slow.test.ts compares its files with those
-// that the node image's Docker writes. (layer/filestore.go and daemon/graphdriver/overlay2 in moby/moby)
+// Reads and writes the data root of a Docker daemon that is not running. This depends on Docker's private
+// layout for the overlay2 driver, so shared-layers.slow.test.ts compares its files with those that the node
+// image's Docker writes. (layer/filestore.go and daemon/graphdriver/overlay2 in moby/moby)
+//
+// Some scripts also read that data root, such as the node's `compose`. Search for /var/lib/docker to find them.
 import { createHash, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
