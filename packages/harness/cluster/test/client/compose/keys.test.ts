@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import type { ComposeConfig, Service } from '../../../src/client/compose/config.js';
 import { listFindings } from '../../../src/client/compose/findings.js';
 import { planImageSources } from '../../../src/client/compose/image-sources.js';
-import { serviceKeys } from '../../../src/client/compose/keys.js';
+import { getTreatment, serviceKeys } from '../../../src/client/compose/keys.js';
 import type { KeyTreatment } from '../../../src/client/compose/keys.js';
 import { translateProject } from '../../../src/client/compose/translate.js';
 
@@ -86,8 +86,18 @@ it('has the same keys as the reference', async () => {
     'Ignored, with a warning': listKeys('ignored'),
     Rejected: listKeys('rejected'),
   };
+  const formatKey = (key: string): string => {
+    const treatment = getTreatment(key, undefined);
+    const values = Object.keys(
+      treatment.kind === 'rejected' ? (treatment.ignoredValues ?? {}) : {},
+    );
+    const exceptions = values.map((value) => `\`${value}\``).join(' or ');
+    return exceptions === ''
+      ? `\`${key}\``
+      : `\`${key}\` (but ${exceptions} only causes a warning)`;
+  };
   const list = Object.entries(groups)
-    .map(([title, keys]) => `- **${title}:** ${keys.map((key) => `\`${key}\``).join(', ')}\n`)
+    .map(([title, keys]) => `- **${title}:** ${keys.map(formatKey).join(', ')}\n`)
     .join('');
 
   const reference = readFileSync(referencePath, 'utf8').replace(
