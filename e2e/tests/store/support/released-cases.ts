@@ -1,18 +1,16 @@
 // The tests that apply to the archives of several releases. Each function adds a suite for one release.
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { freePorts } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { startMember, startServer } from '../../../support/servers.js';
 import { readRecordedVerdict, runInProject } from './released-checks.js';
 import {
-  corpusDir,
   createCorralRunner,
   etcdctl,
   extractReleasedData,
   fetchText,
   parseWithoutTtl,
   readRecordedResponse,
+  readRecordedText,
 } from './released-data.js';
 
 export function testV2Data(release: string): void {
@@ -91,8 +89,7 @@ export function testV2OnlyCluster(release: string): void {
 export function testV3Data(release: string, lease: string): void {
   describe(`v3 data stored by release ${release}`, () => {
     const parseKvs = (text: string): unknown => (JSON.parse(text) as { readonly kvs: unknown }).kvs;
-    const readRecordedKvs = (name: string): unknown =>
-      parseKvs(readFileSync(join(corpusDir, `${release}-${name}.json`), 'utf8'));
+    const readRecordedKvs = (name: string): unknown => parseKvs(readRecordedText(release, name));
 
     it('a member starts from it with the same keys, key history, lease and users', async () => {
       const url = await startMember(extractReleasedData(release, 'v3'), '--enable-v3');

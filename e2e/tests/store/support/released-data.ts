@@ -20,8 +20,13 @@ export function extractReleasedData(release: string, name: string): string {
   return join(dir, name);
 }
 
+export function readRecordedText(release: string, name: string): string {
+  const archive = join(corpusDir, 'responses', `${release}.tar.gz`);
+  return execFileSync('tar', ['-xzOf', archive, `${release}-${name}.json`], { encoding: 'utf8' });
+}
+
 export function readRecordedResponse(release: string, name: string): unknown {
-  return parseWithoutTtl(readFileSync(join(corpusDir, `${release}-${name}.json`), 'utf8'));
+  return parseWithoutTtl(readRecordedText(release, name));
 }
 
 /**
