@@ -2,7 +2,4 @@
 // A name that only Corral's own packages need belongs in `@corral/NAME/internal` instead.
 
 /** By entry point, under the package's current name. Empty it after recording a release. */
-export const intendedNewExports: Readonly<Record<string, readonly string[]>> = {
-  '@corral/cluster/dev': ['watchTree'],
-  '@corral/etcd-client/v3': ['ResponseOf'],
-};
+export const intendedNewExports: Readonly<Record<string, readonly string[]>> = {};
