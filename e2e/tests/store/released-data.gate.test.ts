@@ -1,6 +1,6 @@
 // Tests that the current version reads each released format, with the data of the release that introduced it.
 // A new release needs a case here only for a new format. released-data.nightly.test.ts has all other data.
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import {
   cpSync,
   mkdtempSync,
@@ -15,8 +15,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { useNodeImage, withNodeImage } from '@corral/cluster/internal/testing';
 import { poll, systemClock } from '@corral/kit';
+import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { docker } from '../../support/docker.js';
+import { docker, listDockerResources } from '../../support/docker.js';
 import { canBoot } from '../../support/each-runtime.js';
 import {
   testReports,
@@ -30,10 +31,12 @@ import {
   readFaults,
   readJson,
   readMarks,
+  readMemberEnvironments,
   readRecordedVerdict,
   replayCheck,
   runInProject,
 } from './support/released-checks.js';
+import { extractComposeCluster } from './support/released-compose.js';
 import {
   bootClusterFile,
   corpusDir,
@@ -292,3 +295,79 @@ describe('schedules with roles stored by release 25f0910b', () => {
     expect(elections, 'a pause of the leader causes an election').not.toEqual([]);
   });
 });
+
+testReports('1746ee59', [['etcd', 'settings', 0]]);
+
+describe('a schedule with settings stored by release 1746ee59', () => {
+  // The seed in repro.sh would choose other settings, so these can only come from the schedule.
+  it('repro.sh boots the members with those settings, and injects the same faults', async () => {
+    const dir = extractReleasedData('1746ee59', 'etcd');
+
+    const [output, environments] = await Promise.all([
+      replayCheck(dir, 'settings'),
+      readMemberEnvironments(dir),
+    ]);
+
+    expect(output.code, output.stderr).toBe(0);
+    expect(environments).toMatchObject(
+      ['250', '30000', '250'].map((snapshotCount) => ({
+        ETCD_SNAPSHOT_COUNT: snapshotCount,
+        ETCD_SNAPSHOT_CATCHUP_ENTRIES: '2000',
+        ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL: '250ms',
+      })),
+    );
+    expect(readJson(dir, 'replay/schedule.json')).toEqual(readJson(dir, 'settings/schedule.json'));
+    expect(readDistinctFaults(join(dir, 'replay'))).toEqual(
+      readDistinctFaults(join(dir, 'settings')),
+    );
+  });
+});
+
+const hasCompose = spawnSync('docker', ['compose', 'version']).status === 0;
+if (!hasCompose)
+  reportNotTested('the stored Compose cluster is not started: "docker compose" is not installed');
+
+describe.runIf(hasCompose && canBoot('docker'))(
+  'a Compose cluster stored by release 1746ee59',
+  { timeout: 300_000 },
+  () => {
+    useNodeImage();
+
+    it('is listed, keeps its data through a start and an edit, and is removed', async () => {
+      const { home, project, corral, restoreNodes, runInContainer } = await extractComposeCluster();
+      const printFiles = 'for file; do read -r line <$file; echo $line; done';
+      const read = (node: string, files: string) =>
+        runInContainer(node, `set ${files}; ${printFiles}`);
+      const expectData = async (): Promise<void> => {
+        expect(await read('db', '/var/db/kept /var/db/initial /run/secrets/password')).toBe(
+          'in a named volume\nfrom the image\nnot a real password\n',
+        );
+        // That release made two copies of overlapping bind mounts, where a new cluster has one.
+        expect(
+          await read('web', '/var/db/kept /site/uploads/kept /uploads/kept /etc/web.conf'),
+        ).toBe('in the volume of the image\nin the outer mount\nin the inner mount\nworkers=2\n');
+      };
+      expect(await corral('list')).toMatch(/^kept .*stopped/m);
+      await restoreNodes();
+
+      await corral('start', 'kept');
+
+      expect(await corral('status', 'kept')).toContain('1 healthy, 1 completed, 1 running');
+      await expectData();
+
+      await corral('stop', 'kept');
+      const file = join(project, 'compose.yaml');
+      const edit = 'init: true\n  working_dir: /srv';
+      writeFileSync(file, readFileSync(file, 'utf8').replace('init: true', edit));
+      await corral('up', 'kept', '--no-pull');
+
+      expect(await read('web', 'greeting')).toBe('from the lower layer\n');
+      await expectData();
+
+      await corral('down', 'kept');
+
+      expect(listDockerResources(home)).toEqual([]);
+      expect(await corral('list')).not.toContain('kept');
+    });
+  },
+);

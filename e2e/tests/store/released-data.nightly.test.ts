@@ -14,6 +14,7 @@ import {
   extractService,
   readDistinctFaults,
   readFaults,
+  readJson,
   readRecordedVerdict,
   replayCheck,
   runInProject,
@@ -40,7 +41,13 @@ const releases = [
 ];
 
 it('covers every archive in the corpus', () => {
-  const names = ['697853d', '1d3751a6', '25f0910b', ...releases.map(({ name }) => name)];
+  const names = [
+    '697853d',
+    '1d3751a6',
+    '25f0910b',
+    '1746ee59',
+    ...releases.map(({ name }) => name),
+  ];
   const archives = readdirSync(corpusDir).filter((file) => file.endsWith('.tar.gz'));
 
   expect(archives.sort()).toEqual(names.map((name) => `${name}.tar.gz`).sort());
@@ -218,5 +225,21 @@ describe("a cluster with fleet's claims stored by release 25f0910b", () => {
     expect(await readClaim()).toBe('kept.service\n');
     await corral('fleetctl', '-n', 'kept', 'destroy', 'kept.service');
     await expect.poll(readClaim, { timeout: 30_000 }).toBe('\n');
+  });
+});
+
+testReports('1746ee59', [['etcd', 'default', 0]]);
+
+describe('the default check stored by release 1746ee59', { timeout: 300_000 }, () => {
+  it('repro.sh injects the same faults with the same settings', async () => {
+    const dir = extractReleasedData('1746ee59', 'etcd');
+
+    const output = await replayCheck(dir, 'default');
+
+    expect(output.code, output.stderr).toBe(0);
+    expect(readJson(dir, 'replay/schedule.json')).toEqual(readJson(dir, 'default/schedule.json'));
+    expect(readDistinctFaults(join(dir, 'replay'))).toEqual(
+      readDistinctFaults(join(dir, 'default')),
+    );
   });
 });

@@ -1,10 +1,12 @@
 // Runs the current `corral check` on the services, the clients and the results directories of earlier releases.
 import { execFile } from 'node:child_process';
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import type { ClusterPlan } from '@corral/cluster';
 import { readHistory } from '@corral/history-checker';
 import type { TimelineEvent } from '@corral/history-checker';
+import { poll, systemClock, tryOrUndefined } from '@corral/kit';
 import { corpusDir, extractReleasedData, readRecordedResponse, repoRoot } from './released-data.js';
 
 type CheckOutput = { readonly code: unknown; readonly verdict: unknown; readonly stderr: string };
@@ -40,6 +42,21 @@ export async function runInProject(
     (error: unknown) => error as { code: unknown; stdout: string; stderr: string },
   );
   return { code, verdict: stdout === '' ? undefined : JSON.parse(stdout), stderr };
+}
+
+/** Waits until a check in the project `dir` has planned its cluster, and returns the environment of each member. */
+export async function readMemberEnvironments(dir: string): Promise<readonly unknown[]> {
+  const clustersDir = join(dir, 'home/clusters');
+  const readPlan = (): ClusterPlan => {
+    const name = readdirSync(clustersDir).find((entry) => entry.startsWith('check-')) ?? '';
+    return readJson(clustersDir, `${name}/plan.json`) as ClusterPlan;
+  };
+  const { nodes } = await poll(() => tryOrUndefined(readPlan), {
+    clock: systemClock,
+    what: "the plan of the check's cluster",
+    timeoutMs: 60_000,
+  });
+  return nodes.filter(({ role }) => role === 'central').map(({ environment }) => environment);
 }
 
 /** Returns what the release's `corral check report -o json` printed for the results directory `name`. */

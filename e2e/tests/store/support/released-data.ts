@@ -95,7 +95,7 @@ export async function createCorralRunner(
     return (await promisify(execFile)(bin, args, { env, cwd })).stdout;
   };
   onTestFinished(async () => {
-    await corral('down', name);
+    await corral('down', name, '--if-exists');
   });
   return corral;
 }

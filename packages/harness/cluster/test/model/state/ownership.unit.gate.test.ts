@@ -10,10 +10,14 @@ import { createTempDir } from '../../support/temp-dir.js';
 
 const corpusDir = join(import.meta.dirname, '../../../../../../e2e/corpus/released');
 const archives = readdirSync(corpusDir).filter((name) => name.endsWith('.tar.gz'));
+const otherHomes: Readonly<Record<string, string>> = {
+  '25f0910b.tar.gz': 'fleet',
+  '1746ee59.tar.gz': 'compose/home',
+};
 
 it.each(archives)('recognizes the cluster in %s while it loses its files', (archive) => {
   const dir = createTempDir();
-  const home = archive === '25f0910b.tar.gz' ? 'fleet' : 'home';
+  const home = otherHomes[archive] ?? 'home';
   execFileSync('tar', [
     '-xzf',
     join(corpusDir, archive),
