@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { tryOrUndefined } from '@corral/kit';
 import { pathsOverlap } from '../../model/mounts/path-overlap.js';
+import type { ComposePlan } from '../../model/plan/compose-plan.js';
 import { nodeCapabilities } from '../../nodes/docker/container/node-container.js';
 import { listBindSources, listStalePaths } from './binds.js';
 import { countReplicas, expandPortRange, listFiles, listServices } from './config.js';
@@ -19,18 +20,23 @@ const availableCapabilities: readonly string[] = [
 ];
 
 /** Returns one line for each finding, which starts with all services that have it. */
-export function listFindings(config: ComposeConfig): {
+export function listFindings(
+  config: ComposeConfig,
+  stored?: ComposePlan,
+): {
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
 } {
   const [errors, warnings] = [new Map<string, Set<string>>(), new Map<string, Set<string>>()];
+  // A cluster of an older release keeps a separate copy for each mount.
+  const joinsOverlaps = stored === undefined || stored.sharesMounts === true;
   for (const [name, service] of listServices(config)) {
     const findings = [
       ...checkKeys(service),
       ...checkNetworks(config, service),
       ...checkPorts(config, service),
       ...(service.volumes ?? []).flatMap((volume) => checkVolume(config, volume) ?? []),
-      ...checkOverlaps(service),
+      ...(joinsOverlaps ? checkOverlaps(service) : []),
       ...checkFiles(config, service),
       ...checkJobOutputs(config, service),
     ];

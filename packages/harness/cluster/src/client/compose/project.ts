@@ -7,6 +7,7 @@ import { ClusterError, escapeControls, tryOrUndefined } from '@corral/kit';
 import { isDaemonListening } from '../../daemon/rpc/control-socket.js';
 import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { composeDiskPath, defaultComposeDisk } from '../../model/plan/compose-plan.js';
+import type { ComposePlan } from '../../model/plan/compose-plan.js';
 import { optionError } from '../../model/plan/option-error.js';
 import { clusterOptions } from '../../model/plan/options.js';
 import { parseDiskRules } from '../../model/plan/rule-syntax.js';
@@ -41,20 +42,25 @@ export async function loadComposeProject(
   if (root !== undefined) requireConfinedSources(files, root);
   const cli = await ComposeCli.find(files, options);
   const { config, warnings: readWarnings } = await cli.readConfig();
-  const warnings = [...readWarnings, ...listOverrideWarnings(files), ...checkConfig(config, files)];
-  if (root !== undefined) requireConfinedConfig(config, root);
-  const engine = await connectEngine(options.environment ?? {});
-  const images = await provideImages(config, { ...options, engine, cli });
   const { home = '', recreate = false } = options;
   const plans = home === '' ? [] : readPlans(home);
   const stored = plans.find(({ name }) => name === spec.name);
+  const kept = recreate ? undefined : stored?.compose;
+  const warnings = [
+    ...readWarnings,
+    ...listOverrideWarnings(files),
+    ...checkConfig(config, files, kept),
+  ];
+  if (root !== undefined) requireConfinedConfig(config, root);
+  const engine = await connectEngine(options.environment ?? {});
+  const images = await provideImages(config, { ...options, engine, cli });
   const {
     workers,
     warnings: nodeWarnings,
     sharesMounts,
     ports,
     ...fields
-  } = translateProject(config, images, recreate ? undefined : stored?.compose);
+  } = translateProject(config, images, kept);
   const publish = await chooseHostPorts(ports, {
     storedRules: stored?.publish,
     heldPorts: {
@@ -140,7 +146,11 @@ function listOverrideWarnings(files: readonly string[]): readonly string[] {
 }
 
 /** Returns the warnings. Throws one ClusterError E_CONFIG with all errors. */
-function checkConfig(config: ComposeConfig, files: readonly string[]): readonly string[] {
+function checkConfig(
+  config: ComposeConfig,
+  files: readonly string[],
+  stored: ComposePlan | undefined,
+): readonly string[] {
   const names = files.map((file) => basename(file)).join(' with ');
   const count = listServices(config).reduce((sum, [, service]) => sum + countReplicas(service), 0);
   const { maximum = Infinity } = clusterOptions.workers.schema;
@@ -153,7 +163,7 @@ function checkConfig(config: ComposeConfig, files: readonly string[]): readonly 
       },
     );
   }
-  const { errors, warnings } = listFindings(config);
+  const { errors, warnings } = listFindings(config, stored);
   if (errors.length === 0) return warnings;
   const lines = errors.map((line) => `\n  ${escapeControls(line)}`).join('');
   throw new ClusterError('E_CONFIG', `Corral cannot honor these parts of ${names}:${lines}`, {

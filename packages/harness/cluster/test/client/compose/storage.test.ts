@@ -128,6 +128,16 @@ describe('bind mounts with overlapping sources', () => {
 
     expect(warnings.join()).toContain(text);
   });
+
+  it('cause no warning about a joined copy in a cluster of an older release', () => {
+    const services = { a: mount(['site:/a', 'site/public:/b'], createSite()) };
+    const stored = { files: [], warnings: [] };
+
+    expect(listFindings({ name: 'app', services }).warnings.join()).toContain("in the node's copy");
+    expect(listFindings({ name: 'app', services }, stored).warnings.join()).not.toContain(
+      "in the node's copy",
+    );
+  });
 });
 
 describe('a cluster of an older release', () => {
