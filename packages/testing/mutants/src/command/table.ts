@@ -24,8 +24,8 @@ export async function updateTable(
   }
   const orderedRows = mutants.flatMap(({ name }) => rows.get(name) ?? []);
   const table = [
-    '| rule | name | the mutated program | seen in | checker | caught by | seed | CPU s |',
-    '| --- | --- | --- | --- | --- | --- | --: | --: |',
+    '| rule | name | seen in | checker | caught by | seed | CPU s |',
+    '| --- | --- | --- | --- | --- | --: | --: |',
     ...orderedRows,
   ];
   const text = `${readme.slice(0, from)}${startMarker}\n\n${formatSummary(orderedRows)}\n\n${table.join('\n')}\n\n${readme.slice(to)}`;
@@ -47,18 +47,9 @@ export function median(numbers: readonly number[]): number {
 }
 
 function formatRow({ mutant, found: failureName, seed, cpuMs }: Verdict): string {
-  const { rule, name, does: description, seenIn = '', judge: checker = 'cluster' } = mutant;
+  const { rule, name, seenIn = '', judge: checker = 'cluster' } = mutant;
   const seconds = (cpuMs / 1_000).toFixed(1);
-  const cells = [
-    rule,
-    `\`${name}\``,
-    description,
-    seenIn,
-    checker,
-    failureName,
-    seed ?? '',
-    seconds,
-  ];
+  const cells = [rule, `\`${name}\``, seenIn, checker, failureName, seed ?? '', seconds];
   return `| ${cells.map((cell) => String(cell).replaceAll('|', '\\|')).join(' | ')} |`;
 }
 
