@@ -101,6 +101,15 @@ it('builds the CLI for the first cluster too, because the launchers start it', a
   });
 });
 
+it('rebuilds the CLI along with an edited launcher', async () => {
+  const tree = await createBuiltTree();
+  tree.edit('tools/build/bundled/launcher.ts', /$/, `console.log('edited');\n`);
+
+  expect((await tree.build('launchers')).output).toMatch(/^built \d+ outputs in /);
+
+  expect(await tree.runStore()).toBe('first 1\nedited');
+});
+
 it('accepts another commit in a read-only clone, but no edit', async () => {
   const tree = await createBuiltTree();
   tree.write('tools/build/archived-commit.txt', '0'.repeat(40));

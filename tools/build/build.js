@@ -46,7 +46,7 @@ async function main() {
 
 function hashBuildCode() {
   const dir = import.meta.dirname;
-  const files = kit.listFiles(dir).filter((file) => file.endsWith('.js'));
+  const files = kit.listFiles(dir).filter((file) => /\.js$|^bundled\//.test(file));
   return kit.hashContent(
     [kitCode, ...files.map((file) => fs.readFileSync(join(dir, file)))].join(),
   );

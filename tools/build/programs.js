@@ -108,19 +108,7 @@ function bundleForCodeCache(name) {
 /** The files that Node runs to start the programs with a code cache. @type {Output} */
 export const launchersOutput = {
   async build() {
-    const entry = `import { readBundle } from '@corral/kit/bundled';
-      import { requireNode } from '@corral/kit/needed-node';
-      const { dir, entry, usesLocalCache, exitCode, module } = LAUNCHER;
-      requireNode(exitCode);
-      // Only the compiled modules of a clone map back to source lines.
-      const moduleUrl = process.sourceMapsEnabled && new URL(module, new URL(dir, import.meta.url));
-      if (moduleUrl && process.getBuiltinModule('node:fs').existsSync(moduleUrl)) import(moduleUrl.href);
-      else {
-        const options = { usesLocalCache, nodeOptions: process.env.NODE_OPTIONS };
-        const bundle = readBundle(new URL(dir, import.meta.url), options);
-        if (bundle === undefined) throw new Error('this program is not built. In a clone, run: npm run package');
-        bundle.run(entry);
-      }`;
+    const entry = { main: 'tools/build/bundled/launcher.ts' };
     const [cjs, esm] = await Promise.all([
       bundle({ entry, output: { format: 'cjs' } }),
       bundle({ entry, output: { format: 'esm' } }),
@@ -148,27 +136,13 @@ export const launchersOutput = {
   },
 };
 
-/**
- * Keeps the discovery service, and the store that it contains, out of the daemon's bundle. An edit to the store
- * would otherwise rebuild the daemon too.
- *
- * @type {import('rolldown').Plugin}
- */
+/** @type {import('rolldown').Plugin} */
 const loadDiscoveryFromItsBundle = {
   name: 'load-discovery-from-its-bundle',
   resolveId: {
     order: 'pre',
     filter: { id: /^@corral\/discovery-service$/ },
-    handler: () => '\0discovery-loader',
-  },
-  load: {
-    filter: { id: /discovery-loader$/ },
-    handler: () => `import { readBundle } from '@corral/kit/bundled';
-      let library;
-      export async function startDiscoveryService(options) {
-        library ??= readBundle(new URL('programs/discovery-service/', import.meta.url)).run('library');
-        return (await library).startDiscoveryService(options);
-      }`,
+    handler: () => join(import.meta.dirname, 'bundled/discovery-loader.ts'),
   },
 };
 
