@@ -318,7 +318,7 @@ describe('the source code', () => {
       'harness/images/src/programs.ts': 1,
       'harness/images/src/node-download.ts': 1,
       'harness/images/src/root-image.ts': 2,
-      'kit/src/build/library-files.ts': 1,
+      'kit/src/build/unpack-library.ts': 1,
       'kit/src/system/portable-unix-sockets.ts': 1,
       'kv-raft/src/etcd-data/import-data.ts': 1,
       'kv-raft/src/etcd-data/restore.ts': 1,

@@ -9,6 +9,8 @@ import type { ESTree } from 'rolldown/utils';
 import { editCode, isImportMeta, listNodes } from './edit-code.js';
 import type { CodeEdit } from './edit-code.js';
 import { listFiles } from './records.js';
+import { createLibraryLocator } from './unpack-library.js';
+import type { EmbeddedFile } from './unpack-library.js';
 
 /** These libraries are bundled unchanged, because Corral never runs the code in them that loads files. */
 const unchangedLibraries = ['pino', 'thread-stream', 'real-require', 'fastify'];
@@ -133,11 +135,7 @@ function loadsAddon(node: ESTree.Node): boolean {
   return node.type === 'Literal' && (node.value === 'bindings' || node.value === 'node-gyp-build');
 }
 
-/**
- * The module exports a function that returns the `import.meta` and the `require` of a file in the library. A
- * killed program leaves its files behind. Process nodes share the host's /tmp, so they use the directory of their
- * control socket, which is removed with the node.
- */
+/** The module exports the result of `createLibraryLocator`. */
 function renderFilesModule(dir: string, readPaths: Set<string>): string {
   const [, , name = ''] = libraryPattern.exec(dir) ?? [];
   const paths = listFiles(dir).filter((path) => !unusedFilePattern.test(path));
@@ -147,28 +145,12 @@ function renderFilesModule(dir: string, readPaths: Set<string>): string {
   if (bytes > embeddedMiBMax * 2 ** 20)
     throw createLibraryError(name, `it reads its own files, which exceed ${embeddedMiBMax} MiB`);
   for (const path of ['', ...paths]) readPaths.add(dir + path);
-  const files = paths.map((path) => [
+  const files = paths.map((path): EmbeddedFile => [
     path,
     statSync(dir + path).mode & 0o100 ? 0o700 : 0o600,
     readFileSync(dir + path, 'base64'),
   ]);
-  return `const fs = require('node:fs'), { dirname, join } = require('node:path');
-    let root;
-    module.exports = (file) => {
-      if (root === undefined) {
-        const { CORRAL_UNITS: socket } = process.env;
-        const parent = socket === undefined ? require('node:os').tmpdir() : dirname(socket);
-        fs.mkdirSync(parent, { recursive: true });
-        root = fs.mkdtempSync(join(parent, 'corral-library-'));
-        process.once('exit', () => fs.rmSync(root, { recursive: true, force: true }));
-        for (const [path, mode, data] of ${JSON.stringify(files)}) {
-          fs.mkdirSync(dirname(join(root, path)), { recursive: true });
-          fs.writeFileSync(join(root, path), Buffer.from(data, 'base64'), { mode });
-        }
-      }
-      const filename = join(root, file), url = require('node:url').pathToFileURL(filename).href;
-      return { filename, url, dirname: dirname(filename), require: require('node:module').createRequire(url) };
-    };`;
+  return `module.exports = (${createLibraryLocator.toString()})(${JSON.stringify(files)}, process.env);`;
 }
 
 function createLibraryError(name: string, reason: string): Error {
