@@ -3,6 +3,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { bundle, kit, root } from './kit.js';
+import { makeRequiresLazy } from './lazy-requires.js';
 import { warmUp } from './warm-up.js';
 
 /** @import { Output } from './outputs.js' */
@@ -32,7 +33,6 @@ Object.assign(entriesByProgram['discovery-service'] ?? {}, {
   library: 'packages/discovery-service/src/index.ts',
 });
 const harnessPrograms = ['corral', 'daemon'];
-/** These load their modules lazily, because they usually exit before they need TLS, child processes or YAML. */
 const shortLivedPrograms = ['coreos-cloudinit', 'etcdctl'];
 /** Scripts call these in loops, so they need a code cache with every Node. */
 const locallyCachedPrograms = ['corral', 'etcdctl'];
@@ -175,21 +175,4 @@ function rewriteModuleSyntax(ownPath) {
       },
     },
   };
-}
-
-/**
- * Rewrites bundled code so that each required module loads on first use instead of at startup. A
- * module still loads at startup if the code does anything with it other than access its properties.
- *
- * @param {string} code
- */
-function makeRequiresLazy(code) {
-  const requirePattern = /^(?:let|var) (\w+) = (require\("[^"]+"\)|require_\w+\(\));\n/gm;
-  return [...code.matchAll(requirePattern)].reduce((result, [line, name, requireCall]) => {
-    const remainingCode = result.replace(line, '');
-    if (new RegExp(`(?<![\\w$.])${name}(?![\\w$.])`).test(remainingCode)) return result;
-    const accessPattern = new RegExp(`(?<![\\w$.])${name}(?=\\.)`, 'g');
-    const lazyDeclaration = `let ${name}; const late_${name} = () => ${name} ??= ${requireCall};\n`;
-    return lazyDeclaration + remainingCode.replace(accessPattern, `(late_${name}())`);
-  }, code);
 }

@@ -1,0 +1,43 @@
+// Runs `makeRequiresLazy` on real output of the bundler, because it depends on the format of that output.
+import { join } from 'node:path';
+import { runInNewContext } from 'node:vm';
+import { bundleSources } from '@corral/kit/internal/build';
+import { rolldown } from 'rolldown';
+import { describe, expect, it } from 'vitest';
+import { makeRequiresLazy } from './lazy-requires.js';
+
+/** Runs `entry` with stubs for Node's modules. Returns its log, which also has each `require` call. */
+async function runLazily(entry: string): Promise<readonly string[]> {
+  const tree = join(import.meta.dirname, '../..');
+  const { chunks } = await bundleSources(rolldown, tree, { entry, output: { format: 'cjs' } });
+  const events: string[] = [];
+  runInNewContext(makeRequiresLazy(chunks[0].code), {
+    log: (event: string) => events.push(event),
+    require(name: string) {
+      events.push(`require ${name}`);
+      return { connect: () => 'connected', Socket: Error };
+    },
+  });
+  return events;
+}
+
+describe('makeRequiresLazy', () => {
+  it('loads a module once, on first use, and never loads an unused one', async () => {
+    const events = await runLazily(`import { spawn } from 'node:child_process';
+      import { connect, Socket } from 'node:net';
+      globalThis.unused = () => spawn();
+      log('start');
+      log(connect());
+      log(new Socket('constructed').message);`);
+
+    expect(events).toEqual(['start', 'require node:net', 'connected', 'constructed']);
+  });
+
+  it('loads a module at startup if the code uses it as a value', async () => {
+    const events = await runLazily(`import * as net from 'node:net';
+      log('start');
+      log(Object.keys(net).includes('connect'));`);
+
+    expect(events).toEqual(['require node:net', 'start', true]);
+  });
+});
