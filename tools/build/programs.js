@@ -21,17 +21,17 @@ const entriesByProgram = {
     container: 'packages/web/dashboard/src/container-main.ts',
   },
   daemon: { start: 'packages/harness/cluster/src/daemon/main.ts' },
+  ...Object.fromEntries(
+    kit.builtinPrograms
+      .filter((program) => 'isCompiled' in program)
+      .map(({ name, package: dir, main }) => [name, { start: `packages/${dir}/src/${main}.ts` }]),
+  ),
+  'discovery-service': {
+    start: 'packages/discovery-service/src/main.ts',
+    // bundled/discovery-loader.ts loads this entry, which has no launcher.
+    library: 'packages/discovery-service/src/index.ts',
+  },
 };
-for (const program of kit.builtinPrograms) {
-  if ('isCompiled' in program)
-    entriesByProgram[program.name] = {
-      start: `packages/${program.package}/src/${program.main}.ts`,
-    };
-}
-/** The daemon of a process cluster loads this entry, which has no launcher. */
-Object.assign(entriesByProgram['discovery-service'] ?? {}, {
-  library: 'packages/discovery-service/src/index.ts',
-});
 const harnessPrograms = ['corral', 'daemon'];
 const shortLivedPrograms = ['coreos-cloudinit', 'etcdctl'];
 /** Scripts call these in loops, so they need a code cache with every Node. */
