@@ -5,47 +5,20 @@
 //
 //   node tools/build/run-sources.js PACKAGE_DIR/src/FILE.ts ARG...
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import {
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  readdirSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, readdirSync, realpathSync, rmSync, statSync, utimesSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { rolldown } from 'rolldown';
-import { listPackageDirs, root } from './package-dirs.js';
+import { bundle, kit, root } from './kit.js';
 
-/** @import { Plugin, RolldownOutput } from 'rolldown' */
-
-const packageDirs = listPackageDirs().map((dir) => join(root, dir));
 const cacheDir = join(root, '.cache/programs');
 /** Evicting an unused bundle does not affect a running program, which has already read it. */
 const cacheTtlMs = 24 * 3_600_000;
 
-/**
- * Resolves `@corral/*` imports to the sources in this working tree, even if npm's symlinks point
- * elsewhere. Third-party libraries are not bundled, and load from where npm installed them.
- *
- * @type {Plugin}
- */
-const resolveToSources = {
-  name: 'resolve-to-sources',
+/** Third-party libraries load from where npm installed them. @type {import('rolldown').Plugin} */
+const keepLibrariesExternal = {
+  name: 'keep-libraries-external',
   async resolveId(id, importer) {
     if (/^([./]|node:)/.test(id) || importer === undefined) return null;
-    const [, packageName, subpath = ''] = /^@corral\/([^/]+)(\/.+)?$/.exec(id) ?? [];
-    const dir = packageDirs.find((path) => basename(path) === packageName);
-    if (dir !== undefined) {
-      const { exports } = JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
-      return join(dir, exports[`.${subpath}`]['@corral/source']);
-    }
     const resolved = await this.resolve(id, importer, { skipSelf: true });
     return resolved === null ? null : { id: resolved.id, external: 'absolute' };
   },
@@ -53,82 +26,51 @@ const resolveToSources = {
 
 if (realpathSync(process.argv[1] ?? '') === import.meta.filename) process.argv.splice(1, 1);
 const [, scriptPath = ''] = process.argv;
-const main = scriptPath.endsWith('.ts')
-  ? resolve(scriptPath)
-  : join(dirname(realpathSync(scriptPath)), '../src/main.ts');
-const packageDir = packageDirs.find((dir) => main.startsWith(`${dir}/`)) ?? dirname(main);
-const bundleDir = await build();
+const bundlePath = await bundleIntoCache(
+  scriptPath.endsWith('.ts')
+    ? resolve(scriptPath)
+    : join(dirname(realpathSync(scriptPath)), '../src/main.ts'),
+);
+evictExpiredBundles();
 // The program and its child processes print this value with their results, to identify the code
 // under test.
 process.env['CORRAL_JUDGED_CODE'] = describeCode();
 process.setSourceMapsEnabled(true);
-await import(pathToFileURL(join(bundleDir, `${basename(main, '.ts')}.js`)).href);
+await import(pathToFileURL(bundlePath).href);
 
-async function build() {
-  const sourceDir = join(packageDir, 'src');
-  const programs = readdirSync(sourceDir, { recursive: true, encoding: 'utf8' }).filter((file) =>
-    /(^|-)main\.ts$/.test(basename(file)),
-  );
-  const input = Object.fromEntries(
-    // The requested file comes last, so that it wins if another directory has a file with the same
-    // name.
-    [...programs.map((file) => join(sourceDir, file)), main].map((file) => [
-      basename(file, '.ts'),
-      file,
-    ]),
-  );
-  const bundle = await rolldown({
-    cwd: root,
-    input,
-    platform: 'node',
-    tsconfig: false,
-    // Transpile the `using` declarations, which Node 20 does not support.
-    transform: { target: 'node20' },
-    resolve: { extensionAlias: { '.js': ['.ts', '.js'] } },
-    plugins: [resolveToSources],
+/** Bundles `main` and the other programs of its package, and returns the path of the bundled `main`. */
+async function bundleIntoCache(/** @type {string} */ main) {
+  const packageDirs = [...kit.findPackages(root).values()].map((dir) => join(root, dir));
+  const packageDir = packageDirs.find((dir) => main.startsWith(`${dir}/`)) ?? dirname(main);
+  const programs = kit
+    .listFiles(join(packageDir, 'src'))
+    .filter((file) => /(^|[-/])main\.ts$/.test(file))
+    .map((file) => join(packageDir, 'src', file));
+  const { chunks } = await bundle({
+    // The requested file comes last, so that it wins if another directory has a file with the same name.
+    entry: Object.fromEntries([...programs, main].map((file) => [basename(file, '.ts'), file])),
+    plugins: [keepLibrariesExternal],
+    output: { format: 'esm', sourcemap: true },
   });
-  const { output } = await bundle.generate({
-    format: 'esm',
-    entryFileNames: '[name].js',
-    chunkFileNames: '[name]-[hash].js',
-    sourcemap: true,
-  });
-  await bundle.close();
-  const hash = createHash('sha256');
-  for (const file of output) if (file.type === 'chunk') hash.update(file.code);
-  const id = hash.digest('hex').slice(0, 12);
-  return writeToCache(id, output);
+  const files = chunks.flatMap(({ fileName, code, map }) => [
+    { name: fileName, text: code },
+    { name: `${fileName}.map`, text: map?.toString() ?? '' },
+  ]);
+  const hash = kit.hashContent(files.map(({ text }) => text).join());
+  const dir = join(cacheDir, `${basename(packageDir)}-${hash}`);
+  // Other processes may be running or writing the same bundle, so each file is written atomically.
+  for (const { name, text } of files)
+    if (!existsSync(join(dir, name))) kit.replaceFile(join(dir, name), text);
+  utimesSync(dir, new Date(), new Date());
+  return join(dir, `${basename(main, '.ts')}.js`);
 }
 
-/**
- * Writes the bundle to the cache, evicts expired bundles, and returns the bundle's directory. Other
- * processes may be running or writing the same bundle at the same time.
- *
- * @param {string} id @param {RolldownOutput['output']} output
- */
-function writeToCache(id, output) {
-  const bundleDir = join(cacheDir, `${basename(packageDir)}-${id}`);
-  mkdirSync(cacheDir, { recursive: true });
+function evictExpiredBundles() {
   for (const entry of readdirSync(cacheDir)) {
     const path = join(cacheDir, entry);
     const lastUsedMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
     if (lastUsedMs < Date.now() - cacheTtlMs) rmSync(path, { recursive: true, force: true });
   }
-  if (existsSync(bundleDir)) {
-    utimesSync(bundleDir, new Date(), new Date());
-    return bundleDir;
-  }
-  const tempDir = `${bundleDir}.${process.pid}`;
-  mkdirSync(tempDir);
-  for (const file of output) {
-    writeFileSync(join(tempDir, file.fileName), file.type === 'chunk' ? file.code : file.source);
-  }
-  try {
-    renameSync(tempDir, bundleDir);
-  } catch {
-    rmSync(tempDir, { recursive: true });
-  }
-  return bundleDir;
 }
 
 /** For example, "commit 0123abcd, with changes in packages/etcd/raft/src/election.ts". */

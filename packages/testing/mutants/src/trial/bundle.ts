@@ -1,6 +1,8 @@
 // Bundles a checker and the code under test, with the bug planted, into one file for Node. It reads
 // the sources directly, so it needs no build and cannot be out of date.
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { bundleSources } from '@corral/kit/internal/build';
 import { rolldown } from 'rolldown';
 import type { Edit } from '../catalog/mutant.js';
 import { applyEdits, repoRoot } from './plant.js';
@@ -10,8 +12,6 @@ const checkerModules = {
   cluster: 'packages/testing/sim/test/mutant-checker.ts',
   core: 'packages/etcd/raft/test/simulation/mutant-checker.ts',
 };
-
-const entry = 'checker-entry';
 
 export async function bundleChecker(
   checker: keyof typeof checkerModules,
@@ -23,25 +23,10 @@ export async function bundleChecker(
     `import { runUntilFailure } from ${importPath('packages/testing/mutants/src/trial/run-seeds.ts')};\n` +
     `import { findFailure } from ${importPath(checkerModules[checker])};\n` +
     'await runUntilFailure(process.argv.slice(2), findFailure);\n';
-  const bundle = await rolldown({
-    input: entry,
-    platform: 'node',
-    logLevel: 'silent',
-    // Compile away `using`, which Node 20 does not support.
-    transform: { target: 'node20' },
-    resolve: {
-      conditionNames: ['@corral/source', 'node', 'import'],
-      extensionAlias: { '.js': ['.ts', '.js'] },
-    },
-    plugins: [
-      {
-        name: 'planted',
-        resolveId: (id) => (id === entry ? id : null),
-        load: (id) => (id === entry ? program : null),
-        transform: (text, id) => applyEdits(id, text, edits) ?? null,
-      },
-    ],
+  const { chunks } = await bundleSources(rolldown, repoRoot, {
+    entry: program,
+    plugins: [{ name: 'planted', transform: (text, id) => applyEdits(id, text, edits) ?? null }],
+    output: { format: 'esm', codeSplitting: false },
   });
-  await bundle.write({ file, format: 'esm', codeSplitting: false });
-  await bundle.close();
+  await writeFile(file, chunks[0].code);
 }

@@ -1,9 +1,10 @@
 // Runs the unit manager contract tests against real systemd in a container node.
 import { fileURLToPath } from 'node:url';
+import { bundleSources } from '@corral/kit/internal/build';
 import { systemctlUnitManager } from '@corral/units';
 import type { ProgramRunner } from '@corral/units';
 import { managerContractTests } from '@corral/units/testing';
-import { build } from 'rolldown';
+import { rolldown } from 'rolldown';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { execInContainer } from '../../../../src/nodes/docker/exec/exec.js';
 import { detectContainerSupport } from '../detect-containers.js';
@@ -37,14 +38,13 @@ describe.runIf(containers !== undefined)('systemd', () => {
   it.each(managerContractTests)('$name', ({ check }) => check(systemctlUnitManager(run)));
 
   it('reports states and changes to a local program without systemctl, also after a reload and a reexec', async () => {
-    const { output } = await build({
-      input: fileURLToPath(new URL('local-manager-check.ts', import.meta.url)),
-      platform: 'node',
-      resolve: { conditionNames: ['@corral/source', 'import', 'node'] },
-      write: false,
+    const tree = fileURLToPath(new URL('../../../../../../..', import.meta.url));
+    const { chunks } = await bundleSources(rolldown, tree, {
+      entry: { main: fileURLToPath(new URL('local-manager-check.ts', import.meta.url)) },
+      output: { format: 'esm', codeSplitting: false },
     });
 
-    const result = await run('node', ['--input-type=module'], { input: output[0].code });
+    const result = await run('node', ['--input-type=module'], { input: chunks[0].code });
 
     expect(result).toEqual({ code: 0, output: 'passed\n' });
   });
