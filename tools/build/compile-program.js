@@ -10,6 +10,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import v8 from 'node:v8';
 import { freePorts } from '../../packages/kit/dist/testing/free-port.js';
@@ -76,20 +77,13 @@ async function runMember(sendRequests) {
     (port) => `http://127.0.0.1:${port}`,
   );
   run([
-    '--name',
-    'compile',
-    '--data-dir',
-    dataDir,
-    '--listen-client-urls',
-    clientUrl,
-    '--advertise-client-urls',
-    clientUrl,
-    '--listen-peer-urls',
-    peerUrl,
-    '--initial-advertise-peer-urls',
-    peerUrl,
-    '--initial-cluster',
-    `compile=${peerUrl}`,
+    '--name=compile',
+    `--data-dir=${dataDir}`,
+    `--listen-client-urls=${clientUrl}`,
+    `--advertise-client-urls=${clientUrl}`,
+    `--listen-peer-urls=${peerUrl}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+    `--initial-cluster=compile=${peerUrl}`,
   ]);
   await sendRequests(clientUrl, peerUrl);
   process.exit();
@@ -115,7 +109,7 @@ async function sendV2RequestsAndRunProxy(clientUrl, peerUrl) {
 
 /** @param {string} clientUrl */
 async function sendV2Requests(clientUrl) {
-  await retryUntilOk('PUT', `${clientUrl}/v2/keys/a`);
+  await retryUntilOk('PUT', `${clientUrl}/v2/keys/a`, 'value=1');
   await retryUntilOk('GET', `${clientUrl}/v2/keys/a`);
 }
 
@@ -130,7 +124,7 @@ async function runDiscoveryService() {
   run(['--addr', `127.0.0.1:${port}`, '--data-dir', dataDir, '--token', 'a=1']);
   const tokenUrl = `http://127.0.0.1:${port}/a`;
   await retryUntilOk('GET', `${tokenUrl}/_config/size`);
-  await retryUntilOk('PUT', `${tokenUrl}/1`, 'a=http://127.0.0.1:1');
+  await retryUntilOk('PUT', `${tokenUrl}/1`, 'value=a=http://127.0.0.1:1');
   await retryUntilOk('GET', tokenUrl);
   process.exit();
 }
@@ -159,12 +153,10 @@ async function runKeyCommands() {
     kvs: [{ key: 'YQ==', value: 'Yg==', create_revision: '1', mod_revision: '1', version: '1' }],
     count: '1',
   });
-  const server = createServer((_, response) => {
+  const stub = await startStub((_, response) => {
     response.setHeader('Content-Type', 'application/json').end(body);
   });
-  const [port] = await freePorts(1);
-  await once(server.listen(port, '127.0.0.1'), 'listening');
-  process.env['ETCDCTL_ENDPOINTS'] = `http://127.0.0.1:${port}`;
+  process.env['ETCDCTL_ENDPOINTS'] = stub.url;
   for (const line of ['put a b', 'get --prefix a', 'del a', 'set a b', 'get a']) {
     process.exitCode = undefined;
     run(line.split(' '));
@@ -178,7 +170,7 @@ async function runKeyCommands() {
 async function runFleetd() {
   const { controlSocketEnvVar } =
     await import('../../packages/coreos/units/dist/control/open-control.js');
-  const server = createServer(({ method, url = '' }, response) => {
+  const stub = await startStub(({ method, url = '' }, response) => {
     if (url.includes('wait=true')) return;
     const node = { key: '/a', value: '{}', modifiedIndex: 1, createdIndex: 1 };
     const isMissing = method === 'GET' && url.startsWith('/v2/keys');
@@ -191,21 +183,19 @@ async function runFleetd() {
     });
     response.end(JSON.stringify(body));
   });
-  const [port] = await freePorts(1);
-  await once(server.listen(port, '127.0.0.1'), 'listening');
   writeFileSync(join(dataDir, 'machine-id'), 'a'.repeat(32));
   writeFileSync(join(dataDir, 'fleet.conf'), '');
   Object.assign(process.env, {
     [controlSocketEnvVar]: join(dataDir, 'none'),
-    FLEET_ETCD_SERVERS: `http://127.0.0.1:${port}`,
+    FLEET_ETCD_SERVERS: stub.url,
     FLEET_PUBLIC_IP: '127.0.0.1',
     FLEET_MACHINE_ID_FILE: join(dataDir, 'machine-id'),
     FLEET_FENCE_FILE: join(dataDir, 'fence'),
   });
   run([`--config=${join(dataDir, 'fleet.conf')}`]);
-  await once(server, 'request');
+  await once(stub.server, 'request');
   // Whatever has not run by then is only missing from the cache.
-  await new Promise((resolve) => setTimeout(resolve, 300));
+  await sleep(300);
   process.exit();
 }
 
@@ -233,30 +223,22 @@ function run(args) {
   bundle.run('start');
 }
 
-/** @param {string} method @param {string} url */
-async function retryUntilOk(method, url, value = '1') {
-  while ((await sendRequest(method, url, value)) >= 300)
-    await new Promise((resolve) => setTimeout(resolve, 5));
+/** Serves `handler` on a free port, and returns the server and its URL. */
+async function startStub(/** @type {import('node:http').RequestListener} */ handler) {
+  const server = createServer(handler);
+  const [port] = await freePorts(1);
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  return { server, url: `http://127.0.0.1:${port}` };
 }
 
-/**
- * Resolves to the HTTP status code, or to Infinity if the request fails.
- *
- * @param {string} method
- * @param {string} url
- * @param {string} value
- * @returns {Promise<number>}
- */
-function sendRequest(method, url, value) {
-  return new Promise((resolve) => {
-    const clientRequest = request(url, { method });
-    clientRequest.on('response', (response) =>
-      response.resume().on('end', () => resolve(response.statusCode ?? Infinity)),
-    );
-    clientRequest.on('error', () => resolve(Infinity));
-    clientRequest.setHeader('Content-Type', 'application/x-www-form-urlencoded');
-    /** @type {Record<string, string>} */
-    const bodies = { PUT: `value=${value}`, POST: value };
-    clientRequest.end(bodies[method] ?? '');
-  });
+/** @param {string} method @param {string} url */
+async function retryUntilOk(method, url, body = '') {
+  const headers = { 'Content-Type': 'application/x-www-form-urlencoded' };
+  for (;;) {
+    const clientRequest = request(url, { method, headers }).end(body);
+    const [response] = await once(clientRequest, 'response').catch(() => []);
+    if (response !== undefined) await once(response.resume(), 'end');
+    if (response?.statusCode < 300) return;
+    await sleep(5);
+  }
 }

@@ -8,7 +8,7 @@
 //
 //   node tools/build/typecheck.js [DIRECTORY]    checks everything, or one project and its dependencies
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, utimesSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { kit, root } from './kit.js';
 import { requireOwnPackages } from './workspace-links.js';
@@ -54,12 +54,12 @@ function writeShadowConfig(path) {
   const { references = [], files, include = [] } = JSON.parse(readFileSync(path, 'utf8'));
   projects.set(path, include);
   const referencedConfigs = references.map((reference) => join(dirname(path), reference.path));
-  const shadowDir = dirname(toShadowPath(path));
+  const shadowPath = toShadowPath(path);
   const text = JSON.stringify({
     extends: path,
     ...(files === undefined ? {} : { files }),
     compilerOptions: {
-      outDir: toShadowPath(path).replace(/\.json$/, ''),
+      outDir: shadowPath.replace(/\.json$/, ''),
       tsBuildInfoFile: toBuildInfoPath(path),
       emitDeclarationOnly: true,
       declarationMap: false,
@@ -70,9 +70,9 @@ function writeShadowConfig(path) {
     },
     references: referencedConfigs.map((config) => ({ path: toShadowPath(config) })),
   });
-  mkdirSync(shadowDir, { recursive: true });
   // Skip the write if nothing changed, because tsc treats a rewritten file as modified.
-  if (readIfExists(toShadowPath(path)) !== text) writeFileSync(toShadowPath(path), text);
+  if (!existsSync(shadowPath) || readFileSync(shadowPath, 'utf8') !== text)
+    kit.replaceFile(shadowPath, text);
   for (const config of referencedConfigs) writeShadowConfig(config);
 }
 
@@ -105,13 +105,4 @@ function listSources(/** @type {string} */ pattern) {
     .listFiles(base)
     .filter((path) => sourcePattern.test(path) && !/(^|\/)dist(-test)?\//.test(path))
     .map((path) => join(base, path));
-}
-
-/** @param {string} path */
-function readIfExists(path) {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return undefined;
-  }
 }
