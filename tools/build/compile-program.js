@@ -33,10 +33,7 @@ const workloads = {
   daemon: runDaemon,
 };
 
-/**
- * A typical cloud-config, with one unknown key to exercise the warning code. It uses only common
- * YAML syntax, so that the parser for rare syntax stays out of the cache.
- */
+/** A typical cloud-config, with one unknown key to exercise the warning code. */
 const typicalConfig = `#cloud-config
 hostname: a
 unknown: true

@@ -46,13 +46,11 @@ export type NullNode = { readonly kind: 'null'; readonly position: Position };
 
 export type TreeNode = MapNode | ListNode | ScalarNode | NullNode;
 
-export type KeyName = Pick<MapEntry, 'key' | 'rawKey'>;
-
 /**
  * Returns the normalized and the raw key. A key that is not a string is formatted the way Go's
  * Printf formats it with %s.
  */
-export function toKeyName(key: ScalarNode | NullNode): KeyName {
+export function toKeyName(key: ScalarNode | NullNode): Pick<MapEntry, 'key' | 'rawKey'> {
   if (key.kind === 'null') return { key: '%!s(<nil>)', rawKey: undefined };
   if (key.type === 'string') return { key: key.text.replaceAll('-', '_'), rawKey: key.text };
   const type = key.type === 'float' ? 'float64' : key.type;

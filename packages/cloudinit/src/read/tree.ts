@@ -3,7 +3,6 @@
 // so that no input can exhaust resources.
 import { parseWithYamlLibrary } from './library-tree.js';
 import { formatMebibytes, limits } from './limits.js';
-import { tryParseSimpleYaml } from './simple-yaml-parser.js';
 import type { MapEntry, TreeNode } from './tree-node.js';
 import { YamlError, checkControlCharacters } from './yaml-errors.js';
 
@@ -16,7 +15,7 @@ export function parseYamlTree(text: string): TreeResult {
   try {
     const problem = checkSizeLimit(text) ?? checkControlCharacters(text);
     if (problem !== undefined) return { ok: false, problem };
-    return { ok: true, root: tryParseSimpleYaml(text) ?? parseWithYamlLibrary(text) };
+    return { ok: true, root: parseWithYamlLibrary(text) };
   } catch (error) {
     if (error instanceof YamlError) return { ok: false, problem: error };
     return { ok: false, problem: new YamlError(String(error), { line: 1, column: 1 }) };
