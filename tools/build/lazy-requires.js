@@ -1,5 +1,5 @@
-// Speeds up programs that usually exit before they need TLS, HTTP or child processes. It saves about a fifth of
-// the CPU time of `etcdctl --version`, and of `coreos-cloudinit -validate` with a small file.
+// Speeds up programs that usually exit before they need TLS, HTTP or child processes. On Node 20, it saves 17% of
+// the CPU time of `etcdctl --version`, and 13% of that of `coreos-cloudinit -validate` with a small file.
 
 /**
  * Rewrites a CommonJS bundle so that each required module loads on first use instead of at startup. A
