@@ -48,6 +48,45 @@ it("keeps a node's port, although an earlier one has become free", async () => {
   expect(rules).toEqual(['w1=8001:80']);
 });
 
+it('keeps every earlier assignment of a range to the ports of several nodes', async () => {
+  const hostPorts = [8000, 8001, 8002, 8003];
+  const requests = [
+    { target: 'w1', port: 80, hostPorts },
+    { target: 'w1', port: 443, hostPorts },
+    { target: 'w2', port: 80, hostPorts },
+  ] as const;
+  const assignments = hostPorts
+    .flatMap((a) => hostPorts.flatMap((b) => hostPorts.map((c) => [a, b, c])))
+    .filter((ports) => new Set(ports).size === requests.length);
+
+  for (const ports of assignments) {
+    const storedRules = requests.map(({ target, port }, i) => ({
+      target,
+      port,
+      hostPort: ports[i]!,
+    }));
+    const heldPorts = { own: hostPorts, others: [] };
+
+    const rules = await chooseHostPorts(requests, {
+      storedRules,
+      heldPorts,
+      warn: () => undefined,
+    });
+
+    expect(rules).toEqual(
+      storedRules.map(({ target, port, hostPort }) => `${target}=${hostPort}:${port}`),
+    );
+  }
+});
+
+it("does not give a node's port to an earlier node that has none yet", async () => {
+  const range = [8000, 8001];
+
+  const rules = await choose([range, range], range, [{ target: 'w2', port: 80, hostPort: 8000 }]);
+
+  expect(rules).toEqual(['w1=8001:80', 'w2=8000:80']);
+});
+
 it('leaves a range without a free port for the boot to report', async () => {
   const ports = [await occupyPort(), await occupyPort()];
 

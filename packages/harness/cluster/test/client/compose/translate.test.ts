@@ -199,6 +199,26 @@ it('needs new nodes once a volume is shared', () => {
   expect(differences).toContain('the shared volumes of db ui');
 });
 
+it('needs new nodes exactly if the set of shared volumes changes', () => {
+  const lists = [[], ['a'], ['b'], ['a', 'b'], ['b', 'a'], ['a', 'c'], ['a', 'a']];
+  const share = (sources: readonly string[]): ClusterSpec => {
+    const volumes = sources.map((source, i) => ({ ...data, source, target: `/data${i}` }));
+    return toSpec({ db: { volumes }, ui: { volumes }, other: {} });
+  };
+
+  for (const before of lists) {
+    for (const after of lists) {
+      const isSame = [...before, ...after].every(
+        (source) => before.includes(source) && after.includes(source),
+      );
+      expect(
+        listDifferences(share(after), testPlan(share(before)), false).slice(0, 1),
+        `from [${before.join()}] to [${after.join()}]`,
+      ).toEqual(isSame ? [] : ['the shared volumes of db ui']);
+    }
+  }
+});
+
 describe('the findings', () => {
   const find = (services: Services, rest: Partial<ComposeConfig> = {}) =>
     listFindings({ name: 'app', services, ...rest });

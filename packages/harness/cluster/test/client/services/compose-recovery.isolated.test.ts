@@ -192,6 +192,27 @@ it('regards a container that has completed as a job, unless another replica stil
   expect(events).toEqual([]);
 });
 
+it('warns about each container that has completed since the first fault, also in later rounds', async () => {
+  const { service, inject, unitOf } = await openProject();
+  const lateJobs: string[] = [];
+  unitOf('migrate').state = 'completed';
+
+  for (const node of ['seed', undefined, 'web', undefined]) {
+    await inject({ kind: 'pause', node: 'db' });
+    if (node !== undefined) {
+      unitOf(node).state = 'completed';
+      lateJobs.push(node);
+    }
+    await service.listJobs?.();
+    service.endRound?.();
+
+    expect(service.listLateJobs?.()).toEqual(lateJobs);
+    expect(service.listWarnings?.()).toEqual([
+      expect.stringMatching(`^${lateJobs.join(', ')}: exited with code 0 after the first fault`),
+    ]);
+  }
+});
+
 it.for([
   ['[ERROR] connection lost', true, false],
   ['Error: connect ECONNREFUSED', false, true],

@@ -2,13 +2,17 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { connectEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import type { DockerNodeOptions } from '../../../../src/nodes/docker/container/node-options.js';
 import { exportImage } from '../../../../src/nodes/docker/images/export-image.js';
 import { findHostImage } from '../../../../src/nodes/docker/images/host-images.js';
+import { NodeImages } from '../../../../src/nodes/docker/images/node-images.js';
 import { listSharedLayers } from '../../../../src/nodes/docker/images/shared-layers.js';
+import { testPlan } from '../../../support/plan.js';
 
 async function connectFake(ApiVersion: string, respond: (url: URL) => unknown): Promise<Engine> {
   const server = createServer((request, response) => {
@@ -56,6 +60,47 @@ describe("containerd's image store", () => {
 
     expect(image).toMatchObject({ id: expected, diffIds: [expected] });
     expect(image && (await exportImage(engine, image, text))).toBe(`"${expected}"`);
+  });
+
+  it('shares, links and copies the platform that a node requests for each image', async () => {
+    const engine = await connectStore('1.51', ['arm64', 'amd64']);
+    const expected = [
+      { name: 'foreign', id: 'amd64' },
+      { name: 'native', id: 'arm64' },
+    ];
+    const [shared, copied]: [object[], object[]] = [[], []];
+    // The node's commands print nothing, so it has linked no image, and gets copies.
+    const exec = ({ Cmd, AttachStdin }: { Cmd: string[]; AttachStdin: boolean }) => {
+      if (AttachStdin) copied.push({ name: Cmd.at(-2), id: Cmd.at(-1) });
+      return {
+        start: () => (AttachStdin ? new PassThrough() : new PassThrough().end()).resume(),
+        inspect: () => ({ ExitCode: 0 }),
+      };
+    };
+    Object.assign(engine.docker, { getContainer: () => ({ exec }) });
+    Object.assign(engine.docker.modem, { demuxStream: () => undefined });
+    const plan = testPlan({ runtime: 'docker', loadImage: ['foreign', 'native'] });
+    const options = {
+      engine,
+      key: { home: '/home', name: plan.name },
+      plan,
+      node: { ...plan.nodes[0], compose: { imagePlatforms: { foreign: 'linux/amd64' } } },
+      imageRules: () => plan.loadImage,
+      shareImage: (image: object) => Promise.resolve(shared.push(image)),
+      pinnedImage: 'node',
+    };
+
+    const delivery = await new NodeImages(options as unknown as DockerNodeOptions).prepare(
+      undefined,
+      false,
+    );
+    await delivery?.complete();
+
+    expect(shared).toMatchObject(expected);
+    expect(delivery?.files[0]).toMatchObject({
+      text: expect.stringContaining(JSON.stringify(expected)) as string,
+    });
+    expect(copied).toEqual(expected);
   });
 
   it.each([

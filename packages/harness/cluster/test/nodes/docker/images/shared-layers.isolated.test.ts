@@ -1,0 +1,71 @@
+// Tests which clusters keep their images in the layer store, whatever is left of them in Docker.
+import type { Engine } from '@corral/images/engine';
+import { expect, it, vi } from 'vitest';
+import { clusterLabel, leaseHolderLabel } from '../../../../src/nodes/docker/engine/labels.js';
+import {
+  listSharedLayers,
+  removeSharedLayers,
+} from '../../../../src/nodes/docker/images/shared-layers.js';
+import type { StoreContents } from '../../../../src/nodes/docker/layer-program/protocol.js';
+
+const runCommand = vi.hoisted(() => vi.fn<(command: string, request: unknown) => StoreContents>());
+vi.mock('../../../../src/nodes/docker/images/layer-store.js', () => ({
+  withLayerStore: (_access: unknown, use: (run: typeof runCommand) => unknown) => use(runCommand),
+}));
+
+const clusters = [
+  { name: 'booting', hasNetwork: true },
+  { name: 'running', hasNetwork: true, nodeState: 'running' },
+  { name: 'stopped', hasNetwork: true, nodeState: 'exited' },
+  { name: 'stopped-without-network', hasNetwork: false, nodeState: 'exited' },
+  { name: 'deleted', hasNetwork: false },
+];
+const liveNames = clusters.map(({ name }) => name).filter((name) => name !== 'deleted');
+const toLease = (name: string) => ({ holder: `holder-${name}`, imageId: `image-${name}` });
+const toResource = ({ name }: { readonly name: string }) => ({
+  Labels: { [clusterLabel]: name, [leaseHolderLabel]: toLease(name).holder },
+});
+
+/** Each cluster has leased an image of its own. Like Docker, this lists stopped containers only on request. */
+function createEngine(): Engine {
+  runCommand.mockReturnValue({
+    images: clusters.map(({ name }) => ({
+      name,
+      id: toLease(name).imageId,
+      layers: [name],
+      usedAt: 0,
+    })),
+    leases: clusters.map(({ name }) => toLease(name)),
+    layerBytes: Object.fromEntries(clusters.map(({ name }) => [name, 1])),
+    unfinishedBytes: 0,
+  });
+  const docker = {
+    getVolume: () => ({ inspect: () => ({}) }),
+    listImages: () => [{ Id: 'node' }],
+    listNetworks: () => clusters.filter(({ hasNetwork }) => hasNetwork).map(toResource),
+    listContainers: ({ all = false }) =>
+      clusters
+        .filter(({ nodeState }) => (all ? nodeState !== undefined : nodeState === 'running'))
+        .map(toResource),
+  };
+  return { docker } as unknown as Engine;
+}
+
+it('removes an image and its lease only if its cluster has neither a network nor a node', async () => {
+  const { kept } = await removeSharedLayers(createEngine(), 'all');
+
+  expect(kept.map(({ name }) => name)).toEqual(liveNames);
+  expect(runCommand).toHaveBeenLastCalledWith('remove', {
+    imageIds: ['image-deleted'],
+    leases: [toLease('deleted')],
+  });
+});
+
+it('lists a cluster as the user of an image while it has a network or a node', async () => {
+  const layers = await listSharedLayers(createEngine());
+
+  expect(layers?.images.map((image) => image.clusters)).toEqual([
+    ...liveNames.map((name) => [name]),
+    [],
+  ]);
+});
