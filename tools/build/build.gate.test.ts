@@ -1,5 +1,5 @@
 // Tests what the build rebuilds, and when it fails.
-import { closeSync, openSync, readFileSync, statSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { SmallTree } from './small-tree.js';
 
@@ -88,6 +88,49 @@ it('notices a missing source file that is added without any other change', async
   tree.write('packages/etcd/raft/src/added.ts', 'export const added = 1;\n');
 
   expect(await tree.build('compiled')).toMatchObject({ code: 0 });
+});
+
+it('compiles again after an edit to any of the settings of the compiler, and after its rollback', async () => {
+  const tree = SmallTree.create();
+  const page = 'packages/web/validator';
+  const compilerOptions = {
+    rootDir: 'src/page',
+    outDir: 'dist/page',
+    tsBuildInfoFile: 'dist/page/.tsbuildinfo',
+  };
+  tree.write(
+    `${page}/tsconfig.page.json`,
+    JSON.stringify({
+      extends: '../../../tsconfig.base.json',
+      compilerOptions,
+      include: ['src/page'],
+    }),
+  );
+  tree.edit(`${page}/tsconfig.build.json`, '"include"', '"exclude":["src/page"],$&');
+  tree.edit('tsconfig.json', '}]', `}, { "path": "${page}/tsconfig.page.json" }]`);
+  for (const file of [wordFile, `${page}/src/page/main.ts`])
+    tree.write(file, `// A comment.\nexport const word = 'first';\n`);
+  const buildAndFindComments = async (): Promise<readonly boolean[]> => {
+    expect(await tree.build('compiled')).toMatchObject({ code: 0 });
+    return ['packages/etcd/raft/dist/word.js', `${page}/dist/page/main.js`].map((file) =>
+      tree.read(file).includes('A comment.'),
+    );
+  };
+  expect(await buildAndFindComments()).toEqual([true, true]);
+
+  for (const [config, expected] of [
+    ['packages/etcd/raft/tsconfig.build.json', [false, true]],
+    [`${page}/tsconfig.page.json`, [true, false]],
+    ['tsconfig.base.json', [false, false]],
+  ] as const) {
+    const original = tree.read(config);
+    tree.edit(config, /"compilerOptions": ?\{/, '$& "removeComments": true,');
+    expect(await buildAndFindComments(), config).toEqual(expected);
+
+    tree.write(config, original);
+    utimesSync(tree.path(config), 1, 1);
+    expect(await buildAndFindComments(), `${config} after the rollback`).toEqual([true, true]);
+  }
 });
 
 it('builds the CLI for the first cluster too, because the launchers start it', async () => {

@@ -54,6 +54,45 @@ it.for([wordFile, 'packages/etcd/raft/src/added.ts'])(
   },
 );
 
+it('reports an old file of every kind that a project includes, by any kind of pattern', async () => {
+  const tree = SmallTree.create();
+  // Each file has its own project, because one changed file makes tsc look at the others in its project.
+  const projects = [
+    ...['js', 'mjs', 'cjs', 'mts', 'cts', 'tsx'].map((end) => [`a/main.${end}`, `*/*.${end}`]),
+    ['a/b/main.js', 'a'],
+    ['a/b/main.ts', '**/*'],
+    ['main.js', 'main.js'],
+    ['main.ts', 'main.ts'],
+  ].map(([file, pattern], i) => ({
+    config: `p${i}/tsconfig.json`,
+    file: `p${i}/${file}`,
+    pattern,
+  }));
+  const compilerOptions = {
+    composite: true,
+    rootDir: '.',
+    checkJs: true,
+    skipLibCheck: true,
+    lib: ['es5'],
+    types: [],
+  };
+  const render = (value: string): string => `let count = 0;\ncount = ${value};\n`;
+  for (const { config, file, pattern } of projects) {
+    tree.write(config, JSON.stringify({ compilerOptions, include: [pattern] }));
+    tree.write(file, render('1'));
+  }
+  const references = projects.map(({ config }) => ({ path: `../${config}` }));
+  tree.write('all/tsconfig.json', JSON.stringify({ files: [], references }));
+  expect(await check(tree, 'all')).toEqual(passed);
+
+  for (const { file } of projects) moveOldFile(tree, file, render(`'typo'`));
+
+  const { output } = await check(tree, 'all');
+  expect(output.match(/^.*(?=\(\d+,\d+\): error TS2322)/gm)?.sort()).toEqual(
+    projects.map(({ file }) => file),
+  );
+});
+
 it('reports an old file although another project was checked in between', async () => {
   const tree = await createCheckedTree();
   const file = 'packages/cli/src/main.ts';

@@ -87,7 +87,7 @@ it('reruns the test in watch mode after every save, also after a failed build', 
   expect(output).toContain('1 passed, 0 failed');
 });
 
-it.for(['linked to', 'nested in'])(
+it.for(['linked to', 'nested in', 'named with a prefix of'] as const)(
   'refuses to test, build and type-check a worktree that is %s another clone',
   async (relation) => {
     const first = await createTree();
@@ -97,9 +97,16 @@ it.for(['linked to', 'nested in'])(
       'packages/kv-raft/test/unit.test.ts',
       `import '@corral/raft'; import { it } from 'vitest'; it('passes', () => {});`,
     );
-    const dir = relation === 'nested in' ? first.path('worktree') : second.dir;
-    if (dir === second.dir) symlinkSync(first.path('node_modules'), second.path('node_modules'));
-    else renameSync(second.dir, dir);
+    const dirs = {
+      'linked to': second.dir,
+      'nested in': first.path('worktree'),
+      'named with a prefix of': first.dir.slice(0, -1),
+    };
+    const dir = dirs[relation];
+    renameSync(second.dir, dir);
+    onTestFinished(() => renameSync(dir, second.dir));
+    if (relation !== 'nested in')
+      symlinkSync(first.path('node_modules'), join(dir, 'node_modules'));
 
     for (const args of [
       [first.path(vitest), 'run', `--root=${dir}`, 'unit.test'],
