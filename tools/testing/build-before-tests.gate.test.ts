@@ -81,6 +81,9 @@ it('reruns the test in watch mode after every save, also after a failed build', 
   await waitForRun('the build exited with 1');
   tree.write(wordFile, `export const word = 'second';\n`);
   await waitForRun('WORDS second second');
+  const launcher = 'tools/build/bundled/launcher.ts';
+  tree.write(launcher, `${tree.read(launcher)}// Edited.\n`);
+  await waitForRun('WORDS second second');
 
   child.kill();
   await exited;

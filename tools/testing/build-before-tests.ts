@@ -14,7 +14,7 @@ export type OutputGroup = (typeof outputGroups)[number];
 
 const root = join(import.meta.dirname, '../..');
 const programInputPattern =
-  /\/packages\/([^/]+\/){1,2}(src\/|plugins\/|package\.json$)|\/tools\/build\/[^/]+\.js$/;
+  /\/packages\/([^/]+\/){1,2}(src\/|plugins\/|package\.json$)|\/tools\/build\/([^/]+\.js$|bundled\/)/;
 
 /**
  * `needs` has the outputs that the tests of each project need, if any. Every project must have the plug-in,
