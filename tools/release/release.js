@@ -4,7 +4,7 @@
 //   node tools/release/release.js [DIR [ARCH...]]
 //
 // Writes DIR/corral-VERSION-linux-ARCH.tar.xz. The defaults are release/, and both x64 and arm64.
-// XZ_OPT=-1 compresses faster but makes larger files. Exits with 5 if npm cannot fetch Node.
+// XZ_OPT=-2 compresses faster but makes larger files. Exits with 5 if npm cannot fetch Node.
 import { execFileSync } from 'node:child_process';
 import {
   copyFileSync,
