@@ -1,8 +1,10 @@
 // Tests which images of a Compose project are built and pulled, against a fake engine and a fake Compose.
 import type { Engine } from '@corral/images/engine';
 import { expect, it } from 'vitest';
-import type { ComposeConfig } from '../../../src/client/compose/config.js';
+import type { ComposeConfig, Service } from '../../../src/client/compose/config.js';
+import { planImageSources } from '../../../src/client/compose/image-sources.js';
 import { provideImages } from '../../../src/client/compose/images.js';
+import type { ImageOptions } from '../../../src/client/compose/images.js';
 
 /**
  * Each service's image has one layer, named "new", on top of its base in `bases`. As with Buildx Bake, one run of
@@ -12,17 +14,23 @@ async function provide(
   project: Omit<ComposeConfig, 'name'>,
   present: Readonly<Record<string, readonly string[]>> = {},
   bases: Readonly<Record<string, string>> = {},
+  options: ImageOptions = {},
 ) {
   const host = new Map(Object.entries(present));
   const runs: string[] = [];
   const dial = ({ path }: { path: string }, respond: (error: unknown, info?: object) => void) => {
     const Layers = host.get(/^\/images\/(.*)\/json/.exec(path)?.[1] ?? '');
-    respond(Layers ? null : { statusCode: 404 }, { Config: {}, RootFS: { Layers } });
+    // A label may differ between builds of the same files.
+    const Config = { Labels: { run: runs.length } };
+    const info = { Id: `id-${Layers?.join()}`, RepoTags: [], Config, RootFS: { Layers } };
+    respond(Layers ? null : { statusCode: 404 }, info);
   };
+  const getImage = (id: string) => ({ tag: () => runs.push(`tag ${id}`) });
   const images = await provideImages(
     { name: 'app', ...project },
     {
-      engine: { docker: { modem: { dial } } } as unknown as Engine,
+      ...options,
+      engine: { docker: { modem: { dial }, getImage } } as unknown as Engine,
       cli: {
         provideImages(action, sources) {
           runs.push([action, ...sources.map(({ service }) => service)].join(' '));
@@ -108,4 +116,68 @@ it('pulls before it builds, and never pulls an image that it builds', async () =
   };
 
   expect((await provide({ services }, { c: [], d: [] })).runs).toEqual(['pull c', 'build a']);
+});
+
+it.each(['abc', 'acb', 'bac', 'bca', 'cab', 'cba'])(
+  'brings the chain %s up to date after an edit of any of its images',
+  async ([base = '', middle = '', top = '']) => {
+    const services = { a: built('a'), b: built('b'), c: built('c') };
+
+    for (let edits = 0; edits < 8; edits += 1) {
+      const layers = [1, 2, 4].map((bit) => ((edits & bit) === 0 ? 'new' : 'old'));
+      const present = { [base]: layers.slice(0, 1), [middle]: layers.slice(0, 2), [top]: layers };
+
+      const { images } = await provide({ services }, present, { [middle]: base, [top]: middle });
+
+      expect(images[top]?.layers, layers.join()).toEqual(['new', 'new', 'new']);
+    }
+  },
+);
+
+const build = { context: '/' };
+
+it.each<[Service, Service, string, string]>([
+  [{ build }, { build: { ...build, dockerfile: 'other' } }, 'build a b', 'app-a app-b'],
+  [{ build }, { build, platform: 'linux/amd64' }, 'build a b', 'app-a app-b'],
+  [{ build, image: 'x' }, { build, image: 'y' }, 'build a b', 'x y'],
+  [
+    { build, image: 'x' },
+    { image: 'docker.io/library/x:latest' },
+    'build a',
+    'x docker.io/library/x:latest',
+  ],
+  [{ build, image: 'x' }, { image: 'x:1' }, 'pull b, build a', 'x x:1'],
+  [{ image: 'x' }, { image: 'x' }, 'pull a', 'x x'],
+  [{ image: 'x' }, { image: 'x', platform: 'linux/amd64' }, 'pull a, pull b', 'x x'],
+  [{ image: 'x' }, { image: 'x', pull_policy: 'always' }, 'pull a, pull b', 'x x'],
+])('provides the images of %j and %j with "%s"', (a, b, steps, names) => {
+  const { pulls, builds, byService } = planImageSources({ name: 'app', services: { a, b } });
+
+  const pullSteps = pulls.map(({ service }) => `pull ${service}`);
+  const buildSteps =
+    builds.length > 0 ? [`build ${builds.map(({ service }) => service).join(' ')}`] : [];
+  expect([...pullSteps, ...buildSteps].join(', ')).toBe(steps);
+  expect([...byService.values()].map(({ image }) => image).join(' ')).toBe(names);
+});
+
+it('gives each image that is pinned by a digest a tag of its own', async () => {
+  const services = { a: { image: 'db@1' }, b: { image: 'db@2' } };
+
+  const { runs, images } = await provide({ services }, { 'db@1': ['one'], 'db@2': ['two'] });
+
+  expect(runs).toEqual(['tag id-one', 'tag id-two']);
+  expect(images['a']?.tag).not.toBe(images['b']?.tag);
+});
+
+it('changes nothing in a dry run, and pulls nothing if that is turned off', async () => {
+  const services = { a: built('a'), b: { image: 'b' }, c: { image: 'db@1' } };
+  const present = { 'db@1': ['one'] };
+
+  const { runs, images } = await provide({ services }, present, {}, { dryRun: true });
+
+  expect([runs, Object.values(images).flatMap(({ tag }) => tag ?? [])]).toEqual([[], []]);
+  for (const dryRun of [true, false])
+    await expect(provide({ services }, present, {}, { pull: false, dryRun })).rejects.toThrow(
+      'cannot load b',
+    );
 });

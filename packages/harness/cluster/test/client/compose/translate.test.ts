@@ -102,6 +102,8 @@ describe('the translation', () => {
     [{ restart: 'unless-stopped' }, /Restart=always/],
     [{ restart: 'on-failure:3' }, /StartLimitBurst=4.*Restart=on-failure/],
     [{ restart: 'always', deploy: { restart_policy: { condition: 'none' } } }, /Restart=no/],
+    [{ deploy: { restart_policy: { condition: 'on-failure', max_attempts: 1 } } }, /Burst=2/],
+    [{ expose: ['20-22'] }, /"sshd.socket"/],
     [{ stop_grace_period: '1m30s' }, /TimeoutStopSec=100/],
   ])('writes the unit for %j', (db, pattern) => {
     expect(toSpec({ db }).cloudConfigs.w1?.text).toMatch(pattern);
@@ -146,6 +148,9 @@ describe('an edit', () => {
     ['the definition or image of db', true, toSpec({ db: { ...db, environment: { A: 'b' } } })],
     ['the definition or image of db', true, toSpec({ db: { ...db, restart: 'always' } })],
     ['the ports of db', true, toSpec({ db: {} })],
+    ['the ports of db', true, toSpec({ db: { ports: [{ target: 7000, published: '1235' }] } })],
+    ['the memlock limit of db', false, toSpec({ db: { ...db, ulimits: { memlock: -1 } } })],
+    ['nodes: db -> db2', false, toSpec({ db2: db })],
     ['nodes: db -> db ui', false, toSpec({ db, ui: {} })],
     [
       'the bind mounts of db',
@@ -162,6 +167,37 @@ describe('an edit', () => {
     expect(listDifferences(spec, plan, false).length === 0).toBe(isApplied);
     if (isApplied) expect(listDifferences(spec, withCloudConfigs(plan, spec).plan)).toEqual([]);
   });
+});
+
+it('finds and applies the edits between any two versions of a service', () => {
+  const after = (condition: string, required = true) => ({
+    depends_on: { ui: { condition, required } },
+  });
+  const versions: readonly Service[] = [
+    {},
+    { ports: [{ target: 80, published: '8000' }] },
+    { networks: { back: null } },
+    after('service_started'),
+    after('service_started', false),
+    after('service_completed_successfully'),
+    { ulimits: { memlock: -1 } },
+    { ulimits: { memlock: 2 ** 30 } },
+    { volumes: [bind(import.meta.dirname)] },
+    { volumes: [bind(join(import.meta.dirname, '..'))] },
+  ];
+  const firstWithNewNodes = 6;
+  const specs = versions.map((db) => toSpec({ db, ui: { image: 'ui' } }));
+
+  for (const [i, plan] of specs.map((spec) => testPlan(spec)).entries()) {
+    for (const [j, spec] of specs.entries()) {
+      const needsNewNodes = i !== j && Math.max(i, j) >= firstWithNewNodes;
+      const edit = JSON.stringify([versions[i], versions[j]]);
+      expect(listDifferences(spec, plan).length > 0, edit).toBe(i !== j);
+      expect(listDifferences(spec, plan, false).length > 0, edit).toBe(needsNewNodes);
+      if (!needsNewNodes)
+        expect(listDifferences(spec, withCloudConfigs(plan, spec).plan), edit).toEqual([]);
+    }
+  }
 });
 
 it('finds no edit in a cluster whose release did not store the networks', () => {
@@ -232,10 +268,45 @@ describe('the findings', () => {
     ['bind /x', { volumes: [{ type: 'bind', source: '/nowhere', target: '/x' }] }],
     ['volume data', { volumes: [data] }, { volumes: { data: { driver_opts: { type: 'nfs' } } } }],
     ['networks.n.ipv4_address', { networks: { n: { ipv4_address: '10.0.0.2' } as object } }],
+    ['volume data', { volumes: [data] }, { volumes: { data: { driver: 'nfs' } } }],
+    ['volume data', { volumes: [{ ...data, volume: { subpath: 'a' } }] }],
+    ['bind /x', { volumes: [{ ...bind('/nowhere'), bind: { create_host_path: false } }] }],
+    ['bind /x', { volumes: [{ ...bind('/nowhere'), bind: { propagation: 'rslave' } }] }],
+    ['restart', { restart: 'sometimes' }],
+    ['configs c', { configs: [{ source: 'c' }] }, { configs: { c: { file: '/nowhere' } } }],
+    ['host port 80', { ports: [8, 9].map((target) => ({ target, published: '80' })) }],
     ['host port 80', { scale: 2, ports: [{ target: 8, published: '80' }] }],
     ['secrets s', { secrets: [{ source: 's' }] }, { secrets: { s: { environment: 'UNSET' } } }],
   ])('reject %s, with a reason and a remedy', (key, db, rest) => {
     expect(find({ db }, rest).errors).toEqual([expect.stringMatching(`^db: ${key}: .+; .+`)]);
+  });
+
+  const port = (published: string, protocol = 'tcp') => ({
+    ports: [{ target: 8, published, protocol }],
+  });
+  const mounts = (source: string, isReadOnly = false) => ({
+    volumes: [{ ...bind(source), read_only: isReadOnly }],
+  });
+  const afterJob = {
+    ...mounts('/nowhere'),
+    depends_on: { a: { condition: 'service_completed_successfully' } },
+  };
+
+  it.each<[Service, Service, string]>([
+    [port('80'), port('80'), 'error'],
+    [port('80'), port('80', 'udp'), ''],
+    [port('80'), { ...port('80'), scale: 0 }, ''],
+    [port('80-82'), { ...port('80-82'), scale: 2 }, ''],
+    [mounts('/nowhere'), mounts('/nowhere/a', true), 'unshared'],
+    [{ ...mounts('/nowhere'), scale: 2 }, {}, 'unshared'],
+    [mounts('/nowhere/a'), mounts('/nowhere/ab'), ''],
+    [mounts('/nowhere', true), mounts('/nowhere', true), ''],
+    [mounts('/nowhere', true), afterJob, 'unshared'],
+  ])('for %j beside %j are "%s"', (a, b, expected) => {
+    const { errors, warnings } = find({ a, b });
+
+    const isUnshared = warnings.join().includes('use a named volume');
+    expect(errors.length > 0 ? 'error' : isUnshared ? 'unshared' : '').toBe(expected);
   });
 
   it('reject a directory that a job fills for a service', () => {
@@ -340,6 +411,8 @@ describe('the Compose file of a cluster file that was not named', () => {
     'services: { a: { extends: { file: other.yaml, service: a } } }',
     'x: &x { env_file: [{ path: ../env }] }\nservices: { a: { <<: *x } }',
     'services: { a: { env_file: $HOME/env } }',
+    'services: { a: { label_file: ../project2/labels } }',
+    'services: {}\n---\nservices: { a: { env_file: [env, link/env] } }',
   ])('cannot have %j', (text) => {
     const dir = createProject();
     const check = (content: string): void => {

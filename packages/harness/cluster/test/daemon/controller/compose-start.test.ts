@@ -3,6 +3,7 @@ import { errorMessage } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { ComposeStart } from '../../../src/daemon/controller/compose-start.js';
+import { stopDependentsFirst } from '../../../src/model/plan/compose-order.js';
 import type { DependencyCondition } from '../../../src/model/plan/compose-plan.js';
 import type {
   ContainerHealth,
@@ -181,3 +182,68 @@ it.each([
     expect([messages.length, project.started.at(-1), project.outcome]).toEqual([1, last, 'ready']);
   },
 );
+
+it('waits until a container has stayed up for a second since its last restart', async () => {
+  const project = start('started', running());
+
+  for (let restarts = 1; restarts < 10; restarts += 1) {
+    project.states['db-1'] = { ...running(), restarts };
+    await project.clock.advance(600);
+  }
+  expect(project.outcome).toBe('pending');
+  await project.clock.advance(1_000);
+
+  expect(project.outcome).toBe('ready');
+});
+
+it.each([
+  ['a long job', 'completed', running(), completed, 'ready'],
+  ['a late first exit', 'healthy', running('starting'), running('healthy'), 'ready'],
+  [
+    'a container that never runs',
+    'started',
+    created,
+    running(),
+    'the service db-1 does not stay up',
+  ],
+] as const)('judges %s by its last minute', async (_, condition, before, after, outcome) => {
+  const project = start(condition, before);
+
+  await project.clock.advance(90_000);
+  project.states['db-1'] = { ...failed, state: 'activating', detail: 'restarting', restarts: 1 };
+  await project.clock.advance(1_000);
+  Object.assign(project.states, { 'db-1': after, 'db-2': after });
+  await project.clock.advance(3_000);
+
+  expect(project.outcome).toBe(outcome);
+});
+
+it('stops a node once all of its dependents have stopped or failed to', async () => {
+  const clock = new ManualClock();
+  const nodes = (
+    [
+      ['web', 30, 'db'],
+      ['db', 1],
+      ['web', 10, 'db'],
+      ['ui', 5, 'web'],
+      ['other', 1],
+    ] as const
+  ).map(([service, ms, ...needs]) => ({
+    ms,
+    plan: {
+      compose: { service, dependsOn: needs.map((other) => ({ service: other })) },
+    } as unknown as NodeHandle['plan'],
+  }));
+  const stops: string[] = [];
+  const startedAt = clock.now();
+
+  const result = stopDependentsFirst(nodes, async ({ ms, plan }) => {
+    stops.push(`${plan.compose?.service} at ${clock.now() - startedAt}`);
+    await clock.sleep(ms);
+    if (ms === 10) throw new Error('cannot stop');
+  }).catch(errorMessage);
+  await clock.advance(100);
+
+  expect(stops.sort()).toEqual(['db at 35', 'other at 0', 'ui at 0', 'web at 5', 'web at 5']);
+  expect(await result).toBe('cannot stop');
+});

@@ -52,3 +52,13 @@ it('sends the whole image if the manifest does not match its layers', async () =
 
   expect(files).toBe('a b config manifest');
 });
+
+it('exports each build of one name', async () => {
+  const { engine, countExports } = createEngine();
+
+  await withImageExports(engine, undefined, async (send) => {
+    for (const id of ['old', 'new', 'old']) await send({ ...image, id }, 1, listFiles);
+  });
+
+  expect(countExports()).toBe(2);
+});

@@ -13,6 +13,12 @@ vi.mock('../../../../src/nodes/docker/images/layer-store.js', () => ({
   withLayerStore: (_access: unknown, use: (run: typeof runCommand) => unknown) => use(runCommand),
 }));
 
+/** The host has retagged one image, finds one only by its name, and has rebuilt one. */
+vi.mock('../../../../src/nodes/docker/images/host-images.js', () => ({
+  findHostImage: (_engine: unknown, name: string) =>
+    ({ 'id-retagged': {}, indexed: { id: 'id-indexed' }, rebuilt: { id: 'newer' } })[name],
+}));
+
 const clusters = [
   { name: 'booting', hasNetwork: true },
   { name: 'running', hasNetwork: true, nodeState: 'running' },
@@ -68,4 +74,27 @@ it('lists a cluster as the user of an image while it has a network or a node', a
     ...liveNames.map((name) => [name]),
     [],
   ]);
+});
+
+it.each([
+  ['excess', false, []],
+  ['stale', false, ['gone', 'rebuilt']],
+  ['all', false, ['gone', 'rebuilt', 'indexed', 'retagged']],
+  ['all', true, ['gone', 'rebuilt', 'indexed', 'retagged']],
+] as const)('selects for the scope %s, with dryRun=%s, %j', async (scope, dryRun, expected) => {
+  const [engine, remove] = [createEngine(), vi.fn()];
+  Object.assign(engine.docker, { getVolume: () => ({ inspect: () => ({}), remove }) });
+  const names = ['retagged', 'indexed', 'rebuilt', 'gone'];
+  const images = names.map((name, usedAt) => ({ name, id: `id-${name}`, layers: [], usedAt }));
+  runCommand
+    .mockClear()
+    .mockReturnValue({ images, leases: [], layerBytes: {}, unfinishedBytes: 0 });
+
+  const { removed } = await removeSharedLayers(engine, scope, { dryRun });
+
+  expect(removed.map(({ name }) => name)).toEqual(expected);
+  expect(runCommand.mock.calls.slice(1)).toEqual(
+    dryRun ? [] : [['remove', { imageIds: expected.map((name) => `id-${name}`), leases: [] }]],
+  );
+  expect(remove, 'the volume is removed').toHaveBeenCalledTimes(scope === 'all' && !dryRun ? 1 : 0);
 });
