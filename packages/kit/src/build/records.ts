@@ -2,6 +2,7 @@
 // read and wrote. The output is current while all those files have the same content.
 import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, statSync } from 'node:fs';
+import type { Dirent } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { tryOrUndefined } from '../errors/try-or-undefined.js';
 import { replaceFile } from '../files/replace-file.js';
@@ -102,15 +103,18 @@ export function hashContent(content: string | Buffer): string {
 
 /** Lists the files below `dir`, relative to it and sorted. Hidden files are left out, such as those of editors. */
 export function listFiles(dir: string): readonly string[] {
-  const entries = tryOrUndefined(() => readdirSync(dir, { withFileTypes: true })) ?? [];
-  return entries
-    .filter(({ name }) => !name.startsWith('.') && name !== 'node_modules')
+  return listEntries(dir)
     .flatMap((entry) =>
       entry.isDirectory()
         ? listFiles(`${dir}/${entry.name}`).map((path) => `${entry.name}/${path}`)
         : [entry.name],
     )
     .sort();
+}
+
+function listEntries(dir: string): readonly Dirent[] {
+  const entries = tryOrUndefined(() => readdirSync(dir, { withFileTypes: true })) ?? [];
+  return entries.filter(({ name }) => !name.startsWith('.') && name !== 'node_modules');
 }
 
 function readStates(
@@ -139,8 +143,10 @@ function readStates(
 function readChangeTime(tree: string, path: string): number {
   if (!path.endsWith('/'))
     return statFile(tree, path).ctimeMs || (path === '.' ? 0 : readChangeTime(tree, dirname(path)));
-  const dirs = new Set(listFiles(join(tree, path)).map((file) => file.replace(/[^/]*$/, '')));
-  return Math.max(...['', ...dirs].map((dir) => statFile(tree, path + dir).ctimeMs));
+  const times = listEntries(join(tree, path))
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => readChangeTime(tree, `${path}${name}/`));
+  return Math.max(statFile(tree, path).ctimeMs, ...times);
 }
 
 function hashPath(tree: string, path: string): string {

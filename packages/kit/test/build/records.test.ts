@@ -1,8 +1,18 @@
 // Tests when the record of an output counts as current.
-import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { rolldown } from 'rolldown';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { bundleSources } from '../../src/build/bundle-sources.js';
 import { isCurrent, readRecord, startRecord, toRecordPath } from '../../src/build/records.js';
 
 let tree: string;
@@ -16,7 +26,7 @@ function write(path: string, text = 'new'): void {
 }
 
 beforeEach(() => {
-  tree = mkdtempSync(join(tmpdir(), 'corral-records-'));
+  tree = realpathSync(mkdtempSync(join(tmpdir(), 'corral-records-')));
   for (const path of ['src/a.ts', 'styles/nested/a.css', 'dist/a.js']) write(path, 'old');
 });
 
@@ -26,12 +36,14 @@ const inputChanges = [
   ['an input gets other content of the same size and age', () => write('src/a.ts')],
   ['an input is removed', () => rmSync(join(tree, 'src/a.ts'))],
   ['a missing input appears', () => write('src/absent.ts')],
+  ['a listed directory loses its last file', () => rmSync(join(tree, 'styles/nested/a.css'))],
   ['a listed directory gets a file', () => write('styles/nested/b.css')],
 ] as const;
 
 it.each<readonly [string, () => void]>([
   ...inputChanges,
   ['an output is overwritten', () => write('dist/a.js', 'damaged')],
+  ['an output gets another mode', () => chmodSync(join(tree, 'dist/a.js'), 0o755)],
   ['the record is damaged', () => write(toRecordPath('a'), '{')],
 ])('is stale once %s', (_, change) => {
   startRecord(tree, 'a', 'key')(paths);
@@ -57,4 +69,38 @@ it('is current after an edit is undone or an editor adds a hidden file, but not 
   write('styles/.a.css.swp');
 
   expect([isOutputCurrent(), isOutputCurrent('other')]).toEqual([true, false]);
+});
+
+it('trusts no hash of the previous record for a file that has changed since', () => {
+  startRecord(tree, 'a', 'key')(paths);
+  for (const path of ['src/a.ts', 'styles/nested/b.css']) write(path);
+  startRecord(tree, 'a', 'key')(paths);
+  expect(isOutputCurrent()).toBe(true);
+
+  const save = startRecord(tree, 'a', 'key');
+  write('src/a.ts', 'old');
+  save(paths);
+  expect(isOutputCurrent()).toBe(false);
+  // The build may have read either version.
+  write('src/a.ts');
+  expect(isOutputCurrent()).toBe(false);
+});
+
+it.each([
+  ['a source that would be imported in place of another', 'packages/app/src/view.ts'],
+  ['the manifest of a library', 'node_modules/@scope/library/package.json'],
+  ['the manifest of a nested library', 'node_modules/@scope/library/node_modules/b/package.json'],
+])('is stale for a bundle after a write to %s', async (_, path) => {
+  write('packages/app/src/main.ts', `import './view.js'; import '@scope/library';`);
+  write('packages/app/src/view.tsx', 'console.log(1);');
+  write('node_modules/@scope/library/index.js', `require('b');`);
+  write('node_modules/@scope/library/node_modules/b/index.js', 'console.log(2);');
+  const save = startRecord(tree, 'a', 'key');
+  const request = { entry: { main: 'packages/app/src/main.ts' }, output: {} };
+  save({ inputs: (await bundleSources(rolldown, tree, request)).inputs, outputs: [] });
+  expect(isOutputCurrent()).toBe(true);
+
+  write(path, '{}');
+
+  expect(isOutputCurrent()).toBe(false);
 });
