@@ -1,5 +1,5 @@
 // Tests what the build rebuilds, and when it fails.
-import { closeSync, openSync, readFileSync, statSync, utimesSync } from 'node:fs';
+import { chmodSync, closeSync, openSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { SmallTree } from './small-tree.js';
 
@@ -172,4 +172,44 @@ it('accepts another commit in a read-only clone, but no edit', async () => {
     code: 1,
     output: expect.stringContaining('is stale, but you cannot write to') as string,
   });
+});
+
+it('equals a clean build after files are removed, added, edited and damaged', async () => {
+  const tree = SmallTree.create();
+  const [cluster, page] = ['packages/harness/cluster/src', 'packages/web/dashboard/src/page'];
+  tree.write(`${cluster}/old/lazy.ts`, `export const lazy = 'old';\n`);
+  tree.write(`${cluster}/vitest.ts`, `export const load = () => import('./old/lazy.js');\n`);
+  expect(await tree.build()).toMatchObject({ code: 0 });
+  // No output gets two changes, because either would hide that the other is missed.
+  tree.remove(`${cluster}/old`);
+  tree.write(`${cluster}/vitest.ts`, 'export {};\n');
+  tree.write(`${page}/added.css`, '.added {}');
+  tree.edit('packages/web/validator/src/page/page.html', /^/, '<p>');
+  tree.edit('packages/cli/bin/corral', /$/, '# edited\n');
+  tree.write('tools/build/archived-commit.txt', '1'.repeat(40));
+  tree.write('dist/programs/etcd2/main.cjs', 'damaged');
+  tree.write('packages/etcd/raft/dist/word.js', 'damaged');
+  chmodSync(tree.path('dist/bin/etcdctl'), 0o644);
+  const clean = tree.copySources();
+
+  const results = await Promise.all([tree.build(), tree.build(), clean.build()]);
+
+  expect(results).toMatchObject([{ code: 0 }, { code: 0 }, { code: 0 }]);
+  expect(tree.readOutputs()).toEqual(clean.readOutputs());
+  // Of two builds at once, the second waits and then has nothing to do.
+  expect(results.slice(0, 2).filter(({ output }) => /^built /m.test(output))).toHaveLength(1);
+});
+
+it('follows a newly installed library, and an edit to a script of the build', async () => {
+  const tree = await createBuiltTree();
+
+  tree.installLibrary('2');
+  expect(await tree.build()).toMatchObject({ code: 0 });
+  expect(await tree.runStore()).toBe('first 2');
+  expect(tree.read('dist/types/raft/index.d.ts')).toContain('"2"');
+  expect(tree.read('dist/LICENCES-OF-LIBRARIES.txt')).toContain('library 2');
+
+  tree.edit('tools/build/bundle-page.js', 'export const page', 'export const edited');
+  expect(await tree.build('validator-page')).toMatchObject({ code: 0 });
+  expect(tree.read('packages/web/validator/dist/built-page.js')).toContain('const edited');
 });

@@ -42,6 +42,15 @@ it('finds the commits of a branch, but not the later ones of main', () => {
   expect(findChanges(dir).paths).toEqual(['third']);
 });
 
+it('compares a branch with origin/main if there is no main, and not with its own upstream', () => {
+  git('update-ref', 'refs/remotes/origin/main', 'HEAD~1');
+  git('branch', '--move', 'topic');
+  git('branch', 'published');
+  git('branch', '--set-upstream-to=published');
+
+  expect(findChanges(dir).paths).toEqual(['second']);
+});
+
 it('compares with a given commit', () => {
   expect(findChanges(dir, 'HEAD~1').paths).toEqual(['second']);
 });

@@ -125,3 +125,24 @@ it('has only rules that match a source file, and whose tests exist', () => {
   expect(rules.filter((rule) => isOutdated(rule, 'packages'))).toEqual([]);
   expect(featureRules.filter((rule) => isOutdated(rule, '.'))).toEqual([]);
 });
+
+it('runs for two changes everything that it runs for either, with the larger number of seeds', () => {
+  const paths = [
+    'etcd/raft/src/leader.ts',
+    'etcd/mvcc/src/watch/watch-hub.ts',
+    'etcd/v2-store/test/store.test.ts',
+    'kv-raft/src/disk/wal.ts',
+    'harness/cluster/src/nodes/docker/images/layer-store.ts',
+    'harness/check/src/service/project.ts',
+  ].map((path) => `packages/${path}`);
+  const listArguments = (...changed: string[]) =>
+    makePlan(changed, options).steps.flatMap(({ args }) => args);
+
+  for (const [a, b] of paths.flatMap((a) => paths.map((b) => [a, b] as const))) {
+    const both = listArguments(a, b);
+    const isCovered = (arg: string) => both.some((other) => arg.startsWith(other));
+    const missing = listArguments(a).filter((arg) => !arg.startsWith('1..') && !isCovered(arg));
+    expect(missing, `${a} and ${b}`).toEqual([]);
+  }
+  expect(listCommands(...paths)).toContain('--profile v3 --seeds 1..40 ');
+});
