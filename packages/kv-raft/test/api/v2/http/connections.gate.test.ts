@@ -219,6 +219,33 @@ describe('before the member is ready', () => {
     expect(client.text).toContain('late');
   });
 
+  it('serves each client that still waits once, beside one that has given up', async () => {
+    const { listeners, url } = await bindUnready();
+    const toRequest = (path: string): string => `GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`;
+    const clients: Client[] = [];
+    for (const name of ['/a', '/gone', '/b'])
+      for (const text of [toRequest(name), preface + name]) {
+        clients.push(await dial(url, text));
+        await get(url, '/early');
+      }
+    for (const { socket, closed } of clients.slice(2, 4)) {
+      socket.end();
+      await closed;
+    }
+    // This handles none of the queued requests, so they must stay in the queue.
+    listeners.serveEarly('/other', (_request, response) => response.end());
+
+    const served: unknown[] = [];
+    for (let i = 0; i < 2; i += 1)
+      listeners.serve(
+        (request) => served.push(request.url),
+        undefined,
+        (_socket, bytes) => served.push(bytes.toString()),
+      );
+
+    expect(served.sort()).toEqual(['/a', '/b', `${preface}/a`, `${preface}/b`]);
+  });
+
   it('keeps all bytes of a waiting HTTP/2 connection, in order', async () => {
     const { listeners, url } = await bindUnready();
     const frames = Array.from({ length: 100_000 }, (_, i) => i).join();
