@@ -5,7 +5,11 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openClientLog } from '../../src/commands/check/client-log.js';
 import { listIgnoredOptions } from '../../src/commands/check/ignored-options.js';
-import { readServiceParams } from '../../src/commands/check/service-options.js';
+import {
+  formatServiceOptions,
+  readServiceParams,
+} from '../../src/commands/check/service-options.js';
+import type { CheckFlags } from '../../src/commands/check/target.js';
 
 const flags = { client: './client', clients: '4' };
 const params = { seed: 1, timeMs: 1_000, clients: 4, rate: undefined, schedule: undefined };
@@ -39,4 +43,25 @@ it('keeps the start and the end of a long client.log', () => {
   const log = readFileSync(join(dir, 'client.log'), 'utf8');
   expect(log).toMatch(/^line 1\n[^[]*\[the middle of the log was omitted][^[]*line 200\n$/);
   expect(log.length).toBeLessThanOrEqual(400);
+});
+
+it('replays every probe with its password, and the rate that the run had', () => {
+  const params = { seed: 1, timeMs: 1_000, clients: 2, rate: undefined, schedule: undefined };
+  const replay = (flags: Partial<CheckFlags>, rate?: number, unit?: string): string => {
+    const read = readServiceParams({ ...params, rate }, flags as CheckFlags);
+    return [read.probes.length, ...formatServiceOptions(read, unit, flags)].join(' ');
+  };
+  const probe = ['http://me:pw@web/?a&b', 'http://api/'];
+
+  expect(replay({ probe })).toBe(
+    `2 --probe 'http://me:pw@web/?a&b' --probe http://api/ --seed 1 --clients 2 --rate 20`,
+  );
+  expect(replay({ probe, recoveryTime: '9s' }, 5, 'db')).toMatch(
+    / --unit db .* --rate 5 --recovery-time 9000ms$/,
+  );
+  expect(replay({ client: 'c' })).toBe(
+    '0 --client c --workload set --seed 1 --clients 2 --rate 200',
+  );
+  for (const flags of [{ client: 'c' }, { workload: 'set' }])
+    expect(() => replay({ probe, ...flags })).toThrow('cannot be used with --probe');
 });

@@ -1,9 +1,11 @@
 // Tests the headline and the rows that only a check of a service has.
 import { evaluateProbes } from '@corral/check/internal/check';
+import type { ServiceRun } from '@corral/check/internal/service';
 import { evaluateHistory } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
 import { describe, expect, it } from 'vitest';
 import { describeMissingEvidence } from '../../src/commands/check/missing-evidence.js';
+import { toServiceMetadata } from '../../src/commands/check/service-results.js';
 import type { Context } from '../../src/context/context.js';
 import { renderVerdict, toVerdictJson } from '../../src/render/verdict.js';
 import type { CheckMetadata } from '../../src/render/verdict.js';
@@ -243,4 +245,61 @@ describe('the report of an application', () => {
     );
     expect(Object.keys(rows).join()).not.toMatch(/write|linearizable/);
   });
+});
+
+it('reports everything that limits the PASS of a run', () => {
+  const rounds = { injected: [], periods: [], situations: [], schedule: { rounds: [] } };
+  const findings = { anomalies: [], damage: [], silentNodes: [], manualRecoveries: [] };
+  const run = {
+    ...rounds,
+    ...findings,
+    result: passed,
+    history: { operations, marks: [] },
+    faults: { kill: 1 },
+    tookMs: 1,
+    notCovered: [],
+    trafficGaps: [],
+    unexpectedExits: [],
+    untouchedServices: ['a', 'b'],
+    sharingServices: ['c', 'd'],
+    warnings: ['first', 'second'],
+    project: { table: [], clues: [], lateJobs: ['e', 'f'], reducedRate: 6, isProbeShallow: true },
+  } as unknown as ServiceRun;
+  const metadata = toServiceMetadata(run, { unit: 'a', workload: 'set', seed: 1, probes: ['url'] });
+
+  const { headline, rows } = report(passed, metadata);
+
+  expect(headline).toMatch(
+    /no data was checked.*depend on no service.*; e, f exited with 0.*; no fault hit a or b; .*shared volumes of c, d/,
+  );
+  expect(rows).toMatchObject({ warning: 'second', probes: 'url' });
+  expect(rows['write rate']).toContain('6 per second');
+});
+
+it('fails a check with probes that did not recover, and shows a row for each round', () => {
+  const row = { round: 1, service: 'db', fault: 'crash', failedMs: 2_000, recoveryMs: 0, note: '' };
+  const faultTable = JSON.stringify([
+    { ...row, failedRequests: 'none' },
+    { ...row, round: 2, failedRequests: 'all', recoveryMs: null },
+    { ...row, round: null, recoveryMs: null, note: 'not tested' },
+  ]);
+  const metadata = {
+    probes: 'url',
+    recovered: 'no',
+    trouble: 'db is down',
+    troubleId: 'E_TIMEOUT',
+    faultTable,
+  };
+  const context = { terminal: nonInteractiveTerminal } as Context;
+
+  const text = renderVerdict(evaluateProbes({ operations, marks: [] }), metadata, 'page', context);
+
+  expect(text.replaceAll(/ {2,}/g, '|').split('\n').slice(0, 6)).toEqual([
+    'FAIL|db is down',
+    '',
+    expect.stringContaining('ROUND'),
+    expect.stringMatching(/^ 1\|db\|crash\|none\|0/),
+    ' 2|db|crash|for 2.0 s|not seen',
+    ' -|db|crash|-|-|not tested',
+  ]);
 });

@@ -23,3 +23,16 @@ it.for([
     expect([table[0]?.note !== '', isProbeShallow]).toEqual([expected, expected]);
   },
 );
+
+it('judges each service behind the probed one by its own rows, and ignores a job', () => {
+  const layout = toProjectLayout(['web', 'db', 'cache', 'seed']);
+  const mark = (...names: readonly string[]) => {
+    const table = names.map((service) => ({ service, failedRequests: 'none', note: '' }));
+    const summary = { table, jobs: layout.services.slice(3) } as unknown as ProjectSummary;
+    const result = markIndependentServices(summary, layout);
+    return [result.isProbeShallow, ...result.table.flatMap((row) => (row.note ? row.service : []))];
+  };
+
+  expect(mark('web', 'db')).toEqual([false, 'db']);
+  expect(mark('web', 'db', 'cache')).toEqual([true, 'db', 'cache']);
+});

@@ -11,6 +11,7 @@ import { ClientPool } from '../../src/service/client-pool.js';
 import { runServiceCheck } from '../../src/service/service-check.js';
 import type { CheckedService, ServiceCheckOptions } from '../../src/service/service-check.js';
 import { describeSuspectedRounds } from '../../src/service/suspected-rounds.js';
+import { ServiceDownError } from '../../src/service/unit-watch.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { toRound } from '../support/fake-service.js';
 import { toProjectLayout } from '../support/project-layout.js';
@@ -256,6 +257,15 @@ describe('a bug', () => {
     expect(run.history.operations.length).toBeLessThan(100);
   });
 
+  it('leaves its reruns twice the longest recovery of an earlier round', async () => {
+    const rounds = [{ ...toRound('pause worker'), holdMs: 20_000 }, toRound('kill db')];
+
+    const run = await check({ bug: 'drops-job', throughput: 20 }, replay(...rounds));
+
+    expect(describeLastRound(run)).toMatch(/^round 2/);
+    expect(run.shortRecoveryMs).toBeCloseTo(22_000, -4);
+  });
+
   it('gets the shorter wait in a rerun', async () => {
     const run = await check({ bug: 'drops-job' }, { shortRecoveryMs: 15_000 });
 
@@ -391,4 +401,48 @@ it('rejects a client that declares a primary, and also that there is none', asyn
   await expect(check({ features: ['primary', 'no-primary'] })).rejects.toThrow(
     'both "primary" and "no-primary"',
   );
+});
+
+it('keeps the exits of each service over several rounds, except those of a job', async () => {
+  const shop = new SimulatedShop({});
+  const pending = new Set<string>();
+  const inject: CheckedService['inject'] = (spec) => {
+    for (const node of ['worker', 'api-1', 'seed']) pending.add(node);
+    return shop.inject(spec);
+  };
+  const readExits = (node: string) => {
+    const exit = { unit: node, node, at: systemClock.now(), status: 'status=0' };
+    return Promise.resolve(pending.delete(node) ? [exit] : []);
+  };
+  const calls = { inject, readExits, heal: shop.heal.bind(shop), send: shop.send.bind(shop) };
+
+  const run = await check(
+    { layout: toProjectLayout([...shopServices, 'seed']) },
+    replay(toRound('pause db'), toRound('pause queue')),
+    { ...calls, listJobs: () => Promise.resolve(['seed']) },
+  );
+
+  expect(run.unexpectedExits.map((text) => text.replace(/ exited .* round| \(.*/g, ''))).toEqual([
+    'api-1 1',
+    'worker 1',
+    'api-1 2',
+    'worker 2',
+  ]);
+});
+
+it('finds a service that goes down while the check waits for its missing writes', async () => {
+  let downAt = Infinity;
+  const endRound = () => void (downAt = systemClock.now() + 12_000);
+  const restoreUnit = (node: string) =>
+    node === 'worker' && systemClock.now() >= downAt
+      ? Promise.reject(new ServiceDownError(node, 'worker exited'))
+      : Promise.resolve(undefined);
+
+  const run = await check({ bug: 'drops-job' }, replay(toRound('kill db')), {
+    endRound,
+    restoreUnit,
+  });
+
+  expect(run.runError?.message).toMatch(/did not recover after kill db.*: worker exited$/);
+  expect(run.anomalies).toContain('not-recovered');
 });

@@ -5,6 +5,7 @@ import { IdSequence } from '../../src/workload/id-sequence.js';
 import { RegisterWorkload } from '../../src/workload/register-workload.js';
 import { probe } from '../../src/workload/service-workload.js';
 import { confirmSetAnomaly } from '../../src/workload/set-anomalies.js';
+import type { SetVerifier } from '../../src/workload/set-verifier.js';
 import { SetWorkload } from '../../src/workload/set-workload.js';
 import { installFakeClock } from '../support/fake-clock.js';
 import { createWrite } from '../support/fake-service.js';
@@ -152,4 +153,59 @@ it('does not fail a single service while its missing writes arrive, and pauses i
 
 it('finds a duplicate that arrives with the last missing write', async () => {
   expect(await confirm(() => (systemClock.now() < 1_000 ? 'a' : 'a b a'))).toBe(true);
+});
+
+it.for([
+  ['arrive one by one, each within the wait', { 50: 'a', 100: 'a b', 150: 'a b c' }, false, 150],
+  ['stop arriving', { 50: 'a c' }, true, 110],
+  ['lack the one that was in flight when the writers paused', { 9: 'a b' }, true, 69],
+  ['arrive, but that in flight does so twice', { 9: 'a c', 20: 'a b c c' }, true, 25],
+  ['arrive together with a duplicate', { 9: 'a a b c' }, true, 14],
+] as const)('judges the late writes of an application that %s', async ([, reads, ...expected]) => {
+  const clock = installFakeClock();
+  const adds = [createWrite('w1', 'a'), createWrite('w1', 'b')];
+  const getIds = () => Object.entries(reads).findLast(([s]) => Number(s) * 1_000 <= clock.now());
+  const source = {
+    listAdds: () => adds,
+    read: () => Promise.resolve(getIds()?.[1].split(' ') ?? []),
+    pause: () => Promise.resolve(void adds.push(createWrite('w1', 'c'))),
+    lateWriteMs: 60_000,
+  };
+
+  const { hasAnomaly } = await clock.settle(confirmSetAnomaly(source, signal));
+
+  expect([hasAnomaly, clock.now() / 1_000]).toEqual([
+    expected[0],
+    expect.closeTo(expected[1], -0.7),
+  ]);
+});
+
+it('resumes the writers of an application after each verification, also one whose reads fail', async () => {
+  const clock = installFakeClock();
+  const ids: number[] = [];
+  let read = () => Promise.resolve(ids);
+  await using workload = new SetWorkload(
+    { add: (id) => Promise.resolve(ids.push(id)), read: () => read(), rate: 10 },
+    { ids: new IdSequence() },
+  );
+  const verifier = workload[probe].verifier as SetVerifier;
+  verifier.lateWriteMs = 60_000;
+  await clock.settle(workload.start());
+
+  for (const state of ['late', 'failing', 'late', 'lost']) {
+    const [stale, until] = [ids.slice(0, -1), state === 'lost' ? Infinity : clock.now() + 20_000];
+    read = () =>
+      state === 'failing'
+        ? Promise.reject(new Error('down'))
+        : Promise.resolve(clock.now() < until ? stale : ids);
+    const countBefore = ids.length;
+    const verdict = await clock.settle(verifier.verify({ withinMs: 20_000, signal })).catch(String);
+    expect(verdict).toEqual(
+      state === 'failing' ? expect.stringContaining('down') : state === 'lost',
+    );
+    expect(ids.length - countBefore).toBeLessThan(20);
+
+    await clock.advance(5_000);
+    expect(ids.length - countBefore > 40, state).toBe(state !== 'lost');
+  }
 });

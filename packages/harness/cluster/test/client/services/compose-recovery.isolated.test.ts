@@ -262,6 +262,14 @@ it('points to an unhealthy service, and to the last error of each service that n
   ]);
 });
 
+it('quotes no error from before the round as a clue', async () => {
+  const { service, logs } = await openProject();
+  logs['web'] = ['web[1]: Error: old'];
+
+  // The lines of the log are dated 2999.
+  expect(await service.findClues?.(Date.UTC(3000), [])).toEqual([]);
+});
+
 it('counts a service as having data only if it has written to its volume', async () => {
   expect(await (await openProject()).service.listDataNodes?.()).toEqual(['db']);
 });
@@ -291,4 +299,72 @@ it('gives the client the largest group, or in a tie one that it can reach, prefe
     'c',
     'a1,a2',
   ]);
+});
+
+it('waits for a dependency in each round that stops it, and in no other', async () => {
+  const { service, inject, clock, events, unitOf } = await openProject();
+
+  for (const nodes of [['web', 'db'], ['web'], ['db', 'web']]) {
+    const startedAt = clock.now() / 1_000;
+    for (const node of nodes) await inject({ kind: 'kill', node, unit: `${node}.service` });
+    unitOf('db').health = 'starting';
+    clock.setTimer(2_000, () => (unitOf('db').health = 'healthy'));
+    const restored = Promise.all(['web', 'db'].map((node) => service.restoreUnit(node, 60_000)));
+    await clock.advance(10_000);
+    await restored;
+    service.endRound?.();
+
+    expect(events.splice(0).map((event) => event.replace(/\.\d+$/, ''))).toEqual(
+      nodes.includes('db')
+        ? [`start db at ${startedAt}`, `start web at ${startedAt + 2}`]
+        : [`start web at ${startedAt}`],
+    );
+  }
+});
+
+it('does not wait for a dependency whose own fault has not ended', async () => {
+  const { service, inject, clock, events } = await openProject();
+  await service.heal(await inject({ kind: 'kill', node: 'db' }));
+  await inject({ kind: 'kill', node: 'db' });
+
+  void service.heal(await inject({ kind: 'kill', node: 'web' }));
+  await clock.advance(0);
+
+  expect(events).toEqual(['heal', 'boot web at 0', 'heal']);
+});
+
+it('starts no container that it has only paused or cut off, and reports its last exit', async () => {
+  const { service, inject, events, logs, unitOf } = await openProject();
+  await inject({ kind: 'kill', node: 'db' });
+  await inject({ kind: 'pause', node: 'web' });
+  await inject({ kind: 'cut', links: [{ from: 'seed', to: 'db' }] });
+
+  for (const node of ['web', 'seed']) {
+    unitOf(node).state = 'failed';
+    logs[node] = [9, 4].map((code) => `systemd[1]: Main process exited, status=${code}/X`);
+    await expect(service.restoreUnit(node, 0)).rejects.toThrow(`${node} exited with code 4 `);
+  }
+  expect(events).toEqual([]);
+});
+
+it('reports a container that does not stay up after each fault, although it did after the first', async () => {
+  const { cluster, service, inject } = await openProject();
+  await inject({ kind: 'pause', node: 'db' });
+  expect(await service.restoreUnit('db', 0)).toBeUndefined();
+  service.endRound?.();
+  cluster.waitFor.unit = () => Promise.reject(new ClusterError('E_TIMEOUT', 'timed out'));
+
+  await inject({ kind: 'pause', node: 'db' });
+
+  for (let i = 0; i < 2; i += 1) expect(await service.restoreUnit('db', 0)).toContain('db.service');
+  expect(await service.restoreUnit('web', 0)).toBeUndefined();
+});
+
+it('adds a service that writes its first file late to those with data, and forgets none', async () => {
+  const { cluster, service } = await openProject();
+  await service.listDataNodes?.();
+  cluster.exec = (node) =>
+    Promise.resolve({ code: 0, stdout: node === 'web' ? 'file' : '', stderr: '' });
+
+  expect(await service.listDataNodes?.()).toEqual(['web', 'db']);
 });
