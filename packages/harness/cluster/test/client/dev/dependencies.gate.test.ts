@@ -1,6 +1,6 @@
 // Tests components with a new dependency that needs its own files, which nodes do not have.
 import { spawnSync } from 'node:child_process';
-import { readdirSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { buildComponent } from '../../../src/client/dev/build.js';
@@ -74,6 +74,30 @@ it.each([
 
   rmSync(join(dir, 'node_modules'), { recursive: true });
   expect(run(text)).toEqual(['found\n']);
+});
+
+it("keeps the bytes and the execute bit of a dependency's files, also after the bit changes", async () => {
+  const { dir } = createTree(`${commonJs}['a', 'b'].map((name) => {
+    const file = path.join(__dirname, name);
+    return fs.readFileSync(file, 'hex') + (fs.statSync(file).mode & 0o100 ? ' executable' : '');
+  })`);
+  const locate = (name: string): string => join(dir, 'node_modules/@my/library/lib', name);
+  writeFileSync(locate('a'), Buffer.from('00ff', 'hex'), { mode: 0o755 });
+  writeFileSync(locate('b'), Buffer.from('c328', 'hex'), { mode: 0o644 });
+  expect(run((await buildComponent(store, dir)).text)).toEqual(['00ff executable,c328\n']);
+
+  chmodSync(locate('a'), 0o644);
+  chmodSync(locate('b'), 0o755);
+
+  expect(run((await buildComponent(store, dir)).text)).toEqual(['00ff,c328 executable\n']);
+});
+
+it('gives all modules of a dependency the same copy of its files', async () => {
+  const { dir } = createTree(`${commonJs}require('./second.js') === __dirname`, {
+    'lib/second.js': 'module.exports = __dirname;',
+  });
+
+  expect(run((await buildComponent(store, dir)).text)).toEqual(['true\n']);
 });
 
 it('builds again only if a file has changed, including one of the dependency', async () => {

@@ -64,16 +64,22 @@ describe('filling the store', () => {
     expect(readMountedLayers(root, image)).toEqual(image.diffIds);
   });
 
-  it('counts a new lease as a use of the image', () => {
+  it.each([
+    ['another cluster', 'another', 3],
+    ['a cluster that already has one', holder, 2],
+  ])('counts a lease by %s as a use of that image only', (_, user, leaseCount) => {
     const { storeDir, store, add } = createFixture();
-    const image = describeImage('base');
-    add(image);
-    fs.utimesSync(join(storeDir, 'images', toHex(image.id)), 1, 1);
+    const [image, sibling] = [describeImage('base v1'), describeImage('base v2')];
+    for (const stored of [image, sibling]) {
+      add(stored);
+      fs.utimesSync(join(storeDir, 'images', toHex(stored.id)), 1, 1);
+    }
 
-    store.lease({ holder: 'another', imageId: image.id });
+    store.lease({ holder: user, imageId: image.id });
 
-    expect(store.list().images[0]?.usedAt).toBeGreaterThan(1_000);
-    expect(store.list().leases).toHaveLength(2);
+    const { images, leases } = store.list();
+    expect(images.filter(({ usedAt }) => usedAt > 1_000).map(({ id }) => id)).toEqual([image.id]);
+    expect(leases).toHaveLength(leaseCount);
   });
 });
 
