@@ -153,6 +153,29 @@ it('rebuilds the CLI along with an edited launcher', async () => {
   expect(await tree.runStore()).toBe('first 1\nedited');
 });
 
+it('runs the compiled module instead of the bundle only with source maps, and only if it exists', async () => {
+  const tree = await createBuiltTree();
+
+  for (const [launcher, module] of [
+    ['etcd2.mjs', 'kv-raft/dist/main.js'],
+    ['etcd2/start.cjs', 'kv-raft/dist/main.js'],
+    ['etcdctl.mjs', 'etcd/etcd-client/dist/etcdctl/main.js'],
+    ['corral/start.cjs', 'cli/dist/main.js'],
+    ['corral/page.cjs', 'web/dashboard/dist/main.js'],
+    ['daemon/start.cjs', 'harness/cluster/dist/daemon/main.js'],
+  ] as const) {
+    const run = (...options: readonly string[]) =>
+      tree.start([...options, `dist/programs/${launcher}`]).result;
+    const fromBundle = { code: 0, output: launcher.startsWith('etcd2') ? 'first 1\n' : '' };
+    tree.write(`packages/${module}`, `console.log('compiled');\n`);
+    expect(await run('--enable-source-maps'), launcher).toEqual({ code: 0, output: 'compiled\n' });
+    expect(await run(), launcher).toEqual(fromBundle);
+
+    tree.remove(`packages/${module}`);
+    expect(await run('--enable-source-maps'), launcher).toEqual(fromBundle);
+  }
+});
+
 it('accepts another commit in a read-only clone, but no edit', async () => {
   const tree = await createBuiltTree();
   tree.write('tools/build/archived-commit.txt', '0'.repeat(40));
