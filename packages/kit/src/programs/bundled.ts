@@ -1,5 +1,5 @@
 // Loads a program from its bundle and the bundle's V8 code cache. tools/build/programs.js generates both.
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
@@ -49,8 +49,9 @@ export function readBundle(
     return undefined;
   }
   const builtCache = readCodeCache(new URL('main.compiled', dir), source);
+  // A cache needs the fingerprint of Node's binary, whose path Node may not know on Linux without /proc.
   const localCache =
-    usesLocalCache && builtCache === undefined
+    usesLocalCache && builtCache === undefined && existsSync(process.execPath)
       ? openLocalCache(file, source, nodeOptions)
       : undefined;
   // Decoding as Latin-1 is safe, because bundles contain only ASCII.
