@@ -33,6 +33,22 @@ describe('makeRequiresLazy', () => {
     expect(events).toEqual(['start', 'require node:net', 'connected', 'constructed']);
   });
 
+  it('loads each of two modules on its own first use, if one name starts with the other', async () => {
+    const events = await runLazily(`import { connect } from 'node:http';
+      import { connect as connectSecurely } from 'node:https';
+      log('start');
+      log(connectSecurely());
+      log(connect());`);
+
+    expect(events).toEqual([
+      'start',
+      'require node:https',
+      'connected',
+      'require node:http',
+      'connected',
+    ]);
+  });
+
   it('loads a module at startup if the code uses it as a value', async () => {
     const events = await runLazily(`import * as net from 'node:net';
       log('start');

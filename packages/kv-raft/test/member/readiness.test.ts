@@ -20,6 +20,7 @@ it('is ready only while it knows a leader and has applied an entry from that lea
   cluster.network.shouldDrop = ({ kind }, _from, to) => kind === 'append' && to === lagging.id;
   await cluster.until('the next leader', () => lagging.server.backend.raft.leaderId);
   const beforeLeaderEntry = lagging.server.isAnnounced;
+  expect(lagging.server.describeUnreadiness()).toContain("but no entry of the leader's term");
   cluster.network.shouldDrop = () => false;
   await cluster.until(
     "the new leader's first entry",
@@ -42,11 +43,13 @@ it('is not ready until its name is published', async () => {
   await cluster.waitFor(cluster.write(leader, 'key'));
   await cluster.until('the write', () => cluster.localValue(follower, 'key'));
   const beforePublish = follower.server.isAnnounced;
+  expect(follower.server.describeUnreadiness()).toContain('not published yet');
   cluster.network.shouldDrop = () => false;
 
   await cluster.until('the member to be ready', () => follower.server.isAnnounced || undefined);
 
   expect(beforePublish).toBe(false);
+  expect(follower.server.describeUnreadiness()).toContain('has not caught up');
 });
 
 it('reports isAlone once it steps down after its only peer dies', async () => {
@@ -75,9 +78,11 @@ it('reports isAlone only if there is no leader and no quorum is connected', asyn
     server.backend.raft.leaderId === undefined ? true : undefined,
   );
   states.push(server.isAlone);
+  expect(server.describeUnreadiness()).toBe('no leader is known');
   await cluster.kill(otherFollower.id);
   await runEventLoop();
   states.push(server.isAlone);
+  expect(server.describeUnreadiness()).toContain('too few members are connected');
   const joiningMember = cluster.start(
     'd4',
     new MemoryStorage({ clusterId: 'c1', memberId: 'd4' }, [], makeHardState(0)),

@@ -100,6 +100,42 @@ it('gives all modules of a dependency the same copy of its files', async () => {
   expect(run((await buildComponent(store, dir)).text)).toEqual(['true\n']);
 });
 
+it('keeps apart the files of two versions of a dependency', async () => {
+  const readWord = `fs.readFileSync(__dirname + '/../data/word.txt')`;
+  const nested = '../other/node_modules/@my/library';
+  const { dir } = createTree(`${commonJs}${readWord} + ' ' + require('@my/other').value`, {
+    '../other/index.js': `module.exports = require('@my/library');`,
+    [`${nested}/package.json`]: '{ "main": "lib/index.js" }',
+    [`${nested}/lib/index.js`]: commonJs + readWord,
+    [`${nested}/data/word.txt`]: 'nested',
+  });
+
+  expect(run((await buildComponent(store, dir)).text)).toEqual(['found nested\n']);
+});
+
+it('gives an ES module each of the packages that it requires', async () => {
+  const { dir } = createTree(
+    `${esm}const require = createRequire(import.meta.url);
+    export const value = [require('@my/other'), require('@my/second'), require('os').EOL.length];`,
+    { '../second/index.js': `module.exports = 'second';` },
+  );
+
+  expect(run((await buildComponent(store, dir)).text)).toEqual(['found,second,1\n']);
+});
+
+it('builds again after a dependency gains a file, and after it loses the file', async () => {
+  const { dir, write } = createTree(`${commonJs}fs.existsSync(__dirname + '/../data/added.txt')`);
+  const added = 'node_modules/@my/library/data/added.txt';
+  const outputs = [...run((await buildComponent(store, dir)).text)];
+
+  for (const change of [() => write(added, ''), () => rmSync(join(dir, added))]) {
+    change();
+    outputs.push(...run((await buildComponent(store, dir)).text));
+  }
+
+  expect(outputs).toEqual(['false\n', 'true\n', 'false\n']);
+});
+
 it('builds again only if a file has changed, including one of the dependency', async () => {
   const { dir, write } = createTree(`${commonJs}fs.readFileSync(__dirname + '/../data/word.txt')`);
   const record = join(dir, '.cache/build/dev/etcd2.json');

@@ -121,6 +121,16 @@ describe('linking an image into a node', () => {
     expect(root.findImage('app:1')).toBeUndefined();
   });
 
+  it('links the stored images that follow one that has to be copied', () => {
+    const { store, root, add } = createFixture();
+    const images = [describeImage('other', 'other:1'), describeImage('base v1')] as const;
+    add(images[1]);
+
+    expect(linkImages(store, root, { holder, images, keepsExisting: false })).toBe(false);
+
+    expect(root.findImage('app:1')).toBe(images[1].id);
+  });
+
   it('leaves a node with another storage driver to the copy', () => {
     const { root, add, link } = createFixture();
     const image = describeImage('base');
