@@ -79,6 +79,13 @@ describe('corral dev', () => {
     expect(repeated.stdout).toMatch(/^no change: kv-raft [0-9a-f]{12} is already on n1\n$/);
   });
 
+  it('refuses to deploy its own clone from inside another one', async () => {
+    const { code, stderr } = await runInProcess(['dev', 'kv-raft'], { home, cwd: tree });
+
+    expect(code).toBe(2);
+    expect(stderr).toContain(`--from ${tree}`);
+  });
+
   it('prints the code hash, nodes and timings with -o json', async () => {
     setVersion('etcdctl', '2.3.52');
 

@@ -1,7 +1,9 @@
 // Implements `corral dev`, which builds a component from the working tree and rolls it out to
 // running nodes, once or after every change. `--reset` restores the installed code.
+import { realpathSync } from 'node:fs';
 import { TypeChecker, components, findComponent, findWorkingTree } from '@corral/cluster/dev';
 import { selectComponents } from '@corral/cluster/internal';
+import { shellQuote, tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { readOutputFormat } from '../../options/output-format.js';
@@ -31,7 +33,7 @@ export async function runDev(
     throw new UsageError('the cli runs on no node; to rebuild it: npm run package');
   const component = findComponent(componentName);
   const selection = selectComponents(componentName);
-  const tree = findWorkingTree(flags.from ?? import.meta.dirname);
+  const tree = flags.from === undefined ? findOwnTree(context) : findWorkingTree(flags.from);
   const cluster = await openCluster(undefined, flags, context);
   const nodes = await resolveNodeNames(cluster, component, targets);
   const shouldCheckTypes = flags.check ?? flags.watch === true;
@@ -60,4 +62,14 @@ export async function runDev(
   } finally {
     checker?.[Symbol.dispose]();
   }
+}
+
+/** In a git worktree, `PATH` may lead to the first clone's command, which would deploy none of the user's edits. */
+function findOwnTree({ folder }: Context): string {
+  const own = findWorkingTree(import.meta.dirname);
+  const current = tryOrUndefined(() => findWorkingTree(folder));
+  if (current === undefined || realpathSync(current) === realpathSync(own)) return own;
+  throw new UsageError(
+    `this command belongs to the clone ${own}, but you are in another one: choose the code to deploy with --from ${shellQuote(current)} or --from ${shellQuote(own)}`,
+  );
 }
