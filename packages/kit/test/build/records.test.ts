@@ -62,6 +62,20 @@ it.each(inputChanges)('is stale if, during the build, %s', (_, change) => {
   expect(isOutputCurrent()).toBe(false);
 });
 
+it.each(
+  ['styles', 'styles/nested', 'styles/nested/deep', 'styles/other'].flatMap((dir) => [
+    ['added to', dir, () => write(`${dir}/new.css`)] as const,
+    ['removed from', dir, () => rmSync(join(tree, dir, 'old.css'))] as const,
+  ]),
+)('is stale if, during the build, a file is %s %s', (_, dir, change) => {
+  for (const parent of [dir, 'styles/nested/deep', 'styles/other']) write(`${parent}/old.css`);
+  const save = startRecord(tree, 'a', 'key');
+  change();
+  save(paths);
+
+  expect(isOutputCurrent()).toBe(false);
+});
+
 it('is current after an edit is undone or an editor adds a hidden file, but not for another key', () => {
   startRecord(tree, 'a', 'key')(paths);
   write('src/a.ts');

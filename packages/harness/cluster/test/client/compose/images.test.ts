@@ -1,10 +1,14 @@
 // Tests which images of a Compose project are built and pulled, against a fake engine and a fake Compose.
+import { createHash } from 'node:crypto';
 import type { Engine } from '@corral/images/engine';
 import { expect, it } from 'vitest';
 import type { ComposeConfig, Service } from '../../../src/client/compose/config.js';
 import { planImageSources } from '../../../src/client/compose/image-sources.js';
 import { provideImages } from '../../../src/client/compose/images.js';
 import type { ImageOptions } from '../../../src/client/compose/images.js';
+
+const toImageId = (layers: readonly string[] = []): string =>
+  `sha256:${createHash('sha256').update(layers.join()).digest('hex')}`;
 
 /**
  * Each service's image has one layer, named "new", on top of its base in `bases`. As with Buildx Bake, one run of
@@ -22,7 +26,7 @@ async function provide(
     const Layers = host.get(/^\/images\/(.*)\/json/.exec(path)?.[1] ?? '');
     // A label may differ between builds of the same files.
     const Config = { Labels: { run: runs.length } };
-    const info = { Id: `id-${Layers?.join()}`, RepoTags: [], Config, RootFS: { Layers } };
+    const info = { Id: toImageId(Layers), RepoTags: [], Config, RootFS: { Layers } };
     respond(Layers ? null : { statusCode: 404 }, info);
   };
   const getImage = (id: string) => ({ tag: () => runs.push(`tag ${id}`) });
@@ -165,8 +169,25 @@ it('gives each image that is pinned by a digest a tag of its own', async () => {
 
   const { runs, images } = await provide({ services }, { 'db@1': ['one'], 'db@2': ['two'] });
 
-  expect(runs).toEqual(['tag id-one', 'tag id-two']);
+  expect(runs).toEqual([`tag ${toImageId(['one'])}`, `tag ${toImageId(['two'])}`]);
   expect(images['a']?.tag).not.toBe(images['b']?.tag);
+});
+
+it.each([
+  ['a digest', (layer: string) => `db@${toImageId([layer])}`],
+  ['an ID', (layer: string) => toImageId([layer])],
+  ['a short ID', (layer: string) => toImageId([layer]).slice(7, 19)],
+])('changes the tag when %s is edited, and restores it after a rollback', async (_, toName) => {
+  const readTag = async (layer: string) => {
+    const image = toName(layer);
+    return (await provide({ services: { a: { image } } }, { [image]: [layer] })).images['a']?.tag;
+  };
+
+  const [first, edited, restored] = await Promise.all(['one', 'two', 'one'].map(readTag));
+
+  expect(first).toMatch(/^corral-compose\/pinned:\w+$/);
+  expect(edited).not.toBe(first);
+  expect(restored).toBe(first);
 });
 
 it('changes nothing in a dry run, and pulls nothing if that is turned off', async () => {

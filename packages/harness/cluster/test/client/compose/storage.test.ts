@@ -113,6 +113,20 @@ describe('bind mounts with overlapping sources', () => {
     ]);
   });
 
+  it.each([
+    [['site:/a', 'site:/b'], ['/mnt/compose/_a']],
+    [['site:/a:ro', 'site:/b:ro'], ['/mnt/compose/_a']],
+    [['site:/b:ro', 'site:/a'], ['/mnt/compose/_b']],
+    [['link:/a', 'site/public:/b'], ['/mnt/compose/_a']],
+    [['site:/a', 'site/public:/b', 'site/public:/c'], ['/mnt/compose/_a']],
+    [
+      ['site/conf:/a:ro', 'link:/b', 'site/conf:/c:ro'],
+      ['/mnt/compose/_a', '/mnt/compose/_b'],
+    ],
+  ])('%j mount each source on the node only once', (texts, nodePaths) => {
+    expect(plan(texts).hostMounts.map((rule) => rule.split(':').at(-1))).toEqual(nodePaths);
+  });
+
   it('are copied from the outside in', () => {
     const { entries } = plan(['site/public:/b', 'site:/a']);
 
