@@ -48,7 +48,7 @@ export class ComposeCli {
   /** Throws ClusterError E_UNSUPPORTED_SYSTEM unless a usable Compose is installed. */
   static async find(files: readonly string[], options: CliOptions): Promise<ComposeCli> {
     const requirement = 'Docker Compose 2 or later';
-    let problem = `${requirement}, but neither "docker compose" nor "docker-compose" is installed`;
+    let problem: string | undefined;
     for (const command of candidates) {
       const result = await run([...command, 'version', '--short'], options).catch(() => undefined);
       options.signal?.throwIfAborted();
@@ -57,10 +57,11 @@ export class ComposeCli {
       const [, fault] = brokenVersions.find(([pattern]) => pattern.test(version)) ?? [];
       const installed = `${command.join(' ')} is version ${version}`;
       if (fault !== undefined)
-        problem = `another version of Docker Compose, but ${installed}, whose "config" command ${fault}`;
-      else if (version.startsWith('1.')) problem = `${requirement}, but ${installed}`;
+        problem ??= `another version of Docker Compose, but ${installed}, whose "config" command ${fault}`;
+      else if (version.startsWith('1.')) problem ??= `${requirement}, but ${installed}`;
       else return new ComposeCli(command, version, files, options);
     }
+    problem ??= `${requirement}, but neither "docker compose" nor "docker-compose" is installed`;
     throw new ClusterError('E_UNSUPPORTED_SYSTEM', `reading a Compose file needs ${problem}`, {
       remedies: [
         'install a current version: https://docs.docker.com/compose/install/',

@@ -453,6 +453,14 @@ describe('the version of Compose', () => {
     await expect(find(version)).rejects.toThrow(message);
   });
 
+  it('of the plugin is named as the cause, even if Compose 1 is also installed', async () => {
+    const dir = createTempDir();
+    writeFileSync(join(dir, 'docker'), '#!/bin/sh\necho 2.25.0\n', { mode: 0o755 });
+    writeFileSync(join(dir, 'docker-compose'), '#!/bin/sh\necho 1.29.2\n', { mode: 0o755 });
+
+    await expect(ComposeCli.find([], { environment: { PATH: dir } })).rejects.toThrow('2.25.0');
+  });
+
   it.each(['2.24.6', '2.26.0', '5.0.0'])('%s is accepted', async (version) => {
     await expect(find(version)).resolves.toBeInstanceOf(ComposeCli);
   });
