@@ -142,7 +142,7 @@ export class ComposeCli {
 
   /** Compose applies this variable when it builds, pulls or runs an image, but leaves it out of its `config`. */
   #withDefaultPlatform(services: Readonly<Record<string, Service>>): Record<string, Service> {
-    const { DOCKER_DEFAULT_PLATFORM: platform = '' } = this.#options.environment ?? process.env;
+    const platform = this.#options.environment?.['DOCKER_DEFAULT_PLATFORM'] ?? '';
     return Object.fromEntries(
       Object.entries(services).map(([name, service]) => [
         name,
