@@ -123,7 +123,7 @@ describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
     },
   );
 
-  const isForgottenRead = onCall(10);
+  const isForgottenRead = onCall(1);
   it.for<readonly [string, V3Tampering, RegExp]>([
     [
       'a stale read',
@@ -171,8 +171,11 @@ describe.concurrent('the audit', { timeout: 2 * timeoutMs }, () => {
       'a read that hangs',
       {
         range: {
+          // Only the client that waits forever reads a past revision with a limit. The others would give up.
           request: (request) =>
-            request.serializable !== true && isForgottenRead() ? [] : [request],
+            (request.revision ?? 0) > 0 && (request.limit ?? 0) > 0 && isForgottenRead()
+              ? []
+              : [request],
         },
       },
       /hangs, although 50 later ones/,
