@@ -53,6 +53,8 @@ export function addNode(
       const grownPlan = { ...nodes.plan, nodes: [...nodes.plan.nodes, node] };
       for (const { text } of listCapacityWarnings(grownPlan, capacity)) warn?.(text);
     }
+    // A caller that has given up finds no new node in the plan, and so does not wait for its removal.
+    signal.throwIfAborted();
     const placedNode = await runtime.allocate(node);
     const environment =
       role === 'central'

@@ -171,6 +171,18 @@ describe('Controller', () => {
     expect(runtime.nodes.has('w2')).toBe(false);
   });
 
+  it('never adds a node to the plan if the caller gives up during the preparations', async () => {
+    const { controller, runtime, plans } = createFixture();
+    for (const node of runtime.nodes.values()) await node.start();
+    const interrupt = new AbortController();
+
+    const added = addNode(controller, 'worker', interrupt.signal);
+    interrupt.abort(new Error('given up'));
+
+    await expect(added).rejects.toThrow('given up');
+    expect(plans).toEqual([]);
+  });
+
   it('clears the faults of a removed node', async () => {
     const { controller, runtime } = createFixture();
     for (const node of runtime.nodes.values()) await node.start();
