@@ -93,8 +93,9 @@ describe('corral run', () => {
   });
 
   it('warns but passes if the command exits between two planned faults', async () => {
-    const faults = ['--fault', 'pause n1 --for 10ms @0s', '--fault', 'kill n1 @1h'];
-    const { code, stderr } = await corral(...runSmall, ...faults, '--', 'sleep', '1');
+    const faults = ['--fault', 'pause n1 --for 1h @0s', '--fault', 'kill n1 @2h'];
+    const script = `until ${corralCommand} fault ls 2>&1 | grep -q pause; do :; done`;
+    const { code, stderr } = await corral(...runSmall, ...faults, '--', 'sh', '-c', script);
 
     expect(stderr).toMatch(
       /^corral: the command exited before this fault was injected: kill n1\ncorral: no request reached/,
