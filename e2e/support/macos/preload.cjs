@@ -1,5 +1,5 @@
 // Preloaded into every Node process on the imitated Mac. Reports the platform as darwin, and makes
-// Linux's virtual file systems, abstract sockets and long socket paths fail as they do on macOS.
+// Linux's virtual file systems, abstract sockets, long socket paths and thread IDs fail as they do on macOS.
 // Node itself and third-party packages still see Linux, because they load native code for it.
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
@@ -19,6 +19,13 @@ Object.defineProperty(process, 'platform', {
   get: () => (isCalledByOwnCode() ? 'darwin' : 'linux'),
 });
 
+// Linux accepts a thread's ID as a PID, but ps omits it. A process that has exited would then count as running
+// for as long as a thread has its number.
+const { readdirSync } = fs;
+const pidBeyondMax = 2 ** 22;
+mapFirstArgument(process, 'kill', (pid) =>
+  Number(pid) > 0 && !readdirSync('/proc').includes(String(pid)) ? pidBeyondMax : pid,
+);
 for (const name of pathFunctions.split(' ')) {
   mapFirstArgument(fs, name, hideLinuxPath);
   mapFirstArgument(fs, `${name}Sync`, hideLinuxPath);

@@ -26,11 +26,12 @@ describe.skipIf(imitationSkipReason ?? baseImageSkipReason)(
       expect(stdout).toBe('/usr/local/bin/node\nlinux\nstored\n');
     }, 600_000);
 
-    it.each(['kv-raft', 'cli'])(
+    it.for(['kv-raft', 'cli'])(
       'run %s, and contain no native code of the host',
-      async (target) => {
+      async (target, { signal }) => {
         const { code, stdout, stderr } = await runOnMacOs(
           `corral image build ${target} --no-pull --no-latest`,
+          { signal },
         );
 
         expect(code, stderr).toBe(0);

@@ -28,6 +28,8 @@ describe.skipIf(imitationSkipReason !== undefined)('the imitation of macOS', () 
     ['runs without root', 'process.getuid()', '501'],
     ['has no /proc', "fs.readFileSync('/proc/self/stat')", 'ENOENT'],
     ['has no cgroups', "(await import('node:fs/promises')).readdir('/sys/fs/cgroup')", 'ENOENT'],
+    // In a new PID namespace, the number after Node's PID belongs to its first thread.
+    ['gives no PID to a thread', 'process.kill(process.pid + 1, 0)', 'ESRCH'],
     ['has no abstract sockets', "listen('\\0name')", 'EINVAL'],
     ['accepts a socket path of 103 bytes', "listen(os.homedir().padEnd(103, 'x'))", 'listening'],
     ['rejects a socket path of 104 bytes', "listen(os.homedir().padEnd(104, 'x'))", 'EINVAL'],
