@@ -15,6 +15,7 @@ const pathFunctions =
 // argv0 is the wrapper that loads this file. Children need it too, even with an empty environment.
 if (process.argv0.startsWith('/')) process.execPath = process.argv0;
 
+// A test must fake the platform with a spy, because restoring only its value would remove this getter.
 Object.defineProperty(process, 'platform', {
   get: () => (isCalledByOwnCode() ? 'darwin' : 'linux'),
 });

@@ -13,12 +13,11 @@ import { chooseRuntime } from '../../src/nodes/choose-runtime.js';
 import { singleMemberConfig, testPlan } from '../support/plan.js';
 import { createTempDir } from '../support/temp-dir.js';
 
-const { platform } = process;
-beforeEach(() => void Object.defineProperty(process, 'platform', { value: 'darwin' }));
-afterEach(() => {
-  Object.defineProperty(process, 'platform', { value: platform });
-  vi.unstubAllEnvs();
+beforeEach(() => {
+  const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('darwin');
+  return () => platform.mockRestore();
 });
+afterEach(() => void vi.unstubAllEnvs());
 
 const withoutDocker = () => ({ DOCKER_HOST: `unix://${createTempDir()}/docker.sock` });
 

@@ -1,6 +1,6 @@
 // Tests that a locked cluster number and its discovery port are unavailable to other Corral home
 // directories, even while no part of the cluster is listening.
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';
 import { ClusterState } from '../../../src/model/state/cluster-state.js';
 import { lockClusterNumber } from '../../../src/nodes/process/number-lock.js';
@@ -80,9 +80,8 @@ it('reuses a released cluster number, but not one that a daemon has locked', asy
 
 it('chooses a cluster number on macOS too, so that a plan can be shown', async () => {
   const home = createTempDir();
-  const { platform } = process;
-  onTestFinished(() => void Object.defineProperty(process, 'platform', { value: platform }));
-  Object.defineProperty(process, 'platform', { value: 'darwin' });
+  const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('darwin');
+  onTestFinished(() => platform.mockRestore());
   const { number } = await chooseNumber(home);
 
   // Numbers are not locked on macOS, so the same one is chosen again.
