@@ -50,8 +50,9 @@ describe.skipIf(baseImageSkipReason)('the dev container', () => {
       // Unnamed volumes are removed with the container.
       ...config.mounts.map((mount) => `--mount=${mount.replace(/source=[^,]*,/, '')}`),
     ];
-    // The container ends by itself if this test is killed.
-    await docker('run', '--detach', '--rm', ...flags, image, 'sleep', '900');
+    // The container stops by itself if this test is killed. With `--rm`, Docker 20.10 sometimes removes it
+    // during a restart.
+    await docker('run', '--detach', ...flags, image, 'sleep', '900');
     await docker('exec', container, 'mkdir', 'tools');
     for (const path of ['.devcontainer', 'dist', 'docker', 'package.json', 'tools/engine.sh'])
       await docker('cp', join(repoRoot, path), `${container}:${workspace}/${path}`);
