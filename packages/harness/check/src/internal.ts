@@ -11,11 +11,10 @@ export { SetWorkload } from './workload/set-workload.js';
 export type { WaitOptions } from './cluster-waiter.js';
 export {
   checkMethodArguments,
-  forgetPrintedWarnings,
   formatArgument,
-  warnOfIgnored,
+  unusedArgumentError,
   withArgumentCheck,
-} from './arguments/ignored-arguments.js';
+} from './arguments/unused-arguments.js';
 export { isNodeRef, toNodeName, toNodeNames } from './arguments/node-arguments.js';
 export type { NodeRef, NodeRefs } from './arguments/node-arguments.js';
-export type { MethodRules, OptionKeys } from './arguments/ignored-arguments.js';
+export type { MethodRules, OptionKeys } from './arguments/unused-arguments.js';

@@ -1,7 +1,7 @@
 // Converts the nodes that callers pass to the library into strings. Whatever one function returns as a node,
 // such as a name, a status or a plan, the other functions accept.
 import { ClusterError } from '@corral/kit';
-import { formatArgument } from './ignored-arguments.js';
+import { formatArgument } from './unused-arguments.js';
 
 /**
  * A node's name, or an object that has the name, such as the result of `waitFor.leader()`. Most functions also

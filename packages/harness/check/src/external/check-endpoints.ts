@@ -13,7 +13,7 @@ import { planReplay } from '../engine/runner.js';
 import { toRole } from '../engine/schedule.js';
 import { defaultWorkloads } from '../check/workloads.js';
 import type { WorkloadName } from '../check/workloads.js';
-import { withArgumentCheck } from '../arguments/ignored-arguments.js';
+import { withArgumentCheck } from '../arguments/unused-arguments.js';
 import { validateCommand } from './validate-command.js';
 import type { ClusterInfo } from './resolve-cluster.js';
 import type { CommandOptions } from './command.js';

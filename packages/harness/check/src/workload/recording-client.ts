@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Action, History, Outcome, TimelineEvent } from '@corral/history-checker';
 import { ClusterError, PollTimeoutError, poll, systemClock } from '@corral/kit';
-import { checkMethodArguments } from '../arguments/ignored-arguments.js';
+import { checkMethodArguments } from '../arguments/unused-arguments.js';
 import { toNodeName } from '../arguments/node-arguments.js';
 import type { NodeRef } from '../arguments/node-arguments.js';
 import type { StoreClient } from '../store/store-api.js';

@@ -1,5 +1,5 @@
-// Lists the arguments and options that each method of the library accepts, so that the method can warn when a
-// caller passes something that it ignores.
+// Lists the arguments and options that each method of the library accepts, so that the method can reject
+// anything that would have no effect.
 import { isLinkKind, isNodeKind } from '@corral/check/faults';
 import type { WorkloadOptions } from '@corral/check';
 import { isClusterKind, listParameters } from '@corral/check/internal/faults';
@@ -233,7 +233,7 @@ export const fleetRules: MethodRules<Fleet> = {
 
 /**
  * Returns the keys that a fault of this kind may have, or `true` to skip the check. An unknown kind, and a
- * `unit` or `published` that does not fit the kind, need no warning, because `parseFault` rejects them.
+ * `unit` or `published` that does not fit the kind, need no rule, because `parseFault` rejects them.
  */
 function listFaultKeys({ kind }: FaultRequest): true | Readonly<Record<string, true>> {
   if (isClusterKind(kind)) return { kind: true };

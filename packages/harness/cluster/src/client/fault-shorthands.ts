@@ -237,7 +237,7 @@ export abstract class FaultShorthands {
   }
 
   /**
-   * Calls `inject` with only the options that it knows. It would warn that it ignores the shorthand's other
+   * Calls `inject` with only the options that it knows. It would reject the shorthand's other
    * options.
    */
   #injectWith(spec: FaultSpec, { forMs, onReach }: FaultOptions): Promise<FaultRecord | undefined> {

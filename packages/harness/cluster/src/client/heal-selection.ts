@@ -1,15 +1,8 @@
 // Reads the argument of `Cluster.heal`. An argument that names nothing is an error, because healing
-// everything instead would let a test pass without the faults that it meant to keep. The exception is an
-// undefined target: released programs pass it to heal everything, so it only causes a warning.
+// everything instead would let a test pass without the faults that it meant to keep.
 import type { FaultRecord } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
-import {
-  formatArgument,
-  isNodeRef,
-  toNodeName,
-  toNodeNames,
-  warnOfIgnored,
-} from '@corral/check/internal';
+import { formatArgument, isNodeRef, toNodeName, toNodeNames } from '@corral/check/internal';
 import type { NodeRef, NodeRefs } from '@corral/check/internal';
 import { ClusterError } from '@corral/kit';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
@@ -39,7 +32,6 @@ export async function resolveHealTargets(
   selector: unknown,
   context: HealContext,
 ): Promise<readonly HealTarget[]> {
-  if (selector === undefined) return [selectAllWithWarning(selector)];
   const selectors: readonly unknown[] = Array.isArray(selector) ? selector : [selector];
   const targets = await Promise.all(selectors.map((item) => toTarget(item, context)));
   if (targets.some(({ id, node }) => id === undefined && node === undefined)) return [{}];
@@ -76,32 +68,16 @@ function parseObjectSelector(selector: unknown): HealTarget {
   if (Object.prototype.toString.call(selector) !== '[object Object]')
     throw createSelectorError(selector);
   const fields = selector as Readonly<Record<string, unknown>>;
-  const { id, node, spec } = fields;
-  const keys = Object.keys(fields);
+  const { id, node } = fields;
   if (id === undefined && node === undefined) {
     if (isNodeRef(selector)) return { node: toNodeName(selector) };
-    if (keys.length === 0) return {};
-    if (keys.every((key) => key === 'id' || key === 'node')) return selectAllWithWarning(selector);
+    if (Object.keys(fields).length === 0) return {};
   }
+  if (Number.isSafeInteger(id) && node === undefined) return { id: Number(id) };
   const nodes: readonly unknown[] = [node].flat();
-  const target = Number.isSafeInteger(id)
-    ? { id: Number(id) }
-    : id === undefined &&
-      nodes.length > 0 &&
-      nodes.every(isNodeRef) && { node: toNodeNames(nodes).join(',') };
-  if (target === false) throw createSelectorError(selector);
-  const isFaultRecord = spec !== undefined;
-  const ignored = keys.filter((key) => !(key in target) && fields[key] !== undefined);
-  for (const key of isFaultRecord ? [] : ignored)
-    warnOfIgnored('cluster.heal()', `the option "${key}": it takes either "id" or "node"`);
-  return target;
-}
-
-/** Selects all faults, with a warning, because the caller may have meant a single fault, as in `heal(fault?.id)`. */
-function selectAllWithWarning(selector: unknown): HealTarget {
-  const what = `${formatArgument(selector)}, which names no fault, and heals all faults; if you mean that, call heal() without an argument`;
-  warnOfIgnored('cluster.heal()', what);
-  return {};
+  if (id === undefined && nodes.length > 0 && nodes.every(isNodeRef))
+    return { node: toNodeNames(nodes).join(',') };
+  throw createSelectorError(selector);
 }
 
 function createSelectorError(selector: unknown): ClusterError {

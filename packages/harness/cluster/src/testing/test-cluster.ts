@@ -1,6 +1,6 @@
 // Boots the cluster of a test, with the runtime that the environment selects.
 import { randomBytes } from 'node:crypto';
-import { warnOfIgnored } from '@corral/check/internal';
+import { unusedArgumentError } from '@corral/check/internal';
 import { appendToError } from '@corral/check/internal/vitest';
 import { Cluster } from '../client/cluster.js';
 import { removeAbandonedClusters } from '../client/garbage-collection.js';
@@ -29,7 +29,10 @@ export async function bootTestCluster(
   environment: Environment,
 ): Promise<Cluster> {
   if ('name' in testSpec)
-    warnOfIgnored('the cluster fixture', 'the option "spec.name": it chooses a random name');
+    throw unusedArgumentError(
+      'the cluster fixture',
+      'the option "spec.name": it chooses a random name',
+    );
   const keepOnFailure = shouldKeepOnFailure(environment);
   const name = `test-${randomBytes(4).toString('hex')}`;
   const resolved = await resolvePartialSpec('fixture', { ...testSpec, name }, environment);

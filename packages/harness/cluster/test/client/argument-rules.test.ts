@@ -1,7 +1,8 @@
-// Tests that the library warns of the options and arguments that it ignores, and of no others.
+// Tests that the library rejects the options and arguments that would have no effect, and no others.
 import { checkEndpoints } from '@corral/check/check';
 import { linksBetween } from '@corral/check';
 import { runSequence } from '@corral/check/internal/check';
+import { errorMessage } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { runCheck } from '../../src/client/check/run.js';
 import { Cluster } from '../../src/client/cluster.js';
@@ -33,53 +34,46 @@ it.for([
   ['workload', [{ leaseTtlSeconds: 2 }], `the option "leaseTtlSeconds": it needs keys: 'lock'`],
   ['workload', [{ probeTimeoutMs: 2 }], 'the option "probeTimeoutMs": it needs "through"'],
   ['replaceOutdatedDaemon', [{}], 'argument 1: it must be a function'],
-] as const)('cluster.%s(...%j) succeeds with a warning', async ([method, args, warning]) => {
-  const { cluster, warnings } = await createMemoryCluster();
+] as const)('cluster.%s(...%j) is rejected before it acts', async ([method, args, reason]) => {
+  const { cluster, faults } = await createMemoryCluster();
 
-  await callUnchecked(cluster, method, ...args);
+  await expect(callUnchecked(cluster, method, ...args)).rejects.toMatchObject({
+    code: 'E_CONFIG',
+    message: expect.stringContaining(`cluster.${method}() does not accept ${reason}`) as unknown,
+  });
 
-  expect(warnings).toEqual([
-    expect.stringContaining(`corral: warning: cluster.${method}() ignores ${warning}`),
-  ]);
-});
-
-it('warns only once of a repeated mistake, and still injects the fault', async () => {
-  const { cluster, warnings, states } = await createMemoryCluster();
-
-  for (const node of ['n1', 'n2']) await callUnchecked(cluster, 'kill', node, { duration: 1 });
-
-  expect(warnings).toHaveLength(1);
-  expect(states()).toBe('killed killed running running');
+  expect(faults.list()).toEqual([]);
 });
 
 it('also checks waits, clients, commands, specs and checks', async () => {
-  const { cluster, home, warnings } = await createMemoryCluster();
+  const { cluster, home } = await createMemoryCluster();
   const invalidSpec = { config: `${home}/missing.yaml` };
 
-  await callUnchecked(cluster.waitFor, 'healthy', { timeout: 5 });
-  await callUnchecked(cluster.recordingClient(), 'via', 'n1', { timeout: 5, timeoutMs: 5 });
-  // These calls fail before they reach a node, but after their arguments were checked.
-  await Promise.allSettled([
+  const calls = [
+    callUnchecked(cluster.waitFor, 'healthy', { timeout: 5 }),
+    callUnchecked(cluster.recordingClient(), 'via', 'n1', { timeout: 5, timeoutMs: 5 }),
     callUnchecked(cluster.fleet(), 'waitFor', 'a', 'no state', { whithin: 1 }),
     callUnchecked(cluster, 'exec', 'n9', 'true', { timeout: 5 }),
-    callUnchecked(Cluster, 'up', { home, central: 1, spec: { ...invalidSpec, worker: 1 } }),
+    callUnchecked(Cluster, 'up', { home, central: 1, spec: invalidSpec }),
+    callUnchecked(Cluster, 'up', { home, spec: { ...invalidSpec, worker: 1 } }),
     callUnchecked({ bootTestCluster }, 'bootTestCluster', { ...invalidSpec, name: 'a' }, {}),
     callUnchecked({ runCheck }, 'runCheck', cluster, { time: 1 }),
     callUnchecked({ checkEndpoints }, 'checkEndpoints', {}, { faults: ['kill'] }),
     callUnchecked({ runSequence }, 'runSequence', {}, {}, {}, { attempt: 1 }),
-  ]);
+  ];
+  const messages = await Promise.all(calls.map((call) => call.then(String, errorMessage)));
 
-  expect(warnings.map((text) => text.split(': ')[2])).toEqual([
-    'waitFor.healthy() ignores the option "timeout"',
-    'client.via() ignores the option "timeout"',
-    'fleet.waitFor() ignores the option "whithin"',
-    'cluster.exec() ignores the option "timeout"',
-    'Cluster.up() ignores the option "central"',
-    'Cluster.up() ignores the option "spec.worker"',
-    'the cluster fixture ignores the option "spec.name"',
-    'runCheck() ignores the option "time"',
-    'checkEndpoints() ignores the option "faults"',
-    'runSequence() ignores the option "attempt"',
+  expect(messages.map((text) => text.split(': ')[0])).toEqual([
+    'waitFor.healthy() does not accept the option "timeout"',
+    'client.via() does not accept the option "timeout"',
+    'fleet.waitFor() does not accept the option "whithin"',
+    'cluster.exec() does not accept the option "timeout"',
+    'Cluster.up() does not accept the option "central"',
+    'Cluster.up() does not accept the option "spec.worker"',
+    'the cluster fixture does not accept the option "spec.name"',
+    'runCheck() does not accept the option "time"',
+    'checkEndpoints() does not accept the option "faults"',
+    'runSequence() does not accept the option "attempt"',
   ]);
 });
 
@@ -88,16 +82,15 @@ it.for([
   ['workload', { read: service.read }, 'add'],
   ['inject', { kind: 'kil', node: 'n1' }, '"kind" must be'],
 ] as const)('leaves the error of %s(%j) to the method', async ([method, argument, message]) => {
-  const { cluster, warnings } = await createMemoryCluster();
+  const { cluster } = await createMemoryCluster();
 
   await expect(callUnchecked(cluster, method, argument)).rejects.toThrow(message);
-
-  expect(warnings).toEqual([]);
 });
 
-it('does not warn of options that apply, or that are undefined', async () => {
-  const { cluster, warnings } = await createMemoryCluster();
+it('accepts options that apply, or that are undefined', async () => {
+  const { cluster, faults } = await createMemoryCluster();
 
+  // The waits may time out, but a rejected option would throw before they return a promise.
   await cluster.waitFor.leader({ not: 'n1', within: 1 }).catch(() => undefined);
   await cluster.waitFor.converged({ api: 'v2', within: 1 }).catch(() => undefined);
   await cluster.inject({ kind: 'reset', links }, { forMs: 0 });
@@ -109,7 +102,7 @@ it('does not warn of options that apply, or that are undefined', async () => {
   cluster.workload(service);
   await cluster.inject({ kind: 'cut', links }, { forMs: 5 });
 
-  expect(warnings).toEqual([]);
+  expect(faults.list().map(({ spec }) => spec.kind)).toEqual(['clock', 'pause', 'cut']);
 });
 
 const options = { forMs: 1_000 };

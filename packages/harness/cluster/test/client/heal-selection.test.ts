@@ -70,20 +70,10 @@ it.for([[[]], [[{}]], [['all']], [[[1, 'all']]]])(
 );
 
 it.for([
-  [undefined],
-  [{ id: undefined }],
-  [{ node: undefined }],
-  [{ id: undefined, node: undefined }],
-])('heals all faults for the released argument %o, but warns', async ([selector]) => {
-  const { cluster, listIds, warnings } = await createFixture();
-
-  await callUnchecked(cluster, 'heal', selector);
-
-  expect(listIds()).toEqual([]);
-  expect(warnings).toEqual([expect.stringContaining('names no fault, and heals all faults')]);
-});
-
-it.for([
+  [undefined, 'cannot heal undefined: expected a fault'],
+  [{ id: undefined }, 'cannot heal { id: undefined }'],
+  [{ node: undefined }, 'cannot heal { node: undefined }'],
+  [{ id: 1, node: 'n1' }, "cannot heal { id: 1, node: 'n1' }"],
   [null, 'cannot heal null: expected a fault'],
   [true, 'cannot heal true'],
   [NaN, 'cannot heal NaN'],
@@ -145,23 +135,6 @@ it('accepts the ID of a fault that another program has injected', async () => {
   await cluster.heal(5);
 
   expect(listIds()).toEqual([1, 2, 3, 4]);
-});
-
-it('heals only the items of a list when it is the callback of `map`', async () => {
-  const { cluster, listIds } = await createFixture();
-
-  await Promise.all([1, 3].map(cluster.heal.bind(cluster)));
-
-  expect(listIds()).toEqual([2, 4]);
-});
-
-it('prefers the ID to a node beside it, and warns of that', async () => {
-  const { cluster, listIds, warnings } = await createFixture();
-
-  await cluster.heal({ id: 1, node: 'n1,n2' });
-
-  expect(listIds()).toEqual([2, 3, 4]);
-  expect(warnings).toEqual([expect.stringContaining('heal() ignores the option "node"')]);
 });
 
 it('heals the other nodes of a list before it reports one that does not start', async () => {

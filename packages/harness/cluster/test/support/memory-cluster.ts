@@ -1,6 +1,5 @@
 // A `Cluster` whose daemon is a controller on the in-memory runtime, and whose leader is n2.
 import { mkdirSync } from 'node:fs';
-import { forgetPrintedWarnings } from '@corral/check/internal';
 import { onTestFinished, vi } from 'vitest';
 import { Cluster } from '../../src/client/cluster.js';
 import { DaemonClient } from '../../src/client/daemon-client.js';
@@ -44,7 +43,6 @@ export async function createMemoryCluster(overrides: Partial<ClusterPlan> = {}) 
     const json = JSON.parse(JSON.stringify(params)) as Record<string, unknown>;
     return dispatchCall(handlers as CallHandlers, call, json, context);
   });
-  forgetPrintedWarnings();
   const warnings: string[] = [];
   vi.spyOn(process.stderr, 'write').mockImplementation((text) => warnings.push(String(text)) > 0);
   onTestFinished(() => void vi.restoreAllMocks());

@@ -2,7 +2,7 @@
 // cluster into one situation that random faults rarely reach, without giving up quorum. It then checks the
 // guarantee that is at risk in that situation.
 import { randomBytes } from 'node:crypto';
-import { withArgumentCheck } from '../../arguments/ignored-arguments.js';
+import { withArgumentCheck } from '../../arguments/unused-arguments.js';
 import type { ClusterView } from '../../cluster-view.js';
 import type { ClusterWaiter } from '../../cluster-waiter.js';
 import type { FaultSpec } from '../../faults.js';

@@ -1,13 +1,12 @@
-// Prints a warning when a library call gets an argument or an option that the library ignores. Test runners
-// do not check types, so such a mistake would otherwise go unnoticed. The check never throws, so the user's
-// program keeps running.
+// Rejects a library call that has an argument or an option without an effect. Test runners do not check
+// types, so a test could otherwise pass without the fault that its author meant to inject.
 import { inspect } from 'node:util';
-import { escapeControls, nearestName } from '@corral/kit';
+import { ClusterError, nearestName } from '@corral/kit';
 
 /**
  * The rule for checking one argument or option. `true` accepts any value, and `OptionKeys` describes an
  * object of options. A function looks at the value and returns one of these two rules, or a string that says
- * why the call ignores the value. `parent` is the object that has the option, or the call's arguments.
+ * why the value has no effect. `parent` is the object that has the option, or the call's arguments.
  */
 type Rule<Value, Parent> =
   | true
@@ -35,10 +34,8 @@ export type MethodRules<Target> = {
 type AnyFunction = (...args: never[]) => unknown;
 type AnyKeys = Readonly<Record<string, unknown>>;
 
-const printedWarnings = new Set<string>();
-
 /**
- * Wraps the methods of `target` so that they warn of ignored arguments. In a warning, `prefix` (such as
+ * Wraps the methods of `target` so that they reject arguments without an effect. In the error, `prefix` (such as
  * `cluster`) comes before the method's name.
  */
 export function checkMethodArguments<Target extends object>(
@@ -60,19 +57,8 @@ export function withArgumentCheck<Args extends readonly unknown[], Result>(
   return wrap(name, call, rules);
 }
 
-/**
- * Warns on stderr that `caller` ignores `what`. Prints each warning only once, because a test may repeat a
- * call many times.
- */
-export function warnOfIgnored(caller: string, what: string): void {
-  const text = `corral: warning: ${escapeControls(`${caller} ignores ${what}`)}\n`;
-  if (!printedWarnings.has(text)) process.stderr.write(text);
-  printedWarnings.add(text);
-}
-
-/** Resets the record of printed warnings, so that a test can see a warning that an earlier test also caused. */
-export function forgetPrintedWarnings(): void {
-  printedWarnings.clear();
+export function unusedArgumentError(caller: string, what: string): ClusterError {
+  return new ClusterError('E_CONFIG', `${caller} does not accept ${what}`);
 }
 
 export function formatArgument(value: unknown): string {
@@ -82,21 +68,21 @@ export function formatArgument(value: unknown): string {
 function wrap<Call extends AnyFunction>(name: string, call: Call, rules: readonly unknown[]): Call {
   return new Proxy(call, {
     apply(target, receiver, args: unknown[]): unknown {
-      const ignored = args.flatMap((value, i) => {
+      const [unused] = args.flatMap((value, i) => {
         const rule = rules[i] ?? `it takes ${rules.length === 0 ? 'none' : `only ${rules.length}`}`;
-        return listIgnored(value, rule, args, `argument ${i + 1}`, '');
+        return listUnused(value, rule, args, `argument ${i + 1}`, '');
       });
-      for (const what of ignored) warnOfIgnored(`${name}()`, what);
+      if (unused !== undefined) throw unusedArgumentError(`${name}()`, unused);
       return Reflect.apply(target, receiver, args);
     },
   });
 }
 
 /**
- * Checks `value` against `rule`, and returns a message for each ignored argument or option. `label` names the
+ * Checks `value` against `rule`, and returns a message for each unused argument or option. `label` names the
  * value in these messages. `path` is the prefix for the names of nested options, such as `spec.`.
  */
-function listIgnored(
+function listUnused(
   value: unknown,
   rule: unknown,
   parent: object,
@@ -117,6 +103,6 @@ function listIgnored(
     const nearest = nearestName(key, names);
     const optionRule =
       rules.get(key) ?? (nearest === undefined ? expected : `did you mean "${nearest}"?`);
-    return listIgnored(option, optionRule, value, `the option "${path}${key}"`, `${path}${key}.`);
+    return listUnused(option, optionRule, value, `the option "${path}${key}"`, `${path}${key}.`);
   });
 }
