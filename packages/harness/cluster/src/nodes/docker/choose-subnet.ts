@@ -93,6 +93,16 @@ export function chooseSubnet(spec: SubnetRequest, inputs: SubnetInputs): ChosenS
   const subnet = formatSubnet(best.range);
   if (best.hidden === undefined && isPrivate(best.range))
     return { number: best.number, subnet, warnings: [] };
+  if (spec.subnet === undefined && best.hidden !== undefined)
+    throw new ClusterError(
+      'E_FAILED',
+      `no private range is free for the cluster: the host's networks cover them all, such as ${describeNetwork(best.hidden)}`,
+      {
+        remedies: [
+          `use --subnet ${subnet} if you need no machine in that range, or name another range`,
+        ],
+      },
+    );
   const problem = best.hidden
     ? `overlaps ${describeNetwork(best.hidden)}`
     : 'is not a private range';

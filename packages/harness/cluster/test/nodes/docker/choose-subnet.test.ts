@@ -66,12 +66,16 @@ describe('the default subnet', () => {
     expect(chooseSubnet({ cloudConfigs: {} }, inputs).subnet).toBe(expected);
   });
 
-  it('is in the widest route, with a warning, if routes cover every private range', () => {
-    const { warnings } = choose({}, routes('10.212.0.0/15', '172.16.0.0/12', '192.168.0.0/16'));
+  it('is refused if routes cover every private range, and --subnet accepts the one that is suggested', () => {
+    const networks = routes('10.212.0.0/15', '172.16.0.0/12', '192.168.0.0/16');
 
-    expect(warnings[0]?.text).toContain(
-      `${subnet} overlaps the route to 172.16.0.0/12 through tun0`,
+    expect(() => choose({}, networks)).toThrow(
+      expect.objectContaining({
+        message: expect.stringContaining('the route to 172.16.0.0/12 through tun0') as unknown,
+        remedies: [expect.stringContaining(`--subnet ${subnet}`)],
+      }),
     );
+    expect(choose({ subnet }, networks).warnings[0]?.text).toContain(`${subnet} overlaps`);
   });
 
   it('does not share a number, and thus ports, with a cluster in another range', () => {
