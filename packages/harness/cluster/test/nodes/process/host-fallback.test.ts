@@ -203,12 +203,14 @@ describe("piped input of a command that sees the host's files", () => {
     expect(await pipe(line, '/etc/x\n')).toEqual(['/etc/x\n', 0]);
   });
 
-  it('is not checked on a terminal, and a warning says so', async () => {
+  it('cannot be checked on a terminal, so the shell does not start', async () => {
     const stdio = captureStdio(Object.assign(new PassThrough(), { isTTY: true }));
 
-    await run('sh', stdio);
-
-    expect(stdio.err()).toContain('what you type is not checked');
+    await expect(run('sh', stdio, () => expect.unreachable())).rejects.toMatchObject({
+      code: 'E_HOST_FILES',
+      remedies: expect.arrayContaining([expect.stringContaining('--host')]) as unknown,
+    });
+    expect(stdio.err()).toBe('');
   });
 
   it('reaches a shell before the input ends', async () => {

@@ -50,7 +50,7 @@ const harmlessPrograms = ['hostname', 'node'];
 
 /**
  * Warns on stderr that the command sees the host's files, and calls `run`. Throws ClusterError E_HOST_FILES
- * if the command names a path or program that the sandbox would have replaced.
+ * if the command names a path or program that the sandbox would have replaced, or is an interactive shell.
  */
 export async function runWithHostFiles(
   fallback: HostFallback,
@@ -69,8 +69,22 @@ export async function runWithHostFiles(
     isHostOnly ? [`./${basename(program)}`, ...args.slice(1)] : args,
   );
   if (error !== undefined) throw error;
+  const readsScript = isShell || readsScriptFromStdin(args);
+  const { stdin } = stdio;
+  if (readsScript && stdin !== undefined && 'isTTY' in stdin && stdin.isTTY === true)
+    throw interactiveShellError(fallback);
   stdio.stderr.write(`you see the host's files, not those of ${node}: ${reason}\n`);
-  return isShell || readsScriptFromStdin(args) ? runCheckingInput(guard, stdio, run) : run(stdio);
+  return readsScript ? runCheckingInput(guard, stdio, run) : run(stdio);
+}
+
+function interactiveShellError({ node, reason }: HostFallback): ClusterError {
+  const message = `in this shell, a path such as /var/lib/etcd2 would be the host's, not that of ${node}: ${reason}`;
+  return new ClusterError('E_HOST_FILES', message, {
+    remedies: [
+      "pass --host to corral exec or corral shell for a shell that sees the host's files",
+      'corral up OTHER-NAME --runtime docker  # boots container nodes',
+    ],
+  });
 }
 
 function isHostExecutable(program: string, { root, user }: HostFallback): boolean {
@@ -90,12 +104,6 @@ async function runCheckingInput(
 ): Promise<number> {
   const { stdin } = stdio;
   if (stdin === undefined) return run(stdio);
-  if ('isTTY' in stdin && stdin.isTTY === true) {
-    stdio.stderr.write(
-      "what you type is not checked: a path such as /var/lib/etcd2 is the host's\n",
-    );
-    return run(stdio);
-  }
   let error: ClusterError | undefined;
   let partialLine = Buffer.alloc(0);
   const forward = (lines: Buffer): void => {
