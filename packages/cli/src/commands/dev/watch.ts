@@ -1,7 +1,7 @@
 // Implements `corral dev --watch`, which deploys again after every change to the working tree, and
 // brings a node up to date when it returns.
 import { Coalescer, watchTree } from '@corral/cluster/dev';
-import { errorMessage, systemClock } from '@corral/kit';
+import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { reportError } from '../../render/error.js';
@@ -31,21 +31,33 @@ export async function watchUntilInterrupted(
     }
   };
   const coalescer = new Coalescer({ clock: systemClock, quietMs: debounceMs, run });
+  const failure = new AbortController();
   const watcher = watchTree(
     tree,
     () => {
       needsBuild = true;
       coalescer.poke();
     },
-    (error) => printErr(context, `warning: some changes will be missed: ${errorMessage(error)}\n`),
+    (error) => failure.abort(error),
   );
   await watcher.ready;
   if (flags.quiet !== true) printErr(context, `watching ${tree}; press Ctrl-C to stop\n`);
-  const { signal } = context;
+  const signal = AbortSignal.any([context.signal, failure.signal]);
   while (!signal.aborted) {
     coalescer.poke();
     await systemClock.sleep(catchUpIntervalMs, { signal }).catch(() => undefined);
   }
   watcher.close();
   await coalescer.close();
+  // The nodes would keep outdated code after a change that the watcher has missed.
+  if (failure.signal.aborted)
+    throw new ClusterError(
+      'E_FAILED',
+      `cannot watch ${tree}: ${errorMessage(failure.signal.reason)}`,
+      {
+        remedies: [
+          'raise fs.inotify.max_user_watches if that is the limit, or deploy without --watch',
+        ],
+      },
+    );
 }
