@@ -126,17 +126,13 @@ describeEachRuntime('cloud-configs on the %s runtime', (runtime) => {
     .extend('spec', ({ central }): TestSpec => ({ ...singleNodeSpec, cloudConfigs: { central } }));
 
   editTest(
-    'keeps its config if an edit is invalid, and takes another one after a stop',
+    'refuses to restart or start if an edit is invalid, and takes another file after a stop',
     async ({ cluster, central }) => {
       const path = central.path ?? '';
       await expectWritable(cluster);
 
       writeFileSync(path, `${central.text}write_files: [\n`);
-      const { nodes } = await cluster.act('n1', 'restart');
-
-      expect(nodes[0]?.warnings?.join()).toMatch(
-        /a\.yaml:\d+:\d+ .*n1 keeps its previous cloud-config/,
-      );
+      await expect(cluster.act('n1', 'restart')).rejects.toThrow(/a\.yaml:\d+:\d+ /);
       await expectReplicated(cluster, '/a', 'b');
 
       const otherConfig = writeCloudConfig(

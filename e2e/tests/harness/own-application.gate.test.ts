@@ -92,10 +92,12 @@ describeEachRuntime('a published port of %s nodes', { timeout: 300_000 }, (runti
     await publish();
     expect(await request(port)).toBeTypeOf('number');
 
-    await cluster.stop();
+    await cluster.act('n1', 'stop');
     const intruder = await occupyPort(port);
-    await cluster.start();
-    expect(await corral(cluster, 'status')).toContain(`localhost:${port} -> n1:2380  (${problem}`);
+    await cluster.act('n1', 'start');
+    await expect
+      .poll(() => corral(cluster, 'status'), pollOptions)
+      .toContain(`localhost:${port} -> n1:2380  (${problem}`);
     intruder.server.close();
     await expect.poll(() => request(port), pollOptions).toBeTypeOf('number');
   });

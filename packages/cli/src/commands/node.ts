@@ -124,7 +124,6 @@ export async function runAdd(flags: AddFlags, context: Context): Promise<void> {
   const user = readRootCredentials(flags, context);
   const cluster = await openRunningCluster(flags, context);
   const progress = createProgress(flags, context, 'corral node add');
-  for (const text of cluster.outsideEtcdWarnings) progress.on({ kind: 'warning', text });
   const cleanupMessage = 'The new node is removed';
   const hint: Hint = `cleanup continues in the background; to check on it: corral node ls${nameFlag(cluster.name)}`;
   context.onLeave({ undoing: cleanupMessage, hint });

@@ -1,4 +1,7 @@
-// Tests that a running cluster's daemon knows the host ports of the stopped clusters in its home.
+// Tests the host ports of a stopped cluster, which other clusters avoid and other programs may take.
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { Cluster } from '@corral/cluster';
 import { expect, it, onTestFinished } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
@@ -20,4 +23,23 @@ it('does not publish on the port of a stopped cluster', { timeout: 120_000 }, as
 
   expect(readPlan().publishedPorts?.[0]?.hostPort).toBeGreaterThan(port);
   await corral('start', 'stopped');
+});
+
+it('does not start while another program has a fixed host port', { timeout: 120_000 }, async () => {
+  const home = createTempHome(onTestFinished);
+  const corral = (...args: readonly string[]) => runInProcess(args, { home });
+  onTestFinished(async () => void (await corral('down', '--all')));
+  await using server = createServer();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  await corral('up', 'a', '--central=1', '--workers=0', `--publish=n1=${port}:80`);
+  await corral('stop', 'a');
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+
+  const { code, stderr } = await corral('start', 'a');
+
+  expect([code, stderr]).toEqual([5, expect.stringContaining(`port ${port}: it is in use`)]);
+  expect(stderr).not.toContain('another host port');
+  expect(await Cluster.attach(home, 'a').isRunning()).toBe(false);
 });

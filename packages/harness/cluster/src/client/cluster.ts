@@ -46,7 +46,7 @@ import type { ExportDataOptions, ExportedData } from './export/data.js';
 import { openAccess, createProviderFromState } from '../nodes/choose-runtime.js';
 import { createLazyAccess } from '../nodes/access/lazy-access.js';
 import { runOnHost } from '../nodes/access/run-on-host.js';
-import { requireLocalPorts } from '../nodes/host/local-port.js';
+import { requireLocalPorts, requireStoredPorts } from '../nodes/host/local-port.js';
 import { requireEtcd } from '../nodes/host/real-etcd.js';
 import { getStoreAdapter } from '../model/store-adapters/adapters.js';
 import { readStoreContents } from '../model/store-adapters/contents.js';
@@ -106,7 +106,7 @@ import {
 } from '../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
 import { canUseQuickFailover } from '../model/store-settings/failover-setting.js';
-import { keptAddressWarnings } from '../model/store-settings/outside-etcd.js';
+import { keptAddressWarnings, rejectKeptAddresses } from '../model/store-settings/outside-etcd.js';
 import type {
   AddNodeOptions,
   PartialSpec,
@@ -303,7 +303,7 @@ export class Cluster extends FaultShorthands {
     onProgress: (progress: Progress) => void = () => undefined,
     signal?: AbortSignal,
   ): Promise<void> {
-    for (const text of this.outsideEtcdWarnings) onProgress({ kind: 'warning', text });
+    rejectKeptAddresses(this.plan);
     await this.replaceOutdatedDaemon(onProgress);
     await this.#start(onProgress, signal).catch((error: unknown) => {
       throw explainFullDisk(error, this.folder);
@@ -356,6 +356,7 @@ export class Cluster extends FaultShorthands {
     await this.#provider.sweep(this.#state, { remove: false });
     requireUnclaimedAddresses(this.#state);
     await requireLocalPorts(this.plan.ports);
+    await requireStoredPorts(this.plan.publish?.flatMap(({ hostPort }) => hostPort ?? []) ?? []);
     await startDaemon(this.#state, 'start');
     await this.#daemon.boot(onProgress, signal, true);
   }
@@ -623,6 +624,7 @@ export class Cluster extends FaultShorthands {
    */
   async addNode(role: Role, options: AddNodeOptions = {}): Promise<string> {
     const { signal, user, cloudConfig, ignoreUnknown = false, onProgress: onEvent } = options;
+    rejectKeptAddresses(this.plan);
     const nodeCountBefore = this.plan.nodes.length;
     try {
       if (cloudConfig === undefined) {

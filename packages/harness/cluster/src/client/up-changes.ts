@@ -18,7 +18,7 @@ import type { UpOptions } from '../model/planner/up-options.js';
 import { ClusterState } from '../model/state/cluster-state.js';
 import { explainFullDisk } from '../model/status/disk-check.js';
 import { adaptToStoppedCluster } from '../model/status/stopped-remedies.js';
-import { keptAddressWarnings } from '../model/store-settings/outside-etcd.js';
+import { rejectKeptAddresses } from '../model/store-settings/outside-etcd.js';
 import {
   findChangedSettings,
   settingsWithOwnFlag,
@@ -203,6 +203,7 @@ function planStart(
   const { plan: newPlan, warnings } = withCloudConfigs(plan, spec);
   requireEtcd(newPlan);
   requireMounts(newPlan);
+  rejectKeptAddresses(newPlan);
   const start: Step = {
     // Pass `true` (running) to also list the differences that a running cluster would reject, because the
     // start applies them.
@@ -217,14 +218,7 @@ function planStart(
       return cluster.start(onProgress, signal);
     },
   };
-  // Omit the warnings about addresses of an outside etcd, because `cluster.start` prints them itself.
-  const startWarnings = keptAddressWarnings(newPlan);
-  return {
-    was: 'stopped',
-    steps: [start],
-    resources: newPlan,
-    warnings: warnings.filter((text) => !startWarnings.includes(text)),
-  };
+  return { was: 'stopped', steps: [start], resources: newPlan, warnings };
 }
 
 async function planRollout(

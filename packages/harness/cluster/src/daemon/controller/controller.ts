@@ -86,16 +86,13 @@ export class Controller implements ControllerParts {
     await this.nodes.publisher.publish();
     await this.upgrades.revertUnverified(this.nodes.list());
     for (const { name } of this.nodes.plan.nodes) {
-      await this.lifecycle.refreshPlan(name);
+      await this.lifecycle.refreshPlan(name, { rejectsInvalid: true });
       for (const text of this.nodes.warnings.get(name) ?? []) emit({ kind: 'warning', text });
     }
     const total = await this.nodes.watchDisks(signal, (bootSignal) =>
       bootCluster({ ...this.lifecycle.bootContext(bootSignal), steps, emit }),
     );
     this.nodes.timings = { total, steps };
-    // Only warn if another program took a published port while the cluster was stopped. Failing the boot
-    // would keep the user from reaching the cluster's data.
-    for (const text of this.nodes.publisher.listWarnings()) emit({ kind: 'warning', text });
     await this.changes.updateInspectors();
     this.nodes.collector.startRecoveryPeriod();
     if (this.options.hasBooted === true) await this.#reportDamage(emit);

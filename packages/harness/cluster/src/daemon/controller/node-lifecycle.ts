@@ -18,6 +18,7 @@ import type {
   NodeHandle,
 } from '../../model/runtime/runtime.js';
 import { reloadNodeConfig } from '../../model/planner/reload.js';
+import type { ReloadedNode } from '../../model/planner/reload.js';
 import { isCentral, withoutProblems } from '../../model/status/status.js';
 import { cleanStop } from '../../model/runtime/runtime.js';
 import { stopWithProgress } from '../../model/runtime/stop-node.js';
@@ -75,9 +76,12 @@ export class NodeLifecycle {
 
   /**
    * Starts, stops, restarts or reboots a node. This ends a fault that keeps the node down, but not
-   * faults on its disk, clock or links. Throws ClusterError.
+   * faults on its disk, clock or links. Throws ClusterError, and does so before it acts if the node would
+   * not get its edited cloud-config.
    */
   async act(name: string, action: NodeAction, warn?: Warn): Promise<void> {
+    if (action === 'restart' || (action === 'start' && (await this.#isDown(name))))
+      await this.#reloadConfig(name, true);
     const run = (): Promise<void> => this.runAction(name, action, { warn });
     if (action === 'stop') await run();
     else if (await this.startUnlessRemoved(name, run))
@@ -194,21 +198,34 @@ export class NodeLifecycle {
    * Updates the plan of a node that is down, so that it boots with the cluster's current members
    * and, unless it is being healed, the current contents of its cloud-config. See `reloadNodeConfig`.
    */
-  async refreshPlan(name: string, { isHealing = false }: NodeStartOptions = {}): Promise<void> {
-    const shared = await loadValidators(this.#nodes.getHandle(name).devDir, ['coreos-cloudinit']);
-    const { state } = await this.#nodes.getHandle(name).inspect({ units: false });
-    if (state !== 'stopped' && state !== 'killed') return;
+  async refreshPlan(
+    name: string,
+    {
+      isHealing = false,
+      rejectsInvalid = false,
+    }: NodeStartOptions & { readonly rejectsInvalid?: boolean } = {},
+  ): Promise<void> {
+    if (!(await this.#isDown(name))) return;
+    const reloaded = isHealing ? undefined : await this.#reloadConfig(name, rejectsInvalid);
     const { plan, membership, warnings } = this.#nodes;
     const before = this.#nodes.getHandle(name).plan;
-    const reloaded = isHealing
-      ? undefined
-      : reloadNodeConfig(plan, before, { validators: { shared } });
     if (reloaded !== undefined) warnings.set(name, reloaded.warnings);
     const node = withCurrentMembers(plan, membership.current, reloaded?.node ?? before);
     if (node === before) return;
     this.#nodes.handles.set(name, this.#options.runtime.create(node));
     const nodes = this.#nodes.plan.nodes.map((other) => (other.name === name ? node : other));
     await this.#nodes.setPlan({ ...this.#nodes.plan, nodes });
+  }
+
+  async #isDown(name: string): Promise<boolean> {
+    const { state } = await this.#nodes.getHandle(name).inspect({ units: false });
+    return state === 'stopped' || state === 'killed';
+  }
+
+  async #reloadConfig(name: string, rejectsInvalid: boolean): Promise<ReloadedNode> {
+    const shared = await loadValidators(this.#nodes.getHandle(name).devDir, ['coreos-cloudinit']);
+    const options = { validators: { shared }, rejectsInvalid };
+    return reloadNodeConfig(this.#nodes.plan, this.#nodes.getHandle(name).plan, options);
   }
 
   bootContext(signal: AbortSignal): Omit<BootContext, 'steps' | 'emit'> {

@@ -139,14 +139,6 @@ export class PortPublisher implements PublishedRelays {
     return this.#entries.get(toKey(published))?.failure?.message;
   }
 
-  listWarnings(): readonly string[] {
-    return this.#ports.flatMap((published) => {
-      const problem = this.findProblem(published);
-      if (problem === undefined) return [];
-      return [`${problem}. It will forward to ${published.node}:${published.port} once it is free`];
-    });
-  }
-
   close(): Promise<void> {
     this.#isClosed = true;
     return this.refresh();

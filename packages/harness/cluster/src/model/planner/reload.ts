@@ -1,5 +1,6 @@
 // Applies a changed cloud-config at a node's next start, keeping its etcd data. If the new file
 // cannot be used, that is reported and the last valid version stays in effect.
+import { existsSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
 import { agentTtlWarnings } from './agent-ttl.js';
 import { checkCentralNodes } from './check-central-nodes.js';
@@ -45,11 +46,18 @@ export type ReloadedNode = { readonly node: NodePlan; readonly warnings: readonl
 /** Settings that an existing member must keep, or it would lose its data or its peers would not find it. */
 const identityVariables = ['ETCD_DATA_DIR', 'ETCD_WAL_DIR', 'ETCD_LISTEN_PEER_URLS'] as const;
 
-/** Returns the node with the current contents of its cloud-config file. */
+/**
+ * Returns the node with the current contents of its cloud-config file. If that file is gone, the node keeps
+ * its previous contents, so that its data stays reachable. An invalid file is treated likewise, unless
+ * `rejectsInvalid` is set: then this throws ClusterError E_CLOUD_CONFIG.
+ */
 export function reloadNodeConfig(
   plan: ClusterPlan,
   node: NodePlan,
-  { validators }: WithValidators = {},
+  {
+    validators,
+    rejectsInvalid = false,
+  }: WithValidators & { readonly rejectsInvalid?: boolean } = {},
 ): ReloadedNode {
   const { file, path, text } = node.cloudConfig;
   if (path === undefined) return { node, warnings: [] };
@@ -59,7 +67,7 @@ export function reloadNodeConfig(
       ? { node, warnings: [] }
       : withCloudConfig(plan, node, current, { validators });
   } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
+    if (!(error instanceof ClusterError) || (rejectsInvalid && existsSync(path))) throw error;
     const fallbackText = `${node.name} keeps its previous cloud-config until it is restarted with a valid one`;
     return { node, warnings: [`${error.message}; ${fallbackText}`] };
   }

@@ -8,6 +8,7 @@ import {
 } from '@corral/kit/internal';
 import type { LocalEtcd } from '@corral/kit/internal';
 import { isCentral } from '@corral/check/internal/cluster-view';
+import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { clusterNetwork, linkHostname } from '../plan/addresses.js';
 import { publicPortUrl } from '../plan/client-proxy-addresses.js';
@@ -68,6 +69,12 @@ export function keptAddressWarnings(plan: ClusterPlan): readonly string[] {
     ...keptBootstrapWarnings(plan, node),
   ]);
   return [...new Set(warnings)];
+}
+
+/** Throws ClusterError E_CONFIG if nodes would connect to an outside etcd that the user did not choose to keep. */
+export function rejectKeptAddresses(plan: ClusterPlan): void {
+  const problems = keptAddressWarnings(plan);
+  if (problems.length > 0) throw new ClusterError('E_CONFIG', problems.join('\n'));
 }
 
 /**

@@ -8,6 +8,7 @@ import {
   systemErrorCode,
   findWildcardConflict,
 } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
 import { advise } from '@corral/kit/internal';
 import { findListenerOwner } from './socket-owner.js';
 import type { SocketOwner } from './socket-owner.js';
@@ -25,6 +26,11 @@ export function bindPublishedPort(port: number): Promise<Listener> {
 /** Throws ClusterError E_PORT_TAKEN unless all the ports are free. */
 export async function requirePublishedPorts(ports: readonly number[]): Promise<void> {
   for (const port of ports) (await bindPublishedPort(port)).close();
+}
+
+/** Like `requirePublishedPorts`, for the ports of a stopped cluster, which no option can remove. */
+export async function requireStoredPorts(ports: readonly number[]): Promise<void> {
+  for (const port of ports) (await bind(port, storedPortError)).close();
 }
 
 /** Throws ClusterError E_PORT_TAKEN unless all the ports are free. */
@@ -63,6 +69,21 @@ export function localPortError(port: number, cause: unknown): ClusterError {
 }
 
 export function publishedPortError(port: number, cause: unknown): ClusterError {
+  return storedPortError(
+    port,
+    cause,
+    advise(
+      'use another host port with corral up --publish NODE=HOST_PORT:PORT',
+      'use another host port in the cluster file',
+    ),
+  );
+}
+
+function storedPortError(
+  port: number,
+  cause: unknown,
+  ...remedies: readonly Remedy[]
+): ClusterError {
   const summary = `cannot publish on localhost port ${port}`;
   if (systemErrorCode(cause) !== 'EADDRINUSE') {
     return new ClusterError('E_PORT_TAKEN', `${summary}: ${errorMessage(cause)}`, {
@@ -74,13 +95,7 @@ export function publishedPortError(port: number, cause: unknown): ClusterError {
   return new ClusterError('E_PORT_TAKEN', `${summary}: it is in use by ${ownerText}`, {
     cause,
     details: { port, pid: owner?.pid },
-    remedies: [
-      owner === undefined ? 'free the port' : `stop pid ${owner.pid}`,
-      advise(
-        'use another host port with corral up --publish NODE=HOST_PORT:PORT',
-        'use another host port in the cluster file',
-      ),
-    ],
+    remedies: [owner === undefined ? 'free the port' : `stop pid ${owner.pid}`, ...remedies],
   });
 }
 
