@@ -56,7 +56,7 @@ export async function watchUntilInterrupted(
       `cannot watch ${tree}: ${errorMessage(failure.signal.reason)}`,
       {
         remedies: [
-          'raise fs.inotify.max_user_watches if that is the limit, or deploy without --watch',
+          'use a higher fs.inotify.max_user_watches if that is the limit, or omit --watch',
         ],
       },
     );

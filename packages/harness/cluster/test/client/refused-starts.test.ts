@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readCloudConfig } from '../../src/model/plan/cloud-config.js';
+import { ClusterState } from '../../src/model/state/cluster-state.js';
 import { createMemoryCluster } from '../support/memory-cluster.js';
 import { testPlan } from '../support/plan.js';
 import { createTempDir } from '../support/temp-dir.js';
@@ -41,7 +42,9 @@ it('does not boot a stopped cluster after an invalid edit', async () => {
 
 it("does not start an older release's cluster, or add a node to it, while it names an outside etcd", async () => {
   const { plan } = planWithWorker('coreos:\n  fleet:\n    etcd_servers: http://etcd.test:2379\n');
-  const { cluster } = await createMemoryCluster({ ...plan, outsideEtcd: undefined });
+  const { cluster, home } = await createMemoryCluster(plan);
+  const { outsideEtcd: _mode, ...olderPlan } = plan;
+  new ClusterState(home, plan.name).writePlan(olderPlan);
   const error = {
     code: 'E_CONFIG',
     message: expect.stringContaining(

@@ -8,8 +8,8 @@ import {
   systemErrorCode,
   findWildcardConflict,
 } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
 import { advise } from '@corral/kit/internal';
+import type { Suggestion } from '@corral/kit/internal';
 import { findListenerOwner } from './socket-owner.js';
 import type { SocketOwner } from './socket-owner.js';
 
@@ -82,7 +82,7 @@ export function publishedPortError(port: number, cause: unknown): ClusterError {
 function storedPortError(
   port: number,
   cause: unknown,
-  ...remedies: readonly Remedy[]
+  ...remedies: readonly Suggestion[]
 ): ClusterError {
   const summary = `cannot publish on localhost port ${port}`;
   if (systemErrorCode(cause) !== 'EADDRINUSE') {
