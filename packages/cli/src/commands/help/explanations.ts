@@ -135,6 +135,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     meaning: 'Containers are required, but no Docker daemon is reachable.',
     causes: [
       'You ran corral up --runtime docker, or a command on a cluster with container nodes.',
+      'The daemon stopped, or closed the connection, during a request.',
       'Like the docker command, Corral tries only DOCKER_HOST or the selected context. If neither is set, it tries /var/run/docker.sock and the rootless socket, or on macOS the sockets of Docker Desktop, Colima and OrbStack. The message shows the result of each attempt.',
     ],
     remedies: [

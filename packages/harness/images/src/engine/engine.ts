@@ -1,7 +1,6 @@
 // Connects to the Docker daemon, checks that it responds and is usable, and translates its errors.
 // This is the only module that opens a connection, and it loads dockerode on demand.
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import type Docker from 'dockerode';
 import {
   ClusterError,
@@ -9,10 +8,7 @@ import {
   currentUserId,
   shellQuote,
   systemErrorCode,
-  unbracketHost,
 } from '@corral/kit';
-import { createHttpsAgent } from '@corral/kit/internal';
-import { readDockerCliFile } from './docker-cli-files.js';
 import { queryMinApiVersion, queryVersions } from './engine-version.js';
 import type { EngineVersions } from './engine-version.js';
 import { isLinuxHost, processRuntimeAdvice } from './host-system.js';
@@ -97,16 +93,16 @@ export function engineErrorMessage(error: unknown): string {
   );
 }
 
-async function connectTo({ address, settings }: EngineEndpoint): Promise<Engine> {
+async function connectTo(endpoint: EngineEndpoint): Promise<Engine> {
+  const { address, settings } = endpoint;
   // Check the socket first, to avoid loading dockerode when there is none.
   if (address.startsWith('unix://')) {
     accessSync(address.slice('unix://'.length), constants.R_OK | constants.W_OK);
   }
-  const { loadDockerode } = await import('./load-dockerode.js');
-  const DockerClient = loadDockerode();
+  const { createClientFactory } = await import('./client.js');
+  const factory = createClientFactory(endpoint);
   // Only the initial version check has a timeout. Later requests may take as long as they need.
-  const connection = connectionOptions(address, settings);
-  const probeClient = new DockerClient({ ...connection, timeout: connectTimeoutMs });
+  const probeClient = factory.createProbe(connectTimeoutMs);
   const versions = await queryVersions(probeClient);
   const { version, apiVersion, isPodman } = versions;
   checkMinVersion(address, versions);
@@ -115,9 +111,8 @@ async function connectTo({ address, settings }: EngineEndpoint): Promise<Engine>
   const requestedApiVersion = settings?.['DOCKER_API_VERSION'] ?? apiVersion;
   if (requestedApiVersion !== apiVersion)
     checkRequestedApiVersion(requestedApiVersion, versions, await queryMinApiVersion(probeClient));
-  const docker = new DockerClient({ ...connection, version: `v${requestedApiVersion}` });
   return {
-    docker,
+    docker: factory.createClient(requestedApiVersion),
     address,
     settings,
     version,
@@ -169,32 +164,6 @@ function checkRequestedApiVersion(
 function isLocalAddress(address: string): boolean {
   if (address.startsWith('unix:')) return true;
   return /^(127\.\d+\.\d+\.\d+|localhost|\[::1\])$/.test(new URL(address).hostname);
-}
-
-/**
- * Returns dockerode's options for connecting to `address`. Sets unused options to '', because dockerode fills
- * in missing ones from DOCKER_HOST.
- */
-function connectionOptions(address: string, settings: EngineSettings = {}): Docker.DockerOptions {
-  const defaults = { protocol: 'http', ca: '', cert: '', key: '', pathPrefix: '' } as const;
-  if (address.startsWith('unix://')) {
-    return { ...defaults, host: '', port: '', socketPath: address.slice('unix://'.length) };
-  }
-  const url = new URL(address.replace(/^tcp:/, 'http:'));
-  const verifiesTls = settings['DOCKER_TLS_VERIFY'] !== undefined;
-  const isTls = verifiesTls || settings['DOCKER_TLS'] !== undefined;
-  const port = url.port === '' ? (isTls ? 2376 : 2375) : Number(url.port);
-  const tcpOptions = { ...defaults, host: unbracketHost(url.hostname), port };
-  if (!isTls) return tcpOptions;
-  const certDir = settings['DOCKER_CERT_PATH'] ?? '';
-  const readPem = (name: string): string => {
-    const file = join(certDir, name);
-    return certDir !== '' && existsSync(file) ? readDockerCliFile(file) : '';
-  };
-  const tlsFiles = { ca: readPem('ca.pem'), cert: readPem('cert.pem'), key: readPem('key.pem') };
-  const agent = createHttpsAgent(verifiesTls ? { keepAlive: true } : { rejectUnauthorized: false });
-  const tlsOptions = { ...tlsFiles, agent };
-  return { ...tcpOptions, ...tlsOptions, protocol: 'https' };
 }
 
 function createConnectError(

@@ -1,5 +1,6 @@
 // Builds and filters the tar archives that the Docker API uses to copy files into and out of
 // containers. (POSIX pax, "ustar Interchange Format")
+import { finished } from 'node:stream';
 import { ClusterError } from '@corral/kit';
 import { extract, pack } from '@corral/images/tar';
 
@@ -25,7 +26,9 @@ export async function createTar(files: readonly ArchiveFile[]): Promise<Buffer> 
 
 export async function readSingleFile(archive: NodeJS.ReadableStream): Promise<string> {
   const chunks: Buffer[] = [];
-  for await (const entry of archive.pipe(extract())) {
+  const entries = extract();
+  finished(archive, (error) => error && entries.destroy(error));
+  for await (const entry of archive.pipe(entries)) {
     for await (const chunk of entry) chunks.push(chunk as Buffer);
   }
   return Buffer.concat(chunks).toString('utf8');

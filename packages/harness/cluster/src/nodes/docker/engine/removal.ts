@@ -41,7 +41,7 @@ export function toNodeError(node: string, action: string, error: unknown): Clust
 
 /** Whether the error code means that the Docker daemon is not running, or stopped during the request. */
 function isConnectionError(code: string | undefined): boolean {
-  return ['ECONNREFUSED', 'ECONNRESET', 'ENOENT', 'EPIPE'].includes(code ?? '');
+  return ['E_NO_DOCKER', 'ECONNREFUSED', 'ECONNRESET', 'ENOENT', 'EPIPE'].includes(code ?? '');
 }
 
 /** Removes a container, even if it is running. Does nothing if the container does not exist. */
