@@ -453,7 +453,7 @@ export class DockerNode implements NodeHandle {
     if (!info.State.Running) return undefined;
     const kill = async (): Promise<void> => {
       await this.#runIfPresent('killed', () => this.#container.kill({ signal: 'SIGKILL' }));
-      await this.#container.wait({ condition: 'not-running' }).catch(() => undefined);
+      await this.#runIfPresent('killed', () => this.#container.wait({ condition: 'not-running' }));
     };
     return this.stateCache.bypassDuring(() => handleDisks(kill));
   }
