@@ -1,4 +1,5 @@
 // Connects the CLI to the Node process: its streams, terminal, signals and exit code.
+import { once } from 'node:events';
 import { errorMessage, readRawArgs, systemErrorCode } from '@corral/kit';
 import { processWaits } from '@corral/kit/internal';
 import { stateHome } from './context/context.js';
@@ -84,7 +85,10 @@ async function main(): Promise<void> {
     abandonStalledWaits: () => processWaits.abandonStalled(),
   };
   processWaits.onNotice = (text) => printNotice(context, text);
-  const exitCode = await runCommand(readArgsOrExit(), context);
+  // Node exits when nothing is left to run, even if the command is still pending. That must not look like a success.
+  process.exitCode = 10;
+  const stalled = once(process, 'beforeExit');
+  const exitCode = await runCommand(readArgsOrExit(), context, stalled);
   // The command has finished. Abandon stalled waits, such as a call to an unresponsive daemon, so that they
   // do not keep the process alive.
   processWaits.onNotice = undefined;

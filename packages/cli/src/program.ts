@@ -26,7 +26,12 @@ import { addOverview } from './definitions/overview.js';
 import { wrapSshOptions } from './args/ssh-args.js';
 import { findSubcommand, normalizeArgs } from './args/normalize.js';
 
-export async function runCommand(rawArgs: readonly string[], context: Context): Promise<number> {
+/** Returns the exit code. If `stalled` resolves before the command has finished, the command fails as a bug. */
+export async function runCommand(
+  rawArgs: readonly string[],
+  context: Context,
+  stalled?: Promise<unknown>,
+): Promise<number> {
   let exitCode = 0;
   let commanderMessage = '';
   const { width } = context.terminal;
@@ -77,7 +82,8 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
     style = { format: output, verbose: verbose === true, helpTopic: path };
   });
   try {
-    await program.parseAsync([...args], { from: 'user' });
+    const run = program.parseAsync([...args], { from: 'user' });
+    await (stalled === undefined ? run : Promise.race([run, stalled.then(throwStallError)]));
     return exitCode;
   } catch (error) {
     const message = commanderMessage.trim().replace(/^error: /, '');
@@ -89,6 +95,10 @@ export async function runCommand(rawArgs: readonly string[], context: Context): 
       context,
     );
   }
+}
+
+function throwStallError(): never {
+  throw new Error('the command cannot finish: it waits for something that can no longer happen');
 }
 
 /** Finds the subcommand that `args` select. `path` is its full name, such as `check run`. */
