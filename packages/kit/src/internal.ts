@@ -54,6 +54,8 @@ export {
 } from './net/local-etcd.js';
 export type { LocalEtcd, Redirection } from './net/local-etcd.js';
 export { closeOnChangeHeader } from './net/member-probe.js';
+export { fetchDirectly } from './net/direct-fetch.js';
+export type { DirectFetchOptions } from './net/direct-fetch.js';
 export { connectTls, createHttpsAgent } from './net/tls-connect.js';
 export { errorFields, stackSuffix } from './errors/stacks.js';
 export {

@@ -10,7 +10,7 @@ const timeout = 5_000;
 /** Resolves to the response body, whatever the status code. */
 function fetchBody(path, port) {
   return new Promise((resolve, reject) => {
-    const request = get({ host: '127.0.0.1', port, path, timeout }, (response) => {
+    const request = get({ host: '127.0.0.1', port, path, timeout, agent: false }, (response) => {
       let body = '';
       response.setEncoding('utf8').on('data', (chunk) => (body += chunk));
       response.on('end', () => resolve(body));

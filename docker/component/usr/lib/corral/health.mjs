@@ -54,6 +54,7 @@ const sendRequest = isSecure ? httpsRequest : httpRequest;
 // Skip certificate verification: the server is in this container, and its certificate is not under
 // test.
 const options = {
+  agent: false,
   timeout: timeoutMs,
   rejectUnauthorized: false,
   ...(isSecure && loadServerCertificate()),

@@ -2,6 +2,7 @@
 // them may stop serving its clients, so that no history could show the violation.
 import { memberProbePath, parseMemberProbe } from '@corral/kit';
 import type { MemberProbe } from '@corral/kit';
+import { fetchDirectly } from '@corral/kit/internal';
 import { hold } from '../engine/waits.js';
 import type { StoreAddress } from '../workload/options.js';
 import { LeadersByTerm } from './leaders-by-term.js';
@@ -83,7 +84,7 @@ export function monitorLeaders(
 
 /** Returns nothing for a member that is down or paused. */
 async function fetchReport({ name, url }: StoreAddress): Promise<readonly MemberReport[]> {
-  const body = await fetch(`${url}${memberProbePath}`, {
+  const body = await fetchDirectly(`${url}${memberProbePath}`, {
     signal: AbortSignal.timeout(probeTimeoutMs),
   })
     .then((response) => response.text())

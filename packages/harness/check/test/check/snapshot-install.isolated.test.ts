@@ -1,10 +1,16 @@
 // Tests the verdicts of the snapshot sequence on a fake v2 cluster, whose follower may lose events or TTLs.
 import { EventEmitter, on } from 'node:events';
+import { fetchDirectly } from '@corral/kit/internal';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { SequenceResult } from '../../src/check/sequences/sequence.js';
 import { installSnapshotUnderWatch } from '../../src/check/sequences/snapshot-install.js';
 import { storeApis } from '../../src/store/store-apis.js';
 import { installFakeClock } from '../support/fake-clock.js';
+
+vi.mock(import('@corral/kit/internal'), async (importOriginal) => ({
+  ...(await importOriginal()),
+  fetchDirectly: vi.fn(),
+}));
 
 type FakeNode = {
   readonly key: string;
@@ -61,7 +67,7 @@ function installWith(deviation: Deviation): Promise<SequenceResult> {
     Promise.resolve(new Response(`etcd_network_snapshot_receive_success ${installCount}`));
   const spies = [
     vi.spyOn(storeApis.v2, 'connect').mockReturnValue(store as never),
-    vi.spyOn(globalThis, 'fetch').mockImplementation(readMetrics),
+    vi.mocked(fetchDirectly).mockImplementation(readMetrics),
   ];
   onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
   const cluster = {

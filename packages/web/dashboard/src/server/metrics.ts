@@ -3,6 +3,7 @@
 import type { NodeStatus } from '@corral/cluster';
 import { highestEventId } from '@corral/cluster/words';
 import { DurationHistogram, exponentialBuckets, renderMetricFamily } from '@corral/kit';
+import { fetchDirectly } from '@corral/kit/internal';
 import type { FastifyInstance } from 'fastify';
 import type { ClusterSource } from './cluster-source.js';
 
@@ -35,7 +36,7 @@ async function scrapeNode({
 }: NodeStatus): Promise<readonly NodeMetrics[]> {
   if (state !== 'running' || url === undefined) return [];
   try {
-    const response = await fetch(`${url}/metrics`, {
+    const response = await fetchDirectly(`${url}/metrics`, {
       signal: AbortSignal.timeout(requestTimeoutMs),
     });
     return response.ok ? [{ node, text: await response.text() }] : [];

@@ -3,6 +3,7 @@
 import { ClientError, EtcdApiError } from '@corral/etcd-client';
 import { ClusterError, errorMessage, randomPrng } from '@corral/kit';
 import type { Clock } from '@corral/kit';
+import { fetchDirectly } from '@corral/kit/internal';
 import { LocksmithError, RebootLock, listLockGroups } from '@corral/locksmith';
 import type { FastifyInstance } from 'fastify';
 import type { Discovery, Locks } from './api-types.js';
@@ -69,12 +70,12 @@ async function readDiscovery(source: ClusterSource): Promise<Discovery | undefin
   if (service === null) return undefined;
   const { url, token, size } = service;
   const tokenUrl = `${url.replace(/\/$/, '')}/${token}`;
-  const response = await fetch(tokenUrl, { signal: AbortSignal.timeout(requestTimeoutMs) }).catch(
-    (error: unknown) => {
-      const message = `the discovery service is not responding at ${tokenUrl}: ${errorMessage(error)}`;
-      throw new ClusterError('E_TIMEOUT', message, { cause: error });
-    },
-  );
+  const response = await fetchDirectly(tokenUrl, {
+    signal: AbortSignal.timeout(requestTimeoutMs),
+  }).catch((error: unknown) => {
+    const message = `the discovery service is not responding at ${tokenUrl}: ${errorMessage(error)}`;
+    throw new ClusterError('E_TIMEOUT', message, { cause: error });
+  });
   const { node } = (await response.json()) as { readonly node?: TokenNode };
   const registrations = [...(node?.nodes ?? [])].sort((a, b) => a.createdIndex - b.createdIndex);
   return { url, token, size, seats: registrations.map(parseRegistration) };

@@ -4,6 +4,7 @@ import { checkWatch } from '@corral/history-checker';
 import type { Change } from '@corral/history-checker';
 import { ClientError } from '@corral/etcd-client';
 import { errorMessage } from '@corral/kit';
+import { fetchDirectly } from '@corral/kit/internal';
 import { linksBetween } from '../../faults.js';
 import { createChangeSource } from '../../store/change-source.js';
 import type { ChangeSource } from '../../store/change-source.js';
@@ -201,7 +202,7 @@ async function waitForCatchUp(
 
 async function readCounter({ name, url }: MemberClient, metric: string): Promise<number> {
   try {
-    const response = await fetch(`${url}/metrics`, {
+    const response = await fetchDirectly(`${url}/metrics`, {
       signal: AbortSignal.timeout(requestTimeoutMs),
     });
     const samples = (await response.text()).matchAll(new RegExp(`^${metric}\\b.* (\\S+)$`, 'gm'));

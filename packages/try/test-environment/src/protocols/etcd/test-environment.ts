@@ -13,6 +13,7 @@ import type {
 } from '@corral/fault-search';
 import { PassThroughProxy, FaultProxy } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, ProxyTlsOptions } from '@corral/fault-proxy';
+import { fetchDirectly } from '@corral/kit/internal';
 import { hasAddress } from '../../options/env-templates.js';
 import { directMemberUrls, etcdClientPort } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
@@ -315,7 +316,10 @@ async function createResources(
  * only the v2 API.
  */
 async function fetchMemberIds([url = '']: readonly string[]): Promise<string | undefined> {
-  const response = await fetch(`${url}/v3/cluster/member/list`, { method: 'POST', body: '{}' });
+  const response = await fetchDirectly(`${url}/v3/cluster/member/list`, {
+    method: 'POST',
+    body: '{}',
+  });
   if (!response.ok) return undefined;
   const { members = [] } = (await response.json()) as { members?: readonly { ID: string }[] };
   return members

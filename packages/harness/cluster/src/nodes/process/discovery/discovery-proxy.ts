@@ -35,7 +35,8 @@ export async function startDiscoveryProxy(options: {
       request.url = url.pathname + url.search;
       handle(request, response);
     } else {
-      const upstream = httpRequest(url, { method: request.method, headers: request.headers });
+      const { method, headers } = request;
+      const upstream = httpRequest(url, { method, headers, agent: false });
       upstream.on('response', (upstreamResponse) => {
         response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers);
         upstreamResponse.pipe(response);

@@ -1,6 +1,7 @@
 // The v2 API does not list keys and directories whose name starts with an underscore. This file finds them through
 // the requests that name them.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
+import { fetchDirectly } from '@corral/kit/internal';
 
 /** The cluster's own programs keep their data in these directories. */
 const systemPaths = new Set(['/v2/keys/_coreos.com', '/v2/keys/_etcd']);
@@ -31,7 +32,10 @@ export async function deleteHiddenPaths(member: string, paths: readonly string[]
   for (const path of paths) {
     if (!/^\/v2\/keys\/[^/]+$/.test(path) || systemPaths.has(path)) continue;
     const signal = AbortSignal.timeout(deleteTimeoutMs);
-    const response = await fetch(`${member}${path}?recursive=true`, { method: 'DELETE', signal });
+    const response = await fetchDirectly(`${member}${path}?recursive=true`, {
+      method: 'DELETE',
+      signal,
+    });
     await response.arrayBuffer();
     if (!response.ok && response.status !== 404)
       throw new Error(`cannot delete ${path} at ${member}: status ${response.status}`);

@@ -4,7 +4,8 @@ import type { StoredKey } from '@corral/fault-search';
 import { digestValue } from '@corral/fault-proxy';
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import { errorMessage, systemClock, tryOrUndefined } from '@corral/kit';
-import { notObserved, observed } from '@corral/kit/internal';
+import { fetchDirectly, notObserved, observed } from '@corral/kit/internal';
+import type { DirectFetchOptions } from '@corral/kit/internal';
 import type { Observation } from '@corral/kit/internal';
 import { listHiddenPaths } from './hidden-keys.js';
 
@@ -199,9 +200,9 @@ function listV2Keys({ key, value = '', dir, nodes = [], modifiedIndex }: V2Node)
  */
 async function fetchJson(
   url: string,
-  options: RequestInit,
+  options: DirectFetchOptions,
 ): Promise<{ readonly json: unknown; readonly headers: Headers } | undefined> {
-  const response = await fetch(url, options);
+  const response = await fetchDirectly(url, options);
   const chunks: Uint8Array[] = [];
   let byteCount = 0;
   for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
