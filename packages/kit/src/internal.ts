@@ -10,6 +10,7 @@ export type { Stall, Wait } from './work/wait-tracker.js';
 export { runAfterIo } from './seams/clock.js';
 export { normalizeSpawnError } from './machine/spawn-error.js';
 export { withUserPath } from './machine/user-path.js';
+export { excerptLine, shortenMessage } from './text/excerpts.js';
 export { formatSeconds } from './text/format.js';
 export { readChoice, readInteger, readPorts } from './text/option-values.js';
 export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tree.js';

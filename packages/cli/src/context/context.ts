@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Stdio } from '@corral/cluster';
 import { escapeControls, homeDirectory, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
+import { shortenMessage } from '@corral/kit/internal';
 import pc from 'picocolors';
 import { toAscii } from './terminal.js';
 import type { Terminal } from './terminal.js';
@@ -68,9 +69,9 @@ export function printOut(context: Context, text: string): void {
   context.streams.stdout(formatForTerminal(context, text));
 }
 
-/** Prints human-readable progress, hints, warnings and errors to stderr. */
+/** Prints human-readable progress, hints, warnings and errors to stderr, without overlong quotations. */
 export function printErr(context: Context, text: string): void {
-  context.streams.stderr(formatForTerminal(context, text));
+  context.streams.stderr(shortenMessage(formatForTerminal(context, text)));
 }
 
 /**

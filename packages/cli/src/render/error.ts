@@ -1,6 +1,7 @@
 // Prints an error as text (ID, message and remedies), JSON or YAML, and maps it to an exit code.
 import { ClusterError, CodedError, errorMessage, exitCodes, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
+import { excerptLine, shortenMessage } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';
 import { createColors, withNpxPrefix, escapeForTerminal, printErr } from '../context/context.js';
 import { printObject } from './objects.js';
@@ -28,13 +29,15 @@ export async function reportError(
 ): Promise<void> {
   const id = error instanceof CodedError ? String(error.code) : 'E_BUG';
   const rawRemedies = error instanceof ClusterError ? error.remedies.slice(0, 3) : [];
-  const remedies = rawRemedies.map((remedy) => withNpxPrefix(context, remedy));
+  const remedies = rawRemedies.map((remedy) => shortenMessage(withNpxPrefix(context, remedy)));
   const details: Readonly<Record<string, unknown>> =
     error instanceof CodedError ? (error as CodedError).details : {};
   const exitCode = errorExitCode(error);
-  const message = withNpxPrefix(context, errorMessage(error));
+  const message = shortenMessage(withNpxPrefix(context, errorMessage(error)));
   const cause =
-    error instanceof Error && error.cause !== undefined ? errorMessage(error.cause) : null;
+    error instanceof Error && error.cause !== undefined
+      ? shortenMessage(errorMessage(error.cause))
+      : null;
   if (style.format === 'json' || style.format === 'yaml')
     return printObject(context, style.format, { id, message, cause, remedies, details, exitCode });
   const c = createColors(context, 'stderr');
@@ -59,10 +62,7 @@ type Finding = {
   readonly hint?: string;
 };
 
-/**
- * The maximum number of findings that are printed below an error. Each finding repeats its whole source line,
- * so a long line with many findings would produce quadratic output.
- */
+/** The maximum number of findings that are printed below an error. */
 const printedFindingsMax = 20;
 
 const colorCodePattern = /\u001b\[[\d;]*m/g;
@@ -80,7 +80,8 @@ function printDetails(details: Readonly<Record<string, unknown>>, context: Conte
     readonly file?: string;
   };
   for (const line of log) {
-    context.streams.stderr(escapeForTerminal(`  | ${line.replace(colorCodePattern, '')}\n`));
+    const plainLine = shortenMessage(line.replace(colorCodePattern, ''));
+    context.streams.stderr(escapeForTerminal(`  | ${plainLine}\n`));
   }
   const lines = text.split('\n');
   const printedFindings = findings.slice(0, printedFindingsMax);
@@ -90,7 +91,9 @@ function printDetails(details: Readonly<Record<string, unknown>>, context: Conte
     const margin = ' '.repeat(String(line).length);
     // Do not annotate the first finding, because the error message already contains its text.
     const annotation = i === 0 ? '' : ` ${hint === undefined ? message : `${message}; ${hint}`}`;
-    const excerpt = `  ${line} | ${source}\n  ${margin} | ${' '.repeat(column - 1)}^${annotation}\n`;
+    const visible = excerptLine(source, column);
+    const caret = `${' '.repeat(visible.column - 1)}^${shortenMessage(annotation)}`;
+    const excerpt = `  ${line} | ${visible.text}\n  ${margin} | ${caret}\n`;
     context.streams.stderr(escapeForTerminal(`  ${file}\n${excerpt}`));
   }
   if (findings.length === printedFindings.length) return;

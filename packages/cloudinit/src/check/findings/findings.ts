@@ -1,6 +1,7 @@
 // The type of a finding (a problem at a position in the user-data), and functions that print
 // findings with an annotated source excerpt.
 import { escapeControls } from '@corral/kit';
+import { excerptLine, shortenMessage } from '@corral/kit/internal';
 import { splitLinesCached } from '../../read/text-lines.js';
 import type { Severity } from './rule.js';
 import type { RuleId } from './rules.js';
@@ -57,24 +58,6 @@ export function groupFindings(findings: readonly Finding[]): readonly FindingGro
 }
 
 /**
- * Longer lines are truncated, because one line may have thousands of findings, and each would
- * repeat the whole line.
- */
-const lineLengthMax = 2_000;
-const excerptLength = 160;
-
-/**
- * Cuts an overlong line down to an excerpt that starts at index `from`. A leading ellipsis replaces
- * the excerpt's first character, so that columns stay aligned.
- */
-function truncateLine(line: string, from: number): string {
-  if (line.length <= lineLengthMax) return line;
-  const end = from + excerptLength;
-  const visiblePart = from === 0 ? line.slice(0, end) : `…${line.slice(from + 1, end)}`;
-  return end < line.length ? `${visiblePart}…` : visiblePart;
-}
-
-/**
  * Formats a finding for a terminal. The output has the location and message, then a source excerpt
  * with carets under the problem. It ends with the line numbers of any identical findings.
  */
@@ -84,28 +67,27 @@ export function formatFindingWithExcerpt(
   file: string,
   otherLineNumbers: readonly number[] = [],
 ): string {
-  const { line, column, severity, message, hint } = finding;
+  const { line, column, severity, message, hint = '' } = finding;
   const lines = splitLinesCached(text);
   const location = line === 0 ? file : `${file}:${line}:${column}`;
-  const output = [escapeControls(`${location}  ${severity}: ${message}`)];
+  const output = [escapeControls(`${location}  ${severity}: ${shortenMessage(message)}`)];
   const width = String(line).length;
-  const skippedColumns =
-    (lines[line - 1] ?? '').length > lineLengthMax
-      ? Math.max(0, column - 1 - excerptLength / 2)
-      : 0;
+  const excerpt = excerptLine(lines[line - 1] ?? '', column);
   for (const lineNumber of [line - 1, line]) {
     const source = lines[lineNumber - 1];
     if (lineNumber < 1 || source === undefined) continue;
-    output.push(
-      `  ${String(lineNumber).padStart(width)} | ${sanitizeLine(truncateLine(source, lineNumber === line ? skippedColumns : 0))}`.trimEnd(),
-    );
+    const { text: visiblePart } = lineNumber === line ? excerpt : excerptLine(source);
+    output.push(`  ${String(lineNumber).padStart(width)} | ${sanitizeLine(visiblePart)}`.trimEnd());
   }
   if (line > 0) {
     const { endColumn = findWordEnd(lines[line - 1] ?? '', column) } = finding;
-    const carets = '^'.repeat(Math.min(endColumn - column, lineLengthMax));
-    const [firstHintLine = '', ...otherHintLines] = hint?.split('\n').map(escapeControls) ?? [];
+    const visibleLength = Math.max(1, excerpt.text.length - excerpt.column + 1);
+    const carets = '^'.repeat(Math.min(endColumn - column, visibleLength));
+    const [firstHintLine = '', ...otherHintLines] = shortenMessage(hint)
+      .split('\n')
+      .map(escapeControls);
     const margin = `  ${' '.repeat(width)} |`;
-    const caretLine = `${' '.repeat(Math.max(0, column - 1 - skippedColumns))}${carets} ${firstHintLine}`;
+    const caretLine = `${' '.repeat(Math.max(0, excerpt.column - 1))}${carets} ${firstHintLine}`;
     output.push(
       `${margin} ${caretLine}`.trimEnd(),
       ...otherHintLines.map((text) => `${margin} ${text}`),
