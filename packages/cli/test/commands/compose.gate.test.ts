@@ -298,14 +298,20 @@ describe.runIf(hasCompose && (await hasDocker()))('--compose', { timeout: 300_00
     await corral('down', 'configs');
   });
 
-  it("builds an image from another service's current image, under Compose's names", async () => {
+  it("builds an image from another service's current image, for one platform, under Compose's names", async () => {
     const [base, app] = ['base', 'app'].map((name) => `${project}_${name}`) as [string, string];
     onTestFinished(() => void docker('rmi', '--force', base, app));
     appendFileSync(join(dir, '.env'), 'COMPOSE_COMPATIBILITY=true\n');
     writeFileSync(join(dir, 'app.Dockerfile'), `FROM ${base}\nENV APP=1\n`);
     writeFileSync(join(dir, 'base.Dockerfile'), `FROM ${image}\nENV CODE=new\n`);
     docker('tag', image, base);
-    const build = (name: string) => ({ context: 'conf', dockerfile: `../${name}.Dockerfile` });
+    // Only the engine's own platform can be built, because the base image has no other.
+    const platforms = ['linux/amd64', 'linux/arm64'];
+    const build = (name: string) => ({
+      context: 'conf',
+      dockerfile: `../${name}.Dockerfile`,
+      platforms,
+    });
     const services = {
       app: { build: build('app'), command: `sh -c 'echo code: $$CODE; getent hosts ${app}_1'` },
       base: { build: build('base'), deploy: { replicas: 0 } },

@@ -20,6 +20,7 @@ const brokenVersions = [
   [/^2\.24\.7(?!\d)/, 'leaves env_file unresolved, so services would lack those variables'],
   [/^2\.25\.0(?!\d)/, 'prints YAML when it is asked for JSON'],
 ] as const;
+const installRemedy = 'install a current version: https://docs.docker.com/compose/install/';
 const logLineCount = 15;
 /** The format of Compose's warnings, if its stderr is not a terminal. */
 const warningPattern = /^time="[^"]*" level=warning msg="(.*)"$/gm;
@@ -32,6 +33,8 @@ export class ComposeCli {
   readonly #files: readonly string[];
   readonly #version: string;
   readonly #options: CliOptions;
+  /** The services with several `build.platforms`, as `readConfig` has found them. */
+  #multiPlatformServices: readonly string[] = [];
 
   private constructor(
     command: readonly string[],
@@ -64,7 +67,7 @@ export class ComposeCli {
     problem ??= `${requirement}, but neither "docker compose" nor "docker-compose" is installed`;
     throw new ClusterError('E_UNSUPPORTED_SYSTEM', `reading a Compose file needs ${problem}`, {
       remedies: [
-        'install a current version: https://docs.docker.com/compose/install/',
+        installRemedy,
         'install the package docker-compose (Debian 13, Homebrew, conda-forge) or docker-compose-v2 (Ubuntu)',
       ],
     });
@@ -79,6 +82,7 @@ export class ComposeCli {
       this.#readConfig(),
       this.#readSeparator(),
     ]);
+    this.#multiPlatformServices = listMultiPlatformServices(config);
     const warnings = [...stderr.matchAll(warningPattern)]
       .map(([, text = '']) => text.replaceAll(/\\(["\\])/g, '$1'))
       // Anything else after a dollar sign is probably a part of a password.
@@ -122,10 +126,9 @@ export class ComposeCli {
     onLine: (line: string) => void,
   ): Promise<void> {
     const names = services.map(({ service }) => service);
-    const { code, stdout, stderr } = await run([...this.#command, action, '--', ...names], {
-      ...this.#options,
-      onLine,
-    });
+    const input = action === 'build' ? await this.#createPlatformOverride() : '';
+    const command = [...this.#withOverride(input), action, '--', ...names];
+    const { code, stdout, stderr } = await run(command, { ...this.#options, input, onLine });
     if (code === 0) return;
     const subjects = services.map(
       ({ service, image }) => `the image ${image} of the service ${service}`,
@@ -138,6 +141,31 @@ export class ComposeCli {
           : "check the image's name and your access to its registry, or build the image first",
       ],
     });
+  }
+
+  /**
+   * Returns a Compose file that removes each list of several `build.platforms`, or '' if there is none. As with
+   * `up --build`, Compose then builds only for the service's platform or the builder's. `build` alone would build for
+   * all of them, and a docker-container builder would not load the result, so the engine would keep an older image.
+   */
+  async #createPlatformOverride(): Promise<string> {
+    if (this.#multiPlatformServices.length === 0) return '';
+    const entries = this.#multiPlatformServices.map(
+      (name) => `  ${JSON.stringify(name)}:\n    build:\n      platforms: !reset []\n`,
+    );
+    const override = `services:\n${entries.join('')}`;
+    const [service] = listMultiPlatformServices((await this.#readConfig(override)).config);
+    if (service === undefined) return override;
+    throw new ClusterError(
+      'E_UNSUPPORTED_SYSTEM',
+      `cannot build the service ${service} for only one of its build.platforms: Docker Compose ${this.#version} ignores "!reset" for that key`,
+      { remedies: [installRemedy, 'remove the other platforms from build.platforms'] },
+    );
+  }
+
+  /** Returns the command that also reads the Compose file `input` from stdin, unless that is empty. */
+  #withOverride(input: string): readonly string[] {
+    return input === '' ? this.#command : [...this.#command, '--file=-'];
   }
 
   /** Compose applies this variable when it builds, pulls or runs an image, but leaves it out of its `config`. */
@@ -159,7 +187,7 @@ export class ComposeCli {
     // These versions list names with an underscore, although they build names with a hyphen.
     if (/^2\.([89]|1[0-3])\./.test(this.#version)) return '-';
     const input = JSON.stringify({ services: { 'corral-probe': { build: '.' } } });
-    const command = [...this.#command, '--file=-', 'config', '--images'];
+    const command = [...this.#withOverride(input), 'config', '--images'];
     const { stdout } = await run(command, { ...this.#options, input });
     return /(.)corral-probe$/m.exec(stdout)?.[1] ?? '-';
   }
@@ -175,12 +203,7 @@ export class ComposeCli {
   async #readConfig(
     input = '',
   ): Promise<{ readonly config: ComposeConfig; readonly stderr: string }> {
-    const command = [
-      ...this.#command,
-      ...(input === '' ? [] : ['--file=-']),
-      'config',
-      '--format=json',
-    ];
+    const command = [...this.#withOverride(input), 'config', '--format=json'];
     const { code, stdout, stderr } = await run(command, { ...this.#options, input });
     // Compose doubles each dollar sign, so that its output is a Compose file again.
     if (code === 0)
@@ -193,6 +216,12 @@ export class ComposeCli {
       },
     );
   }
+}
+
+function listMultiPlatformServices({ services = {} }: ComposeConfig): readonly string[] {
+  return Object.keys(services).filter(
+    (name) => (services[name]?.build?.platforms?.length ?? 0) > 1,
+  );
 }
 
 async function run(

@@ -71,13 +71,20 @@ export type Healthcheck = {
 
 type Resources = { readonly cpus?: Numeric; readonly memory?: Numeric; readonly pids?: Numeric };
 
+export type Build = {
+  readonly context?: string;
+  readonly dockerfile?: string;
+  readonly dockerfile_inline?: string;
+  readonly args?: Dictionary<string | null>;
+  readonly additional_contexts?: Dictionary<string>;
+  readonly no_cache?: boolean;
+  readonly platforms?: readonly string[];
+  readonly tags?: readonly string[];
+};
+
 export type Service = Dictionary<unknown> & {
   readonly image?: string;
-  readonly build?: {
-    readonly context?: string;
-    readonly dockerfile?: string;
-    readonly no_cache?: boolean;
-  };
+  readonly build?: Build;
   readonly platform?: string;
   readonly pull_policy?: string;
   readonly command?: readonly string[] | null;

@@ -23,9 +23,9 @@ export function planImageSources(config: ComposeConfig): ImageSources {
   // A service without replicas may provide the base image of another service.
   const idle = Object.entries(config.services ?? {}).filter(([, s]) => countReplicas(s) === 0);
   const builders = [...running, ...idle].filter(([, { build }]) => build !== undefined);
-  const toSource = ([service, { image, platform }]: Entry): ImageSource => ({
+  const toSource = ([service, { platform }]: Entry): ImageSource => ({
     service,
-    image: image ?? getDefaultName(config, service),
+    image: getImageName(config, service),
     platform,
   });
   // Services with equal builds run one image, so that a check sees them as one group.
@@ -54,6 +54,14 @@ export function planImageSources(config: ComposeConfig): ImageSources {
   };
 }
 
+export function getImageName(config: ComposeConfig, service: string): string {
+  return config.services?.[service]?.image ?? getDefaultName(config, service);
+}
+
+export function normalizeName(image: string): string {
+  return image.replace(/^docker\.io\/(library\/)?/, '').replace(/:latest$/, '');
+}
+
 /**
  * An image is built only once, because parallel builds of one name can fail. Compose orders builds by `depends_on`, so
  * the services that take part in that order come first.
@@ -71,10 +79,6 @@ function sortByLinks(builders: readonly Entry[]): readonly Entry[] {
 /** Equal for services that have the same image. */
 function identify([, { image, build, platform }]: Entry): string {
   return image === undefined ? JSON.stringify([build, platform]) : normalizeName(image);
-}
-
-function normalizeName(image: string): string {
-  return image.replace(/^docker\.io\/(library\/)?/, '').replace(/:latest$/, '');
 }
 
 function keepFirst<T>(items: readonly T[], getKey: (item: T) => string): readonly T[] {

@@ -5,6 +5,7 @@ import type { Engine } from '@corral/images/engine';
 import { systemClock } from '@corral/kit';
 import type { UpOptions } from '../../model/planner/up-options.js';
 import { inspectHostImage, missingImageError } from '../../nodes/docker/images/host-images.js';
+import { readBuildInputs } from './build-inputs.js';
 import type { ComposeCli } from './compose-cli.js';
 import type { ComposeConfig } from './config.js';
 import { planImageSources } from './image-sources.js';
@@ -51,7 +52,7 @@ export async function provideImages(
     if (!dryRun) await runStep('pull', [source], host, (run) => run([source]));
   }
   if (!dryRun && builds.length > 0)
-    await runStep('build', builds, host, (run) => buildUntilStable(builds, host, run));
+    await runStep('build', builds, host, (run) => buildInOrder(config, builds, host, run));
   const images = new Map<string, ServiceImage>();
   for (const [service, source] of byService) {
     const { image: name, platform } = source;
@@ -68,10 +69,24 @@ export async function provideImages(
   return images;
 }
 
-/**
- * Builds every time, so that a check never runs outdated code. Compose does not know that one image is built from
- * another, and may build the two in parallel, so the build is repeated while it changes a possible base image.
- */
+/** Builds every time, so that a check never runs outdated code. Each image is built once, after those that it uses. */
+async function buildInOrder(
+  config: ComposeConfig,
+  builds: ImageSources['builds'],
+  host: Host,
+  build: (sources: readonly ImageSource[]) => Promise<void>,
+): Promise<void> {
+  let pending = builds.map((source) => ({ source, mayUse: readBuildInputs(config, source) }));
+  while (pending.length > 0) {
+    const sources = pending.map(({ source }) => source);
+    const ready = pending.filter(({ mayUse }) => !sources.some(mayUse));
+    if (ready.length === 0) return buildUntilStable(sources, host, build);
+    await build(ready.map(({ source }) => source));
+    pending = pending.filter((entry) => !ready.includes(entry));
+  }
+}
+
+/** Serves builds whose order is unknown, such as two with remote contexts. Repeats them while an image changes. */
 async function buildUntilStable(
   builds: ImageSources['builds'],
   host: Host,

@@ -1,7 +1,10 @@
 // Tests which images of a Compose project are built and pulled, against a fake engine and a fake Compose.
 import { createHash } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Engine } from '@corral/images/engine';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import type { ComposeConfig, Service } from '../../../src/client/compose/config.js';
 import { planImageSources } from '../../../src/client/compose/image-sources.js';
 import { provideImages } from '../../../src/client/compose/images.js';
@@ -75,6 +78,60 @@ it('builds a chain of images on a host that has none of them, even without a cac
   const { images } = await provide({ services }, {}, { a: 'b', b: 'c' });
 
   expect(images['a']?.layers).toEqual(['new', 'new', 'new']);
+});
+
+const inline = (image: string, dockerfile: string, build: Service['build'] = {}): Service => ({
+  image,
+  build: { context: '/', dockerfile_inline: dockerfile, ...build },
+});
+
+it('builds unrelated images once, although all of them change', async () => {
+  const services = Object.fromEntries(
+    ['a', 'b', 'c'].map((name) => [name, inline(name, 'ARG V=1\nFROM node:$V\nRUN echo a b c')]),
+  );
+
+  const { runs } = await provide({ services }, { a: ['old'], b: ['old'], c: ['old'] });
+
+  expect(runs).toEqual(['build a b c']);
+});
+
+it.each<[string, Service['build']]>([
+  ['FROM b', {}],
+  ['\ufefffrom --platform=$BUILDPLATFORM docker.io/library/b:latest as x\r\n', {}],
+  ['FROM \\\n# A comment.\n  "b"', {}],
+  ['# escape=`\nFROM `\n b', {}],
+  ['FROM other-name:1', {}],
+  ['FROM node\nCOPY --link --from=b / /', {}],
+  ['FROM node\nRUN --mount=type=bind,from=b,target=/x true', {}],
+  ['ARG X=1 BASE="b"\nFROM ${BASE}', {}],
+  ['ARG BASE=node\nFROM $BASE', { args: { BASE: 'b' } }],
+  ['ARG BASE\nFROM ${BASE:-b}', {}],
+  ['ARG X=b\nARG BASE=$X:latest\nFROM $BASE', {}],
+  ['FROM base', { additional_contexts: { base: 'docker-image://b' } }],
+  ['FROM base', { additional_contexts: { base: 'service:b' } }],
+])('builds an image once, after the one that %j uses with %j', async (dockerfile, build) => {
+  const services = {
+    a: inline('a', dockerfile, build),
+    b: inline('b', 'FROM scratch', { tags: ['other-name:1'] }),
+  };
+
+  const { runs } = await provide({ services }, {}, { a: 'b' });
+
+  expect(runs).toEqual(['build b', 'build a']);
+});
+
+it("reads a build's Dockerfile, and builds last if it cannot be read", async () => {
+  const context = mkdtempSync(join(tmpdir(), 'corral-compose-'));
+  onTestFinished(() => rmSync(context, { recursive: true }));
+  writeFileSync(join(context, 'Dockerfile'), 'FROM c');
+  writeFileSync(join(context, 'other'), 'FROM scratch');
+  const services = {
+    a: { image: 'a', build: { context: 'https://example.invalid/a.git' } },
+    b: { image: 'b', build: { context } },
+    c: { image: 'c', build: { context, dockerfile: 'other' } },
+  };
+
+  expect((await provide({ services })).runs).toEqual(['build c', 'build b', 'build a']);
 });
 
 it('reports a build that fails even when the others have succeeded', async () => {
