@@ -90,6 +90,15 @@ describe('the workflow in the CI guide', () => {
     expect(await validateWorkflow(workflow)).toEqual([]);
   });
 
+  it("turns off setup-node's cache, which fails if the project's package manager is not installed", () => {
+    type Step = { readonly uses?: string; readonly with?: object };
+    const { steps } = (parse(workflow) as { jobs: { check: { steps: Step[] } } }).jobs.check;
+
+    const setup = steps.find(({ uses }) => uses?.startsWith('actions/setup-node@'));
+
+    expect(setup?.with).toHaveProperty('package-manager-cache', false);
+  });
+
   it.runIf(actionlint)('passes actionlint', () => {
     const result = spawnSync(actionlint ?? '', ['-'], { input: workflow, encoding: 'utf8' });
 
