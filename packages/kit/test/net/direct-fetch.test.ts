@@ -9,7 +9,7 @@ import { fetchDirectly } from '../../src/net/direct-fetch.js';
 async function serve(handle: RequestListener): Promise<string> {
   const server = createServer(handle);
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 

@@ -104,7 +104,10 @@ function translateConnectionErrors({ modem }: Docker, address: string): void {
             { cause: error, remedies: ['docker version  # check that the daemon responds'] },
           );
     // docker-modem would wait forever for the end of a body that has already failed.
-    if (file instanceof Readable && file.errored !== null) return callback(file.errored, null);
+    if (file instanceof Readable && file.errored !== null) {
+      callback(file.errored, null);
+      return;
+    }
     dial(options, (error, response) => {
       if (response instanceof IncomingMessage) {
         const destroy = response.destroy.bind(response);

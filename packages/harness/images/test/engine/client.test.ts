@@ -16,7 +16,7 @@ async function connect(handle: RequestListener, pingPath = '/_ping'): Promise<En
     else response.writeHead(200, { server: 'Docker/29.0.0', 'api-version': '1.52' }).end('OK');
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   const { port } = server.address() as AddressInfo;
   return connectEngine({ DOCKER_HOST: `tcp://127.0.0.1:${port}` });
 }
