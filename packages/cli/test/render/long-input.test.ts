@@ -14,7 +14,10 @@ const withUnit = (line: string): string =>
 async function run(args: readonly string[], files: Record<string, string>): Promise<string> {
   const home = createTempHome(onTestFinished);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(home, name), text);
-  const { stdout, stderr } = await runInProcess(args, { home });
+  const { stdout, stderr } = await runInProcess(
+    args.map((arg) => arg.replace(/=file$/, `=${join(home, 'file')}`)),
+    { home },
+  );
   return stderr + stdout;
 }
 
@@ -34,7 +37,7 @@ it.each<[string, readonly string[], Record<string, string>]>([
     {
       file: JSON.stringify({
         version: 1,
-        rounds: [{ restMs: 0, holdMs: 0, faults: [{ kind: word }] }],
+        rounds: [{ restMs: 0, holdMs: 0, faults: [], [word]: 1 }],
       }),
     },
   ],
