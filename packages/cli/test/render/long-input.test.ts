@@ -28,7 +28,7 @@ it.each<[string, readonly string[], Record<string, string>]>([
     upWithFile,
     { file: `#cloud-config\ncoreos:\n  update:\n    reboot-strategy: ${words}\n` },
   ],
-  ['a line of a unit', upWithFile, { file: withUnit(words) }],
+  ['a line of a unit', ['cloud-config', 'check', 'file'], { file: withUnit(words) }],
   ['a finding', ['cloud-config', 'check', 'file'], { file: `#cloud-config\n? ${word}\n: 1\n` }],
   ['corral.yaml', up, { 'corral.yaml': `preset: ${words}\n` }],
   [
