@@ -34,12 +34,15 @@ export function defineContainerLifecycleTests(it: typeof sharedTest): void {
     });
   });
 
-  it('cannot restart a node whose container was removed, but can replace it', async ({
+  it('cannot restart a node whose container and data were removed, but can replace it', async ({
     cluster,
   }) => {
     const { nodes } = await cluster.status();
     await using client = await createClient(cluster, ['n1', 'n2']);
-    docker('rm', '-f', nodes.find(({ name }) => name === 'n3')?.container ?? '');
+    const container = nodes.find(({ name }) => name === 'n3')?.container ?? '';
+    const containerName = docker('inspect', '--format', '{{.Name}}', container).trim().slice(1);
+    docker('rm', '-f', container);
+    docker('volume', 'rm', `${containerName}-state`);
 
     const startError = await cluster.act('n3', 'start').catch((error: unknown) => error);
     // Kill the daemon, so that `start` launches a new one. The new daemon adopts the running

@@ -7,9 +7,16 @@ export {
 } from './client/no-proxy.js';
 export { listPublishedVariables, publishedPortPrefix } from './client/published-variables.js';
 export type { Environment } from './model/runtime/provider.js';
-export { findProject, listProjectClusters, readProjectName } from './model/cluster-file/project.js';
+export {
+  findProject,
+  listComposeClusters,
+  listProjectClusters,
+  readProjectName,
+} from './model/cluster-file/project.js';
 export type { Project } from './model/cluster-file/project.js';
 export { relateToFile, withProjectIdentity } from './model/cluster-file/project-identity.js';
+export { measureRuntimeData } from './client/runtime-data.js';
+export { isWithin } from './model/mounts/path-overlap.js';
 export { currentRole, isCentral } from './model/status/status.js';
 export { addNodesCommand } from './model/status/missing-nodes.js';
 export { describeProblems, reportProblems, summarizeProblems } from './model/status/problems.js';

@@ -297,14 +297,35 @@ export class Cluster extends FaultShorthands {
 
   /**
    * Starts a stopped cluster with the same nodes, IDs, addresses and data. If `signal` aborts, the
-   * cluster is stopped again.
+   * cluster is stopped again. Throws ClusterError E_FAILED if a reset was interrupted while it deleted the data.
    */
   async start(
     onProgress: (progress: Progress) => void = () => undefined,
     signal?: AbortSignal,
   ): Promise<void> {
+    await this.#rejectInterruptedReset(signal);
+    await this.#prepareAndStart(onProgress, signal);
+  }
+
+  async #rejectInterruptedReset(signal?: AbortSignal): Promise<void> {
+    // Wait for a reset that is still running.
+    if (this.#state.hasUnfinishedReset) await this.#daemon.callIfRunning('idle', {}, { signal });
+    if (!this.#state.hasUnfinishedReset) return;
+    throw new ClusterError(
+      'E_FAILED',
+      `a reset of "${this.name}" was interrupted, so its data may be partly deleted, and its units stopped`,
+      { remedies: [`corral reset -n ${this.name}  # deletes the rest, and starts everything`] },
+    );
+  }
+
+  async #prepareAndStart(
+    onProgress: (progress: Progress) => void,
+    signal?: AbortSignal,
+  ): Promise<void> {
     rejectKeptAddresses(this.plan);
     await this.replaceOutdatedDaemon(onProgress);
+    const text = await this.#provider.prepareStart?.(this.#state, onProgress, signal);
+    if (text !== undefined) onProgress({ kind: 'warning', text });
     await this.#start(onProgress, signal).catch((error: unknown) => {
       throw explainFullDisk(error, this.folder);
     });
@@ -575,7 +596,7 @@ export class Cluster extends FaultShorthands {
   }
 
   async #resetToEmpty(user: string | undefined): Promise<ClusterStatus> {
-    if (!(await this.#daemon.isRunningOrAdopt())) await this.start();
+    if (!(await this.#daemon.isRunningOrAdopt())) await this.#prepareAndStart(() => undefined);
     return this.#daemon.call('reset', { user });
   }
 
@@ -586,9 +607,11 @@ export class Cluster extends FaultShorthands {
     const containers = await listJoinedContainers(this.plan);
     await this.#daemon.callIfRunning('shutdown', { remove: false, orderly: false });
     await this.#daemon.waitForExit();
+    this.#state.hasUnfinishedReset = true;
     await this.#provider.sweep(this.#state, { remove: true });
     this.#state.removeNodes();
     seedEtcdDataDirs(this.#state);
+    this.#state.hasUnfinishedReset = false;
     await this.start();
     await rejoinContainers(this.plan, containers);
     return this.status();

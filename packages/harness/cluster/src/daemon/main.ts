@@ -434,6 +434,7 @@ async function main(): Promise<void> {
     writePlan: (newPlan) => state.writePlan(newPlan),
     readReservedPorts: () => readReservedPorts(home),
     membershipFile: state.membershipFile,
+    resetRecord: state,
     hasBooted,
     recordEvent: (event, at) => monitor.record(event, at),
     runtime: plan.runtime === 'docker' ? await createDockerRuntime() : await createProcessRuntime(),

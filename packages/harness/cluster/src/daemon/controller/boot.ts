@@ -101,7 +101,7 @@ export async function bootCluster(context: BootContext): Promise<number> {
     () => 'a test write',
     () => verifyCluster(context, tracker),
   );
-  if (plan.compose !== undefined) await startServices(context, tracker, runStep);
+  if (plan.compose !== undefined) await startServices(context, tracker.handles, runStep);
   for (const text of tracker.warnings) context.emit({ kind: 'warning', text });
   return Math.round(clock.now() - startedAt);
 }
@@ -182,13 +182,13 @@ async function waitForImages(
   );
 }
 
-/** After the first boot, a service that fails only causes a warning, so that the user can still reach its data. */
-async function startServices(
-  { clock, signal, hasBooted, emit }: BootContext,
-  tracker: BootTracker,
+/** After the first boot, a service that fails does not fail the boot, so that the user can still reach its data. */
+export async function startServices(
+  { clock, signal, hasBooted, emit }: Pick<BootContext, 'clock' | 'signal' | 'hasBooted' | 'emit'>,
+  handles: readonly NodeHandle[],
   runStep: StepRunner,
 ): Promise<void> {
-  const nodes = tracker.handles.filter(({ plan }) => plan.compose !== undefined);
+  const nodes = handles.filter(({ plan }) => plan.compose !== undefined);
   const start = new ComposeStart(nodes, clock);
   await runStep(
     'services',

@@ -1,6 +1,6 @@
 // Starts the containers of a Compose project in the order of `depends_on`, and waits as `docker compose up --wait`
 // does. A node remembers that its container was started, and starts it at every later boot without this code.
-import { ClusterError } from '@corral/kit';
+import { ClusterError, shellQuote } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { sortByDependencies } from '../../model/plan/compose-order.js';
 import { composeScriptPath, composeSetupUnit } from '../../model/plan/compose-plan.js';
@@ -196,6 +196,25 @@ export class ComposeStart {
     if (member.unit?.container?.health !== undefined) return meets(member, 'healthy');
     return this.#clock.now() - member.runningSince >= stableMs;
   }
+}
+
+/**
+ * Starts or unpauses the container of a running node again, if it was started before and is not up. Returns whether
+ * it was not up, in which case `ComposeStart` has to wait for it.
+ */
+export async function resumeService(node: NodeHandle): Promise<boolean> {
+  const { compose } = node.plan;
+  if (compose === undefined) return false;
+  const { units } = await node.inspect({ units: true, fresh: true });
+  const { detail, container } = units.find(({ name }) => name === compose.unit) ?? {};
+  const isHealthy = (container?.health ?? 'healthy') === 'healthy';
+  if (detail === 'done' || (container?.state === 'running' && isHealthy)) return false;
+  await node.run?.(
+    `docker ps --quiet --filter status=paused | xargs -r docker unpause
+    systemctl reset-failed ${shellQuote(compose.unit)}
+    systemctl start ${composeSetupUnit}`,
+  );
+  return true;
 }
 
 function meets({ unit, phase }: Member, condition: DependencyCondition): boolean {

@@ -6,8 +6,9 @@ import type { FaultRecord, FaultSpec } from '@corral/check';
 import { getAffectedNodes } from '@corral/check/faults';
 import { takesDown } from '@corral/check/internal/faults';
 import type { OneShotResult } from '@corral/check/internal/faults';
-import { bootCluster, createStepRunner, joinNames } from './boot.js';
+import { bootCluster, createStepRunner, joinNames, startServices } from './boot.js';
 import { BootTracker } from './boot-tracker.js';
+import { resumeService } from './compose-start.js';
 import { resetCluster } from './reset.js';
 import { InspectorRelays } from '../dev/inspector-relays.js';
 import { groupLeaderLast } from '../rollout/select-nodes.js';
@@ -23,7 +24,7 @@ import { planAddableRules } from '../../model/planner/node-rules.js';
 import { planToSpec } from '../../model/planner/up-command.js';
 import type { ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { stopDependentsFirst } from '../../model/plan/compose-order.js';
-import type { HealTarget, InspectOptions } from '../../model/runtime/runtime.js';
+import type { HealTarget, InspectOptions, NodeHandle } from '../../model/runtime/runtime.js';
 import type { ClusterStatus, StepTiming } from '../../model/status/status.js';
 import { UpgradeManager } from '../upgrade/upgrade-manager.js';
 import { rankEndpoints } from './port-routing.js';
@@ -145,6 +146,7 @@ export class Controller implements ControllerParts {
         resetCluster({
           ...this.lifecycle.bootContext(resetSignal),
           hasBooted: true,
+          resetRecord: this.options.resetRecord,
           healAll: () => {
             healedFaults = this.faults.list();
             // Drop the faults that keep nodes down instead of healing them. The reset starts the nodes
@@ -164,11 +166,14 @@ export class Controller implements ControllerParts {
     );
   }
 
+  /** Brings back the parts of a running cluster that are down, except for those that a fault affects. */
   async startDownNodes(emit: (event: unknown) => void, signal: AbortSignal): Promise<void> {
-    const { clock } = this.options;
-    const status = await this.nodes.status({ units: false });
-    const nodesToStart = selectNodesToStart(status, this.faults.list());
-    if (nodesToStart.length === 0) return this.#reportDamage(emit);
+    const { clock, runtime } = this.options;
+    const faults = this.faults.list();
+    const hasDiscoveryFault = faults.some(({ spec }) => spec.kind === 'discovery');
+    if (!hasDiscoveryFault && (await runtime.discovery.needsStart?.()) === true)
+      await runtime.discovery.start();
+    const nodesToStart = selectNodesToStart(await this.nodes.status({ units: false }), faults);
     const tracker = new BootTracker({
       ...this.lifecycle.bootContext(signal),
       plan: {
@@ -181,12 +186,28 @@ export class Controller implements ControllerParts {
     const listNodes = () => tracker.handles.map(({ plan }) => plan);
     const goal = (): string => tracker.describeStarts(listNodes()) ?? 'the nodes';
     const runStep = createStepRunner({ clock, emit, signal, steps: [] }, tracker);
-    await runStep('nodes that were off', goal, async (onProgress) => {
-      await tracker.waitForStarts(listNodes(), 'the nodes to start', onProgress);
-      signal.throwIfAborted();
-      return joinNames(listNodes());
-    });
+    if (nodesToStart.length > 0) {
+      await runStep('nodes that were off', goal, async (onProgress) => {
+        await tracker.waitForStarts(listNodes(), 'the nodes to start', onProgress);
+        signal.throwIfAborted();
+        return joinNames(listNodes());
+      });
+    }
+    const services = await this.#resumeServices();
+    if (services.length > 0)
+      await startServices({ clock, signal, hasBooted: true, emit }, services, runStep);
     await this.#reportDamage(emit);
+  }
+
+  /** Resumes the Compose services that are not up, and returns their nodes. */
+  async #resumeServices(): Promise<readonly NodeHandle[]> {
+    if (this.nodes.plan.compose === undefined) return [];
+    const { nodes } = await this.nodes.status({ units: false });
+    const resumptions = nodes
+      .filter(({ state, faults }) => state === 'running' && faults.length === 0)
+      .map(({ name }) => this.nodes.getHandle(name))
+      .map(async (handle) => ((await resumeService(handle)) ? [handle] : []));
+    return (await Promise.all(resumptions)).flat();
   }
 
   /** Attaches to nodes that a previous daemon left running. */

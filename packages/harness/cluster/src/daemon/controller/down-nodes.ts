@@ -7,8 +7,8 @@ import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';
 import { findDiskFault } from './node-disks.js';
 
 /**
- * Selects the nodes that powered themselves off, were stopped or were killed. A node that a fault
- * took down stays down, unless all nodes are down. Damaged members that prevent a quorum are
+ * Selects the nodes that powered themselves off, or were stopped, killed or paused. A node that a
+ * fault took down stays down, unless all nodes are down. Damaged members that prevent a quorum are
  * restarted, because they may have been repaired.
  */
 export function selectNodesToStart(
@@ -26,5 +26,8 @@ export function selectNodesToStart(
     node.state === 'running' &&
     node.damage !== undefined &&
     findDiskFault(faults, node.name, status.name) === undefined;
-  return nodes.filter((node) => (isDown(node) && !isDownByFault(node)) || preventsQuorum(node));
+  return nodes.filter(
+    (node) =>
+      ((isDown(node) || node.state === 'paused') && !isDownByFault(node)) || preventsQuorum(node),
+  );
 }

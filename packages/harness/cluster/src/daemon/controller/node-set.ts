@@ -33,6 +33,8 @@ export type NodeSetOptions = {
   readonly readReservedPorts?: () => ReadonlySet<number>;
   /** The path at which the last known member list is saved. */
   readonly membershipFile?: string;
+  /** Stores whether a reset is deleting data, so that a start can tell if the daemon died during it. */
+  readonly resetRecord?: { hasUnfinishedReset: boolean };
   /** Whether an earlier daemon has booted the cluster successfully. */
   readonly hasBooted?: boolean;
   /** Records an event when a fault is injected or healed, and when a node is added or removed. */

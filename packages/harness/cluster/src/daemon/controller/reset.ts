@@ -14,11 +14,13 @@ import { BootTracker } from './boot-tracker.js';
 import { verifyCluster } from './boot.js';
 import { ComposeStart } from './compose-start.js';
 import { unreachableError } from './membership.js';
+import type { NodeSetOptions } from './node-set.js';
 import type { BootContext } from './boot.js';
 import type { ApplicationControl, PreservedDir } from '../../model/runtime/application.js';
 
 export type ResetContext = Omit<BootContext, 'steps' | 'emit'> & {
   readonly healAll: () => Promise<void>;
+  readonly resetRecord?: NodeSetOptions['resetRecord'] | undefined;
   /** root:PASSWORD, needed if authentication is enabled. */
   readonly user?: string | undefined;
 };
@@ -56,14 +58,35 @@ export async function resetCluster(context: ResetContext): Promise<readonly Pres
   const urls = listMemberUrls(status.nodes.filter(isExpected));
   if (urls.length === 0) throw unreachableError('cannot delete the keys', status);
   const clearKeys = (): Promise<void> => clearStore(urls, context.user);
-  const spared = await (plan.disk === undefined
-    ? clearKeys().then(() => [])
-    : resetApplication(context, status, clearKeys));
+  const spared = await recordDeletion(context, () =>
+    plan.disk === undefined
+      ? clearKeys().then(() => [])
+      : resetApplication(context, status, clearKeys),
+  );
   const verifiedNodes = new BootTracker(context);
   await verifiedNodes.refresh();
   await verifyCluster(context, verifiedNodes);
   await new ComposeStart(verifiedNodes.handles, clock).run(signal);
   return spared;
+}
+
+/**
+ * Runs `deletion`, and leaves a record if the daemon dies during it. A deletion that fails restores the earlier
+ * record, because it reports its own error, and has started the units again.
+ */
+async function recordDeletion<T>(
+  { resetRecord = { hasUnfinishedReset: false } }: ResetContext,
+  deletion: () => Promise<T>,
+): Promise<T> {
+  let remainsUnfinished = resetRecord.hasUnfinishedReset;
+  resetRecord.hasUnfinishedReset = true;
+  try {
+    const result = await deletion();
+    remainsUnfinished = false;
+    return result;
+  } finally {
+    resetRecord.hasUnfinishedReset = remainsUnfinished;
+  }
 }
 
 /** Restarts a store that is waiting for a debugger. Only the start that `corral dev` causes waits. */

@@ -275,6 +275,11 @@ export type ClusterPlan = {
   readonly isEngineInVm?: boolean;
   /** Whether the Docker daemon is rootless. Clusters from earlier releases never have this field. */
   readonly isEngineRootless?: boolean;
+  /**
+   * Whether /var/lib of the nodes and of the discovery service is in volumes, which outlast their containers. Clusters
+   * from earlier releases never have this field.
+   */
+  readonly hasStateVolumes?: boolean;
 };
 
 export type EngineLocation = Pick<ClusterPlan, 'isEngineInVm' | 'isEngineRootless'>;

@@ -61,6 +61,20 @@ export interface ClusterProvider {
    * read their mounts from the plan at each start. Throws ClusterError.
    */
   rebindMounts?(state: ClusterState, plan: ClusterPlan, signal?: AbortSignal): Promise<void>;
+  /**
+   * Gets what a start needs to replace the containers that were removed. Returns a warning if files were lost with
+   * them. Absent if nodes have no containers. Throws ClusterError.
+   */
+  prepareStart?(
+    state: ClusterState,
+    onStep: (step: Step) => void,
+    signal?: AbortSignal,
+  ): Promise<string | undefined>;
+  /**
+   * Returns the bytes that the cluster, or one of its nodes, has outside the cluster's directory. Absent if nodes keep
+   * everything in that directory. Throws if the size cannot be measured.
+   */
+  measureData?(state: ClusterState, node?: string): Promise<number>;
   /** Whether any node of the cluster is running. Commands call this when there is no daemon to query. */
   hasRunningNodes(state: ClusterState): Promise<boolean>;
   /**

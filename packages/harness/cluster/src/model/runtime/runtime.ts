@@ -60,7 +60,7 @@ export type NodeInfo = {
    */
   readonly pid: number | null;
   readonly container: string | null;
-  /** Set if the node had a container, which no longer exists. */
+  /** Set if the node had a container, which no longer exists, and some of its data was lost with it. */
   readonly isGone?: true;
   /** The image that the node's container was created from. */
   readonly image?: string | undefined;
@@ -282,6 +282,8 @@ export interface DiscoveryHandle {
   readonly canStartAfterNodes: boolean;
   /** Sets the `--set` options for the next start. Throws ClusterError E_FAILED if the service cannot take any. */
   setOptions?(options: ClusterPlan['discoveryOptions']): Promise<void>;
+  /** Whether the service is not running. Absent if only Corral can stop it. */
+  needsStart?(): Promise<boolean>;
   /** Does the part of `start` that must precede the nodes' start. */
   prepare?(): Promise<void>;
   /** Resolves when the service responds. With `waitsForDebugger`, resolves once its process runs. */

@@ -254,6 +254,16 @@ export class ClusterState {
     writeFileSync(join(this.dir, 'proven'), '', { mode: 0o600 });
   }
 
+  /** Whether a reset has begun to delete data, and has not ended. It may still be running. */
+  get hasUnfinishedReset(): boolean {
+    return findEntry(join(this.dir, 'resetting')) !== undefined;
+  }
+
+  set hasUnfinishedReset(value: boolean) {
+    if (value) writeFileSync(join(this.dir, 'resetting'), '', { mode: 0o600 });
+    else rmSync(join(this.dir, 'resetting'), { force: true });
+  }
+
   get hasNodeDirs(): boolean {
     return findEntry(join(this.dir, 'nodes')) !== undefined;
   }

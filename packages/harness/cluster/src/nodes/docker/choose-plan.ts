@@ -17,6 +17,7 @@ import { publishPorts } from './published-ports.js';
 import { reservedPorts } from '../host/reserved-ports.js';
 import { checkNewMounts } from '../../model/mounts/check-mounts.js';
 import { requireSharedSources } from './container/shared-sources.js';
+import { canHaveStateVolumes } from './container/node-volumes.js';
 import { checkDisks } from './disks/check-disks.js';
 import { listCapacityWarnings } from '../../model/runtime/capacity.js';
 import { readEngineCapacity } from './engine/capacity.js';
@@ -61,7 +62,8 @@ export async function chooseDockerPlan(
     ...(isRootless(info) && { isEngineRootless: true }),
   };
   const nodes = await publishPorts(plan.nodes, usedPorts, { ...location, number });
-  const fullPlan = { ...plan, nodes, ...engineFields(engine), ...location };
+  const hasStateVolumes = canHaveStateVolumes(plan);
+  const fullPlan = { ...plan, nodes, ...engineFields(engine), ...location, hasStateVolumes };
   const diskWarnings = checkDisks(fullPlan, {
     kernelVersion: info.KernelVersion,
     // The free space of a virtual machine's disk cannot be queried. Use the host's free space, which limits

@@ -28,6 +28,8 @@ import { limitedLogConfig } from './engine/log-config.js';
 import { waitForFreePorts } from './forwarded-ports.js';
 import { MountedDirs, mountPoints } from './container/mounted-dirs.js';
 import { leafCgroupWrapper } from './container/node-container.js';
+import { discoveryDataDir, listDiscoveryVolumes, toVolumeMount } from './container/node-volumes.js';
+import { createPodmanVolumes } from './container/podman.js';
 import { execInContainer } from './exec/exec.js';
 import { toNodeError, removeContainer } from './engine/removal.js';
 
@@ -132,6 +134,7 @@ export class DockerDiscovery {
         { path: '/etc/corral/discovery.key', text: serverCert.key, mode: 0o600 },
       ]);
       const options = await this.#containerOptions(caCert);
+      if (engine.isPodman) await createPodmanVolumes(engine, options);
       await ensureNetwork();
       await this.#mountedDirs.syncAll(await createContainer(engine, options));
     } catch (error) {
@@ -148,14 +151,15 @@ export class DockerDiscovery {
   async start({ waitsForDebugger = false } = {}): Promise<void> {
     const { engine, plan, ensureNetwork, clock } = this.#options;
     await Promise.all([ensureNetwork(), this.#ensureCreation().then(({ created }) => created)]);
-    if (plan.isEngineInVm === true && (await this.inspect())?.State.Status === 'exited')
+    const status = (await this.inspect())?.State.Status;
+    if (plan.isEngineInVm === true && status === 'exited')
       await waitForFreePorts('the discovery service', [plan.discoveryPort], clock);
     this.#mountedDirs.create();
     if (this.#serviceOptions !== undefined) await this.setOptions(this.#serviceOptions);
     const container = engine.docker.getContainer(this.containerName);
     await this.#mountedDirs
       .syncDev(container)
-      .then(() => container.start())
+      .then(() => (status === 'paused' ? container.unpause() : container.start()))
       .catch((error: unknown) => {
         if (engineStatusCode(error) !== 304) throw discoveryError('started', error);
       });
@@ -171,6 +175,13 @@ export class DockerDiscovery {
     };
     const description = 'the discovery service to respond';
     await poll(checkHealth, { clock, what: description, timeoutMs: bootTimeoutMs, intervalMs: 20 });
+  }
+
+  /** Whether the service is down or paused. If its container was removed, the next start creates a new one. */
+  async needsStart(): Promise<boolean> {
+    const info = await this.inspect();
+    if (info === undefined) this.#creation = undefined;
+    return info?.State.Status !== 'running';
   }
 
   async #startupError(): Promise<ClusterError> {
@@ -237,7 +248,7 @@ export class DockerDiscovery {
       Entrypoint: ['/bin/sh', '-c', entryScript],
       Cmd: [
         '/usr/bin/discovery-service',
-        ...discoveryArgs(plan, '0.0.0.0:443', '/var/lib/discovery'),
+        ...discoveryArgs(plan, '0.0.0.0:443', discoveryDataDir),
         '--plain-addr',
         `0.0.0.0:${httpPort}`,
         '--cert-file',
@@ -251,7 +262,12 @@ export class DockerDiscovery {
         NetworkMode: networkName,
         RestartPolicy: { Name: 'unless-stopped' },
         LogConfig: limitedLogConfig,
-        Mounts: this.#mountedDirs.mounts,
+        Mounts: [
+          ...this.#mountedDirs.mounts,
+          ...listDiscoveryVolumes(key, plan).map((volume) =>
+            toVolumeMount(volume, clusterLabels(key)),
+          ),
+        ],
         PortBindings: {
           [`${httpPort}/tcp`]: [{ HostIp: '127.0.0.1', HostPort: String(plan.discoveryPort) }],
         },

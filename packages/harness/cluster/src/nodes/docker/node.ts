@@ -48,6 +48,7 @@ import { createTar } from './archive/tar.js';
 import { halt } from './container/halt.js';
 import { hasMissedRestart, leafCgroupWrapper, toNodeState } from './container/node-container.js';
 import { NodeContainerFactory } from './container/container-factory.js';
+import { findDataLoss } from './container/node-volumes.js';
 import type { DockerNodeOptions } from './container/node-options.js';
 import { RunningStateCache } from './container/state-cache.js';
 import type { ContainerState } from './container/state-cache.js';
@@ -232,9 +233,7 @@ export class DockerNode implements NodeHandle {
   async useImage(image: string): Promise<void> {
     await this.#cancelStart();
     const info = await this.#inspectContainer(false);
-    if (info === undefined && !this.#options.isNew()) {
-      throw containerGoneError(this.plan, this.#options.plan);
-    }
+    if (info === undefined) await this.#requireKeptData();
     if (info?.State.Running === true) throw imageInUseError(this);
     await requireNodeImage(this.#options.engine, image);
     this.#factory.mountedDirs.create();
@@ -499,6 +498,7 @@ export class DockerNode implements NodeHandle {
       await this.unitFaults.resumePending();
       return;
     }
+    if (info === undefined) await this.#requireKeptData();
     const isRunning = info?.State.Running === true;
     const images = isRunning ? undefined : await this.#images.prepare(info, isHealing);
     throwIfCanceled();
@@ -539,12 +539,9 @@ export class DockerNode implements NodeHandle {
     throwIfCanceled: () => void,
   ): Promise<BootReport | undefined> {
     if (info?.State.Running === true) return undefined;
-    // Recreate a container that never ran. It holds no data, and the files for its first start may
-    // be gone.
+    // Recreate a container that never ran. Its own layer holds no data, and the files for its first
+    // start may be gone.
     const neverRan = info?.State.Status === 'created';
-    if (info === undefined && !this.#options.isNew()) {
-      throw containerGoneError(this.plan, this.#options.plan);
-    }
     await this.#prepareStart(info !== undefined, throwIfCanceled);
     if (info === undefined || neverRan) {
       await (this.#creation = this.#factory.recreate(info, undefined, images?.files));
@@ -639,8 +636,10 @@ export class DockerNode implements NodeHandle {
 
   async #readState(): Promise<ContainerState> {
     const info = await this.#inspectContainer();
-    if (info === undefined)
-      return { state: 'stopped', container: null, ...(!this.#options.isNew() && { isGone: true }) };
+    if (info === undefined) {
+      const isGone = (await this.#findDataLoss()) !== undefined;
+      return { state: 'stopped', container: null, ...(isGone && { isGone }) };
+    }
     // Prefer the image name in the label. An upgrade compares this name with the requested image's name, and
     // Podman adds a registry to the name in `Image`.
     const image = info.Config.Labels[pinnedImageLabel] ?? shortenImageReference(info.Config.Image);
@@ -648,6 +647,20 @@ export class DockerNode implements NodeHandle {
     const code = /:([0-9a-f]{12})$/.exec(image)?.[1];
     const state = this.machine.powerLoss === undefined ? toNodeState(info.State) : 'killed';
     return { state, container: info.Id, image, code, startedAt: info.State.StartedAt };
+  }
+
+  /** Returns why the node, which has no container, cannot get a new one. */
+  async #findDataLoss(): Promise<string | undefined> {
+    const { engine, key, plan, isNew } = this.#options;
+    if (isNew()) return undefined;
+    return findDataLoss(engine, { key, plan, node: this.plan }).catch((error: unknown) => {
+      throw this.#wrapError('inspected', error);
+    });
+  }
+
+  async #requireKeptData(): Promise<void> {
+    const reason = await this.#findDataLoss();
+    if (reason !== undefined) throw containerGoneError(this.plan, this.#options.plan, reason);
   }
 
   async #runIfPresent(action: string, operation: () => Promise<unknown>): Promise<void> {
@@ -723,15 +736,11 @@ export class DockerNode implements NodeHandle {
   }
 }
 
-/**
- * Builds the error for a node whose container was removed. Corral does not recreate a missing container,
- * because a Raft member that has lost its log could vote twice.
- */
-function containerGoneError(node: NodePlan, plan: ClusterPlan): ClusterError {
+function containerGoneError(node: NodePlan, plan: ClusterPlan, reason: string): ClusterError {
   const { name } = node;
   return new ClusterError(
     'E_FAILED',
-    `the container of ${name} no longer exists, so its data is lost`,
+    `the container of ${name} no longer exists, so its data is lost: ${reason}`,
     {
       details: { node: name },
       remedies: [

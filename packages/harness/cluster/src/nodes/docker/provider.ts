@@ -137,6 +137,27 @@ export class DockerProvider implements ClusterProvider {
     }
   }
 
+  async prepareStart(
+    state: ClusterState,
+    onStep: (step: Step) => void,
+    signal?: AbortSignal,
+  ): Promise<string | undefined> {
+    if (!state.isVerified) return undefined;
+    const { prepareReplacements } = await import('./removed-containers.js');
+    const requireImage = () => this.systemImage(undefined, onStep, { signal });
+    return prepareReplacements(
+      await this.#connect(),
+      toClusterKey(state),
+      state.readPlan(),
+      requireImage,
+    );
+  }
+
+  async measureData(state: ClusterState, node?: string): Promise<number> {
+    const { measureData } = await import('./data-size.js');
+    return measureData(await this.#connect(), toClusterKey(state), state.readPlan(), node);
+  }
+
   async hasRunningNodes(state: ClusterState): Promise<boolean> {
     const { hasRunningNode } = await import('./engine/cluster-resources.js');
     return hasRunningNode(await this.#connect(), toClusterKey(state));

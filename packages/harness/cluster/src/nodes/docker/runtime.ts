@@ -65,7 +65,7 @@ export type DockerRuntimeOptions = {
   readonly clusterDir: string;
   /**
    * True until the cluster has booted successfully once. Until then, the containers of the nodes in
-   * `plan` may be created. After that they hold data, and must already exist.
+   * `plan` may be created. After that, a missing one is created only if its volumes have the node's data.
    */
   readonly isNew: boolean;
   /** The node image. Defaults to the image that matches this copy of Corral. */
@@ -126,6 +126,7 @@ export class DockerRuntime implements NodeRuntime {
         await reconnectContainers(options.engine, options.key);
       },
       start: ({ waitsForDebugger = false } = {}) => this.#startDiscovery(waitsForDebugger),
+      needsStart: () => this.#discovery.needsStart(),
       stop: async () => {
         this.#isDiscoveryUp = false;
         await this.#discovery.stop();

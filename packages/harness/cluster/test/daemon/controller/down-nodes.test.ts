@@ -20,10 +20,10 @@ function select(overrides: readonly Partial<NodeStatus>[], ...specs: readonly Fa
     .join();
 }
 
-it('starts stopped and killed nodes, but no paused or removed one', () => {
+it('starts stopped, killed and paused nodes, but no removed one', () => {
   const removed = { ...killed, removed: true } as const;
 
-  expect(select([{ state: 'stopped' }, killed, { state: 'paused' }, removed, {}])).toBe('n1,n2');
+  expect(select([{ state: 'stopped' }, killed, { state: 'paused' }, removed, {}])).toBe('n1,n2,n3');
 });
 
 it('leaves a node down only if a fault took it down', () => {
@@ -44,8 +44,8 @@ it('restarts damaged members only if they prevent a quorum', () => {
   expect(select([damaged, damaged, {}, { ...damaged, role: 'worker' }])).toBe('n1,n2');
 });
 
-it('does not restart a damaged member that is paused, or whose disk has a fault', () => {
+it('does not restart a damaged member whose disk has a fault', () => {
   const nodes = [damaged, { ...damaged, state: 'paused' }, damaged] as const;
 
-  expect(select(nodes, { kind: 'disk', node: 'n1', error: true })).toBe('n3');
+  expect(select(nodes, { kind: 'disk', node: 'n1', error: true })).toBe('n2,n3');
 });

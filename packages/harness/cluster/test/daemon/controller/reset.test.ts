@@ -124,6 +124,28 @@ describe('with --disk', () => {
     ]);
   });
 
+  it('is on record as unfinished only while it deletes data', async () => {
+    const { reset, hooks } = await createFixture();
+    const resetRecord = { hasUnfinishedReset: false };
+    const records: boolean[] = [];
+    for (const step of ['heal', 'stop n1', 'start n3', 'verify'])
+      hooks.set(step, () => Promise.resolve(records.push(resetRecord.hasUnfinishedReset)));
+
+    await reset({ resetRecord });
+
+    expect(records).toEqual([false, true, true, false]);
+  });
+
+  it.each([true, false])('keeps the earlier record %s if it fails', async (hasUnfinishedReset) => {
+    const { reset, hooks } = await createFixture();
+    const resetRecord = { hasUnfinishedReset };
+    hooks.set('check n3', () => Promise.reject(new Error('cannot empty')));
+
+    await expect(reset({ resetRecord })).rejects.toThrow('cannot empty');
+
+    expect(resetRecord).toEqual({ hasUnfinishedReset });
+  });
+
   it('returns the data that each node has spared', async () => {
     const { reset } = await createFixture();
 

@@ -22,6 +22,7 @@ import { nodeContainerOptions } from './node-container.js';
 import type { NodeContainerSpec } from './node-container.js';
 import { nodeFiles, unitFiles } from './node-files.js';
 import type { DockerNodeOptions } from './node-options.js';
+import { listNodeVolumes } from './node-volumes.js';
 import { adaptForPodman } from './podman.js';
 import { toNodeError, removeContainer } from '../engine/removal.js';
 import type { ArchiveFile } from '../archive/tar.js';
@@ -54,7 +55,7 @@ export class NodeContainerFactory {
     const { key, node } = options;
     this.#options = options;
     this.name = resourceName(key, node.name);
-    this.volumes = Object.values(getVolumeNames(options));
+    this.volumes = listNodeVolumes(options).flatMap(({ name, isShared }) => (isShared ? [] : name));
     this.mountedDirs = getMountedDirs(options);
   }
 
@@ -186,7 +187,7 @@ export async function buildContainerOptions(
     ...container,
     key,
     node,
-    ...getVolumeNames(source),
+    volumes: listNodeVolumes(source),
     // Image rules are never removed, so a container that replaces this one mounts the store too.
     leaseHolder: selectRules(plan.loadImage, node).length > 0 ? plan.createdAt : undefined,
     mountedDirs: getMountedDirs(source),
@@ -200,13 +201,4 @@ export async function buildContainerOptions(
 
 export function getMountedDirs({ clusterDir, node, plan }: ContainerSource): MountedDirs {
   return new MountedDirs(join(clusterDir, 'nodes', node.name), plan);
-}
-
-function getVolumeNames({ key, node, plan }: ContainerSource): {
-  readonly volume: string;
-  readonly diskVolume?: string;
-} {
-  const volume = resourceName(key, `${node.name}-docker`);
-  if (selectRules(plan.disk, node).length === 0) return { volume };
-  return { volume, diskVolume: resourceName(key, `${node.name}-disks`) };
 }

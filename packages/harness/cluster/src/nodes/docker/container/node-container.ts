@@ -3,7 +3,6 @@
 import type Docker from 'dockerode';
 import { macAddress } from '../../../model/plan/addresses.js';
 import type { MountRule, NodePlan } from '../../../model/plan/cluster-plan.js';
-import { composeSharedDir, listSharedVolumes } from '../../../model/plan/compose-plan.js';
 import { publicHost } from '../../../model/plan/discovery-url.js';
 import { initialDataContainerPath } from '../../../model/plan/initial-data.js';
 import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
@@ -11,6 +10,8 @@ import { shutdownTimeoutMs } from '../../../model/runtime/stop-node.js';
 import type { NodeState } from '../../../model/runtime/runtime.js';
 import { readOnlyMount } from './mounted-dirs.js';
 import type { MountedDirs } from './mounted-dirs.js';
+import { toVolumeMount } from './node-volumes.js';
+import type { NodeVolume } from './node-volumes.js';
 import { layerStoreMount } from '../engine/layer-volume.js';
 import {
   clusterLabels,
@@ -30,10 +31,7 @@ export type NodeContainerSpec = {
   /** Whether `image` was chosen explicitly for this node. */
   readonly isImagePinned?: boolean;
   readonly name: string;
-  /** The name of the volume for the Docker daemon inside the node. */
-  readonly volume: string;
-  /** The name of the volume for the files behind the node's disks, if it has any. */
-  readonly diskVolume?: string | undefined;
+  readonly volumes: readonly NodeVolume[];
   /** The cluster's identity in the layer store, which the node mounts only if this is set. */
   readonly leaseHolder?: string | undefined;
   readonly mountedDirs: MountedDirs;
@@ -101,6 +99,7 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
   const { key, node, image, isImagePinned = false, name, leaseHolder } = spec;
   const ports = Object.entries(node.published ?? {});
   const lockedBytes = node.compose?.lockedBytesMax;
+  const hasDisks = spec.volumes.some(({ path }) => path === diskFilesDir);
   // dockerode's types lack `CgroupnsMode`.
   const cgroupConfig: Docker.HostConfig & { readonly CgroupnsMode: string } = {
     CgroupnsMode: 'private',
@@ -132,7 +131,7 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
         'label=disable',
       ],
       ...cgroupConfig,
-      ...(spec.diskVolume !== undefined && { DeviceCgroupRules: loopDeviceRules }),
+      ...(hasDisks && { DeviceCgroupRules: loopDeviceRules }),
       ...(lockedBytes !== undefined && {
         Ulimits: [{ Name: 'memlock', Soft: lockedBytes, Hard: lockedBytes }],
       }),
@@ -168,35 +167,14 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
 }
 
 function nodeMounts(spec: NodeContainerSpec): Docker.MountConfig {
-  const { key, node, volume, diskVolume, mountedDirs, etcd, data, hostMounts = [] } = spec;
-  const toVolumeMount = (
-    name: string,
-    path: string,
-    labels = nodeLabels(key, node),
-  ): Docker.MountSettings => ({
-    Type: 'volume',
-    Source: name,
-    Target: path,
-    VolumeOptions: {
-      NoCopy: true,
-      Labels: labels,
-      DriverConfig: { Name: 'local', Options: {} },
-    },
-  });
+  const { key, node, volumes, mountedDirs, etcd, data, hostMounts = [] } = spec;
   return [
     ...mountedDirs.mounts,
     ...hostMounts.map(toBindMount),
     ...(etcd === undefined ? [] : [readOnlyMount(etcd, etcdPathOnNode.docker)]),
     ...(data === undefined ? [] : [readOnlyMount(data, initialDataContainerPath)]),
-    toVolumeMount(volume, '/var/lib/docker'),
-    ...(diskVolume === undefined ? [] : [toVolumeMount(diskVolume, diskFilesDir)]),
-    // A shared volume belongs to the cluster, so it outlasts the removal of a node.
-    ...listSharedVolumes(node.compose).map((name) =>
-      toVolumeMount(
-        resourceName(key, `${name}-shared`),
-        `${composeSharedDir}/${name}`,
-        clusterLabels(key),
-      ),
+    ...volumes.map((volume) =>
+      toVolumeMount(volume, volume.isShared ? clusterLabels(key) : nodeLabels(key, node)),
     ),
     ...(spec.leaseHolder === undefined ? [] : [layerStoreMount('read-only')]),
   ];

@@ -16,16 +16,7 @@ export async function adaptForPodman(
   { clusterDir }: { readonly clusterDir: string },
 ): Promise<Docker.ContainerCreateOptions> {
   const { HostConfig: config = {} } = options;
-  for (const { Type: type, Source: name, VolumeOptions: volume } of config.Mounts ?? []) {
-    if (type === 'volume') {
-      await engine.docker
-        .createVolume({ Name: name, Labels: volume?.Labels ?? {} })
-        .catch((error: unknown) => {
-          // Podman accepts an existing volume, unless another node creates that shared volume at the same time.
-          if (!engineErrorMessage(error).includes('volume already exists')) throw error;
-        });
-    }
-  }
+  await createPodmanVolumes(engine, options);
   const profilePath = join(clusterDir, 'system-calls.json');
   writeFileSync(profilePath, JSON.stringify(seccompProfile));
   const securityOptions = (config.SecurityOpt as readonly string[] | undefined) ?? [];
@@ -38,4 +29,21 @@ export async function adaptForPodman(
       ),
     },
   };
+}
+
+/** Creates a container's volumes in advance, so that they have their labels. */
+export async function createPodmanVolumes(
+  engine: Pick<Engine, 'docker'>,
+  { HostConfig: config = {} }: Docker.ContainerCreateOptions,
+): Promise<void> {
+  for (const { Type: type, Source: name, VolumeOptions: volume } of config.Mounts ?? []) {
+    if (type === 'volume') {
+      await engine.docker
+        .createVolume({ Name: name, Labels: volume?.Labels ?? {} })
+        .catch((error: unknown) => {
+          // Podman accepts an existing volume, unless another node creates that shared volume at the same time.
+          if (!engineErrorMessage(error).includes('volume already exists')) throw error;
+        });
+    }
+  }
 }

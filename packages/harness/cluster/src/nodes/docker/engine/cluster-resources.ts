@@ -80,6 +80,16 @@ export async function findCommonPinnedImage(
   return images.size === 1 ? [...images][0] : undefined;
 }
 
+/** Returns the node of each of the cluster's containers, or undefined for one such as that of the discovery service. */
+export async function listContainerNodes(
+  { docker }: Engine,
+  key: ClusterKey,
+): Promise<readonly (string | undefined)[]> {
+  const filters = JSON.stringify(clusterFilter(key));
+  const containers = await docker.listContainers({ all: true, filters });
+  return containers.map(({ Labels: labels }) => labels[nodeLabel]);
+}
+
 function listNodes({ docker }: Engine, key: ClusterKey): Promise<Docker.ContainerInfo[]> {
   const filters = JSON.stringify({ label: [...clusterFilter(key).label, nodeLabel] });
   return docker.listContainers({ all: true, filters });
@@ -106,7 +116,7 @@ export async function listResources(
 }
 
 async function listAll(
-  { docker }: Engine,
+  engine: Engine,
   filter: { readonly label: string[] },
 ): Promise<{
   readonly containers: readonly Docker.ContainerInfo[];
@@ -114,14 +124,21 @@ async function listAll(
   readonly networks: readonly Docker.NetworkInspectInfo[];
 }> {
   const filters = JSON.stringify(filter);
-  const [containers, { Volumes: listedVolumes }, networks] = await Promise.all([
-    docker.listContainers({ all: true, filters }),
-    docker.listVolumes({ filters }),
-    docker.listNetworks({ filters }),
+  const [containers, volumes, networks] = await Promise.all([
+    engine.docker.listContainers({ all: true, filters }),
+    listVolumes(engine, filter),
+    engine.docker.listNetworks({ filters }),
   ]);
-  // Docker returns null if there are no volumes, although the types do not allow it.
-  const volumes = (listedVolumes as Docker.VolumeInspectInfo[] | null) ?? [];
   return { containers, volumes, networks };
+}
+
+export async function listVolumes(
+  { docker }: Engine,
+  filter: { readonly label: string[] },
+): Promise<readonly Docker.VolumeInspectInfo[]> {
+  const { Volumes: volumes } = await docker.listVolumes({ filters: JSON.stringify(filter) });
+  // Docker returns null if there are no volumes, although the types do not allow it.
+  return (volumes as Docker.VolumeInspectInfo[] | null) ?? [];
 }
 
 /**

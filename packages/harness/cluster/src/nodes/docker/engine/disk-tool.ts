@@ -75,10 +75,10 @@ export async function liftDiskLimit(
  * Runs a command in a sidecar: a temporary container from the node's image. The sidecar has its own cgroup,
  * so it runs even while the node is frozen or throttled.
  */
-async function runInSidecar(
+export async function runInSidecar(
   engine: Engine,
   key: ClusterKey,
-  node: Docker.ContainerInspectInfo,
+  node: Pick<Docker.ContainerInspectInfo, 'Image' | 'HostConfig'>,
   args: readonly string[],
   config: Docker.HostConfig & { readonly CgroupnsMode?: string },
 ): Promise<ExecResult> {

@@ -42,7 +42,7 @@ export class NodeImages {
     if (names.length === 0) return undefined;
     const warnings: string[] = [];
     const failOrWarn = (error: unknown): undefined => {
-      if (info === undefined) throw error;
+      if (info === undefined && this.#options.isNew()) throw error;
       // After the first boot, only warn. A missing image must not prevent access to the node's data.
       warnings.push(errorMessage(error));
     };

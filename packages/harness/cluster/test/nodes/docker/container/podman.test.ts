@@ -20,7 +20,7 @@ it('passes Podman a seccomp file, the capabilities that it omits by default, lab
     node: node!,
     image: 'corral/node:1',
     name: 'x-n1',
-    volume: 'x-n1-docker',
+    volumes: [{ name: 'x-n1-docker', path: '/var/lib/docker' }],
     mountedDirs: new MountedDirs(clusterDir),
     discoveryAddress: '10.213.7.250',
   });
