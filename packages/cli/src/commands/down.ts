@@ -6,7 +6,8 @@ import { ClusterError, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr, printOut } from '../context/context.js';
-import { diskUsage } from '../context/disk-usage.js';
+import { measureData } from '../context/data-size.js';
+import { formatDataSize, toBytesField } from '../render/data-size.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
 import { printNotice, warnOnFailure } from '../render/progress.js';
@@ -14,16 +15,10 @@ import { pluralize, formatBytes } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { createProgress } from '../options/options.js';
-import {
-  findCandidates,
-  isClusterNamed,
-  listSelectableClusters,
-  resolveClusterName,
-  selectCluster,
-} from '../options/select-cluster.js';
-import { selectForDeletion } from '../options/confirm-deletion.js';
-import type { ConfirmFlags } from '../options/confirm-deletion.js';
-import { noProjectClusterError } from '../options/project-cluster.js';
+import { isClusterNamed, resolveClusterName, selectCluster } from '../options/select-cluster.js';
+import { selectForDeletion } from '../options/select-for-deletion.js';
+import type { Deletion } from '../options/select-for-deletion.js';
+import type { ConfirmFlags } from '../options/confirm.js';
 
 export type DownFlags = ConfirmFlags & {
   readonly all?: boolean;
@@ -35,7 +30,8 @@ type RemovalResult = {
   readonly name: string;
   readonly removed: boolean;
   readonly nodes: number;
-  readonly bytes: number;
+  /** Null if the size cannot be measured. */
+  readonly bytes: number | null;
 };
 
 /** Removes one cluster, or every cluster with `--all`. With `--all`, the JSON output is an array. */
@@ -87,9 +83,14 @@ async function openIfExists(
   flags: DownFlags,
   context: Context,
 ): Promise<readonly Cluster[]> {
+  const deletion: Deletion = {
+    action: 'Remove it with its data',
+    formatCommand: (cluster) =>
+      `corral down ${cluster}${flags.dryRun === true ? ' --dry-run' : ''}`,
+    hasAllFlag: true,
+  };
   try {
-    if (!isClusterNamed(name, flags, context)) await rejectAmbiguousCluster(context);
-    return [await selectForDeletion('down', name, flags, context)];
+    return [await selectForDeletion(deletion, name, flags, context)];
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'E_UNKNOWN_CLUSTER') throw error;
     if (flags.ifExists === true) {
@@ -102,7 +103,7 @@ async function openIfExists(
     // If the cluster was looked up through a project's corral.yaml, suggest the command without a name. The
     // name in that file may belong to another project's cluster.
     const target =
-      'clusterFile' in error.details
+      'clusterFile' in error.details || 'keptCluster' in error.details
         ? ''
         : `${shellQuote(resolveClusterName(name, flags, context))} `;
     throw new ClusterError(error.code, `nothing to remove: ${error.message}`, {
@@ -115,44 +116,31 @@ async function openIfExists(
   }
 }
 
-/**
- * Throws if there are several clusters and none of them belongs to the current project. When several clusters
- * exist, `corral down` without a name may remove only the project's cluster.
- */
-async function rejectAmbiguousCluster(context: Context): Promise<void> {
-  const names = listSelectableClusters(context);
-  if (names.length <= 1) return;
-  const { project } = await findCandidates(context);
-  if (project === undefined) {
-    throw new UsageError(
-      `there are several clusters (${names.join(', ')}): specify one, or use --all`,
-    );
-  }
-  if (project.clusters.length === 0) throw await noProjectClusterError(project, context);
-}
-
 async function removeCluster(
   cluster: Cluster,
   flags: DownFlags,
   context: Context,
 ): Promise<RemovalResult> {
   const nodes = plannedNodes(cluster);
-  const bytes = await diskUsage(cluster.folder);
-  const dryRun = flags.dryRun === true;
   const startedAt = performance.now();
+  const size = await measureData(context, cluster);
+  const bytes = toBytesField(size);
+  const amount = bytes === null ? formatDataSize(size) : formatBytes(bytes);
+  const dryRun = flags.dryRun === true;
   if (!dryRun) {
     const progress = createProgress(flags, context, `corral down ${cluster.name}`);
     await progress.during('removing', removeOrWarn(cluster, context));
   }
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
+  const isInDocker = dryRun && nodes.length > 0 && cluster.plan.runtime === 'docker';
   const clusterSuffix = flags.all === true ? ` of ${cluster.name}` : '';
   if (readOutputFormat(flags) === 'table') {
     printOut(
       context,
       dryRun
         ? `would remove ${pluralize(nodes.length, 'node')} of ${cluster.name} ` +
-            `(${nodes.map((node) => node.name).join(' ')}), ${formatBytes(bytes)} in ${cluster.folder}\n`
-        : `removed ${pluralize(nodes.length, 'node')}${clusterSuffix}, ${formatBytes(bytes)} in ${seconds} s; nothing left behind\n`,
+            `(${nodes.map((node) => node.name).join(' ')}), ${amount} in ${cluster.folder}${isInDocker ? ' and in Docker' : ''}\n`
+        : `removed ${pluralize(nodes.length, 'node')}${clusterSuffix}, ${amount} in ${seconds} s; nothing left behind\n`,
     );
   }
   return { name: cluster.name, removed: !dryRun, nodes: nodes.length, bytes };

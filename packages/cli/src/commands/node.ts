@@ -1,11 +1,14 @@
 // Implements `corral node`, which lists, inspects, adds, removes, starts and stops nodes.
+import { shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import { explainMissing, nameFlag, reportDisks, urlsForClients } from '@corral/cluster';
 import { currentRole, isCentral, reportProblems } from '@corral/cluster/internal';
 import type { Cluster, NodePlan, NodeStatus } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';
+import { measureData } from '../context/data-size.js';
 import { diskUsage } from '../context/disk-usage.js';
+import { formatDataSize, toBytesField } from '../render/data-size.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
 import { renderNodes } from '../render/status.js';
@@ -15,6 +18,7 @@ import { listFormats, readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { createProgress } from '../options/options.js';
 import { openCluster, openRunningCluster } from '../options/select-cluster.js';
+import { withDeletionTarget } from '../options/select-for-deletion.js';
 import { readNodeFile } from '../options/cloud-configs.js';
 import { readRootCredentials } from '../options/credentials.js';
 import type { UserFlags } from '../options/credentials.js';
@@ -157,14 +161,24 @@ export async function runRemove(
   context: Context,
 ): Promise<void> {
   const format = readOutputFormat(flags);
+  const selection = await withDeletionTarget(
+    {
+      action: `Remove its node ${target}`,
+      formatCommand: (name) =>
+        `corral node rm ${shellQuote(target)} -n ${name}${flags.dryRun === true ? ' --dry-run' : ''}`,
+    },
+    flags,
+    context,
+  );
   const cluster =
     flags.dryRun === true
-      ? await openCluster(undefined, flags, context)
-      : await openRunningCluster(flags, context);
+      ? await openCluster(undefined, selection, context)
+      : await openRunningCluster(selection, context);
   const node = await cluster.resolve(target);
-  const { name, role, root, removed } = node;
+  const { name, role, removed } = node;
   if (flags.dryRun === true) {
-    const bytes = root === null ? 0 : await diskUsage(root);
+    const size = await measureData(context, cluster, node);
+    const bytes = toBytesField(size);
     const result = { cluster: cluster.name, node: name, role, removed: false, bytes };
     const memberNote =
       isCentral(node) && removed !== true ? '; it would also be removed from the member list' : '';
@@ -172,7 +186,7 @@ export async function runRemove(
     else
       printOut(
         context,
-        `would remove ${name} (${role}) with ${formatBytes(bytes)} of data${memberNote}\n`,
+        `would remove ${name} (${role}) with ${formatDataSize(size)}${memberNote}\n`,
       );
     return;
   }

@@ -1,7 +1,7 @@
 // Implements `corral reset`, which cleans a cluster for the next test and is faster than booting a
 // new one. Also builds the note that `corral up` prints if an existing cluster is not clean.
 import type { Cluster, ClusterStatus } from '@corral/cluster';
-import { describeData, explainAbsent } from '@corral/cluster';
+import { describeData } from '@corral/cluster';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr, printOut } from '../context/context.js';
@@ -9,11 +9,18 @@ import { printObject } from '../render/objects.js';
 import { pluralize } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
 import { createProgress } from '../options/options.js';
-import { selectForDeletion } from '../options/confirm-deletion.js';
-import type { ConfirmFlags } from '../options/confirm-deletion.js';
+import { selectForDeletion } from '../options/select-for-deletion.js';
+import type { Deletion } from '../options/select-for-deletion.js';
+import type { ConfirmFlags } from '../options/confirm.js';
 import { openCluster } from '../options/select-cluster.js';
 import { readRootCredentials } from '../options/credentials.js';
 import type { UserFlags } from '../options/credentials.js';
+import { requireStarted } from './require-started.js';
+
+const deletion: Deletion = {
+  action: 'Reset it, and delete its keys',
+  formatCommand: (name) => `corral reset -n ${name}`,
+};
 
 export async function runReset(
   name: string | undefined,
@@ -23,23 +30,20 @@ export async function runReset(
   const format = readOutputFormat(flags);
   const user = readRootCredentials(flags, context);
   // Ask for confirmation before calling `openCluster`, which may restart the cluster's nodes.
-  const selected = await selectForDeletion('reset', name, flags, context);
+  const selected = await selectForDeletion(deletion, name, flags, context);
   const cluster = await openCluster(selected.name, { quiet: true }, context);
   const startedAt = performance.now();
   const progress = createProgress(flags, context, `corral reset ${cluster.name}`);
   const status = await progress.during('resetting', cluster.reset({ user }));
-  const absent = explainAbsent({ status, faults: [], wallTime: 0 });
-  for (const { name: node, damage, unreachable } of status.nodes) {
-    const { why, remedy } = absent.find((entry) => entry.node === node) ?? {};
-    if (damage !== undefined)
-      printErr(context, `  warning  ${node} ${why}; to fix it: ${remedy}\n`);
+  requireStarted(cluster.plan, status);
+  for (const { name: node, unreachable } of status.nodes) {
     if (unreachable !== undefined)
       printErr(context, `  warning  ${node} was not verified: it ${unreachable}\n`);
   }
   printErr(context, describeKeptDirectories(status));
   if (format !== 'table') return printObject(context, format, status);
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-  const upNodes = status.nodes.filter(({ damage, removed }) => damage === undefined && !removed);
+  const upNodes = status.nodes.filter(({ removed }) => !removed);
   const nodes = pluralize(upNodes.length, 'node');
   const keys = status.data === undefined ? 'no keys' : describeData(status.data);
   const disks = cluster.plan.disk === undefined ? '' : `; ${describeDiskReset(status)}`;

@@ -3,10 +3,9 @@
 import { Cluster } from '@corral/cluster';
 import { findProject } from '@corral/cluster/internal';
 import { ClusterError } from '@corral/kit';
-import type { Hint, Remedy } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
 import type { Context } from '../context/context.js';
-import { printErr } from '../context/context.js';
-import { wasBootedIn, wasCreatedWithoutFile } from './project-cluster.js';
+import { findOwner, wasCreatedWithoutFile } from './project-cluster.js';
 
 export const unsetEnvRemedy: Remedy = 'eval "$(corral env --unset)"  # then repeat the command';
 
@@ -24,13 +23,6 @@ export function readEnvName({ environment }: Context): string | undefined {
 /** Whether the user set CORRAL_NAME to `name`, directly or through `corral run`, `try` or `exec`. */
 export function isNameSetByUser(name: string, context: Context): boolean {
   return context.environment['CORRAL_NAME'] === name && readEnvName(context) === undefined;
-}
-
-export async function warnOfEnvConflict(context: Context): Promise<void> {
-  const conflict = await findConflict(context);
-  if (conflict === undefined) return;
-  const hint: Hint = `to switch: eval "$(corral env -n ${conflict.projectClusters[0]})"`;
-  printErr(context, `warning: ${describeConflict(conflict)}; ${hint}\n`);
 }
 
 /**
@@ -73,7 +65,7 @@ async function listCurrentProjectClusters(context: Context): Promise<readonly st
   for (const name of Cluster.list(context.home)) {
     if (!wasCreatedWithoutFile(name, context) || new Cluster(context.home, name).isTemporary)
       continue;
-    if (await wasBootedIn(project, name, context)) names.push(name);
+    if ((await findOwner(name, context)).kind === 'here') names.push(name);
   }
   return names;
 }

@@ -1,9 +1,9 @@
-// The rules for selecting a cluster inside a project. A project is a directory that has a corral.yaml,
-// together with its subdirectories.
+// The rules for selecting a cluster inside a project. A project is a directory that has a corral.yaml or a
+// Compose file, together with its subdirectories.
 import { basename, dirname, relative } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import type { ClusterPlan } from '@corral/cluster';
-import { findProject, readProjectName, relateToFile } from '@corral/cluster/internal';
+import { findProject, isWithin, readProjectName, relateToFile } from '@corral/cluster/internal';
 import type { Project } from '@corral/cluster/internal';
 import {
   ClusterError,
@@ -15,6 +15,11 @@ import {
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';
+
+type Owner =
+  | { readonly kind: 'here' }
+  | { readonly kind: 'none' }
+  | { readonly kind: 'other'; readonly dir: string };
 
 /**
  * Chooses among the clusters that were created from the project's file. Returns undefined if the project has
@@ -40,21 +45,46 @@ export function wasCreatedWithoutFile(name: string, context: Context): boolean {
 }
 
 /**
- * Whether the cluster was booted from a directory of this project. Returns false for a cluster from an older
- * release, which did not record that directory.
+ * Tells which project a cluster belongs to: the one whose file it was created from, or else the one in which it was
+ * booted. It also belongs `here` if it was booted in the current project or directory.
  */
-export async function wasBootedIn(
-  { path }: Project,
-  name: string,
-  context: Context,
-): Promise<boolean> {
-  const bootDir = findPlan(name, context)?.bootDir;
-  return bootDir !== undefined && (await findProject(context.home, bootDir))?.path === path;
+export async function findOwner(name: string, context: Context): Promise<Owner> {
+  const { home, folder } = context;
+  const project = await findProject(home, folder);
+  if (project?.clusters.includes(name) === true) return { kind: 'here' };
+  const { clusterFile, compose, bootDir } = findPlan(name, context) ?? {};
+  // Older releases did not record the directory of the boot.
+  const bootProject = bootDir === undefined ? undefined : await findProject(home, bootDir);
+  const file = clusterFile ?? compose?.files[0] ?? bootProject?.path;
+  const cwd = canonicalPath(folder);
+  const isHere =
+    project === undefined
+      ? bootDir === cwd || (file !== undefined && isWithin(cwd, dirname(file)))
+      : bootProject?.path === project.path;
+  if (isHere) return { kind: 'here' };
+  return file === undefined ? { kind: 'none' } : { kind: 'other', dir: dirname(file) };
 }
 
-export function describeOrigin(name: string, { path }: Project, context: Context): string {
+/** Selects those of `names` that a command may fall back on in a project that has no cluster from its file. */
+export async function selectFallbacks(
+  names: readonly string[],
+  context: Context,
+): Promise<readonly string[]> {
+  const fallbacks: string[] = [];
+  for (const name of names.filter((other) => wasCreatedWithoutFile(other, context))) {
+    const isCompose = findPlan(name, context)?.compose !== undefined;
+    if (!isCompose || (await findOwner(name, context)).kind === 'here') fallbacks.push(name);
+  }
+  return fallbacks;
+}
+
+export function describeOrigin(
+  name: string,
+  { path, isCompose }: Project,
+  context: Context,
+): string {
   const origin = `from ${toRelativePath(path, context)}`;
-  return findPlan(name, context)?.clusterFile === path
+  return isCompose === true || findPlan(name, context)?.clusterFile === path
     ? origin
     : `${origin}, which has moved; to update its paths: ${formatProjectUp(path, context)}`;
 }
@@ -64,7 +94,7 @@ export async function noProjectClusterError(
   context: Context,
 ): Promise<ClusterError> {
   const { path } = project;
-  const name = await readProjectName(project);
+  const name = project.isCompose === true ? undefined : await readProjectName(project);
   const plan = name === undefined ? undefined : findPlan(name, context);
   const nameConflictNote =
     plan?.clusterFile === undefined || plan.clusterFile === path
@@ -76,7 +106,9 @@ export async function noProjectClusterError(
     {
       details: { name, clusterFile: path },
       remedies: [
-        formatBootRemedy(path, plan, context),
+        project.isCompose === true
+          ? `corral up --compose ${shellQuote(toRelativePath(path, context))}`
+          : formatBootRemedy(path, plan, context),
         'corral ls  # lists the clusters that -n NAME can select',
       ],
     },

@@ -6,13 +6,13 @@ import { ClusterError } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
-import { warnOfEnvConflict } from './env-name.js';
+import { rejectEnvConflict } from './env-name.js';
 import type { CommonOptions } from './output-format.js';
 import {
   chooseProjectCluster,
   describeOrigin,
   noProjectClusterError,
-  wasCreatedWithoutFile,
+  selectFallbacks,
 } from './project-cluster.js';
 
 type ClusterChoice = { readonly name: string; readonly reason: string };
@@ -52,8 +52,7 @@ export function isClusterNamed(
 
 /**
  * Lists the clusters that a command may select in this directory if the user names no cluster. In a project,
- * these are the project's clusters. If the project has none, they are the clusters that were created without
- * a cluster file.
+ * these are the project's clusters. If the project has none, they are those of `selectFallbacks`.
  */
 export async function findCandidates(
   context: Context,
@@ -69,7 +68,7 @@ export async function findCandidates(
   const names = listSelectableClusters(context);
   if (project === undefined) return { project, names };
   if (project.clusters.length > 0) return { project, names: project.clusters };
-  return { project, names: names.filter((name) => wasCreatedWithoutFile(name, context)) };
+  return { project, names: await selectFallbacks(names, context) };
 }
 
 /**
@@ -92,6 +91,7 @@ export async function selectCluster(
     if (explicit === 'default') await warnOfMissingNameFlag(options, context);
     return Cluster.attach(context.home, explicit);
   }
+  await rejectEnvConflict(context);
   const { name, reason } = await chooseName(context);
   const names = Cluster.list(context.home);
   if (reason === nameVariable && !names.includes(name)) {
@@ -104,7 +104,6 @@ export async function selectCluster(
     );
   }
   const cluster = Cluster.attach(context.home, name);
-  await warnOfEnvConflict(context);
   const shouldAnnounce = options.quiet !== true && (announce === 'always' || names.length > 1);
   if (shouldAnnounce) printErr(context, `cluster "${name}" (${reason})\n`);
   return cluster;

@@ -12,7 +12,8 @@ import { dirname, join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { withProjectIdentity } from '@corral/cluster/internal';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { createTempHome, runInProcess } from '../run-cli.js';
+import { selectUpTarget } from '../../src/commands/up/select-file.js';
+import { createContext, createTempHome, runInProcess } from '../run-cli.js';
 import { writeStoppedCluster } from '../stopped-cluster.js';
 
 type Layout = {
@@ -27,6 +28,7 @@ type Layout = {
 };
 
 const [shop, blog] = ['shop/corral.yaml', 'blog/corral.yaml'] as const;
+const [web, api] = ['web/compose.yaml', 'api/docker-compose.yml'] as const;
 const foreignText = 'deps: []\nbuild: x';
 const afterEnv = (name: string) => ({ CORRAL_NAME: name, CORRAL_ENV_NAME: name });
 /** `--recreate` checks whether the host can run the cluster, and these clusters have process nodes. */
@@ -52,7 +54,9 @@ function createProjects({
     const dir = writeStoppedCluster(home, name, `${name}-node`);
     const plan = {
       ...new Cluster(home, name).plan,
-      ...(file && { clusterFile: at(file) }),
+      ...(/(compose|stack)\.ya?ml$/.test(file)
+        ? { compose: { files: [at(file)], warnings: [] } }
+        : file && { clusterFile: at(file) }),
       bootDir: layout.bootDir && at(layout.bootDir),
     };
     writeFileSync(
@@ -123,7 +127,23 @@ describe.each(['stop', 'down'])('%s', (command) => {
       { cwd: 'shop/src', files: { 'shop/src/corral.yaml': '{{' }, clusters: { shop } },
     ],
     ['with only a cluster without a file', 'plain', { clusters: { plain: '' }, bootDir: 'shop' }],
-    ['outside a project', 'blog', { cwd: '.', clusters: { blog } }],
+    ['in the directory of its boot', 'blog', { cwd: '.', clusters: { blog }, bootDir: '.' }],
+    [
+      'in its Compose project',
+      'web',
+      { cwd: 'web', files: { [web]: '' }, clusters: { web, default: api } },
+    ],
+    [
+      'beside a Compose file with another name',
+      'web',
+      { cwd: 'shop/src', clusters: { web: 'shop/src/stack.yml', default: api } },
+    ],
+    [
+      'in another Compose project',
+      'E_UNKNOWN_CLUSTER',
+      { cwd: 'web', files: { [web]: '' }, clusters: { api } },
+    ],
+    ["with only a Compose project's cluster", 'E_UNKNOWN_CLUSTER', { clusters: { api } }],
   ])('%s results in %s', async (_title, expected, layout) => {
     expect(await createProjects(layout).select(command)).toBe(expected);
   });
@@ -181,13 +201,12 @@ it.each<[string, string, string, boolean]>([
   ['reset', '', 'n', true],
   ['down', '', 'y', false],
   ['down --yes', '', 'n', false],
-  ['down --no-input', '', 'n', false],
   ['down default', '', 'n', false],
   ['down', shop, 'n', false],
 ])(
   '%s of a cluster from %j, with the reply %s, is declined: %s',
   async (line, file, reply, isDeclined) => {
-    const { home, options } = createProjects({ clusters: { default: file }, bootDir: 'shop' });
+    const { home, options } = createProjects({ clusters: { default: file }, bootDir: '.' });
 
     const { stderr } = await runInProcess(line.split(' '), {
       ...options,
@@ -199,6 +218,79 @@ it.each<[string, string, string, boolean]>([
   },
 );
 
+describe.each([
+  'down',
+  'down --yes',
+  'reset --yes',
+  'node rm default-node',
+  'up --recreate --yes',
+  'fault power-loss default-node',
+  'fault corrupt default-node',
+  'fault disk default-node --error',
+  'check run',
+])('%s', (line) => {
+  const files = { [web]: '', [api]: '', 'shop/src/nested/corral.yaml': '' };
+  const foreign = /belongs to the project in|found \S+, but/;
+
+  it.each<[string, Layout, RegExp]>([
+    ['among several', { cwd: '.', clusters: { default: '', b: '' } }, /there are several clusters/],
+    ['a Compose cluster outside its project', { cwd: '.', clusters: { default: api } }, foreign],
+    ["a file's cluster outside its project", { cwd: '.', clusters: { default: blog } }, foreign],
+    [
+      'a cluster that was booted in another project',
+      { cwd: 'web', clusters: { default: '' }, bootDir: 'api' },
+      foreign,
+    ],
+    [
+      'a cluster that was booted in a nested project',
+      { cwd: 'shop/src', clusters: { default: '' }, bootDir: 'shop/src/nested' },
+      foreign,
+    ],
+    [
+      "another project's cluster from corral env",
+      { cwd: 'web', clusters: { default: api }, environment: afterEnv('default') },
+      foreign,
+    ],
+  ])('does not guess %s', async (_title, layout, pattern) => {
+    const { home, options } = createProjects({ files, ...layout });
+
+    const { code, stderr } = await runInProcess(line.split(' '), {
+      ...options,
+      ask: () => Promise.resolve('y'),
+    });
+
+    expect(code).not.toBe(0);
+    expect(stderr).toMatch(pattern);
+    expect(Cluster.list(home)).toContain('default');
+  });
+});
+
+it.each<[string, Layout['clusters'], string]>([
+  ['the first cluster', {}, 'default'],
+  ["another project's default", { default: api }, 'web'],
+  ['its own cluster', { default: api, mine: web }, 'mine'],
+])('up --compose without a name, beside %s, selects its own', async (_title, clusters, name) => {
+  const { options } = createProjects({
+    cwd: 'web',
+    files: { [web]: '' },
+    clusters: { ...clusters },
+  });
+  const flags = { compose: ['compose.yaml'], recreate: true };
+
+  const target = await selectUpTarget(undefined, flags, createContext(options).context);
+
+  expect(target.name).toBe(name);
+});
+
+it('says so if it cannot measure what down would remove', async () => {
+  const { home, corral } = createProjects({ clusters: { shop } });
+  const engine = `unix://${home}/no-docker.sock`;
+  const plan = { ...new Cluster(home, 'shop').plan, runtime: 'docker', engine };
+  writeFileSync(join(home, 'clusters/shop/plan.json'), JSON.stringify(plan));
+
+  expect((await corral('down', '--dry-run')).stdout).toContain('data of unknown size');
+});
+
 describe('in a project without a cluster', () => {
   const clusters = { plain: '' };
 
@@ -209,14 +301,8 @@ describe('in a project without a cluster', () => {
   ])('%s without a terminal', (line, remedy) => {
     it.each<[string, Layout]>([
       ['above the project', { bootDir: '.' }],
-      ['in another project', { bootDir: 'blog' }],
       ['in a directory with a longer name', { bootDir: 'shop2' }],
-      ['in a nested project', { bootDir: 'shop/src', files: { 'shop/src/corral.yaml': '' } }],
       ['by an older release', {}],
-      [
-        'elsewhere, and set by corral env',
-        { clusters: { plain: blog }, bootDir: 'blog', environment: afterEnv('plain') },
-      ],
     ])('spares a cluster that was booted %s', async (_title, layout) => {
       const { at, home, corral } = createProjects({ clusters, ...layout });
 
@@ -270,6 +356,8 @@ describe('after corral env in another project', () => {
     ['down --dry-run', 'blog/link'],
     ['reset', 'shop'],
     ['up --recreate --dry-run', 'shop/src'],
+    ['stop', 'shop'],
+    ['etcdctl del --prefix /', 'shop'],
   ])('%s refuses in %s', async (line, cwd) => {
     const { home, corral } = createProjects({ environment, cwd });
 
@@ -289,21 +377,15 @@ describe('after corral env in another project', () => {
     expect(stderr.match(/corral down \w+/g)).toEqual(commands);
   });
 
-  it.for<[string, boolean]>([
-    ['stop', true],
-    ['up --dry-run', true],
-    ['up --recreate --dry-run', true],
-    ['stop blog', false],
-    ['up blog --dry-run', false],
-  ])('%s succeeds, and warns: %s', async ([line, warns], { skip }) => {
-    skip(recreatesOffLinux(line), 'process nodes need Linux');
-    const { code, stderr } = await createProjects({ environment }).corral(...line.split(' '));
+  it.for(['up --dry-run', 'up --recreate --dry-run', 'stop blog', 'up blog --dry-run'])(
+    '%s succeeds, because the file or the command names the cluster',
+    async (line, { skip }) => {
+      skip(recreatesOffLinux(line), 'process nodes need Linux');
+      const { code, stderr } = await createProjects({ environment }).corral(...line.split(' '));
 
-    expect(code, stderr).toBe(0);
-    expect(stderr.includes(`warning: ${conflict}; to switch: eval "$(corral env -n shop)"`)).toBe(
-      warns,
-    );
-  });
+      expect(code, stderr).toBe(0);
+    },
+  );
 
   it.each<[string, string, Layout, ...string[]]>([
     ['with a name', 'blog', {}, 'blog'],
@@ -335,7 +417,7 @@ describe('after corral env in another project', () => {
         ask: () => Promise.resolve('y'),
       });
 
-      expect(stderr).toContain('"blog" was booted outside this project');
+      expect(stderr).toContain('"blog" belongs to the project in');
       expect(Cluster.list(home)).toEqual(['blog']);
     },
   );
@@ -356,7 +438,7 @@ describe('after corral env in another project', () => {
     ['up', 'blog', true],
     ['up --config corral.yaml --recreate', 'blog', true],
     ['up --config corral.yaml --recreate', 'shop', false],
-    ['up --config corral.yaml', 'blog', false],
+    ['up --config corral.yaml', 'shop', false],
   ])(
     '%s with a nameless file, for a cluster that was booted in %s, refuses: %s',
     async ([line, bootDir, refuses], { skip }) => {
@@ -437,12 +519,12 @@ describe('up', () => {
     expect(await createProjects(layout).select('up', '--dry-run', ...args)).toBe(expected);
   });
 
-  it("warns if --config reaches another checkout's cluster", async () => {
+  it("refuses if --config reaches another checkout's cluster", async () => {
     const { corral } = createProjects({ clusters: { shop: blog } });
 
     const { stderr } = await corral('up', '--config', 'corral.yaml', '--recreate', '--dry-run');
 
-    expect(stderr).toContain('warning: applying corral.yaml to "shop"');
+    expect(stderr).toContain('so corral.yaml does not change it');
   });
 });
 

@@ -8,7 +8,8 @@ import { Cluster } from '@corral/cluster';
 import type { ClusterPlan } from '@corral/cluster';
 import { createPrivateSocketPath } from '@corral/kit';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { confirm, selectForDeletion } from '../../src/options/confirm-deletion.js';
+import { confirm } from '../../src/options/confirm.js';
+import { selectForDeletion } from '../../src/options/select-for-deletion.js';
 import {
   extractClusterName,
   findCandidates,
@@ -201,15 +202,12 @@ describe('in a project', () => {
     expect(readStderr().includes('add -n default')).toBe(isNoted);
   });
 
-  it.each([
-    ['down', 'Remove it with its data?'],
-    ['reset', 'Reset it, and delete its keys?'],
-  ] as const)('says what %s would do to a cluster without a file', async (command, action) => {
+  it('says what the command would do to a cluster without a file', async () => {
     const { context, questions } = await createClusters({ plain: stopped }, { cwd: 'shop' });
 
-    await selectForDeletion(command, undefined, {}, context);
+    await selectForDeletion({ action: 'Remove it' }, undefined, {}, context);
 
-    expect(questions).toEqual([expect.stringContaining(action)]);
+    expect(questions).toEqual([expect.stringContaining('Remove it?')]);
   });
 });
 

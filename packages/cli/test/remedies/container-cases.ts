@@ -31,7 +31,8 @@ export function containerCases() {
   const waitReady = 'corral wait --for ready --timeout 30s -n box';
   const slow = 'corral fault slow n1:w1 --delay 5ms -n box';
   const heal = 'corral fault heal --all -n box';
-  const removeContainer = (node: string): string => `docker rm -fv $(${containerIdCommand(node)})`;
+  const removeContainer = (node: string): string =>
+    `docker rm -fv $(${containerIdCommand(node)}) && docker volume rm $(docker volume ls -q --filter label=io.corral.home=$CORRAL_HOME --filter label=io.corral.cluster=box --filter label=io.corral.node=${node})`;
   return defineCases([
     { remedy: 'corral logs *', trigger: 'corral node inspect n1 -n box', expectedOutput: /./ },
     {

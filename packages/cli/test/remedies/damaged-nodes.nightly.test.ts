@@ -32,7 +32,7 @@ describe.runIf(canExec)('a cluster of process nodes', () => {
     await exec('n3', wipe);
     await run('corral fault kill n3 -q');
 
-    expect(await run('corral reset')).toMatch(/3 nodes up[^]*n3 is damaged \(.*lost the log/);
+    expect(await run('corral reset', 1)).toMatch(/n3 is damaged \(.*lost the log/);
     expect(await cluster.contents()).toMatchObject({ v3Keys: 0 });
 
     await run('corral node rm w1');

@@ -58,12 +58,12 @@ export function describeRecovery(options: string, canBoot: boolean): void {
       await exec('w1', writeDropIn('ExecStart=\\nExecStart=/bin/false'));
       await run('corral stop');
 
-      const started = await run('corral start -q');
+      const started = await run('corral start -q', 1);
 
       expect(started).toMatch(/n2 is damaged \(.*(is damaged at offset|crc mismatch)/);
       expect(started).toContain('w1 cannot start its store');
       expect(await run('corral status')).toMatch(/^n2 +- +damaged /m);
-      expect(await run('corral start -q')).toContain('n2 is damaged');
+      expect(await run('corral start -q', 1)).toContain('n2 is damaged');
       await run(`corral export compose --data ${join(home, 'data')}`);
       await run('corral fault kill n2 -q');
       expect(await run('corral fault heal --all', 1)).toContain('corral node rm n2');

@@ -67,10 +67,11 @@ it('names the cluster in another home that has the same addresses', async () => 
 describe.runIf(await hasDocker())('a stopped container cluster', () => {
   useNodeImage();
 
-  it('can be recreated after its containers were pruned', async () => {
+  it('can be recreated after its containers and volumes were pruned', async () => {
     const { run } = createHome();
     await run(`${up} --runtime docker && corral stop a`);
     await run(`docker rm $(docker ps -aq ${ownResources}) && ${pruneNetwork}`);
+    await run(`docker volume rm $(docker volume ls -q ${ownResources})`);
 
     const remedy = findRemedy(await run('corral start a', 1));
 

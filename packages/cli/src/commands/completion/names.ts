@@ -4,7 +4,7 @@ import { Cluster } from '@corral/cluster';
 import { findProject, roleTargets } from '@corral/cluster/internal';
 import { tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
-import { chooseProjectCluster, wasCreatedWithoutFile } from '../../options/project-cluster.js';
+import { chooseProjectCluster, selectFallbacks } from '../../options/project-cluster.js';
 import type { PartialLine } from './partial-line.js';
 
 export function listClusterNames({ home }: Context): readonly string[] {
@@ -37,5 +37,5 @@ async function listCandidates(context: Context): Promise<readonly string[]> {
   if (project === undefined) return clusters;
   const projectCluster = await chooseProjectCluster(project);
   if (projectCluster !== undefined) return [projectCluster];
-  return clusters.filter((name) => wasCreatedWithoutFile(name, context));
+  return selectFallbacks(clusters, context);
 }

@@ -132,19 +132,6 @@ export function requireNoCloudConfigFailures(status: ClusterStatus): void {
   });
 }
 
-/** Unlike a first boot, a start leaves the cluster running if a Compose service fails. */
-export function requireRunningServices(status: ClusterStatus): void {
-  const { isUp, text } = summarizeServices(status);
-  if (isUp) return;
-  throw new ClusterError(
-    'E_FAILED',
-    `"${status.name}" has started, but not all its services are up (${text})`,
-    {
-      remedies: [`corral logs -n ${status.name}`],
-    },
-  );
-}
-
 function formatFailureCount(status: ClusterStatus): string {
   const failed = listCloudConfigFailures(status);
   return failed.length === 0

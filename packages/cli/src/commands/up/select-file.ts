@@ -12,13 +12,19 @@ import {
   relateToFile,
 } from '@corral/cluster/internal';
 import type { ClusterFile } from '@corral/cluster/internal';
-import { ClusterError, canonicalPath, tryOrUndefined } from '@corral/kit';
+import { ClusterError, canonicalPath, shellQuote, tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
-import { readEnvName, rejectEnvConflict, unsetEnvRemedy } from '../../options/env-name.js';
-import type { CommonOptions } from '../../options/output-format.js';
+import type { ConfirmFlags } from '../../options/confirm.js';
+import {
+  isNameSetByUser,
+  readEnvName,
+  rejectEnvConflict,
+  unsetEnvRemedy,
+} from '../../options/env-name.js';
 import {
   chooseProjectCluster,
+  findOwner,
   wasCreatedWithoutFile,
   formatMoveCommand,
   formatProjectUp,
@@ -29,6 +35,12 @@ import {
   warnOfMissingNameFlag,
   attachIfExists,
 } from '../../options/select-cluster.js';
+import { requireDeletable } from '../../options/select-for-deletion.js';
+import {
+  chooseComposeCluster,
+  listClustersBeside,
+  selectInComposeProject,
+} from './compose-cluster.js';
 
 export type UpTarget = {
   readonly name: string;
@@ -37,7 +49,8 @@ export type UpTarget = {
 };
 
 type FileFlags = { readonly config?: string; readonly compose?: readonly string[] };
-type TargetFlags = CommonOptions & FileFlags & { readonly recreate?: boolean };
+type TargetFlags = ConfirmFlags &
+  FileFlags & { readonly recreate?: boolean; readonly dryRun?: boolean };
 
 /**
  * Selects the cluster name, the cluster file and the existing cluster, without changing any cluster. If the
@@ -51,6 +64,9 @@ export async function selectUpTarget(
   const { home, environment } = context;
   const explicitName = argument ?? flags.name;
   const file = await selectClusterFile(explicitName, flags, context);
+  // Recover lost clusters first, because the choice of a name depends on the existing ones.
+  if (explicitName === undefined && flags.compose !== undefined)
+    await recoverClusters(home, environment);
   const name = resolveClusterName(
     explicitName ??
       (file ? chooseClusterForFile(file, flags, context) : await selectWithoutFile(flags, context)),
@@ -58,7 +74,7 @@ export async function selectUpTarget(
     context,
   );
   const isUnnamed = (explicitName ?? (file && listValues(file, 'name')?.[0])) === undefined;
-  if (isUnnamed && flags.recreate === true) await rejectEnvConflict(context);
+  if (isUnnamed) await rejectEnvConflict(context);
   await waitForPendingShutdown(home, name);
   if (!Cluster.list(home).includes(name)) await recoverClusters(home, environment);
   const existing = attachIfExists(home, name);
@@ -66,8 +82,11 @@ export async function selectUpTarget(
     if (existing !== undefined && isUnnamed) protectEnvCluster(file, existing, flags, context);
     if (existing === undefined) warnOfEarlierClusters(file, name, context);
     else if (flags.config === undefined) requireCreatedFrom(file, existing.plan, context);
-    else warnOfOtherFile(file, existing, context);
+    else await rejectOtherProject(file, existing, context);
   }
+  const isRecreated = flags.recreate === true && existing !== undefined;
+  if (isRecreated && explicitName === undefined && !isCreatedFrom(file, flags, name, context))
+    await requireDeletable({ action: 'Recreate it' }, existing, flags, context);
   if (explicitName === 'default') await warnOfMissingNameFlag(flags, context);
   return { name, file, existing };
 }
@@ -129,16 +148,20 @@ async function selectWithoutFile(
   { recreate = false, compose }: TargetFlags,
   context: Context,
 ): Promise<string | undefined> {
-  if (compose !== undefined) return undefined;
+  const [composeFile] = compose ?? [];
+  const isNamed = isClusterNamed(undefined, {}, context);
+  if (composeFile !== undefined)
+    return isNamed ? undefined : chooseComposeCluster(composeFile, context);
   const project = await findProject(context.home, context.folder);
   if (project === undefined || project.isDoubtful === true) return undefined;
+  if (project.isCompose === true)
+    return isNamed ? undefined : selectInComposeProject(project, recreate, context);
   const { path } = project;
   const isUnusable = path === join(canonicalPath(context.folder), 'corral.yaml');
   const reason = isUnusable
     ? 'it is not a valid cluster file'
     : 'only a corral.yaml in the current directory is read without --config';
   const remedy = isUnusable ? 'corral up --config corral.yaml' : formatProjectUp(path, context);
-  const isNamed = isClusterNamed(undefined, {}, context);
   const name = isNamed ? undefined : await chooseProjectCluster(project);
   const exists = Cluster.list(context.home).includes(name ?? 'default');
   const fallsBackOnForeignCluster =
@@ -209,14 +232,38 @@ function requireCreatedFrom(
 }
 
 /**
- * Warns if `--config` applies a file to a cluster that was created from a different file. This is allowed,
- * but the user may not know that the cluster name is already taken.
+ * Throws ClusterError E_CLUSTER_EXISTS if `--config` would apply a file to the cluster of another project, which only
+ * happens to have the same name.
  */
-function warnOfOtherFile({ file, path }: ClusterFile, cluster: Cluster, context: Context): void {
+async function rejectOtherProject(
+  { file, path }: ClusterFile,
+  cluster: Cluster,
+  context: Context,
+): Promise<void> {
   const plan = tryOrUndefined(() => cluster.plan);
   if (plan?.clusterFile === undefined || relateToFile(plan, path) !== 'unrelated') return;
-  printErr(
-    context,
-    `warning: applying ${file} to "${plan.name}", which was created from ${plan.clusterFile}; for a second cluster, add -n NAME\n`,
+  const { name, clusterFile } = plan;
+  if (isNameSetByUser(name, context) || (await findOwner(name, context)).kind === 'here') return;
+  const config = `--config ${shellQuote(file)}` as const;
+  throw new ClusterError(
+    'E_CLUSTER_EXISTS',
+    `"${name}" was created from ${clusterFile}, so ${file} does not change it`,
+    {
+      remedies: [
+        `corral up OTHER-NAME ${config}`,
+        `corral up ${name} ${config}  # if you mean that cluster`,
+      ],
+    },
   );
+}
+
+/** Whether the cluster was created from the cluster file or the Compose project that the command uses. */
+function isCreatedFrom(
+  file: ClusterFile | undefined,
+  { compose: [composeFile] = [] }: FileFlags,
+  name: string,
+  context: Context,
+): boolean {
+  if (file !== undefined) return listProjectClusters(context.home, file.path).includes(name);
+  return composeFile !== undefined && listClustersBeside(composeFile, context).includes(name);
 }

@@ -19,22 +19,23 @@ import type { ChosenRuntime, ClusterSpec, ClusterStatus, UpOptions } from '@corr
 import { parseOptions, pickOptions } from '@corral/cluster/internal/options';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
-import { diskUsage } from '../../context/disk-usage.js';
+import { measureData } from '../../context/data-size.js';
+import { formatDataSize } from '../../render/data-size.js';
 import { describeTranslation, formatTranslation, listReplicaGroups } from '../../render/compose.js';
 import { printObject } from '../../render/objects.js';
 import type { ProgressReporter } from '../../render/progress.js';
 import { renderStatus } from '../../render/status.js';
-import { pluralize, formatBytes } from '../../render/table.js';
+import { pluralize } from '../../render/table.js';
 import { version } from '../../context/version.js';
 import { withTimeout } from '../../options/timeout.js';
 import type { TimeoutOptions } from '../../options/timeout.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';
 import { createProgress } from '../../options/options.js';
-import { confirm } from '../../options/confirm-deletion.js';
-import { warnOfEnvConflict } from '../../options/env-name.js';
+import { confirm } from '../../options/confirm.js';
 import { attachIfExists, openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
+import { requireStarted } from '../require-started.js';
 import { buildDevCode } from './dev-code.js';
 import { formatPlannedResources } from './node-rules.js';
 import { lacksQuorum, readStatusAfterBoot, waitForQuorum } from './quorum.js';
@@ -45,7 +46,6 @@ import {
   formatDetails,
   printResult,
   requireNoCloudConfigFailures,
-  requireRunningServices,
   summarizeChanges,
 } from './report.js';
 import type { UpTarget } from './select-file.js';
@@ -86,8 +86,6 @@ export async function runUp(
   await bringUp(resolved, target.existing, flags, context).catch((error: unknown) => {
     throw explainSource(error, resolved);
   });
-  // This check comes last, because the project may have had no cluster before the boot.
-  if ((argument ?? flags.name) === undefined) await warnOfEnvConflict(context);
 }
 
 /**
@@ -200,7 +198,7 @@ async function bringUp(
   if (denial !== undefined) printWarnings([`${denial.limits}; ${denial.reason}`], context);
   if (!quiet && !(await bootsCurrentCode))
     printWarnings(await listOutdatedCode(home, status), context);
-  if (changes.was === 'stopped') requireRunningServices(status);
+  if (changes.was !== 'absent') requireStarted(cluster.plan, status);
   if (flags.strict === true) requireNoCloudConfigFailures(status);
   if (format !== 'table') {
     await printObject(context, format, status);
@@ -260,6 +258,7 @@ export async function runStart(
   const status = await (wasRunning
     ? cluster.status()
     : confirmQuorum(cluster, progress, timeout, startedAt));
+  requireStarted(cluster.plan, status);
   const view = await loadStatusView(cluster, status);
   if (format !== 'table') return printObject(context, format, view.status);
   printOut(
@@ -340,7 +339,7 @@ async function printDryRun(
   };
   if (format !== 'table') return printObject(context, format, result);
   if (replaced !== undefined)
-    printOut(context, `would remove ${await describeCluster(replaced)}\n`);
+    printOut(context, `would remove ${await describeCluster(replaced, context)}\n`);
   const nodes =
     action === 'boot'
       ? `${pluralize(central, 'central node')} and ${pluralize(workers, 'worker')}`
@@ -359,7 +358,7 @@ async function confirmAndRemove(
   flags: UpFlags,
   context: Context,
 ): Promise<void> {
-  const description = await describeCluster(cluster);
+  const description = await describeCluster(cluster, context);
   const question = `This removes ${description}. Continue?`;
   await confirm(
     { name: spec.name, question, remedy: formatUpCommand(spec, '--recreate --yes') },
@@ -371,7 +370,7 @@ async function confirmAndRemove(
   if (flags.quiet !== true) printErr(context, `removed ${description}\n`);
 }
 
-async function describeCluster(cluster: Cluster): Promise<string> {
-  const bytes = await diskUsage(cluster.folder);
-  return `"${cluster.name}": ${pluralize(cluster.plan.nodes.length, 'node')} with ${formatBytes(bytes)} of data`;
+async function describeCluster(cluster: Cluster, context: Context): Promise<string> {
+  const size = await measureData(context, cluster);
+  return `"${cluster.name}": ${pluralize(cluster.plan.nodes.length, 'node')} with ${formatDataSize(size)}`;
 }

@@ -1,0 +1,46 @@
+// Fails `up`, `start` and `reset` if they have left something down. The rest of the cluster keeps running, so that
+// the user can reach the data and repair it.
+import { explainAbsent } from '@corral/cluster';
+import type { ClusterPlan, ClusterStatus, NodeStatus } from '@corral/cluster';
+import { ClusterError } from '@corral/kit';
+import { summarizeServices } from '../render/compose.js';
+
+/** Throws ClusterError. What a fault affects does not count, because the user has requested that. */
+export function requireStarted(plan: ClusterPlan, status: ClusterStatus): void {
+  const { name } = status;
+  const nodes = status.nodes.filter(({ removed, faults }) => !removed && faults.length === 0);
+  const isDown = ({ state, damage }: NodeStatus): boolean =>
+    state !== 'running' || damage !== undefined;
+  const missing = explainAbsent({ status, faults: [], wallTime: 0 }).filter((entry) =>
+    nodes.some((node) => node.name === entry.node && isDown(node)),
+  );
+  if (missing.length > 0) {
+    const lines = missing.map(({ node, why }) => `\n  ${node} ${why}`).join('');
+    throw new ClusterError('E_FAILED', `"${name}" is running, but not all its nodes are:${lines}`, {
+      details: { missing },
+      remedies: [...new Set(missing.map(({ remedy }) => remedy))],
+    });
+  }
+  const portProblems = (status.publishedPorts ?? []).flatMap(({ problem }) => problem ?? []);
+  if (portProblems.length > 0) {
+    throw new ClusterError('E_PORT_TAKEN', `"${name}" is running, but ${portProblems.join('; ')}`, {
+      remedies: ['stop the program that has the port; the cluster then takes it by itself'],
+    });
+  }
+  const required = nodes.filter((node) => !isOptionalService(plan, node.name));
+  if (summarizeServices({ nodes: required }).isUp) return;
+  throw new ClusterError(
+    'E_FAILED',
+    `"${name}" has started, but not all its services are up (${summarizeServices(status).text})`,
+    { remedies: [`corral logs -n ${name}`] },
+  );
+}
+
+/** As under Compose, a service may fail if all that depend on it have `required: false`. */
+function isOptionalService({ nodes }: ClusterPlan, node: string): boolean {
+  const service = nodes.find(({ name }) => name === node)?.compose?.service;
+  const dependencies = nodes
+    .flatMap(({ compose }) => compose?.dependsOn ?? [])
+    .filter((dependency) => dependency.service === service);
+  return dependencies.length > 0 && dependencies.every(({ isRequired }) => !isRequired);
+}
