@@ -48,6 +48,7 @@ import { listFormats, readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
 import { readDuration, findNode, createProgress } from '../options/options.js';
 import { openCluster, openRunningCluster } from '../options/select-cluster.js';
+import { withDeletionTarget } from '../options/select-for-deletion.js';
 import { reportAction, settleTimeoutMs, describeNewLeader } from '../status-view/report.js';
 import { healOnInterrupt } from './heal-on-interrupt.js';
 
@@ -71,7 +72,11 @@ export async function injectNodeFault(
 ): Promise<void> {
   if (flags.unit !== undefined) return injectUnitFault(kind, target, flags, context);
   const { values } = readFaultParameters(kind, flags);
-  const cluster = await openClusterForFault(flags, context);
+  const losesData = kind === 'power-loss' || kind === 'corrupt' || values['error'] === true;
+  const selection = losesData
+    ? await withDeletionTarget({ action: 'Damage its data' }, flags, context)
+    : flags;
+  const cluster = await openClusterForFault(selection, context);
   if (nodeFaults[kind].acceptsDiscovery === true && target === 'discovery') {
     return injectAndReport(cluster, { ...flags, wait: false }, context, {
       inject: (options) => cluster.inject({ kind: 'discovery' }, options),
@@ -348,7 +353,7 @@ type Injection = {
  * Opens the running cluster for a fault command, and makes the command ignore closed pipes. Otherwise
  * `corral fault kill leader | head -1` could count as an interruption, which would heal the fault.
  */
-function openClusterForFault(flags: FaultFlags, context: Context): Promise<Cluster> {
+function openClusterForFault(flags: CommonOptions, context: Context): Promise<Cluster> {
   context.ignoreClosedPipes?.();
   return openRunningCluster(flags, context);
 }

@@ -34,6 +34,7 @@ import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
 import { readChoice } from '../../options/options.js';
 import { findCandidates, isClusterNamed, openCluster } from '../../options/select-cluster.js';
+import { withDeletionTarget } from '../../options/select-for-deletion.js';
 import { adaptBootRemedies } from './boot-remedies.js';
 import { evaluateEtcdOutcome } from './results.js';
 import {
@@ -312,7 +313,12 @@ async function openOrBootCluster(
         throw new UsageError(
           `--${bootOption} applies only to a cluster that the check boots: add --fresh`,
         );
-      return { cluster: await openCluster(undefined, flags, context) };
+      const selection = await withDeletionTarget(
+        { action: 'Check it with faults' },
+        flags,
+        context,
+      );
+      return { cluster: await openCluster(undefined, selection, context) };
     }
   }
   const request = {
