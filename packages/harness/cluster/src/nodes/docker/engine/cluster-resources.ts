@@ -136,9 +136,10 @@ export async function listVolumes(
   { docker }: Engine,
   filter: { readonly label: string[] },
 ): Promise<readonly Docker.VolumeInspectInfo[]> {
-  const { Volumes: volumes } = await docker.listVolumes({ filters: JSON.stringify(filter) });
   // Docker returns null if there are no volumes, although the types do not allow it.
-  return (volumes as Docker.VolumeInspectInfo[] | null) ?? [];
+  const response: { readonly Volumes: Docker.VolumeInspectInfo[] | null } =
+    await docker.listVolumes({ filters: JSON.stringify(filter) });
+  return response.Volumes ?? [];
 }
 
 /**
