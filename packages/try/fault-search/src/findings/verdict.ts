@@ -1,5 +1,7 @@
 // The overall verdict of a search, which the exit code and all reports share.
 import { pluralize } from '@corral/kit';
+import type { Outcome } from '../classifier/outcome.js';
+import { formatFaultId } from '../runs/fault-id.js';
 import { findInjectionProblem } from '../runs/test-run.js';
 import {
   hasEtcdTestRequests,
@@ -14,7 +16,7 @@ import { countSkippedChecks, describeSkippedChecks } from './skipped-checks.js';
 /**
  * The overall result of a search.
  * - `broken`: a new bug was found.
- * - `survived`: no new bug was found. Some runs may still be undecided.
+ * - `survived`: no new bug was found. Up to half of the faults may be undecided, or have no result.
  * - `passed-up`: no new bug was found, but some faults made a test fail in an expected way.
  * - `untested`: the runs are not enough to show that the application is safe.
  * - `empty`: this shard's part of the search contains no fault. The other shards may have some.
@@ -55,15 +57,26 @@ function decideVerdict(result: Findings): ExplainedVerdict {
 
 /** Returns the number of faults that were tried. It matches the count in the progress output. */
 export function countTried(result: Findings): number {
-  const { missed, unattributed, skipped = [], testRequests = [] } = result;
-  const others = [listInconclusive(result), missed, unattributed, skipped, testRequests];
-  return countResults(result) + others.flat().length;
+  return listDecided(result).length + listWithoutResult(result).length;
 }
 
-function countResults(result: Findings): number {
-  const { findings, toReview, survived, passedUp, expected = [], undecided = [] } = result;
-  const ungrouped = [survived, passedUp, expected, undecided].flat();
-  return ungrouped.length + countFaults([...findings, ...toReview]);
+function listDecided(result: Findings): readonly Outcome[] {
+  const { findings, toReview, survived, passedUp, expected = [] } = result;
+  return [survived, passedUp, expected, [...findings, ...toReview].flatMap(listOutcomes)].flat();
+}
+
+/** Lists the outcomes that show neither a bug nor its absence. */
+function listWithoutResult(result: Findings): readonly Outcome[] {
+  const { undecided = [], missed, unattributed, skipped = [], testRequests = [] } = result;
+  return [undecided, listInconclusive(result), missed, unattributed, skipped, testRequests].flat();
+}
+
+/** Lists the IDs of the faults from `--only` that produced a result in none of the test commands. */
+function listOpenSelectedFaults(result: Findings): readonly string[] {
+  if (result.coverage?.hasSelectedFaults !== true) return [];
+  const decidedIds = new Set(listDecided(result).map(({ failure }) => formatFaultId(failure)));
+  const faults = [...listWithoutResult(result).map(({ failure }) => failure), ...result.untried];
+  return [...new Set(faults.map(formatFaultId))].filter((id) => !decidedIds.has(id));
 }
 
 function countFaults(findings: readonly Finding[]): number {
@@ -109,11 +122,13 @@ function describeDoubt(result: Findings): string | undefined {
     const cause = faults > toReview.length ? `, caused by ${faults} faults` : '';
     return `No findings, but ${pluralize(toReview.length, 'run')} to review${cause}`;
   }
-  const results = countResults(result);
+  const results = listDecided(result).length;
   if (results === 0) return describeLackOfResults(result);
   if (failsAlone && findings.length === 0) {
     return 'Your tests are flaky, and reordering their requests did not reveal the cause';
   }
+  const openIds = listOpenSelectedFaults(result);
+  if (openIds.length > 0) return `No findings, but no result for ${openIds.join(', ')}`;
   const planned = countPlanned(result);
   // Do not count missed `overtaken` faults as gaps in coverage. Such a fault can only be injected if there is a
   // competing request.
@@ -133,7 +148,8 @@ function describeDoubt(result: Findings): string | undefined {
 }
 
 function describeLackOfResults(result: Findings): string {
-  const { missed, ofTest, unattributed, skipped = [], coverage } = result;
+  const { missed, ofTest, unattributed, skipped = [], undecided = [], coverage } = result;
+  if (undecided.length > 0) return 'No result: no run with a fault could be decided';
   if (listInconclusive(result).length > 0) return 'All runs with a fault were inconclusive';
   if (skipped.length > 0) return 'No result: the test skipped itself after the fault';
   if (ofTest.length + unattributed.length > 0) {
@@ -171,7 +187,7 @@ function describeSuccess(result: Findings): string {
   if (survived.length === tried) return `Your application survived ${faults}`;
   const counts = Object.entries({
     undecided: undecided.length,
-    'without a result': tried - countResults(result),
+    'without a result': listWithoutResult(result).length - undecided.length,
     'failed a test as expected': expected.length,
     'propagated to the tests': passedUp.length,
   }).flatMap(([label, count]) => (count === 0 ? [] : `${count} ${label}`));

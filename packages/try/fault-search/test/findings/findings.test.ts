@@ -12,6 +12,7 @@ import { explainVerdict, getVerdict } from '../../src/findings/verdict.js';
 import type { TestRun } from '../../src/runs/test-run.js';
 import type { Exclusion } from '../../src/state/test-state.js';
 import { createFindings, createOutcome, parseRun } from '../support/runs.js';
+import { searchSuite, surviving } from '../support/simulated-search.js';
 
 function createFailureAt(
   key: string,
@@ -232,7 +233,7 @@ describe('the overall verdict of a fault search', () => {
 
   it.each<[Category, string, string]>([
     ['survived', 'survived', 'Your application survived the fault'],
-    ['undecided', 'survived', 'No findings with the fault: 0 survived, 1 undecided'],
+    ['undecided', 'untested', 'No result: no run with a fault could be decided'],
     [
       'expected',
       'passed-up',
@@ -244,6 +245,27 @@ describe('the overall verdict of a fault search', () => {
     ['finding', 'broken', '1 finding, caused by 1 of 1 fault'],
   ])('maps a single run of the category %s to the verdict %s', (category, verdict, headline) => {
     expect(explainVerdict(createFindings([classify(category)]))).toEqual({ verdict, headline });
+  });
+
+  it('is "untested" when one of the faults from --only was never injected', async () => {
+    const only = ['Put a', 'Put b'].map((name) => ({ name, count: 1, kind: 'refused' }) as const);
+
+    const { result } = await searchSuite({ a: surviving('Put a') }, { only });
+
+    expect(explainVerdict(result)).toEqual({
+      verdict: 'untested',
+      headline: 'No findings, but no result for Put b#1=refused',
+    });
+  });
+
+  it('is "untested" when most runs are undecided', () => {
+    const undecided = classify('undecided');
+
+    expect(getVerdict(createFindings([survived, undecided]))).toBe('survived');
+    expect(explainVerdict(createFindings([survived, undecided, undecided]))).toEqual({
+      verdict: 'untested',
+      headline: 'Not enough coverage: no findings, but only 1 of 3 faults produced a result',
+    });
   });
 
   it('is "untested" when most faults produced no result, or when the tests fail without a fault', () => {
@@ -405,8 +427,8 @@ describe('the headline of a fault search', () => {
       { untried: [fault], similar: [fault], redundant: [fault] },
     ],
     [
-      'No findings with all 3 faults: 1 survived, 1 undecided, 1 without a result',
-      [survived, create('undecided'), missed],
+      'No findings with all 4 faults: 2 survived, 1 undecided, 1 without a result',
+      [survived, survived, create('undecided'), missed],
     ],
     [
       'No findings with all 4 faults: 1 survived, 3 without a result',

@@ -30,10 +30,10 @@ describe('a search in which a rule lacks its evidence', async () => {
     { selection: { rules } },
   );
 
-  it('names the check in the headline, and keeps the verdict', () => {
+  it('names the check in the headline, and reports no success', () => {
     expect(explainVerdict(result)).toEqual({
-      verdict: 'survived',
-      headline: `No findings with the fault: 0 survived, 1 undecided. ${sentence}`,
+      verdict: 'untested',
+      headline: `No result: no run with a fault could be decided. ${sentence}`,
     });
     expect(renderFindings(result, [])).toContain(
       '… 1 undecided: the test passed, but some checks were skipped\n',
@@ -54,7 +54,7 @@ describe('a search in which a rule lacks its evidence', async () => {
     const message = `undecided: the test passed, but some checks were skipped: Corral lacks the evidence for a check. ${sentence}.`;
 
     expect(renderJunit(result)).toContain(`<skipped message="${message}"/>`);
-    expect(renderPage(result)).toContain(`<h1><b>…</b> No findings`);
+    expect(renderPage(result)).toContain(`<h1><b>?</b> No result`);
     expect(renderPage(result)).toContain(sentence);
   });
 });
