@@ -87,6 +87,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     causes: [
       'You passed --port to corral up, corral run or corral try, and that port is in use on localhost. The program on it may be your own etcd. Test suites delete keys, so Corral stops instead of letting your tests connect to it.',
       "Another program listens on a node's port on all addresses (0.0.0.0 or [::]). Each node has its own address (127.C.0.D), so clusters do not conflict with each other, but such a program blocks all of them.",
+      'A server listens on localhost:2379 or 4001, where your tests, or your units on process nodes, could delete its keys. Stop it, or pass --allow-host-etcd if they never connect to it.',
       'The port is below 1024, which requires root.',
       'Container nodes use ports on 127.0.0.1 that are chosen once. If another program took one while the cluster was stopped, that node cannot start.',
       'The port of the discovery service or of corral cloud-config serve is in use.',
