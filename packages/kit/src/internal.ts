@@ -65,3 +65,4 @@ export {
   findPackagesWithDependencies,
 } from './programs/workspace-packages.js';
 export { choose } from './seams/prng.js';
+export { ensurePrivateDirectory } from './system/private-directory.js';

@@ -3,36 +3,28 @@
 import { describe, expect, it } from 'vitest';
 import { imitationSkipReason, runOnMacOs } from '../../../support/macos/index.js';
 
-const besideServer =
-  'FOREIGN_HOST=127.0.0.1 OTHER_CLIENT=long node packages/cli/test/try/with-foreign-server.mjs';
-const repeat = 'corral run --central 1 --repeat 2 --';
+const besideServer = 'node e2e/tests/install/macos/with-host-etcd.mjs';
 
 describe.runIf(imitationSkipReason === undefined)('on macOS', () => {
-  it("does not repeat a command that has briefly connected to the user's etcd", async () => {
+  it("does not start a command beside the user's etcd", async () => {
     const { code, stdout, stderr } = await runOnMacOs(
-      `${besideServer} ${repeat} curl -sSf http://127.0.0.1:2379/`,
+      `${besideServer} corral run --central 1 -- echo started`,
     );
 
-    expect(stderr).toContain('connected to your own etcd at 127.0.0.1:2379');
-    expect([code, stdout]).toEqual([1, expect.stringContaining('foreign requests: 1\n')]);
+    expect(stderr).toMatch(/pid \d+, listens on 127.0.0.1:2379/);
+    expect([code, stdout]).toEqual([5, '']);
   });
 
-  it("ignores another client's open connection to the user's etcd", async () => {
-    const { code, stderr } = await runOnMacOs(`${besideServer} ${repeat} true`);
-
-    expect([code, stderr]).toEqual([0, expect.stringContaining('passed 2 of 2')]);
-  });
-
-  it('runs nothing beside a server if ps exits with 0 and prints nothing', async () => {
+  it("finds the user's etcd even if netstat fails and lsof does not show it", async () => {
     const preload = `const tools = require("node:child_process"), { spawnSync } = tools;
-      tools.spawnSync = (path, ...rest) => spawnSync(path.endsWith("/ps") ? "/usr/bin/true" : path, ...rest);
+      tools.spawnSync = (path, ...rest) => /netstat$/.test(path) ? spawnSync("/missing") : spawnSync(/lsof$/.test(path) ? "/usr/bin/true" : path, ...rest);
       require("node:module").syncBuiltinESMExports();`;
 
-    const { code, stdout, stderr } = await runOnMacOs(`echo '${preload}' >~/broken-ps.cjs
-      ${besideServer} node -r ~/broken-ps.cjs packages/cli/bin/corral.js run --central 1 --repeat 2 -- echo started`);
+    const { code, stdout, stderr } = await runOnMacOs(`echo '${preload}' >~/broken-tools.cjs
+      ${besideServer} node -r ~/broken-tools.cjs packages/cli/bin/corral.js run --central 1 -- echo started`);
 
-    expect(stderr).toContain('cannot check whether the tests connect to one of your own servers');
-    expect([code, stdout.includes('started')]).toEqual([1, false]);
+    expect(stderr).toContain('another process listens on 127.0.0.1:2379');
+    expect([code, stdout]).toEqual([5, '']);
   });
 
   it('ends a process that has detached from a run, but no other process', async () => {
@@ -47,7 +39,7 @@ describe.runIf(imitationSkipReason === undefined)('on macOS', () => {
     expect(stderr).not.toContain('netstat');
   });
 
-  it('warns once if netstat shows nothing, and still runs the command', async () => {
+  it("runs the command if netstat shows nothing, and etcd's ports are free", async () => {
     const preload = `const tools = require("node:child_process"), { spawnSync } = tools;
       tools.spawnSync = (path, ...rest) => spawnSync(path.endsWith("/netstat") ? "/usr/bin/true" : path, ...rest);
       require("node:module").syncBuiltinESMExports();`;
@@ -55,7 +47,7 @@ describe.runIf(imitationSkipReason === undefined)('on macOS', () => {
     const { code, stderr } = await runOnMacOs(`echo '${preload}' >~/broken-netstat.cjs
       node -r ~/broken-netstat.cjs packages/cli/bin/corral.js run --central 1 --repeat 2 -- true`);
 
-    expect([code, stderr.match(/warning: netstat shows no/g)?.length], stderr).toEqual([0, 1]);
+    expect([code, stderr]).toEqual([0, 'corral: passed 2 of 2\n']);
   });
 
   it.each([

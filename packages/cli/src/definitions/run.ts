@@ -73,8 +73,11 @@ Examples:
   corral run --fault 'pause leader --for 5s' --repeat 20 -- npm test
   corral run --kubernetes -- go test ./controllers/...
 
-Exits with the command's exit code, or with 11 if the command finishes before
-any fault is injected.`,
+The command does not start while another server, such as your own etcd, listens
+on localhost:2379 or 4001.
+
+Exits with the command's exit code. A command that passes still gives 11 if it
+finishes before a --fault is injected, and 1 if it never used the cluster.`,
     )
     .action(async (command: readonly string[], flags: RunFlags) => {
       const { runWithCluster } = await import('../commands/run/run.js');

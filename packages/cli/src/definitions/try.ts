@@ -31,14 +31,15 @@ Connecting:
   free), or start etcd from PATH. For anything else, use --port or --env.
   Requests to CORRAL_DIRECT_ENDPOINTS get no faults: use it for test setup and
   assertions.
-  Corral stops if a test connects to your own etcd on port 2379 or, with
-  --kubernetes, to a cluster in ~/.kube/config. It cannot prevent that first
-  connection, and needs strace to be sure of seeing it.
+  No test starts while another server, such as your own etcd, listens on
+  localhost:2379 or 4001.
 
 Kubernetes:
   With --kubernetes, Corral injects faults into an operator's requests to the
   API server, and compares the resulting objects with those of baseline runs.
   The tests must start the operator, using envtest or the server in KUBECONFIG.
+  Corral stops if a test connects to a cluster in ~/.kube/config. It cannot
+  prevent that first connection, and needs strace to be sure of seeing it.
 
 Examples:
   corral try -- go test ./...
@@ -47,9 +48,10 @@ Examples:
   corral try --kubernetes -- go test ./controllers/...
 
 Exit codes:
-  0  every fault was survived or undecided, or its error was propagated to
-     the test; or this shard has no fault to try
+  0  there is no finding, and enough faults produced a result; or this shard
+     has no fault to try
   1  the tests fail without faults, or never connect to the cluster
+  5  another server listens on etcd's port
   6  some runs need review, or too few faults produced a result
   9  there is a finding that is not accepted in corral-try.json`;
 

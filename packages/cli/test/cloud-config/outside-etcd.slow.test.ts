@@ -95,6 +95,7 @@ it.runIf(canIsolate)(
 
     const up = await corral(
       'up',
+      '--allow-host-etcd',
       '--central',
       '1',
       '--workers',

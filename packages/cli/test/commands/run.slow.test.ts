@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '@corral/cluster';
 import { readPlannedFault } from '../../src/commands/run/planned-fault.js';
-import { wasFaultInjected } from '../../src/commands/run/run.js';
+import { wereFaultsInjected } from '../../src/commands/run/run.js';
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';
 import { renderTimeline } from '../../src/commands/run/timeline.js';
@@ -14,6 +14,7 @@ import type { ClusterEvent } from '@corral/cluster';
 const home = createTempHome(afterAll);
 const environment = { PATH: process.env['PATH'] ?? '' };
 const corralCommand = `CORRAL_HOME=${home} ${join(import.meta.dirname, '../../bin/corral')}`;
+const awaitPause = `until ${corralCommand} fault ls 2>&1 | grep -q pause; do :; done`;
 const runSmall = ['run', '--central', '1'];
 
 function corral(...args: readonly string[]): Promise<RunResult> {
@@ -79,7 +80,7 @@ describe('corral run', () => {
     const { code, stderr } = await corral(...runSmall, '--fault', 'kill n1 @1h', '--', 'true');
 
     expect(stderr).toMatch(
-      /^corral: no request reached the cluster\.\n(?: .*\n)+E_FAULT_LATE \(11\) {2}the command passed, but exited after \d\.\d s, before/,
+      /^E_FAULT_LATE \(11\) {2}the command passed, but exited after \d\.\d s, before/,
     );
     expect(stderr).toMatch(/fix +corral run --central 1 --fault 'kill n1' -- true {2}#/);
     expect(code).toBe(11);
@@ -92,16 +93,33 @@ describe('corral run', () => {
     expect([code, stdout.trimEnd().split('\n').at(-1)]).toEqual([0, '30000']);
   });
 
-  it('warns but passes if the command exits between two planned faults', async () => {
+  it('fails with E_FAULT_LATE if the command exits between two planned faults', async () => {
     const faults = ['--fault', 'pause n1 --for 1h @0s', '--fault', 'kill n1 @2h'];
-    const script = `until ${corralCommand} fault ls 2>&1 | grep -q pause; do :; done`;
+    const { code, stderr } = await corral(...runSmall, ...faults, '--', 'sh', '-c', awaitPause);
+
+    expect(stderr).toMatch(/E_FAULT_LATE .* before the fault "kill n1" was injected/);
+    expect(code).toBe(11);
+  });
+
+  it('passes if the command exits after its faults, but before a planned heal', async () => {
+    const faults = ['--fault', 'pause n1 --for 1h @1s', '--fault', 'heal n1 @2h'];
+    const script = `curl -s "$CORRAL_API_URL/status" >/dev/null; ${awaitPause}`;
     const { code, stderr } = await corral(...runSmall, ...faults, '--', 'sh', '-c', script);
 
-    expect(stderr).toMatch(
-      /^corral: the command exited before this fault was injected: kill n1\ncorral: no request reached/,
-    );
-    expect(code).toBe(0);
+    expect([code, stderr]).toEqual([0, '']);
   });
+
+  it.each(['@0s', ''])(
+    'fails if the command passes without using the cluster, with a fault at "%s"',
+    async (time) => {
+      const fault = ['--fault', `pause n1 --for 1h ${time}`];
+      const script = time === '' ? 'true' : awaitPause;
+      const { code, stderr } = await corral(...runSmall, ...fault, '--', 'sh', '-c', script);
+
+      expect(stderr).toMatch(/E_FAILED .*the command passed, but no request reached the cluster/);
+      expect(code).toBe(1);
+    },
+  );
 
   it('does not run the command if a fault is invalid', async () => {
     const result = await corral(...runSmall, '--fault', 'drop client:n1 @1s', '--', 'echo', 'ran');
@@ -133,7 +151,7 @@ describe('corral run', () => {
     const { code, stderr } = await corral(...runSmall, ...options, '--', 'sh', '-c', script);
 
     expect(stderr).toBe(
-      'corral: passed 3 of 3; 2 more finished before any fault was injected, and did not count\n',
+      'corral: passed 3 of 3; 2 more finished before their faults were injected, and did not count\n',
     );
     expect(readFileSync(join(home, 'runs'), 'utf8')).toHaveLength(5);
     expect(code).toBe(0);
@@ -254,7 +272,7 @@ it.each([
   [999, false],
   [1_000, true],
 ])(
-  'in a run of %i ms, wasFaultInjected returns %s for a fault that takes effect at 1000 ms',
+  'in a run of %i ms, wereFaultsInjected returns %s for a fault that takes effect at 1000 ms',
   (durationMs, isInjected) => {
     const spec = { kind: 'stop', node: 'n1' } as const;
     const events = [{ id: 1, at: 200, tookMs: 800, kind: 'fault', fault: 1, spec } as const];
@@ -266,10 +284,13 @@ it.each([
       code: 0,
       faults,
       missedFaults: [],
+      lastFaultWallTime: 200,
       faultExitCode: 0,
     };
 
-    expect(wasFaultInjected({ ...run, durationMs })).toBe(isInjected);
+    expect(wereFaultsInjected({ ...run, durationMs })).toBe(isInjected);
+    // The event does not count for a later fault.
+    expect(wereFaultsInjected({ ...run, durationMs, lastFaultWallTime: 1_001 })).toBe(false);
   },
 );
 

@@ -22,6 +22,7 @@ type Scope = 'session' | 'run';
 
 /** Holds several IDs, separated by commas, if runs are nested. */
 const runIdsVariable = 'CORRAL_RUN_IDS';
+const runIdPrefix = '7';
 /** The time between SIGTERM and SIGKILL. */
 export const terminationGraceMs = 2_000;
 /** A process that is blocked in the kernel may outlast SIGKILL. */
@@ -36,20 +37,25 @@ export class RunProcesses {
   readonly #id: string;
   #sessionLeader: ProcessIdentity | undefined;
 
-  private constructor(owner: ProcessIdentity, runNumber = '') {
+  private constructor(owner: ProcessIdentity, id: string) {
     this.#owner = owner;
-    // Keep the ID to 19 digits, so that it can be stored as the value of a process's resource limit.
-    this.#id = `7${toDigits(owner.pid, 7)}${toDigits(owner.startTime, 5)}${runNumber}`;
+    this.#id = id;
   }
 
   /** Creates a run that this process owns. */
   static create(): RunProcesses {
-    return new RunProcesses(identifyProcess(process.pid), toDigits(runCount++, 6));
+    const owner = identifyProcess(process.pid);
+    return new RunProcesses(owner, formatRunId(owner, toDigits(runCount++, 6)));
   }
 
   /** Covers all runs that `owner` has started. */
   static ownedBy(owner: ProcessIdentity): RunProcesses {
-    return new RunProcesses(owner);
+    return new RunProcesses(owner, formatRunId(owner));
+  }
+
+  /** Lists the processes of all runs on this machine, whoever owns them. */
+  static listAll(): readonly ProcessEntry[] {
+    return new RunProcesses({ pid: process.pid, startTime: 0 }, runIdPrefix).list();
   }
 
   /** Returns the arguments and the environment with which to start the run's command. */
@@ -167,6 +173,11 @@ export class RunProcesses {
     const { startTime } = entriesByPid.get(leader.pid) ?? leader;
     return startTime === leader.startTime ? leader.pid : undefined;
   }
+}
+
+/** An ID has at most 19 digits, so that it can be stored as the value of a process's resource limit. */
+function formatRunId({ pid, startTime }: ProcessIdentity, runNumber = ''): string {
+  return `${runIdPrefix}${toDigits(pid, 7)}${toDigits(startTime, 5)}${runNumber}`;
 }
 
 function toDigits(value: number, count: number): string {

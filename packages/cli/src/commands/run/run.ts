@@ -37,7 +37,7 @@ import type { PlannedFault } from './planned-fault.js';
 import { adaptRemedies } from '../../render/remedies.js';
 import { renderTimeline } from './timeline.js';
 import type { RunRecord } from './timeline.js';
-import { NoRequestsWarning, warnOfBypass } from './no-requests-warning.js';
+import { RequestMonitor, warnOfBypass } from './request-monitor.js';
 
 export type RunFlags = CommonOptions &
   BootFlags & {
@@ -57,7 +57,7 @@ type RunSession = {
   readonly runCli: RunCli;
   readonly harness: RunHarness;
   readonly guard: ForeignServerGuard;
-  readonly warning: NoRequestsWarning | undefined;
+  readonly monitor: RequestMonitor | undefined;
 };
 
 /** The exit code of a command that was interrupted with Ctrl-C. Such a run needs no failure report. */
@@ -110,7 +110,7 @@ async function bootAndRun(
   const protocol = await loadProtocol(flags);
   const harnessContext = createHarnessContext(flags, context);
   const { ports, createHarness } = await protocol.prepareRun(flags, harnessContext);
-  const guard = new ForeignServerGuard(await protocol.listForeignServers(flags, harnessContext), {
+  const guard = new ForeignServerGuard(await protocol.listForeignServers(harnessContext), {
     command,
     mayRepeat: repeat > 1 || faults.length > 0,
     isQuiet: flags.quiet === true,
@@ -129,12 +129,15 @@ async function bootAndRun(
       if (code !== 0) return code;
     }
     harness = await createHarness(cluster);
-    const checkUsage = faults.length > 0 ? harness.checkUsage : undefined;
-    const warning = checkUsage && new NoRequestsWarning(checkUsage, context);
-    const session = { cluster, command, flags, context, runCli, harness, guard, warning };
-    const code = await runRepeatedly(session, faults, { repeat, seed }).finally(() =>
-      warning?.finish(),
+    // Tests may use only the services of a cluster file, whose traffic Corral does not see.
+    const hasServices = ['compose', 'cloud-config', 'publish'].some(
+      (key) => flags.file?.values[key] !== undefined,
     );
+    const checkUsage = faults.length > 0 && !hasServices ? harness.checkUsage : undefined;
+    const monitor = checkUsage && new RequestMonitor(checkUsage, context);
+    const session = { cluster, command, flags, context, runCli, harness, guard, monitor };
+    const code = await runRepeatedly(session, faults, { repeat, seed });
+    if (code !== 0) await monitor?.explainFailure();
     const shouldCheckBypass = faults.length > 0 && code !== interruptedExitCode;
     if (shouldCheckBypass && flags.quiet !== true) warnOfBypass(harness, context);
     return code;
@@ -159,6 +162,7 @@ async function runRepeatedly(
     durationMs = baseline.durationMs;
     if (baseline.code !== 0) return reportFailure(session, baseline, 'without a fault');
     requireNoBypass(harness);
+    await session.monitor?.requireRequests();
     if (flags.quiet !== true) {
       printErr(
         context,
@@ -167,7 +171,7 @@ async function runRepeatedly(
     }
   }
   let passed = 0;
-  // Runs that finish before any fault is injected do not count as passed.
+  // Runs that finish before all their faults are injected do not count as passed.
   let faultFreeRuns = 0;
   while (passed < repeat && !context.signal.aborted) {
     if (passed + faultFreeRuns > 0 || hasRandomTimes) await harness.reset();
@@ -177,31 +181,26 @@ async function runRepeatedly(
     if (run.code !== 0) return reportFailure(session, run, runLabel);
     if (run.faultExitCode !== 0) return run.faultExitCode;
     if (faults.length > 0) requireNoBypass(harness);
-    if (faults.length > 0 && !wasFaultInjected(run)) {
+    if (faults.length > 0 && !wereFaultsInjected(run)) {
       faultFreeRuns += 1;
       // Lower the estimated duration. The first run may have been slower because it compiled the tests.
       durationMs = Math.min(durationMs, run.durationMs);
       if (faultFreeRuns < repeat + (hasRandomTimes ? extraRandomRuns : 0)) continue;
-      throw faultTooLateError(session, faults, {
+      throw faultTooLateError(session, faults, run, {
         repeat,
         durationMs,
         passed,
         faultFreeRuns,
       });
     }
+    await session.monitor?.requireRequests();
     passed += 1;
-    for (const { args } of run.missedFaults) {
-      printErr(
-        context,
-        `corral: the command exited before this fault was injected: ${args.join(' ')}\n`,
-      );
-    }
   }
   if (context.signal.aborted) return interruptedExitCode;
   if (repeat > 1 && flags.quiet !== true) {
     const uncountedNote =
       faultFreeRuns > 0
-        ? `; ${faultFreeRuns} more finished before any fault was injected, and did not count`
+        ? `; ${faultFreeRuns} more finished before their faults were injected, and did not count`
         : '';
     printErr(context, `corral: passed ${repeat} of ${repeat}${uncountedNote}\n`);
   }
@@ -214,25 +213,33 @@ function requireNoBypass(harness: RunHarness): void {
   if (error !== undefined) throw error;
 }
 
-/** True if a planned fault took effect before the command exited. */
-export function wasFaultInjected({
+/** Whether every planned fault took effect before the command exited. A planned `heal` may come too late. */
+export function wereFaultsInjected({
   startWallTime,
   durationMs,
   events,
-  faults,
   missedFaults,
+  lastFaultWallTime,
 }: CompletedRun): boolean {
-  // Return false if every planned fault was missed. The events alone cannot show this, because tests can
-  // inject faults of their own.
-  if (missedFaults.length === faults.length) return false;
+  // The events alone cannot show a missed fault, because tests can inject faults of their own.
+  if (!missedFaults.every(isHeal)) return false;
+  // Faults are injected one after another, so only the last one may have been too late.
   return events.some(
-    (event) => event.kind === 'fault' && eventEndTime(event) <= startWallTime + durationMs,
+    (event) =>
+      event.kind === 'fault' &&
+      eventEndTime(event) >= lastFaultWallTime &&
+      eventEndTime(event) <= startWallTime + durationMs,
   );
+}
+
+function isHeal({ args }: PlannedFault): boolean {
+  return args[0] === 'heal';
 }
 
 function faultTooLateError(
   { command, flags }: RunSession,
   faults: readonly PlannedFault[],
+  lastRun: CompletedRun,
   {
     repeat,
     durationMs,
@@ -253,9 +260,13 @@ function faultTooLateError(
   const explanation = hasOnlyRandomTimes
     ? 'tries more random times'
     : 'without a time, the fault is injected while the command runs';
+  const lateFault =
+    lastRun.missedFaults.find((fault) => !isHeal(fault)) ??
+    lastRun.faults.findLast((fault) => !isHeal(fault));
+  const subject = lateFault === undefined ? 'any fault' : `the fault "${lateFault.args.join(' ')}"`;
   return new ClusterError(
     'E_FAULT_LATE',
-    `the command passed, but exited after ${formatSeconds(durationMs)}, before any fault was injected${repeatNote}`,
+    `the command passed, but exited after ${formatSeconds(durationMs)}, before ${subject} was injected${repeatNote}`,
     { remedies: [`${formatRunCommand(options, command)}  # ${explanation}`] },
   );
 }
@@ -266,6 +277,8 @@ type CompletedRun = RunRecord & {
   readonly faults: readonly PlannedFault[];
   /** The faults that were not yet due when the command exited. */
   readonly missedFaults: readonly PlannedFault[];
+  /** When the injection of the last fault began, not counting a `heal`. Infinity if none began. */
+  readonly lastFaultWallTime: number;
   /** The exit code of the first `corral fault` that failed, or 0. */
   readonly faultExitCode: number;
 };
@@ -274,10 +287,11 @@ type CompletedRun = RunRecord & {
  * Runs the command once, while the guard watches for connections to a server that is not Corral's. Such a
  * connection does not cut this run short, but it prevents any further run.
  */
-function runOnce(
+async function runOnce(
   session: RunSession,
   faults: readonly Required<PlannedFault>[],
 ): Promise<CompletedRun> {
+  await session.harness.checkHost?.();
   return session.guard.watch(undefined, () => runWithFaults(session, faults));
 }
 
@@ -285,7 +299,7 @@ async function runWithFaults(
   session: RunSession,
   faults: readonly Required<PlannedFault>[],
 ): Promise<CompletedRun> {
-  const { cluster, command, context, harness, guard, warning } = session;
+  const { cluster, command, context, harness, guard, monitor } = session;
   const lastEventId = highestEventId((await cluster.events()).events);
   // Force colors if Corral's own output has them, because many test runners disable colors when piped.
   const colorVariables = context.terminal.colour.stdout ? { FORCE_COLOR: '1' } : {};
@@ -307,12 +321,12 @@ async function runWithFaults(
     isAlone: true,
   });
   const injecting = injectOnSchedule(session, faults, finished.signal);
-  const code = await (warning?.monitor(running) ?? running).finally(() => finished.abort());
+  const code = await (monitor?.watch(running) ?? running).finally(() => finished.abort());
   const durationMs = systemClock.now() - startedAt;
   recorded.finish();
   reportEndedProcesses(session, await processes.stop());
-  const { missedFaults, faultExitCode } = await injecting;
-  await warning?.check();
+  const injection = await injecting;
+  await monitor?.check();
   const { events } = await cluster.events(lastEventId);
   return {
     startWallTime,
@@ -321,8 +335,7 @@ async function runWithFaults(
     code,
     durationMs,
     faults,
-    missedFaults,
-    faultExitCode,
+    ...injection,
   };
 }
 
@@ -343,19 +356,21 @@ async function injectOnSchedule(
   session: RunSession,
   faults: readonly Required<PlannedFault>[],
   signal: AbortSignal,
-): Promise<Pick<CompletedRun, 'missedFaults' | 'faultExitCode'>> {
+): Promise<Pick<CompletedRun, 'missedFaults' | 'lastFaultWallTime' | 'faultExitCode'>> {
   let faultExitCode = 0;
+  let lastFaultWallTime = Infinity;
   const startedAt = systemClock.now();
   for (const [i, { args, atMs = 0 }] of faults.entries()) {
     const isDue = await systemClock.sleep(startedAt + atMs - systemClock.now(), { signal }).then(
       () => true,
       () => false,
     );
-    if (!isDue) return { missedFaults: faults.slice(i), faultExitCode };
+    if (!isDue) return { missedFaults: faults.slice(i), lastFaultWallTime, faultExitCode };
+    if (!isHeal({ args, atMs })) lastFaultWallTime = systemClock.wallTime();
     const code = await runFaultCommand(session, args);
     faultExitCode ||= code;
   }
-  return { missedFaults: [], faultExitCode };
+  return { missedFaults: [], lastFaultWallTime, faultExitCode };
 }
 
 async function runFaultCommand(

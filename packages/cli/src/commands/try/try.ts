@@ -34,7 +34,7 @@ export async function runTry(
   const onSetupStep = (processes: RunProcesses): void => void setupSteps.push(processes);
   const commandProtocol = await loadProtocol(flags);
   const harnessContext = createHarnessContext(flags, context);
-  const foreignServers = await commandProtocol.listForeignServers(flags, harnessContext);
+  const foreignServers = await commandProtocol.listForeignServers(harnessContext);
   const isQuiet = flags.quiet === true;
   const guard = new ForeignServerGuard(foreignServers, {
     command,
@@ -52,8 +52,7 @@ export async function runTry(
   };
   const setup = await commandProtocol.prepareSearch(flags, options);
   const { protocol, openTestEnvironment, jobsMax = Infinity } = setup;
-  const isSerial = guard.needsSerialRuns && flags.jobs === undefined;
-  const jobs = Math.min(tryOptions.jobs, isSerial ? 1 : jobsMax);
+  const jobs = Math.min(tryOptions.jobs, jobsMax);
   const testEnvironments: TestEnvironment[] = [];
   const open = async (): Promise<TestEnvironment> => {
     const testEnvironment = await openTestEnvironment();
@@ -63,8 +62,6 @@ export async function runTry(
   const log = (text: string): void => {
     if (!isQuiet) printErr(context, text);
   };
-  if (jobs < Math.min(tryOptions.jobs, jobsMax))
-    log('running one job at a time, so that only one run can reach your own server (see --jobs)\n');
   try {
     const { signal } = context;
     const suite = {

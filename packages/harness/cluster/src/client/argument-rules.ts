@@ -31,6 +31,7 @@ const spec: OptionKeys<ClusterSpec> = {
   enableV3: true,
   failover: true,
   outsideEtcd: true,
+  allowHostEtcd: true,
   set: true,
   from: true,
   ports: true,

@@ -47,6 +47,7 @@ import { openAccess, createProviderFromState } from '../nodes/choose-runtime.js'
 import { createLazyAccess } from '../nodes/access/lazy-access.js';
 import { runOnHost } from '../nodes/access/run-on-host.js';
 import { requireLocalPorts, requireStoredPorts } from '../nodes/host/local-port.js';
+import { requireNoHostEtcd } from '../nodes/host/host-etcd-units.js';
 import { requireEtcd } from '../nodes/host/real-etcd.js';
 import { getStoreAdapter } from '../model/store-adapters/adapters.js';
 import { readStoreContents } from '../model/store-adapters/contents.js';
@@ -343,6 +344,7 @@ export class Cluster extends FaultShorthands {
         if (!outlivesDaemon()) {
           requirePrograms();
           requireMounts(this.plan);
+          requireNoHostEtcd(this.plan);
         }
         requireEtcd(this.plan);
         const removedPath = findRemovedDaemonPath(this.#state);
@@ -378,6 +380,7 @@ export class Cluster extends FaultShorthands {
     requireUnclaimedAddresses(this.#state);
     await requireLocalPorts(this.plan.ports);
     await requireStoredPorts(this.plan.publish?.flatMap(({ hostPort }) => hostPort ?? []) ?? []);
+    requireNoHostEtcd(this.plan);
     await startDaemon(this.#state, 'start');
     await this.#daemon.boot(onProgress, signal, true);
   }
@@ -603,6 +606,7 @@ export class Cluster extends FaultShorthands {
   /** Deletes the nodes' state and restarts them, so that the members load the imported data again. */
   async #resetToInitialData(): Promise<ClusterStatus> {
     requireOriginalMembers(this.plan);
+    requireNoHostEtcd(this.plan);
     requireMounts(this.plan);
     const containers = await listJoinedContainers(this.plan);
     await this.#daemon.callIfRunning('shutdown', { remove: false, orderly: false });

@@ -23,6 +23,7 @@ import {
   findChangedSettings,
   settingsWithOwnFlag,
 } from '../model/store-settings/requested-settings.js';
+import { requireNoHostEtcd } from '../nodes/host/host-etcd-units.js';
 import { checkFlags, requireEtcd } from '../nodes/host/real-etcd.js';
 import { checkNewCluster, checkPorts, createCluster } from './create-cluster.js';
 import { DaemonClient } from './daemon-client.js';
@@ -204,6 +205,7 @@ function planStart(
   requireEtcd(newPlan);
   requireMounts(newPlan);
   rejectKeptAddresses(newPlan);
+  requireNoHostEtcd(newPlan);
   const start: Step = {
     // Pass `true` (running) to also list the differences that a running cluster would reject, because the
     // start applies them.

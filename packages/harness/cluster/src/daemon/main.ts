@@ -51,6 +51,8 @@ import { httpProbe } from '../model/store-adapters/http-probe.js';
 import { withoutNodeRemedies } from '../model/status/stopped-remedies.js';
 import { SharedBoot } from './rpc/shared-boot.js';
 import { DirChanges } from './dir-changes.js';
+import { markTemporaryServer } from '../nodes/host/host-etcd.js';
+import { listHostPorts } from '../nodes/host/host-etcd-units.js';
 
 const [stateDir = '', mode = 'up', bootRequestTimeoutMs = '10000'] = process.argv.slice(2);
 const logger = jsonLogger({ clock: systemClock, write: streamLogWriter(process.stderr) });
@@ -429,6 +431,7 @@ async function main(): Promise<void> {
   process.on('SIGTERM', () => onTerminate());
   process.on('SIGINT', () => undefined);
   process.on('SIGHUP', () => undefined);
+  if (state.isTemporary) markTemporaryServer(listHostPorts(plan));
   controller = new Controller({
     ...dependencies,
     writePlan: (newPlan) => state.writePlan(newPlan),

@@ -9,22 +9,11 @@ import { formatAddress, isLocal, mapOwnSockets } from './sockets.js';
  * port.
  */
 export type ForeignServer = SocketAddress & {
-  /** A noun phrase for messages, such as `your own etcd`. */
+  /** A noun phrase for messages, such as `a cluster in ~/.kube/config`. */
   readonly name: string;
   /** How to keep the tests away from the server. */
   readonly remedies: readonly Remedy[];
-  /**
-   * If true, a search defaults to a single job while this server exists, so that at most one run can reach the
-   * server.
-   */
-  readonly needsSerialRuns?: boolean;
 };
-
-/**
- * Matches the loopback addresses of Corral's own nodes, which are 127.2.0.0 and above. No test has such an
- * address hard-coded.
- */
-const nodeHostPattern = /^127\.(?![01]\.)/;
 
 export class ForeignServers {
   readonly #ports: readonly number[];
@@ -65,9 +54,7 @@ export class ForeignServers {
   /** Looks for servers that have started or stopped. The listeners of Corral and of the tests do not count. */
   refresh(): void {
     if (this.#localServers.length === 0) return;
-    const listeners = this.listSockets().filter(
-      ({ isListening, local }) => isListening && !nodeHostPattern.test(local.host),
-    );
+    const listeners = this.listSockets().filter(({ isListening }) => isListening);
     this.forgetClosed(listeners);
     const newListeners = listeners.filter(({ id }) =>
       this.#listeners.every((known) => known.id !== id),

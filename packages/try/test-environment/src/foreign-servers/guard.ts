@@ -1,4 +1,4 @@
-// Keeps Corral from repeating tests that connect to one of the user's own servers, whose data they may delete. It
+// Keeps Corral from repeating tests that connect to one of the user's own Kubernetes clusters, whose data they may delete. It
 // cannot prevent the first connection, but no run starts after it.
 import type { Environment } from '@corral/cluster/internal';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
@@ -75,10 +75,6 @@ export class ForeignServerGuard {
    */
   get error(): ClusterError | undefined {
     return this.#error;
-  }
-
-  get needsSerialRuns(): boolean {
-    return this.#servers.list().some(({ needsSerialRuns }) => needsSerialRuns);
   }
 
   /**

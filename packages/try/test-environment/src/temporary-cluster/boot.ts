@@ -21,6 +21,7 @@ export type BootFlags = {
   readonly file?: ClusterFile;
   readonly central?: string;
   readonly port?: readonly string[];
+  readonly allowHostEtcd?: boolean;
   readonly env?: readonly string[];
   /** The test command connects to the store over TLS. */
   readonly tls?: boolean;

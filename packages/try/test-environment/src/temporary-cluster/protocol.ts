@@ -34,7 +34,7 @@ export type SearchSetup = {
  */
 export interface CommandProtocol {
   /** Lists where the tests may find one of the user's own servers instead of Corral's. */
-  listForeignServers(flags: BootFlags, context: Context): Promise<readonly ForeignServer[]>;
+  listForeignServers(context: Context): Promise<readonly ForeignServer[]>;
   prepareRun(flags: BootFlags, context: Context): Promise<RunSetup>;
   prepareSearch(
     flags: SearchFlags,

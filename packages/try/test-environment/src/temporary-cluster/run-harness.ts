@@ -7,6 +7,8 @@ import type { EnvironmentOverrides } from './command-env.js';
 export type ClusterUsage = 'reached' | 'unreached' | 'own-etcd';
 
 export interface RunHarness extends EnvironmentOverrides {
+  /** Throws ClusterError if the command could harm one of the user's own servers. Call this before each run. */
+  readonly checkHost?: () => Promise<void>;
   /**
    * Checks whether the test command has used the cluster. Undefined if the command does not connect to etcd
    * itself.

@@ -15,7 +15,7 @@ it("finds the holder of a connection although one read of the table shows only t
     listener.close();
   });
   await Promise.all([once(client, 'connect'), once(listener, 'connection')]);
-  const server = { host: '127.0.0.1', port, name: 'your own etcd', remedies: [] };
+  const server = { host: '127.0.0.1', port, name: 'your cluster', remedies: [] };
   const servers = new ForeignServers([server]);
   // A listener of this process would not count as foreign.
   vi.spyOn(servers, 'list').mockReturnValue([server]);

@@ -33,6 +33,7 @@ const omissionsByOption: Readonly<Record<OptionField, (plan: ClusterPlan) => rea
     // These options only say how Corral boots a cluster on this machine.
     runtime: none,
     outsideEtcd: none,
+    allowHostEtcd: none,
     ignoreUnknown: none,
     // The imported keys are part of the cluster's data, which `--data` exports.
     from: none,

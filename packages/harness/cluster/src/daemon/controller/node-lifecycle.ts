@@ -29,6 +29,7 @@ import { requireMounts } from '../../model/mounts/check-mounts.js';
 import { readBusyCpuMs } from '../../nodes/host/capacity.js';
 import { StartPacer } from './start-pacer.js';
 import { countFleetNodes } from '../../model/runtime/capacity.js';
+import { requireNoHostEtcd } from '../../nodes/host/host-etcd-units.js';
 
 export class NodeLifecycle {
   /** How often each node has been started or stopped deliberately, by node name. */
@@ -101,7 +102,10 @@ export class NodeLifecycle {
     // Stop a damaged node even for `start`. It may be up already, and only a new boot shows whether it has
     // been repaired.
     const needsStop = action !== 'start' || this.#nodes.damage.has(name);
-    if (needsStop && action !== 'stop') requireMounts(this.#nodes.plan, [handle.plan]);
+    if (needsStop && action !== 'stop') {
+      requireMounts(this.#nodes.plan, [handle.plan]);
+      requireNoHostEtcd(this.#nodes.plan, [handle.plan]);
+    }
     this.countAction(name);
     if (action === 'reboot') {
       await this.#inspectors.whileDetached(name, () => this.#reboot(handle, warn));

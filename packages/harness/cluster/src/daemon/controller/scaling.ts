@@ -16,6 +16,7 @@ import type { Warn } from '../../model/runtime/stop-node.js';
 import { requireMounts } from '../../model/mounts/check-mounts.js';
 import type { ControllerParts } from './parts.js';
 import { listCapacityWarnings } from '../../model/runtime/capacity.js';
+import { requireNoHostEtcd } from '../../nodes/host/host-etcd-units.js';
 
 /** How long a membership change waits for a leader. This covers several election timeouts. */
 const electionWaitMs = 10_000;
@@ -45,6 +46,7 @@ export function addNode(
     );
     const { node, warnings } = prepareAddedNode(nodes.plan, role, nodeFile, code);
     requireMounts(nodes.plan, [node]);
+    requireNoHostEtcd(nodes.plan, [node]);
     requirePossibleQuorum(status);
     if (role === 'worker') checkNewWorker(node, nodes.plan, status);
     for (const text of warnings) warn?.(text);

@@ -70,6 +70,11 @@ export type ClusterSpec = {
    */
   readonly outsideEtcd?: OutsideEtcd | undefined;
   /**
+   * Starts the user's units on process nodes even if a server on the host listens on localhost:2379 or 4001,
+   * where they can change its data. An existing cluster keeps its value.
+   */
+  readonly allowHostEtcd?: boolean | undefined;
+  /**
    * etcd settings for all members, by flag or variable name, and options of the other components:
    * `{ 'max-txn-ops': 64, 'proxy-dial-timeout': 500, 'fleet.agent-ttl': '10s' }`.
    */
@@ -229,6 +234,7 @@ export type ClusterPlan = {
   readonly meeting?: Bootstrap;
   /** Absent in plans from older versions, whose nodes keep outside addresses, with a warning. */
   readonly outsideEtcd?: OutsideEtcd;
+  readonly allowHostEtcd?: boolean;
   readonly nodes: readonly NodePlan[];
   /**
    * The cloud-config that was requested for each role. An added node gets its file from here if no existing

@@ -123,6 +123,17 @@ export const clusterOptions: {
         "the default: they use the cluster's own etcd; keep: they connect to the outside one",
     },
   },
+  allowHostEtcd: {
+    flag: 'allow-host-etcd',
+    ...toggle,
+    help: {
+      up: 'start your units on process nodes even if a server, such as your own etcd, listens on localhost:2379 or 4001. They can then change its data',
+      ...helpForRunAndTry(
+        'start the command even if a server, such as your own etcd, listens on localhost:2379 or 4001. The command can then change its data',
+      ),
+      check: 'as for corral up, for a fresh cluster',
+    },
+  },
   set: {
     flag: 'set',
     ...settingMap,

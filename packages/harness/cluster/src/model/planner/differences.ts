@@ -59,6 +59,7 @@ const fieldsWithComparison: readonly OptionField[] = [
   'from',
   'ports',
   'outsideEtcd',
+  'allowHostEtcd',
   'set',
   'subnet',
 ];
@@ -99,6 +100,12 @@ function compare(spec: ClusterSpec, plan: ClusterPlan, running: boolean): readon
     const remedy = outsideEtcdCommand(plan, spec.outsideEtcd);
     if (remedy === undefined) diffs.push({ text });
     else if (running) diffs.push({ text, remedy });
+  }
+  if (running && spec.allowHostEtcd === true && plan.allowHostEtcd !== true) {
+    diffs.push({
+      text: 'host etcd: refused -> allowed',
+      remedy: `corral stop ${name} && corral up ${name} --allow-host-etcd`,
+    });
   }
   const [ports, currentPorts] = [spec.ports, plan.ports ?? []].map((list) =>
     list?.toSorted((a, b) => a - b).join(' '),

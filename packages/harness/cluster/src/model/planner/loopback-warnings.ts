@@ -1,5 +1,6 @@
 // Warns about units that connect to etcd on the loopback address. On process nodes, that address
-// belongs to the host and not to the node. Does no I/O.
+// belongs to the host and not to the node. The connection is refused there, because such units do not start
+// beside a server on the host (see host-etcd-units.ts). Does no I/O.
 import { parseUserData } from '@corral/cloudinit';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { capabilitiesOf } from '../runtime/capabilities.js';
@@ -30,14 +31,15 @@ export function loopbackWarnings(
       // the loopback address as the node's address.
       .filter((line) => plan.outsideEtcd !== 'redirect' || !setsEndpoint(line))
       .flatMap((line) => {
-        const [address] = loopbackPattern.exec(line) ?? [];
-        return address === undefined ? [] : [{ unitLine, line: line.trim(), address }];
+        const [address, , port = ''] = loopbackPattern.exec(line) ?? [];
+        // A port from `--port` does lead to the cluster.
+        if (address === undefined || plan.ports?.includes(Number(port)) === true) return [];
+        return [{ unitLine, line: line.trim(), address, port }];
       }),
   );
-  const warnings = matches.slice(0, warningsMax).map(({ unitLine, line, address }) => {
+  const warnings = matches.slice(0, warningsMax).map(({ unitLine, line, address, port }) => {
     const lineNumber =
       lines.findIndex((candidate, i) => i >= unitLine - 1 && candidate.includes(line)) + 1;
-    const port = address.split(':')[1] ?? '';
     return (
       `${file}:${lineNumber === 0 ? unitLine : lineNumber} ${address} refers to the host, not to the node's store: ` +
       `use $private_ipv4:${port}, or --runtime docker`

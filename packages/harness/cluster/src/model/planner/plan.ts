@@ -115,6 +115,7 @@ export function makePlan(
     size: spec.central,
     meeting: bootstrap,
     outsideEtcd,
+    ...(spec.allowHostEtcd === true && { allowHostEtcd: true }),
     nodes: stores.nodes,
     ...planRoleCloudConfigs(spec, shared),
     createdAt: allocation.createdAt,

@@ -160,8 +160,12 @@ export function withCloudConfigs(
   spec: ClusterSpec,
 ): { readonly plan: ClusterPlan; readonly warnings: readonly string[] } {
   const warnings = new Set<string>();
-  const { failover, outsideEtcd } = spec;
-  const plan = { ...withComposeContainers(storedPlan, spec), ...(outsideEtcd && { outsideEtcd }) };
+  const { failover, outsideEtcd, allowHostEtcd } = spec;
+  const plan = {
+    ...withComposeContainers(storedPlan, spec),
+    ...(outsideEtcd && { outsideEtcd }),
+    ...(allowHostEtcd !== undefined && { allowHostEtcd }),
+  };
   const requested = {
     enableV3: spec.enableV3 === true && !servesV3(plan),
     failover: failover === effectiveFailover(plan) ? undefined : failover,

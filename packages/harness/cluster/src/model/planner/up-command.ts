@@ -174,6 +174,7 @@ export function readStoredOptions(
     from: plan.data?.path,
     ports: plan.ports,
     outsideEtcd: plan.outsideEtcd,
+    allowHostEtcd: plan.allowHostEtcd,
     set: requestedSettings(plan),
   };
 }

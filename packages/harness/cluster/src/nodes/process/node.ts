@@ -75,6 +75,7 @@ import { requireMounts } from '../../model/mounts/check-mounts.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { ProcessUnitFaults } from './unit-faults.js';
 import { requireMountNamespaces } from './host-mounts.js';
+import { findHostEtcdRefusal, requireNoHostEtcd } from '../host/host-etcd-units.js';
 
 export class ProcessNode implements NodeHandle {
   readonly cluster: string;
@@ -154,6 +155,7 @@ export class ProcessNode implements NodeHandle {
     // Check the ports first, so that the error can name the process that holds one. A unit that
     // fails to listen would only report the port.
     await requirePorts(this.plan);
+    requireNoHostEtcd(this.#options.plan, [this.plan]);
     throwIfCanceled();
     this.machine.install();
     this.#state = 'running';
@@ -461,6 +463,7 @@ export class ProcessNode implements NodeHandle {
       root: this.#root,
       programs,
       sandbox: this.#sandbox,
+      findRefusal: (unit, lines) => findHostEtcdRefusal(this.#options.plan, unit, lines),
       substitutions: {
         PATH: { from: hostPath, to: sandboxPath },
         SSL_CERT_FILE: { from: caCertPath(clusterDir), to: `${runtimeDir}/ca.pem` },

@@ -22,6 +22,7 @@ import { checkNewMounts } from '../../model/mounts/check-mounts.js';
 import { requireMountNamespaces, sessionMountWarnings } from './host-mounts.js';
 import { listCapacityWarnings } from '../../model/runtime/capacity.js';
 import { readHostCapacity } from '../host/capacity.js';
+import { requireNoHostEtcd } from '../host/host-etcd-units.js';
 
 export class ProcessProvider implements ClusterProvider {
   protected readonly environment: Environment;
@@ -90,6 +91,10 @@ export class ProcessProvider implements ClusterProvider {
   async preflight(plan: ClusterPlan, home: string): Promise<string> {
     requirePrograms();
     const summary = await preflight(plan, home);
+    requireNoHostEtcd(plan, plan.nodes, [
+      'use --runtime docker, where each node has its own localhost',
+      "add --allow-host-etcd if no unit uses that port; in a test's spec, set allowHostEtcd: true",
+    ]);
     await requireMountNamespaces(plan.mount);
     if (plan.etcd === undefined) return summary;
     if (plan.portBlock === undefined) await requireNamespaces(plan);

@@ -1,5 +1,6 @@
 // Holds localhost ports in this process and forwards them through the fault proxy to a live member.
 import { localPortError, bindLocalPort } from '@corral/cluster';
+import { markTemporaryServer } from '@corral/cluster/internal';
 import type { Listener } from '@corral/kit';
 import { SerialQueue } from '@corral/kit/internal';
 import type { FaultProxy } from '@corral/fault-proxy';
@@ -95,6 +96,7 @@ export class LocalPorts {
 
   async #add(port: number): Promise<void> {
     if (this.#listeners.has(port)) return;
+    markTemporaryServer([port]);
     const listener = await bindLocalPort(port);
     this.#listeners.set(port, listener);
     if (this.#isClosed) listener.close();

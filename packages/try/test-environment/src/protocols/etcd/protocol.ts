@@ -1,25 +1,14 @@
 // Implements the etcd protocol for `corral run` and `corral try`.
-import { readInteger, readPorts, UsageError } from '@corral/kit/internal';
-import type { ForeignServer } from '../../foreign-servers/foreign-servers.js';
-import { bootTemporaryCluster, etcdClientPort } from '../../temporary-cluster/boot.js';
+import { readInteger, UsageError } from '@corral/kit/internal';
+import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
+import { requireNoHostEtcd } from './host-etcd.js';
 import { failoverMembersMin } from './leader-killer.js';
 import { readUserCertificate } from './user-certificate.js';
 
-const userEtcd: ForeignServer = {
-  host: '127.0.0.1',
-  port: etcdClientPort,
-  name: 'your own etcd',
-  remedies: [
-    'make every test read the address from ETCD_ENDPOINTS',
-    `stop that server and add --port ${etcdClientPort}, so that Corral's cluster takes its place`,
-  ],
-  needsSerialRuns: true,
-};
-
 export const etcd: CommandProtocol = {
-  listForeignServers: ({ port }) =>
-    Promise.resolve(readPorts(port)?.includes(etcdClientPort) === true ? [] : [userEtcd]),
+  // The tests do not start beside the user's own etcd, so there are no connections to watch.
+  listForeignServers: () => Promise.resolve([]),
 
   prepareRun: async (flags, context) =>
     (await import('./run-harness.js')).prepareRun(flags, context),
@@ -39,6 +28,7 @@ export const etcd: CommandProtocol = {
       );
     }
     const userCertificate = readUserCertificate(flags, options.context.folder);
+    await requireNoHostEtcd(flags);
     const [{ etcdProtocol }, { EtcdTestEnvironment }] = await Promise.all([
       import('@corral/fault-search'),
       import('./test-environment.js'),

@@ -5,7 +5,7 @@ import { findControlPlaneBinaries } from './testbed.js';
 import { listUserClusters } from './user-clusters.js';
 
 export const kubernetes: CommandProtocol = {
-  listForeignServers: (_, context) => listUserClusters(context),
+  listForeignServers: listUserClusters,
 
   async prepareRun(flags, context) {
     const programs = findControlPlaneBinaries(flags, context);

@@ -19,6 +19,8 @@ export type ChrootMappingOptions = {
   readonly sandbox: NodeSandbox;
   /** Environment variables whose host value (`from`) is replaced by another value (`to`) in the sandbox. */
   readonly substitutions: Readonly<Record<string, { readonly from: string; readonly to: string }>>;
+  /** Returns a reason, unrelated to the sandbox, why the unit must not start. */
+  findRefusal(unit: string, lines: readonly ExecLine[]): string | undefined;
   mapUrls(environment: Readonly<Record<string, string>>): Record<string, string>;
 };
 
@@ -34,7 +36,9 @@ export function createChrootMapping(options: ChrootMappingOptions): ChrootMappin
   return {
     runsInside: (path, args) => !runsOnHost(path, args),
     problem: findProblem,
-    async refusal(lines: readonly ExecLine[]) {
+    async refusal(lines: readonly ExecLine[], unit: string) {
+      const refusal = options.findRefusal(unit, lines);
+      if (refusal !== undefined) return refusal;
       // Do not count a command as a server if its first argument starts with $ or %, because that argument may
       // expand to a subcommand such as `backup`.
       const isCertainlyServer = ({ path, words: args }: ExecLine): boolean =>

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { findInstallation } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
+import { markTemporaryServer } from '@corral/cluster/internal';
 import type { Environment } from '@corral/cluster/internal';
 import {
   Listener,
@@ -194,6 +195,7 @@ export class EtcdShim {
       wildcardOverrides['listen-client-urls'] ?? settings.get('listen-client-urls');
     const addresses = toProxyAddresses(listenUrls ?? defaultClientUrl);
     const port = await findFreePort();
+    markTemporaryServer(addresses.map((address) => address.port));
     // Like etcd, accept connections early and hold them until the server is ready.
     const listener = await Listener.open(addresses);
     void server.exited.then(() => {

@@ -1,4 +1,4 @@
-// Stands in for a build daemon on port 9000 of a test's network namespace, until its stdin closes. It runs the shell
+// Stands in for a build daemon on the port in its argument, until its stdin closes. It runs the shell
 // command in each request's body, with the CORRAL_RUN_IDS of the X-Run-Ids header.
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:http';
@@ -9,5 +9,5 @@ createServer((request, response) => {
   void text(request).then((command) =>
     spawn('sh', ['-c', command], { env, stdio: 'ignore' }).once('exit', () => response.end()),
   );
-}).listen(9000, '127.0.0.1', () => process.stdout.write('ready\n'));
+}).listen(Number(process.argv[2]), '127.0.0.1', () => process.stdout.write('ready\n'));
 process.stdin.resume().once('end', () => process.exit());

@@ -1,22 +1,27 @@
-// Warns, early and again at the end, if the tests never reach the cluster. Faults prove nothing
-// about such tests.
-import { systemClock } from '@corral/kit';
+// Notices if the tests never reach the cluster. Faults prove nothing about such tests, so they must not pass.
+import { ClusterError, systemClock } from '@corral/kit';
 import type { ClusterUsage, RunHarness } from '@corral/test-environment/internal';
 import { printErr } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
 
-/** The delay before the early warning. If the tests hang, the warning after the last run is never printed. */
+/** The delay before the early warning. If the tests hang, nothing else tells the user why. */
 const earlyWarningMs = 5_000;
 
-const otherAddressAdvice = `  Unless the tests failed to start or a fault blocked their first connection, they do not use ETCD_ENDPOINTS.
-  Specify where they connect to etcd:
-    --port 2379                  a fixed port on localhost
-    --env 'NAME={host}:{port}'   another environment variable; {url} and {urls} also work
-  Corral cannot inject faults into an embedded etcd or a container that the tests start.
-`;
-const separateEtcdAdvice = `  The tests started their own etcd, but --fault only affects Corral's cluster.
-  Use corral try to inject faults into requests to that etcd.
-`;
+const explanations = {
+  unreached: {
+    cause:
+      'Unless the tests failed to start or a fault blocked their first connection, they do not use ETCD_ENDPOINTS',
+    remedies: [
+      'add --port 2379 if they connect to that port on localhost',
+      "add --env 'NAME={host}:{port}' if they read another variable; {url} and {urls} also work",
+      'make them use ETCD_ENDPOINTS in place of an embedded etcd or a container, which get no faults',
+    ],
+  },
+  'own-etcd': {
+    cause: "The tests started their own etcd, but --fault only affects Corral's cluster",
+    remedies: ['use corral try to inject faults into requests to that etcd'],
+  },
+} as const;
 
 /**
  * Warns if the test command bypassed the cluster, which means that it sent no request to the cluster. This is
@@ -32,7 +37,7 @@ export function warnOfBypass(harness: RunHarness, context: Context): void {
   );
 }
 
-export class NoRequestsWarning {
+export class RequestMonitor {
   readonly #checkUsage: () => Promise<ClusterUsage>;
   readonly #context: Context;
   #hasSeenRequests = false;
@@ -45,7 +50,7 @@ export class NoRequestsWarning {
   }
 
   /** Waits for one run of the command. During the first run, warns early if no request arrives. */
-  async monitor<T>(running: Promise<T>): Promise<T> {
+  async watch<T>(running: Promise<T>): Promise<T> {
     let earlyWarning: Promise<void> | undefined;
     const warnEarly = (): void => {
       earlyWarning = this.#warn(
@@ -75,15 +80,25 @@ export class NoRequestsWarning {
     return usage;
   }
 
-  /** Prints the final warning if no request has reached the cluster. Call this after the last run. */
-  async finish(): Promise<void> {
+  /** Throws ClusterError if no request has reached the cluster. Call this after a run that has passed. */
+  async requireRequests(): Promise<void> {
+    const usage = await this.check();
+    if (usage === 'reached') return;
+    const { cause, remedies } = explanations[usage];
+    const message = `the command passed, but no request reached the cluster, so no fault could affect it. ${cause}`;
+    throw new ClusterError('E_FAILED', message, { remedies });
+  }
+
+  /** Says so if no request has reached the cluster. Call this after a run that has failed or was interrupted. */
+  async explainFailure(): Promise<void> {
     if (this.#hasRun) await this.#warn('no request reached the cluster');
   }
 
   async #warn(text: string): Promise<void> {
     const usage = await this.check();
     if (usage === 'reached') return;
-    const advice = usage === 'own-etcd' ? separateEtcdAdvice : otherAddressAdvice;
+    const { cause, remedies } = explanations[usage];
+    const advice = [`${cause}.`, ...remedies].map((line) => `  ${line}\n`).join('');
     printErr(this.#context, `corral: ${text}.\n${advice}`);
     this.#hasWarned = true;
   }
