@@ -57,6 +57,12 @@ describe('a search in which a rule lacks its evidence', async () => {
     expect(renderPage(result)).toContain(`<h1><b>?</b> No result`);
     expect(renderPage(result)).toContain(sentence);
   });
+
+  it('marks the HTML report as undecided if another run has survived', () => {
+    const findings = createFindings([createSkip('survived', []), createSkip('undecided')]);
+
+    expect(renderPage(findings)).toContain(`<h1><b>…</b> No findings`);
+  });
 });
 
 describe('the skipped checks of a search', () => {

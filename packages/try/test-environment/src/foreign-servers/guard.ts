@@ -1,5 +1,5 @@
-// Keeps Corral from repeating tests that connect to one of the user's own Kubernetes clusters, whose data they may delete. It
-// cannot prevent the first connection, but no run starts after it.
+// Keeps Corral from repeating tests that connect to one of the user's own Kubernetes clusters, whose data they
+// may delete. It cannot prevent the first connection, but no run starts after it.
 import type { Environment } from '@corral/cluster/internal';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
