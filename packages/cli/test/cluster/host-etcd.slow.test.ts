@@ -41,7 +41,9 @@ async function createHost() {
   const namespaces = [`--target=${fake.pid}`, '--user', '--net', '--preserve-credentials'];
   const command = ['nsenter', ...namespaces, launcher];
   const corral = (...args: readonly string[]) => runAsSubprocess(args, { home, command });
-  onTestFinished(async () => void (await corral('down', '--if-exists')));
+  onTestFinished(async () => {
+    await corral('down', '--if-exists');
+  });
   const file = join(home, 'worker.yaml');
   const units = [{ name: 'wipe.service', command: 'start', content: service }];
   writeFileSync(file, `#cloud-config\n${JSON.stringify({ coreos: { units } })}\n`);
@@ -50,12 +52,12 @@ async function createHost() {
     corral,
     file,
     wasReached: () => output.includes('connection'),
-    async startEtcd(host = '127.0.0.1', port = 2379) {
+    startEtcd: async (host = '127.0.0.1', port = 2379) => {
       fake.stdin.write(`${JSON.stringify({ host, port })}\n`);
       await once(fake.stdout, 'data');
     },
     /** Returns a shell command that blocks until `release` is called, and a function that waits for it to start. */
-    createPause() {
+    createPause: () => {
       const [started, released] = [join(home, 'started'), join(home, 'released')];
       return {
         script: `touch ${started}; until [ -e ${released} ]; do sleep 0.05; done`,
