@@ -86,7 +86,11 @@ export function planCloudConfig(
   // Check at compile time that every field of CloudConfig is planned. A type error here names the missing
   // field.
   rest satisfies {
-    [Field in keyof typeof rest]: Field extends FileField | UnitField | 'discovery'
+    [Field in keyof typeof rest]: Field extends
+      | FileField
+      | UnitField
+      | 'discovery'
+      | 'disablesStrictReconfigCheck'
       ? unknown
       : never;
   };

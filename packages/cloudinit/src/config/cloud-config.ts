@@ -68,6 +68,8 @@ export type CloudConfig = {
   readonly etcd2: readonly EnvAssignment[];
   /** True if `etcd2` was translated from an etcd 0.4 section. */
   readonly isForOldEtcd: boolean;
+  /** Set if the etcd2 section has `strict-reconfig-check: false`. `etcd2` omits all false options, as the original does. */
+  readonly disablesStrictReconfigCheck?: boolean;
   /** How etcd2 finds its cluster. */
   readonly discovery: Discovery;
   readonly fleet: readonly EnvAssignment[];

@@ -49,6 +49,9 @@ export function decodeConfig(root: TreeNode): CloudConfig {
     manageEtcHosts: getString(root, 'manage_etc_hosts'),
     etcd,
     etcd2: isForOldEtcd ? convertToEtcd2Settings(etcd) : etcd2,
+    ...(isFalse(getValue(section('etcd2'), 'strict_reconfig_check')) && {
+      disablesStrictReconfigCheck: true,
+    }),
     isForOldEtcd,
     discovery: readDiscovery(coreos),
     fleet: decodeAssignments(section('fleet'), fleetOptions),
@@ -146,6 +149,10 @@ function decodeAssignments(
     if (rendered !== undefined) assignments.push({ variable, value: rendered });
   }
   return assignments;
+}
+
+function isFalse(node: TreeNode | undefined): boolean {
+  return node?.kind === 'scalar' && node.type === 'bool' && node.value === false;
 }
 
 function renderOption(

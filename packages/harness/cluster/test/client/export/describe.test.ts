@@ -91,7 +91,7 @@ it("lists the settings from the `set` option separately from the cloud-config's 
 
   const sharedSettings = { ETCD_MAX_TXN_OPS: '9', ETCD_AUTH_TOKEN: 'simple' };
   expect(requestedSettings('corral')).toEqual([
-    { ...sharedSettings, ETCD_WATCH_HISTORY: '5000' },
+    { ...sharedSettings, ETCD_WATCH_HISTORY: '5000', ETCD_DEFAULTS: '3.6' },
     {},
   ]);
   expect(requestedSettings('etcd')).toEqual([sharedSettings, {}]);

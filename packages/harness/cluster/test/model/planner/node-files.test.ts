@@ -111,7 +111,9 @@ describe('a new cluster', () => {
   it('gives all members the same defaults', () => {
     const { nodes } = boot({ n2: member('b') }).plan;
 
-    expect(nodes.filter((node) => storeVariables(node)?.has('ETCD_DEFAULTS'))).toEqual([]);
+    expect(nodes.map((node) => storeVariables(node)?.get('ETCD_DEFAULTS'))).toEqual(
+      Array(3).fill('3.6'),
+    );
   });
 
   it('rejects a member that lists only itself', () => {

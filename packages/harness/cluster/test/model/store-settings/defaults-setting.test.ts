@@ -20,6 +20,11 @@ const configWithUnitOnly = {
   text: '#cloud-config\ncoreos:\n  units:\n    - name: etcd2.service\n      command: start\n',
 };
 
+const configWithOldDefaults = {
+  file: 'old.yaml',
+  text: `${configWithUnitOnly.text}      drop-ins:\n        - name: 40.conf\n          content: "[Service]\\nEnvironment=ETCD_DEFAULTS=2.3"\n`,
+};
+
 const defaultsVersion = (node: NodePlan): string =>
   storeVariables(node)?.get('ETCD_DEFAULTS') ?? '2.3';
 
@@ -61,14 +66,16 @@ describe('etcd defaults of a new cluster', () => {
       { cloudConfigs: { central: configWithUnitOnly } },
       '3.6',
     ],
-    ['a cloud-config with coreos.etcd2', { cloudConfigs: { central: configWithEtcd2 } }, '2.3'],
+    ['a cloud-config with coreos.etcd2', { cloudConfigs: { central: configWithEtcd2 } }, '3.6'],
     [
       'coreos.etcd2 and --set',
-      { cloudConfigs: { central: configWithEtcd2 }, set: { defaults: '3.6' } },
-      '3.6',
+      { cloudConfigs: { central: configWithEtcd2 }, set: { defaults: '2.3' } },
+      '2.3',
     ],
     ['only --set', { set: { defaults: '2.3' } }, '2.3'],
-    ['no v3 API', { enableV3: false }, '2.3'],
+    ['no v3 API', { enableV3: false }, '3.6'],
+    ['coreos.etcd2 on one node', { cloudConfigs: { n2: configWithEtcd2 } }, '3.6'],
+    ['ETCD_DEFAULTS in a drop-in', { cloudConfigs: { central: configWithOldDefaults } }, '2.3'],
   ])('picks the expected defaults with %s', (_label, spec, defaults) => {
     const plan = testPlan({ central: 3, ...spec });
     const derivedSpec = { ...planToSpec(plan), enableV3: spec.enableV3 };
@@ -77,6 +84,20 @@ describe('etcd defaults of a new cluster', () => {
     expect(listDifferences(derivedSpec, plan)).toEqual([]);
     expect(memberDefaults(testPlan(derivedSpec))).toEqual([defaults]);
     expect(formatUpCommand(derivedSpec).includes('--set')).toBe(spec.set !== undefined);
+  });
+
+  it('uses the 2.3 defaults if coreos.etcd2 turns strict-reconfig-check off', () => {
+    const text = `${configWithEtcd2.text}    strict-reconfig-check: false\n`;
+    const [node] = testPlan({ cloudConfigs: { central: { ...configWithEtcd2, text } } }).nodes;
+
+    expect(defaultsVersion(node!)).toBe('2.3');
+  });
+
+  it("gives a node with its own file the defaults that the members' file sets", () => {
+    const text = configWithOldDefaults.text.replace('2.3', '3.6');
+    const plan = testPlan({ cloudConfigs: { central: { ...configWithOldDefaults, text } } });
+
+    expect(defaultsVersion(planAddedNode(plan, 'central', configWithEtcd2))).toBe('3.6');
   });
 
   it.each(['defaults', 'ETCD_DEFAULTS'])('rejects an empty value for the `%s` setting', (name) => {
