@@ -97,7 +97,7 @@ function parseStates(text: string): readonly NodeUnitInfo[] {
       return [{ name, state: 'skipped', reason }];
     }
     // systemd does not distinguish a finished unit from a stopped one. A oneshot unit is rarely
-    // stopped, so assume that it finished.
+    // stopped, so assume that it finished. After `reset-failed`, the result is `reset`.
     const isDone = state === 'inactive' && type === 'oneshot' && result === 'success';
     return [isDone ? { name, state, detail: 'done' } : { name, state }];
   });
