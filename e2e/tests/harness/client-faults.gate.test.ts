@@ -10,7 +10,7 @@ import { rpcs } from '@corral/v3-protocol';
 import { systemClock } from '@corral/kit';
 import { sharedTest } from 'corral/vitest';
 import type { TestSpec } from 'corral/vitest';
-import { expect, onTestFinished } from 'vitest';
+import { describe, expect, onTestFinished } from 'vitest';
 import { describeEachRuntime } from '../../support/each-runtime.js';
 import { stableLeader } from '../../support/stable-leader.js';
 import { fastRestartSpec } from './fast-restart.js';
@@ -25,11 +25,26 @@ type ConnectedClients = {
   readonly get: (path?: string) => Promise<string>;
 };
 
+type Route = 'endpoint' | 'advertised URL';
+
+async function findUrl(cluster: Cluster, node: string, route: Route): Promise<URL> {
+  const [endpoint = ''] = await cluster.endpoints();
+  if (route === 'endpoint') return new URL(endpoint);
+  const response = await fetch(new URL('/v2/members', endpoint));
+  const { members } = (await response.json()) as {
+    members: readonly { id: string; clientURLs: readonly string[] }[];
+  };
+  const { memberId } = await cluster.resolve(node);
+  return new URL(members.find(({ id }) => id === memberId)!.clientURLs[0]!);
+}
+
 /** Sends one request with each client, so that both have an open connection. */
-async function connectClients(cluster: Cluster): Promise<ConnectedClients> {
+async function connectClients(
+  cluster: Cluster,
+  route: Route = 'endpoint',
+): Promise<ConnectedClients> {
   const node = (await cluster.waitFor.leader()).name;
-  const [address = ''] = await cluster.endpoints();
-  const url = new URL(address);
+  const url = await findUrl(cluster, node, route);
   const grpcClient = new Client(url.host, credentials.createInsecure(), {
     'grpc.enable_retries': 0,
   });
@@ -83,63 +98,74 @@ describeEachRuntime('faults between clients and a cluster on the %s runtime', (r
   // Otherwise the cluster would keep running beside that of the next runtime.
   it.afterAll(({ booted }) => booted.down());
 
-  it('a partition blocks requests, which succeed once it heals', async ({ cluster }) => {
-    const { node, url, put, get } = await connectClients(cluster);
+  describe.each(['endpoint', 'advertised URL'] as const)('at the %s', (route) => {
+    it('a partition blocks requests, which succeed once it heals', async ({ cluster }) => {
+      const { node, url, put, get } = await connectClients(cluster, route);
 
-    await cluster.partition('client', node);
-    const pendingRequests = Promise.all([put(), get()]);
-    const newSocket = connect(Number(url.port), url.hostname);
-    const connected = once(newSocket, 'connect');
-    const firstToSettle = await Promise.race([
-      pendingRequests.then(() => 'responded'),
-      connected.then(() => 'connected'),
-      cluster.status().then(({ leader }) => leader),
-    ]);
-    await cluster.heal();
-    await connected;
-    newSocket.destroy();
+      await cluster.partition('client', node);
+      const pendingRequests = Promise.all([put(), get()]);
+      const newSocket = connect(Number(url.port), url.hostname);
+      const connected = once(newSocket, 'connect');
+      const firstToSettle = await Promise.race([
+        pendingRequests.then(() => 'responded'),
+        connected.then(() => 'connected'),
+        cluster.status({ fresh: true }).then(({ leader }) => leader),
+      ]);
+      await cluster.heal();
+      await connected;
+      newSocket.destroy();
 
-    // The status call wins the race, because the partition does not affect Corral's own requests.
-    expect(firstToSettle).toBe(node);
-    expect(await pendingRequests).toEqual(['ok', 'ok']);
-  });
+      // The status call wins the race, because the partition does not affect Corral's own requests.
+      expect(firstToSettle).toBe(node);
+      expect(await pendingRequests).toEqual(['ok', 'ok']);
+    });
 
-  it('a `reset` fault closes open connections, and clients can reconnect', async ({ cluster }) => {
-    const { node, url, put, get } = await connectClients(cluster);
-    const watch = openWatch(url);
-    await watch.opened;
-    const longPoll = get('/v2/keys/nothing?wait=true');
+    it('a `reset` fault closes open connections, and clients can reconnect', async ({
+      cluster,
+    }) => {
+      const { node, url, put, get } = await connectClients(cluster, route);
+      const watch = openWatch(url);
+      await watch.opened;
+      const longPoll = get('/v2/keys/nothing?wait=true');
 
-    await cluster.resetConnections('client', node);
+      const ownWatch = openWatch(new URL((await cluster.resolve(node)).clientUrls[0]!));
+      await ownWatch.opened;
 
-    expect([await watch.closeStatus, await longPoll]).toEqual(['UNAVAILABLE', 'ECONNRESET']);
-    expect(await get()).toBe('ok');
-    await expect.poll(put, { timeout: 10_000 }).toBe('ok');
-  });
+      await cluster.resetConnections('client', node);
 
-  it('a `refuse` fault causes "connection refused" until it is healed', async ({ cluster }) => {
-    const { node, get, put } = await connectClients(cluster);
+      expect([await watch.closeStatus, await longPoll]).toEqual(['UNAVAILABLE', 'ECONNRESET']);
+      expect(await get()).toBe('ok');
+      await expect.poll(put, { timeout: 10_000 }).toBe('ok');
+      // The fault spares the connections that Corral itself makes.
+      expect(await Promise.race([ownWatch.closeStatus, Promise.resolve('open')])).toBe('open');
+    });
 
-    await cluster.refuse('client', 'leader');
-    const results = [await get(), await put()];
-    await cluster.heal({ node });
+    it('a `refuse` fault causes "connection refused" until it is healed', async ({ cluster }) => {
+      const { node, get, put } = await connectClients(cluster, route);
 
-    expect(results).toEqual(['ECONNREFUSED', 'UNAVAILABLE']);
-    expect(await get()).toBe('ok');
-  });
+      await cluster.refuse('client', 'leader');
+      const results = [await get(), await put()];
+      const { leader } = await cluster.status({ fresh: true });
+      await cluster.heal({ node });
 
-  it('the delays in the two directions of a link add up', async ({ cluster }) => {
-    const { get, put } = await connectClients(cluster);
+      expect(results).toEqual(['ECONNREFUSED', 'UNAVAILABLE']);
+      expect(leader).toBe(node);
+      expect(await get()).toBe('ok');
+    });
 
-    await cluster.slow('client', 'leader', { delayMs: 300 });
-    await cluster.slow('leader', 'client', { delayMs: 200 });
-    const startMs = systemClock.now();
-    expect(await put()).toBe('ok');
-    const elapsedMs = systemClock.now() - startMs;
-    await cluster.heal();
+    it('the delays in the two directions of a link add up', async ({ cluster }) => {
+      const { get, put } = await connectClients(cluster, route);
 
-    expect(elapsedMs).toBeGreaterThanOrEqual(499);
-    expect(await get()).toBe('ok');
+      await cluster.slow('client', 'leader', { delayMs: 300 });
+      await cluster.slow('leader', 'client', { delayMs: 200 });
+      const startMs = systemClock.now();
+      expect(await put()).toBe('ok');
+      const elapsedMs = systemClock.now() - startMs;
+      await cluster.heal();
+
+      expect(elapsedMs).toBeGreaterThanOrEqual(499);
+      expect(await get()).toBe('ok');
+    });
   });
 
   it('a request that a `slow` fault has queued completes when it is healed', async ({

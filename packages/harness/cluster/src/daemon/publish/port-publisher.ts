@@ -8,6 +8,7 @@ import type { Clock, Logger, Prng, Timer } from '@corral/kit';
 import { SerialQueue } from '@corral/kit/internal';
 import type { DirectedLink } from '@corral/check';
 import type { ClusterPlan, PublishedPort } from '../../model/plan/cluster-plan.js';
+import { toEntryPort } from '../../model/plan/control-ports.js';
 import { publishedEndpoint } from '../../model/runtime/runtime.js';
 import type {
   LinkRule,
@@ -174,7 +175,12 @@ export class PortPublisher implements PublishedRelays {
       hostPort,
       connect: () =>
         runtime.openTunnel?.(handle.plan, port) ??
-        connect({ host: handle.plan.address, port, allowHalfOpen: true, noDelay: true }),
+        connect({
+          host: handle.plan.address,
+          port: toEntryPort(handle.plan, port),
+          allowHalfOpen: true,
+          noDelay: true,
+        }),
       admit: this.#reserve.admit,
       clock,
       prng: prng.fork(`published port ${hostPort}`),

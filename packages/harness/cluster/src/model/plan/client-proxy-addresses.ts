@@ -6,7 +6,7 @@
 // at the ports in `NodePlan.proxyPorts`.
 // The proxy is used even while no fault is active, because an established connection cannot be
 // diverted later. Corral itself connects to the nodes directly, so it can still reach them during a
-// fault.
+// fault. Container nodes that advertise their own addresses also need control-ports.ts.
 import { externalClientOctet } from '@corral/kit';
 import { linkAddress } from './addresses.js';
 import type { ClusterPlan, NodePlan, PublicPort, RuntimeKind } from './cluster-plan.js';

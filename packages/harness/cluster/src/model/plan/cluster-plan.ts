@@ -193,6 +193,12 @@ export type NodePlan = {
   /** For a container, maps each of its ports to the port on 127.0.0.1 where it is published. */
   readonly published?: Readonly<Record<string, number>>;
   /**
+   * Maps each of a container's client ports to the port at which Corral's own connections enter the container.
+   * Absent if the host cannot reach the node's address, or if an earlier release created the node. See
+   * control-ports.ts.
+   */
+  readonly controlPorts?: Readonly<Record<string, number>>;
+  /**
    * Maps each of the node's client ports to the port on 127.0.0.1 where its client proxy listens.
    * Set on hosts that have no other loopback address (see client-proxy-addresses.ts), and for
    * containers in a cluster that `hasIsolatedNetwork`.

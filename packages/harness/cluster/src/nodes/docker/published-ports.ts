@@ -6,6 +6,7 @@ import { getUserData } from '../../model/plan/cloud-config.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import type { ClusterPlan, EngineLocation, NodePlan } from '../../model/plan/cluster-plan.js';
 import { getComposeSshPort } from '../../model/plan/compose-plan.js';
+import { planControlPorts } from '../../model/plan/control-ports.js';
 import { allocatePort, firstContainerPort } from '../host/plan-inputs.js';
 import { currentUrls } from '../../model/store-settings/observed-store.js';
 import { findContainerPort } from '../client-proxy/proxy-plan.js';
@@ -56,7 +57,7 @@ function socketPorts(node: NodePlan, matchesName: (name: string) => boolean): re
 /**
  * Assigns a free host port on 127.0.0.1 to each port that the nodes publish, skipping those in
  * `reserved`. If the host cannot reach the nodes' addresses, it also assigns the ports of the client
- * proxies.
+ * proxies, and otherwise the control ports.
  */
 export async function publishPorts(
   nodes: readonly NodePlan[],
@@ -75,9 +76,9 @@ export async function publishPorts(
     publishedNodes.push({
       ...node,
       published: await allocate(portsToPublish(node)),
-      ...(hasIsolatedNetwork(cluster) && {
-        proxyPorts: await allocate(clientPorts(node)),
-      }),
+      ...(hasIsolatedNetwork(cluster)
+        ? { proxyPorts: await allocate(clientPorts(node)) }
+        : planControlPorts(clientPorts(node))),
     });
   }
   return publishedNodes;

@@ -17,6 +17,7 @@ import { storeDropIn, storeDropInPath } from '../../../model/store-settings/stor
 import { resourceName, pinnedImageLabel } from '../engine/labels.js';
 import { dnsFiles } from './dns-records.js';
 import { routeFiles, withAdvertisedProxy } from './member-routes.js';
+import { controlPortFiles } from './nat-files.js';
 import { MountedDirs } from './mounted-dirs.js';
 import { nodeContainerOptions } from './node-container.js';
 import type { NodeContainerSpec } from './node-container.js';
@@ -163,7 +164,7 @@ export class NodeContainerFactory {
       ...files,
       ...machineFiles,
       ...this.renderDnsFiles(),
-      ...(hasIsolatedNetwork(plan) ? routeFiles(nodes()) : []),
+      ...(hasIsolatedNetwork(plan) ? routeFiles(nodes()) : controlPortFiles(node)),
     ];
   }
 

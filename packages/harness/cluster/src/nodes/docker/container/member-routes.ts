@@ -8,6 +8,7 @@ import { storeVariables } from '../../../model/store-settings/store-settings.js'
 import { storeUnit } from '../../../model/store-settings/store-unit.js';
 import type { ArchiveFile } from '../archive/tar.js';
 import { isCentral } from '../../../model/status/status.js';
+import { natFiles, toDropIn } from './nat-files.js';
 
 export const routeScriptPath = '/etc/corral/member-routes';
 
@@ -36,27 +37,14 @@ export function withAdvertisedProxy(node: NodePlan): NodePlan {
 
 /** Returns the files that install the routes at each boot, before any unit of the cloud-config starts. */
 export function routeFiles(nodes: readonly NodePlan[]): readonly ArchiveFile[] {
-  const dropIn = (unit: string, text: string): ArchiveFile => ({
-    path: `/etc/systemd/system/${unit}.d/50-member-routes.conf`,
-    text,
-  });
-  const unitText = `[Unit]
-Description=Route the advertised client URLs to the etcd members
-DefaultDependencies=no
-Before=sysinit.target
-
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=${routeScriptPath}
-`;
   return [
-    { path: routeScriptPath, text: routeScript(nodes), mode: 0o755 },
-    { path: `/etc/systemd/system/${routeUnit}`, text: unitText },
-    dropIn('sysinit.target', `[Unit]\nWants=${routeUnit}\n`),
-    dropIn(storeUnit, `[Unit]\nRequires=${routeUnit}\nAfter=${routeUnit}\n`),
-    // Install the routes again after the user's saved iptables rules, which may replace the whole nat table.
-    dropIn('iptables-restore.service', `[Service]\nExecStartPost=${routeScriptPath}\n`),
+    ...natFiles({
+      unit: routeUnit,
+      description: 'Route the advertised client URLs to the etcd members',
+      path: routeScriptPath,
+      text: routeScript(nodes),
+    }),
+    toDropIn(routeScriptPath, storeUnit, `[Unit]\nRequires=${routeUnit}\nAfter=${routeUnit}\n`),
   ];
 }
 

@@ -3,6 +3,7 @@
 import type Docker from 'dockerode';
 import { macAddress } from '../../../model/plan/addresses.js';
 import type { MountRule, NodePlan } from '../../../model/plan/cluster-plan.js';
+import { toEntryPort } from '../../../model/plan/control-ports.js';
 import { publicHost } from '../../../model/plan/discovery-url.js';
 import { initialDataContainerPath } from '../../../model/plan/initial-data.js';
 import { etcdPathOnNode } from '../../../model/store-settings/etcd-plan.js';
@@ -97,7 +98,9 @@ export const seccompProfile = {
 
 export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerCreateOptions {
   const { key, node, image, isImagePinned = false, name, leaseHolder } = spec;
-  const ports = Object.entries(node.published ?? {});
+  const ports = Object.entries(node.published ?? {}).map(
+    ([port, hostPort]) => [toEntryPort(node, Number(port)), hostPort] as const,
+  );
   const lockedBytes = node.compose?.lockedBytesMax;
   const hasDisks = spec.volumes.some(({ path }) => path === diskFilesDir);
   // dockerode's types lack `CgroupnsMode`.

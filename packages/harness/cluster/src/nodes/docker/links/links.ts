@@ -2,12 +2,13 @@
 // namespace. The rules are lost when a node stops, so they are reapplied when it starts again.
 import { isDeepStrictEqual } from 'node:util';
 import { isLinuxHost } from '@corral/images/internal';
-import { ClusterError } from '@corral/kit';
+import { ClusterError, listTcpSockets } from '@corral/kit';
 import type { DirectedLink } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
 import { KeyedSerialQueue, advise } from '@corral/kit/internal';
 import type { Suggestion } from '@corral/kit/internal';
 import { clusterNetwork, macAddress } from '../../../model/plan/addresses.js';
+import { listFaultedPorts } from '../../../model/plan/control-ports.js';
 import { suggestFault } from '../../../model/status/suggest-fault.js';
 import { currentClientPorts, currentUrls } from '../../../model/store-settings/observed-store.js';
 import { hasIsolatedNetwork } from '../../../model/plan/cluster-plan.js';
@@ -97,22 +98,18 @@ export class DockerLinks {
   }
 
   /**
-   * Sets the rule of a link between a node and its clients. Client containers get the whole rule. Traffic of
-   * the host gets only the packet loss here, because the client proxy cannot drop packets. Applying the rest
-   * of the rule to the host would also cut Corral off from the node.
+   * Sets the rule of a link between a node and its clients. Client containers get the whole rule, and so do the
+   * host's connections to the advertised URLs (see control-ports.ts). The host's other traffic gets only the
+   * packet loss here, because the client proxy cannot drop packets.
    */
   async setClientRule(link: DirectedLink, rule: LinkRule): Promise<void> {
     if (this.#isApplied(link, rule)) return;
     await this.setRule(link, rule);
     const node = link.from === clientEndpoint ? link.to : link.from;
     const stderr = this.#clientDelayFailures.get(node);
-    // Report a failure to delay packets only if there are client containers. The host's connections are delayed
-    // by the client proxy, which works on any kernel.
-    if (
-      stderr !== undefined &&
-      isDelayed(rule) &&
-      (await this.#options.hasClientContainers?.()) === true
-    )
+    if (stderr === undefined || (!isDelayed(rule) && rule.bytesPerSecond === undefined)) return;
+    // Ignore a failure to delay packets if all clients use the client proxy, which works on any kernel.
+    if (this.#hasFaultedPorts(node) || (await this.#options.hasClientContainers?.()) === true)
       throw this.#delayUnavailableError(node, stderr);
   }
 
@@ -191,12 +188,16 @@ export class DockerLinks {
       throw this.#resetUnavailableError({ from, to });
   }
 
-  /** Like `reset`, for the connections between a node and client containers. */
+  /** Like `reset`, for the connections between a node and the clients that bypass its client proxy. */
   async resetClients(link: DirectedLink): Promise<void> {
-    if ((await this.#options.hasClientContainers?.()) !== true) return;
-    const node = link.from === clientEndpoint ? link.to : link.from;
-    const { clientBlocks } = clusterNetwork(this.#plan);
-    const result = await this.#options.run(node, resetScript(clientBlocks));
+    const node = this.#getNode(link.from === clientEndpoint ? link.to : link.from);
+    const hasContainers = (await this.#options.hasClientContainers?.()) === true;
+    const destinations = [
+      ...(hasContainers ? clusterNetwork(this.#plan).clientBlocks : []),
+      ...listHostConnections(node),
+    ];
+    if (destinations.length === 0) return;
+    const result = await this.#options.run(node.name, resetScript(destinations));
     if (result?.code === resetFailedCode) throw this.#resetUnavailableError(link);
   }
 
@@ -299,16 +300,15 @@ exit $code`;
 
   #clientRules(node: NodePlan): ClientRules {
     const { nodes } = this.#plan;
+    const { gateway, clientBlocks } = clusterNetwork(this.#plan);
+    const host = { address: gateway, ports: listFaultedPorts(node) };
     // If a cloud-config has named a node "client", the name refers to that node.
     if (nodes.some(({ name }) => name === clientEndpoint))
-      return { blocks: [], in: undefined, out: undefined };
-    return {
-      blocks: clusterNetwork(this.#plan).clientBlocks,
-      ...this.#rulesBetween(node, clientEndpoint),
-    };
+      return { blocks: [], host, in: undefined, out: undefined };
+    return { blocks: clientBlocks, host, ...this.#rulesBetween(node, clientEndpoint) };
   }
 
-  #clientFilters(node: NodePlan, { blocks, ...rules }: ClientRules): readonly PeerRules[] {
+  #clientFilters(node: NodePlan, { blocks, host, ...rules }: ClientRules): readonly PeerRules[] {
     const { gateway, subnet } = clusterNetwork(this.#plan);
     const isTunneled = hasIsolatedNetwork(this.#plan);
     const clientPorts = currentClientPorts(node);
@@ -328,6 +328,13 @@ exit $code`;
         forwarded,
         published,
       },
+      // The entry above has already applied the packet loss to these connections.
+      ...host.ports.map((port) => ({
+        peer: gateway,
+        port,
+        in: withoutLoss(rules.in),
+        out: withoutLoss(rules.out),
+      })),
       ...blocks.map((peer) => ({ peer, ...rules, isHost: true })),
     ];
   }
@@ -344,6 +351,11 @@ exit $code`;
       this.#plan.nodes.find(({ name }) =>
         isDelayed(this.#rules.get(linkKey({ from: name, to: node }))),
       ) ?? {};
+    const clientRemedies = this.#hasFaultedPorts(node)
+      ? []
+      : ([
+          'stop your containers on the network of the cluster, to slow down only the clients on the host',
+        ] as const);
     return new ClusterError(
       'E_FAULT_UNAVAILABLE',
       `delay is not available here, because ${node} cannot queue packets ` +
@@ -351,17 +363,23 @@ exit $code`;
       {
         details: { fault: 'slow' },
         remedies: [
-          from === undefined
-            ? 'stop your containers on the network of the cluster, to slow down only the clients on the host'
-            : suggestFault(
-                this.#plan.name,
-                `slow ${from}:${node} --rate 64kbit`,
-                'limits the rate instead',
-              ),
+          ...(from === undefined
+            ? clientRemedies
+            : [
+                suggestFault(
+                  this.#plan.name,
+                  `slow ${from}:${node} --rate 64kbit`,
+                  'limits the rate instead',
+                ),
+              ]),
           ...suggestProcessNodes('delays'),
         ],
       },
     );
+  }
+
+  #hasFaultedPorts(node: string): boolean {
+    return listFaultedPorts(this.#getNode(node)).length > 0;
   }
 
   get #kernelName(): string {
@@ -386,6 +404,22 @@ function listPublishedPorts(
 
 function onlyLoss({ lossRatio }: LinkRule = healthyLinkRule): LinkRule {
   return { ...healthyLinkRule, lossRatio };
+}
+
+function withoutLoss(rule: LinkRule = healthyLinkRule): LinkRule {
+  return { ...rule, lossRatio: 0 };
+}
+
+/**
+ * Lists the host's ends of its connections to the node's advertised URLs. The node's own sockets do not tell
+ * these connections from Corral's, because the control ports are redirected to the same ports.
+ */
+function listHostConnections(node: NodePlan): readonly string[] {
+  const ports = listFaultedPorts(node);
+  if (ports.length === 0) return [];
+  return [...listTcpSockets({ ports })]
+    .filter(({ remote }) => remote.host === node.address && ports.includes(remote.port))
+    .map(({ local }) => `${local.host}:${local.port}`);
 }
 
 function suggestProcessNodes(faults: string): readonly Suggestion[] {

@@ -11,6 +11,8 @@ export type PeerRules = {
    * node's containers, which have their own IP addresses.
    */
   readonly macAddress?: string;
+  /** If set, cuts and refusals apply only to the connections that the peer opens to this TCP port. */
+  readonly port?: number;
   /** The rule for packets sent to the peer, if there is one. */
   readonly out: LinkRule | undefined;
   /** The rule for packets received from the peer, if there is one. */
@@ -50,6 +52,14 @@ export const marks = { refused: '0x1000/0x1000', detour: '0x2000/0x2000', tunnel
 
 export function toPeerCidr({ peer }: PeerRules): string {
   return peer.includes('/') ? peer : `${peer}/32`;
+}
+
+/**
+ * Returns an iptables match for both directions of the connections that `source` has opened to a TCP port.
+ * It uses the original port, because NAT may have changed the packet's port.
+ */
+export function matchConnections(source: string, port: number): string {
+  return `-m conntrack --ctproto tcp --ctorigsrc ${source} --ctorigdstport ${port}`;
 }
 
 /** Returns an iptables match for the packets from the peer's MAC address, or none if the peer is not a node. */

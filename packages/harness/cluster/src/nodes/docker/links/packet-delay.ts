@@ -18,6 +18,7 @@ import {
   ensureRule,
   formatTable,
   marks,
+  matchConnections,
   matchMacAddress,
   restoreScript,
 } from './netfilter.js';
@@ -27,10 +28,13 @@ import type { PeerRules } from './netfilter.js';
 export const delayUnavailableCode = 4;
 
 /**
- * The link rules between a node and the client containers in the CIDR `blocks`. These containers share one
- * rate limit.
+ * The link rules between a node and its clients: the containers in the CIDR `blocks`, and the programs on the
+ * host that connect to the node's `host.ports`. These clients share one rate limit.
  */
-export type ClientRules = Pick<PeerRules, 'in' | 'out'> & { readonly blocks: readonly string[] };
+export type ClientRules = Pick<PeerRules, 'in' | 'out'> & {
+  readonly blocks: readonly string[];
+  readonly host: { readonly address: string; readonly ports: readonly number[] };
+};
 
 type DelayedPeer = QueueDelay & { readonly rules: PeerRules };
 
@@ -160,11 +164,22 @@ function listClientDelays(clients: ClientRules): readonly QueueDelay[] {
 
 function delayTables(peers: readonly DelayedPeer[], clients: ClientRules): string {
   const queues = listClientDelays(clients).map(({ queue }) => queue);
-  const clientRules = (match: string, queue: number): readonly string[] =>
-    queues.includes(queue)
-      ? clients.blocks.map((block) => queueRule(`${match} ${block}`, queue))
-      : [];
-  const detouredBlocks = queues.includes(clientQueues.out) ? clients.blocks : [];
+  const clientRules = (matches: readonly string[], queue: number): readonly string[] =>
+    queues.includes(queue) ? matches.map((match) => queueRule(match, queue)) : [];
+  const { blocks, host } = clients;
+  const senders = [
+    ...blocks.map((block) => `-s ${block}`),
+    ...host.ports.map((port) => `-s ${host.address} -p tcp --dport ${port}`),
+  ];
+  const receivers = [
+    ...blocks.map((block) => `-d ${block}`),
+    ...host.ports.map((port) => `-d ${host.address} ${matchConnections(host.address, port)}`),
+  ];
+  // A packet that returns from the detour is not tracked, so only its port identifies it.
+  const detouredToHost = host.ports.map(
+    (port) => `-d ${host.address} -p tcp --sport ${port} -m conntrack --ctstate UNTRACKED`,
+  );
+  const detoured = queues.includes(clientQueues.out) ? receivers : [];
   return [
     formatTable('filter', [chain], [`-A ${chain} -i ${returnDevice} -j ACCEPT`]),
     formatTable(
@@ -172,7 +187,7 @@ function delayTables(peers: readonly DelayedPeer[], clients: ClientRules): strin
       [chain],
       [
         ...peers.map(({ rules, queue }) => queueRule(`-s ${rules.peer}/32`, queue)),
-        ...clientRules('-s', clientQueues.in),
+        ...clientRules(senders, clientQueues.in),
         ...peers.flatMap(({ rules, queue }) =>
           matchMacAddress(rules).map((match) => queueRule(match, queue)),
         ),
@@ -187,9 +202,12 @@ function delayTables(peers: readonly DelayedPeer[], clients: ClientRules): strin
         ...(clients.in?.refuse === true
           ? [`-A ${chain} -p tcp --tcp-flags RST RST -j RETURN`]
           : []),
-        ...clientRules(`-o ${device} -d`, clientQueues.out),
-        ...detouredBlocks.map(
-          (block) => `-A ${outputChain} -d ${block} -j MARK --set-xmark ${marks.detour}`,
+        ...clientRules(
+          [...receivers, ...detouredToHost].map((match) => `-o ${device} ${match}`),
+          clientQueues.out,
+        ),
+        ...detoured.map(
+          (match) => `-A ${outputChain} ${match} -j MARK --set-xmark ${marks.detour}`,
         ),
       ],
     ),

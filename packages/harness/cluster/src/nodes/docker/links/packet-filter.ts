@@ -9,6 +9,7 @@ import {
   formatTable,
   inboundChain,
   marks,
+  matchConnections,
   matchMacAddress,
   restoreScript,
   toPeerCidr,
@@ -46,7 +47,7 @@ export function filterTables(rules: readonly PeerRules[], nodeAddress: string): 
   const cuts = [
     ...rules
       .filter(({ out }) => out?.cut === true)
-      .map((rule) => `-A ${chain} -d ${toPeerCidr(rule)}`),
+      .map((rule) => `-A ${chain} -d ${matchPeer(rule)}`),
     ...rules.filter((rule) => rule.in?.cut === true).flatMap(matchSender),
   ].map((match) => `${match} -j DROP`);
   const refusedSenders = rules.filter((rule) => rule.in?.refuse === true).flatMap(matchSender);
@@ -76,6 +77,13 @@ export function filterTables(rules: readonly PeerRules[], nodeAddress: string): 
 }
 
 function matchSender(rule: PeerRules): readonly string[] {
-  const matches = [`-s ${toPeerCidr(rule)}`, ...matchMacAddress(rule)];
+  const matches = [`-s ${matchPeer(rule)}`, ...matchMacAddress(rule)];
   return matches.map((match) => `-A ${inboundChain} ${match}`);
+}
+
+function matchPeer(rule: PeerRules): string {
+  const { peer, port } = rule;
+  return port === undefined
+    ? toPeerCidr(rule)
+    : `${toPeerCidr(rule)} ${matchConnections(peer, port)}`;
 }

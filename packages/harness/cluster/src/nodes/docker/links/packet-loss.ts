@@ -7,6 +7,7 @@ import {
   ensureRule,
   inboundChain,
   marks,
+  matchConnections,
   matchMacAddress,
   toPeerCidr,
 } from './netfilter.js';
@@ -81,9 +82,7 @@ function directPortRules(host: PeerRules): readonly string[] {
     .filter((direction) => isLossy(host[direction]) || isLossy(published[direction]))
     .flatMap((direction) =>
       published.directPorts.flatMap((port) => {
-        // Match the connection's original port, because NAT may have changed the packet's port to that of a
-        // container.
-        const match = `${selectors[direction]} ${toPeerCidr(host)} -p tcp -m conntrack --ctorigsrc ${host.peer} --ctorigdstport ${port}`;
+        const match = `${selectors[direction]} ${toPeerCidr(host)} ${matchConnections(host.peer, port)}`;
         return [...randomDropRules(match, published[direction]), `-A ${match} -j RETURN`];
       }),
     );
