@@ -67,7 +67,8 @@ describe.runIf(hasDocker)('a node with two disks', { timeout: 180_000 }, () => {
       const output = await cli.corral('fault', 'power-loss', 'n1', '--no-wait', '-o', 'json');
 
       expect(JSON.parse(output)).toMatchObject({ unsyncedData: toReport(5) });
-      expect((await cluster.powerLoss('n1'))?.unsyncedData).toEqual(toReport(0));
+      const again = await cluster.powerLoss('n1', { allowMisses: true });
+      expect(again?.unsyncedData).toEqual(toReport(0));
     });
   });
 

@@ -10,7 +10,9 @@ it('has a row for every kind of fault', () => {
 });
 
 it('shows the effect of every kind except clock', () => {
-  const reachingKinds = new Set(rows.filter(({ warning }) => !warning).map(({ kind }) => kind));
+  const reachingKinds = new Set(
+    rows.filter(({ warning, isRejected }) => !warning && !isRejected).map(({ kind }) => kind),
+  );
 
   expect(faultKinds.filter((kind) => !reachingKinds.has(kind))).toEqual(['clock']);
 });

@@ -69,6 +69,10 @@ async function runRow(cluster: Cluster, row: Row): Promise<void> {
   };
 
   for (const command of row.commands) {
+    if (row.isRejected) {
+      await expect(inject(cluster, command)).rejects.toThrow(/E_FAULT_UNAVAILABLE.*--disk w2=/s);
+      continue;
+    }
     const { reach } = await inject(cluster, command);
     const warning = {
       node,

@@ -16,7 +16,9 @@ export type Row = {
   /** The columns that apply. The default is all. */
   readonly columns?: readonly Column[];
   /** Why the fault misses the programs. No other cause is acceptable on a current container node. */
-  readonly warning?: 'clock' | 'outside-disk' | 'published-port';
+  readonly warning?: 'clock' | 'published-port';
+  /** The fault would reach none of the programs' files, so the command fails. */
+  readonly isRejected?: true;
   /** The fault needs an I/O controller. The programs write in turn, or they would delay each other. */
   readonly throttlesDisk?: true;
   /** The programs and their containers are replaced after the injection. */
@@ -171,21 +173,21 @@ export const rows: readonly Row[] = [
     kind: 'power-loss',
     title: '`power-loss` without `--disk`',
     commands: ['power-loss w2'],
-    effect: 'It dies, but loses no write',
-    observer: observe.shutdown({ signal: '', losesData: false }),
+    effect: 'Rejected',
+    observer: observe.unaffectedWrites,
     node: 'w2',
     columns: localColumns,
-    warning: 'outside-disk',
+    isRejected: true,
   },
   {
     kind: 'disk',
     title: '`disk` without `--disk`',
     commands: ['disk w2 --delay 5m', 'disk w2 --full', 'disk w2 --error'],
-    effect: 'None',
+    effect: 'Rejected',
     observer: observe.unaffectedWrites,
     node: 'w2',
     columns: localColumns,
-    warning: 'outside-disk',
+    isRejected: true,
   },
   {
     kind: 'cut',

@@ -8,7 +8,7 @@ import {
   withExternalVoters,
   requireRelayedLinks,
 } from '@corral/cluster';
-import { currentClientPorts, expandWorkers } from '@corral/cluster/internal';
+import { expandWorkers } from '@corral/cluster/internal';
 import { isCentral } from '@corral/cluster/internal/status';
 import type { Cluster, ClusterStatus, FaultOptions, NodeStatus } from '@corral/cluster';
 import { escapeControls, systemClock } from '@corral/kit';
@@ -23,7 +23,7 @@ import {
 } from '@corral/check/faults';
 import {
   describeDataReport,
-  formatMiss,
+  listWarnings,
   needsMachineControl,
   getParameterValues,
   listClientPeers,
@@ -171,7 +171,6 @@ export async function partition(
     lostNode: losesQuorum && leader !== null ? leader : undefined,
     losesLeader: losesQuorum,
   });
-  warnOfUnaffectedAddresses(cluster, links, context);
 }
 
 /** Builds and validates a fault on `links`, without injecting it. Throws UsageError or ClusterError. */
@@ -197,29 +196,6 @@ async function createLinkFault(
   requireRelayedLinks(cluster.plan, spec);
   if (check) await cluster.checkFault(spec);
   return spec;
-}
-
-/**
- * Warns that a fault on a client link does not affect the addresses that container nodes advertise. Process
- * nodes, and containers with `proxyPorts`, need no warning: they advertise the client proxy, where the fault
- * is injected (plan/client-proxy-addresses.ts).
- */
-function warnOfUnaffectedAddresses(
-  cluster: Cluster,
-  links: readonly DirectedLink[],
-  context: Context,
-): void {
-  const peers = listClientPeers(links);
-  const hitsEtcd = cluster.plan.nodes.some(
-    (peer) => peers.includes(peer.name) && currentClientPorts(peer).length > 0,
-  );
-  const [node] = cluster.plan.nodes;
-  if (!hitsEtcd || cluster.plan.runtime !== 'docker' || node?.proxyPorts !== undefined) return;
-  const example = node?.address ?? '';
-  printErr(
-    context,
-    `this fault affects connections to the etcd endpoints from "corral env", but not the host's connections to the addresses that members advertise (such as ${example})\n`,
-  );
 }
 
 export async function isolate(target: string, flags: FaultFlags, context: Context): Promise<void> {
@@ -266,7 +242,6 @@ export async function injectLinkFault(
     inject: (options) => cluster.inject(spec, options),
     description,
   });
-  warnOfUnaffectedAddresses(cluster, links, context);
 }
 
 export async function heal(
@@ -401,8 +376,8 @@ async function injectAndReport(
 }
 
 function warnOfMisses(reach: FaultReach | undefined, context: Context, prefix = ''): void {
-  for (const miss of reach?.missed ?? [])
-    printErr(context, `warning: ${prefix}${escapeControls(formatMiss(miss))}\n`);
+  for (const text of reach === undefined ? [] : listWarnings(reach))
+    printErr(context, `warning: ${prefix}${escapeControls(text)}\n`);
 }
 
 /**

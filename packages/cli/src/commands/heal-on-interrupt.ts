@@ -88,6 +88,7 @@ async function undoFault(
     await cluster.inject(spec.kind === 'corrupt' ? { kind: 'kill', node } : { ...spec, node }, {
       forMs,
       onReach: () => undefined,
+      allowMisses: true,
     });
   };
   // Restore pauses after the healing, because only a running node can be paused.

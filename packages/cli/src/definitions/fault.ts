@@ -40,21 +40,22 @@ Targets:
 
 Disks, power and clocks:
   Disk faults and power losses reach Corral's etcd, and every program that uses a path from --disk.
-  Clock faults reach only Corral's own programs. A fault warns if it misses one of your units.
+  Clock faults reach only Corral's own programs. A fault that would reach none of the data on its
+  nodes is rejected, and one that misses some of it warns.
   Disk and clock faults last until they are healed, even if the node restarts.
   "corrupt" needs a --disk. Healing it boots the node, and leaves the file damaged.
 
 Links:
   FROM:TO is the traffic from one node to another, in that direction. FROM without :TO is the
   traffic from that node to all nodes. Either end can be client, which stands for the applications
-  on this machine that connect to the etcd endpoints from "corral env". With --published, it also
-  stands for those that connect to the ports from --publish.
+  on this machine that connect to the etcd endpoints from "corral env" or from the member list.
+  With --published, it also stands for those that connect to the ports from --publish.
 
 Process nodes:
   A partition stalls the traffic on a link, and a connection opened during the partition gets no
   response. Packet loss cannot be simulated, so "drop" fails with an error. Third-party programs
-  on a node connect to other nodes directly, so link faults do not affect them. The exception is a
-  connection to a member's etcd or to fleetd through a hostname such as n2.corral.
+  on a node connect to other nodes directly, so link faults cut only the traffic of etcd and fleet.
+  A link fault that reaches no member is rejected if its nodes run your units.
 
 Container nodes:
   Packets are dropped inside the node, so link faults affect every program. "drop" is supported.`,

@@ -637,21 +637,6 @@ it('lists the faults in each format', async () => {
   );
 });
 
-it.for([
-  ['docker', 'refuse client:n1', true],
-  ['docker', 'isolate client', true],
-  ['docker', 'refuse n2:n1', false],
-  ['docker', 'refuse client:w1', false],
-  ['process', 'refuse client:n1', false],
-] as const)(
-  'on %s nodes, `%s` warns of unaffected addresses: %s',
-  async ([runtime, line, expected]) => {
-    const { stderr } = await createFixture({ runtime }).corral(`fault ${line} -q`);
-
-    expect(stderr.includes('members advertise (such as 127.7.0.1)')).toBe(expected);
-  },
-);
-
 it('passes --for on exactly', async () => {
   const { daemon, corral } = createFixture();
 
@@ -716,12 +701,6 @@ it('shows a dash for what a fault lacks', async () => {
 
   expect(stdout).toMatch(/Z +- +-\n$/);
   expect(code).toBe(0);
-});
-
-it('does not warn of unaffected addresses if container nodes advertise the client proxy', async () => {
-  const { corral } = createFixture({ runtime: 'docker' }, { proxyPorts: { 2379: 1 } });
-
-  expect((await corral('fault refuse client:n1 -q')).stderr).toBe('');
 });
 
 it('heals only the node with the name "all", if there is one', async () => {

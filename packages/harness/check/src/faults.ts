@@ -98,7 +98,7 @@ export type OneShotResult = Pick<FaultRecord, 'spec' | 'reach'> &
 export type FaultReach = {
   /** What the fault affects, in phrases such as "all processes of n1". */
   readonly reached: readonly string[];
-  /** What the fault does not affect. Each entry is a warning for the user. */
+  /** What the fault does not affect. */
   readonly missed: readonly FaultMiss[];
 };
 
@@ -117,16 +117,22 @@ export type FaultMiss = {
   readonly node: string;
   readonly cause: (typeof missCauses)[number];
   /**
-   * The units that the fault misses, by name, and the containers, as `container NAME`. Empty if `cause` is
-   * `published-port`.
+   * The units that the fault misses, by name, and the containers, as `container NAME`. Empty if it misses
+   * ports or disks.
    */
   readonly units: readonly string[];
   readonly message: string;
   readonly remedy: string;
+  /** Set if `reached` already names the missed units, so that no warning is needed. */
+  readonly isInResult?: boolean;
 };
 
 export function formatMiss({ message, remedy }: FaultMiss): string {
   return `${message}; fix: ${remedy}`;
+}
+
+export function listWarnings({ missed }: FaultReach): readonly string[] {
+  return missed.filter(({ isInResult }) => isInResult !== true).map(formatMiss);
 }
 
 /** Describes the data that a fault damaged or lost. Returns undefined for a fault that does not affect data. */

@@ -49,5 +49,4 @@ export { findClusterFile, readClusterFile } from './model/cluster-file/read.js';
 export { capabilitiesOf } from './model/runtime/capabilities.js';
 export { concurrentStartsMin } from './model/runtime/capacity.js';
 export { dockerBooleanFlags } from './nodes/docker/unit-faults/docker-command.js';
-export { currentClientPorts } from './model/store-settings/observed-store.js';
 export { hostEtcdError, markTemporaryServer, probeHostEtcd } from './nodes/host/host-etcd.js';

@@ -99,7 +99,7 @@ const scheduledFaults: OptionKeys<RunFaultsOptions> = {
   signal: true,
 };
 
-const fault: OptionKeys<FaultOptions> = { forMs: true, onReach: true };
+const fault: OptionKeys<FaultOptions> = { forMs: true, onReach: true, allowMisses: true };
 const linkFault = { ...fault, published: true } as const;
 const resetFault: OptionKeys<FaultOptions> = {
   ...fault,
@@ -205,7 +205,7 @@ export const clusterRules = {
   partition: [true, true, { ...linkFault, oneWay: true }],
   slow: [true, true, { ...linkFault, delayMs: true, jitterMs: true, bytesPerSecond: true }],
   refuse: [true, true, linkFault],
-  resetConnections: [true, true, { onReach: true, published: true }],
+  resetConnections: [true, true, { onReach: true, allowMisses: true, published: true }],
   drop: [true, true, { ...linkFault, lossRatio: true }],
   loseLeader: [fault],
   isolate: [true, { ...linkFault, oneWay: true }],

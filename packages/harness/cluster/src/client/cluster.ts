@@ -525,6 +525,7 @@ export class Cluster extends FaultShorthands {
     const result = await this.#daemon.call(call, {
       spec: await this.#resolveNodeNames(spec),
       forMs: options.forMs ?? 0,
+      ...(options.allowMisses === true && { allowMisses: true }),
     });
     await this.#eventReader.syncTimeline(false);
     if (result?.reach !== undefined) this.reportReach(result.reach, options);

@@ -5,7 +5,7 @@ import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
 import type { LinkFault } from '@corral/check/faults';
 import { toNodeNames } from '@corral/check/internal';
 import type { NodeRef, NodeRefs } from '@corral/check/internal';
-import { formatMiss } from '@corral/check/internal/faults';
+import { listWarnings } from '@corral/check/internal/faults';
 import type { DamageMode, FaultReach, OneShotResult } from '@corral/check/internal/faults';
 import { escapeControls } from '@corral/kit';
 import type { ClusterStatus } from '../model/status/status.js';
@@ -19,6 +19,8 @@ export type FaultOptions = {
    * part that the fault missed is printed on stderr once.
    */
   readonly onReach?: ((reach: FaultReach) => void) | undefined;
+  /** Injects a fault that would otherwise be rejected because it misses what it is aimed at. */
+  readonly allowMisses?: boolean | undefined;
 };
 
 type LinkFaultOptions = FaultOptions & {
@@ -188,8 +190,9 @@ export abstract class FaultShorthands {
       result.reach = reach;
       this.reportReach(reach, options);
     };
+    const { published, allowMisses } = options;
     const links = await this.#resolveLinks(from, to);
-    await this.#injectOnLinks({ kind: 'reset', links }, { published: options.published, onReach });
+    await this.#injectOnLinks({ kind: 'reset', links }, { published, allowMisses, onReach });
     return result;
   }
 
@@ -226,7 +229,7 @@ export abstract class FaultShorthands {
   }
 
   protected reportReach(reach: FaultReach, { onReach }: FaultOptions): void {
-    if (onReach === undefined) for (const miss of reach.missed) this.warnOnce(formatMiss(miss));
+    if (onReach === undefined) for (const text of listWarnings(reach)) this.warnOnce(text);
     else onReach(reach);
   }
 
@@ -240,8 +243,11 @@ export abstract class FaultShorthands {
    * Calls `inject` with only the options that it knows. It would reject the shorthand's other
    * options.
    */
-  #injectWith(spec: FaultSpec, { forMs, onReach }: FaultOptions): Promise<FaultRecord | undefined> {
-    return this.inject(spec, { forMs, onReach });
+  #injectWith(
+    spec: FaultSpec,
+    { forMs, onReach, allowMisses }: FaultOptions,
+  ): Promise<FaultRecord | undefined> {
+    return this.inject(spec, { forMs, onReach, allowMisses });
   }
 
   #injectOnLinks(spec: LinkFault, options: LinkFaultOptions): Promise<FaultRecord | undefined> {

@@ -228,7 +228,7 @@ const handlers: CallHandlers = {
     await controller.lifecycle.act(node, action, warningEmitter(context));
     return controller.nodes.status();
   },
-  inject: ({ spec, forMs }) => controller.inject(spec, forMs),
+  inject: ({ spec, forMs, allowMisses }) => controller.inject(spec, forMs, { allowMisses }),
   injectIntoUnit: ({ spec, forMs }) => controller.inject(spec, forMs),
   async checkFault({ spec }) {
     await controller.faults.check(spec);

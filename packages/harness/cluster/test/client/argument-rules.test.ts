@@ -14,7 +14,11 @@ const service = { add: () => Promise.resolve(), read: () => Promise.resolve([]) 
 
 it.for([
   ['pause', ['n1', { forMS: 5 }], 'the option "forMS": did you mean "forMs"?'],
-  ['kill', ['n1', { seed: 1 }], 'the option "seed": its options are forMs, onReach, unit'],
+  [
+    'kill',
+    ['n1', { seed: 1 }],
+    'the option "seed": its options are forMs, onReach, allowMisses, unit',
+  ],
   ['kill', ['n1', 'n2'], "argument 2: 'n2' is not an object; its options are forMs,"],
   ['pause', ['n1', ['n2']], "argument 2: [ 'n2' ] is not an object"],
   ['loseLeader', [5_000], 'argument 1: 5000 is not an object'],

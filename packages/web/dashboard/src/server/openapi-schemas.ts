@@ -276,6 +276,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
           units: list(string),
           message: string,
           remedy: string,
+          'isInResult?': { type: 'boolean', description: '`reached` already names these units.' },
         }),
       ),
       description: 'Warnings about the programs and ports that the fault does not reach.',

@@ -13,6 +13,7 @@ import { resetCluster } from './reset.js';
 import { InspectorRelays } from '../dev/inspector-relays.js';
 import { groupLeaderLast } from '../rollout/select-nodes.js';
 import { FaultManager } from './faults.js';
+import type { InjectionOptions } from './faults.js';
 import { HealingLog } from './healing-log.js';
 import { killAsLeader } from './kill-as-leader.js';
 import { listMemberLinks, requireNoExternalVoters } from './member-links.js';
@@ -279,7 +280,11 @@ export class Controller implements ControllerParts {
   }
 
   /** Injects a fault. See `FaultManager.inject`. Throws ClusterError. */
-  async inject(spec: FaultSpec, forMs: number): Promise<FaultRecord | OneShotResult> {
+  async inject(
+    spec: FaultSpec,
+    forMs: number,
+    options?: InjectionOptions,
+  ): Promise<FaultRecord | OneShotResult> {
     requireRelayedLinks(this.nodes.plan, spec);
     if (spec.kind === 'power-loss' && this.nodes.plan.runtime === 'docker') {
       // Check the mounts first, because the killed container must start once to drop its unsynced writes.
@@ -296,7 +301,7 @@ export class Controller implements ControllerParts {
     if ('node' in spec)
       for (const name of getAffectedNodes(spec))
         if (takesDown(spec, name)) this.lifecycle.countAction(name);
-    return this.faults.inject(spec, forMs).finally(() => this.nodes.publisher.refresh());
+    return this.faults.inject(spec, forMs, options).finally(() => this.nodes.publisher.refresh());
   }
 
   #killAsLeader(url: string): Promise<string> {

@@ -8,7 +8,6 @@ import {
   listClientPeers,
   needsMachineControl,
 } from '@corral/check/internal/faults';
-import type { FaultReach } from '@corral/check/internal/faults';
 import { formatList } from '../../model/events/describe-fault.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
@@ -16,6 +15,8 @@ import { slotOf } from '../../model/plan/node-slots.js';
 import type { DiskCoverage } from '../../model/runtime/machine-faults.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { formatDiskRemedy, storeDiskRule } from '../../model/reach/disk-remedy.js';
+import type { ReachFacts } from '../../model/reach/reach.js';
+import { findRefusal } from '../../model/reach/refusals.js';
 
 /**
  * Throws ClusterError E_FAULT_UNAVAILABLE unless the fault can be injected into the affected nodes, which are
@@ -45,15 +46,10 @@ export async function requireAvailable(
   return Promise.all(handles.map((handle) => requireMachineControl(spec, handle, cluster)));
 }
 
-/** Throws ClusterError E_FAULT_UNAVAILABLE for a fault on `client` that has no connection to hit. */
-export function requireClientTraffic(spec: Fault, { reached, missed }: FaultReach): void {
-  if (!('links' in spec) || reached.length > 0) return;
-  const peers = formatList(listClientPeers(spec.links));
-  rejectIfUnsupported(spec, `it would reach nothing, because no etcd serves clients on ${peers}`, [
-    missed.some(({ cause }) => cause === 'published-port')
-      ? 'add --published, or published: true in code'
-      : 'add --published, after publishing the port of your service with --publish',
-  ]);
+/** Throws ClusterError E_FAULT_UNAVAILABLE for a fault that would miss what it is aimed at. */
+export function requireReach(spec: Fault, facts: ReachFacts): void {
+  const refusal = findRefusal(spec, facts);
+  rejectIfUnsupported(spec, refusal?.reason, refusal?.remedies);
 }
 
 async function requireDisk(

@@ -18,6 +18,7 @@ import {
   getLinkEffect,
   getMachineEffect,
   getParameterValues,
+  listClientPeers,
   takesDown,
   getUnit,
 } from '@corral/check/internal/faults';
@@ -29,7 +30,7 @@ import type { ReachFacts } from '../../model/reach/reach.js';
 import { healthyLinkRule, publishedEndpoint } from '../../model/runtime/runtime.js';
 import type { LinkRule, NodeHandle, NodeRuntime } from '../../model/runtime/runtime.js';
 import { Corruption } from './corruption.js';
-import { requireAvailable, requireClientTraffic } from './fault-availability.js';
+import { requireAvailable, requireReach } from './fault-availability.js';
 import { listErrors, throwAll, waitForAll, withRollbackErrors } from './fault-errors.js';
 import { MachineFaults, listMachineFaults } from './machine-faults.js';
 import type { MachineFaultsOptions } from './machine-faults.js';
@@ -59,6 +60,11 @@ export type FaultManagerOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly recordEvent?: RecordEvent | undefined;
+};
+
+export type InjectionOptions = {
+  /** Injects the fault even if it misses what it is aimed at. */
+  readonly allowMisses?: boolean | undefined;
 };
 
 export class FaultManager {
@@ -113,7 +119,10 @@ export class FaultManager {
    * programs that the report must list as missed. Throws ClusterError E_FAULT_UNAVAILABLE, E_UNKNOWN_NODE or
    * E_FAILED.
    */
-  async check(request: FaultSpec): Promise<{ readonly spec: Fault; readonly facts: ReachFacts }> {
+  async check(
+    request: FaultSpec,
+    { allowMisses = false }: InjectionOptions = {},
+  ): Promise<{ readonly spec: Fault; readonly facts: ReachFacts }> {
     const spec = 'on' in request ? parseFault(request) : request;
     const { runtime, getPlan, clock } = this.#options;
     const plan = { ...getPlan(), runtime: runtime.kind };
@@ -125,13 +134,15 @@ export class FaultManager {
         : await Promise.all(handles.map((handle) => findUnitTarget(handle, spec.kind, unit)));
     if ('node' in spec && nodeFaults[spec.kind].action === 'pause' && handles.length > 1)
       await Promise.all(handles.map((handle) => requireRunning(handle, spec)));
-    const [coverages, nodeFacts] = await Promise.all([
+    const isOnClient = 'links' in spec && listClientPeers(spec.links).length > 0;
+    const [coverages, nodeFacts, hasClientContainers = false] = await Promise.all([
       requireAvailable(spec, handles, plan),
       Promise.all(handles.map((handle) => collectNodeFacts(spec, handle, plan, clock))),
+      isOnClient ? runtime.hasClientContainers?.() : undefined,
     ]);
     const nodes = nodeFacts.map((node, i) => ({ ...node, coverage: coverages[i], unit: units[i] }));
-    const facts = { name: plan.name, runtime: plan.runtime, nodes };
-    requireClientTraffic(spec, decideReach(spec, facts));
+    const facts = { name: plan.name, runtime: plan.runtime, nodes, hasClientContainers };
+    if (!allowMisses) requireReach(spec, facts);
     return { spec, facts };
   }
 
@@ -142,13 +153,17 @@ export class FaultManager {
    * E_FAULT_UNAVAILABLE or E_UNKNOWN_NODE, and E_FAILED if traffic still passes. A fault that
    * fails is rolled back, and stays listed only if the rollback fails too.
    */
-  async inject(request: FaultSpec, forMs: number): Promise<FaultRecord | OneShotResult> {
+  async inject(
+    request: FaultSpec,
+    forMs: number,
+    options?: InjectionOptions,
+  ): Promise<FaultRecord | OneShotResult> {
     const { runtime, clock } = this.#options;
     if ('node' in request && request.unit !== undefined) {
       const { unit } = request;
       return this.#unitPauses.enqueue(unit, () => this.#injectIntoUnit(request, unit, forMs));
     }
-    const { spec, facts } = await this.check(request);
+    const { spec, facts } = await this.check(request, options);
     if (spec.kind === 'corrupt') {
       const seededSpec = { ...spec, seed: spec.seed ?? this.#options.chooseSeed() };
       const corruption = new Corruption(seededSpec, facts, this.#options.getHandle);

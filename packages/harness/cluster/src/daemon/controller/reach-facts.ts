@@ -6,6 +6,7 @@ import type { Fault } from '@corral/check/faults';
 import { needsMachineControl } from '@corral/check/internal/faults';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { composeScriptPath } from '../../model/plan/compose-plan.js';
+import { listFaultedPorts } from '../../model/plan/control-ports.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { slotOf } from '../../model/plan/node-slots.js';
 import type { NodeFacts, UserProgram } from '../../model/reach/reach.js';
@@ -64,11 +65,17 @@ export async function collectNodeFacts(
   // told apart from the packets of the client proxy.
   const includedPorts =
     spec.kind === 'drop' && !hasIsolatedNetwork(plan) ? currentClientPorts(node) : [];
+  const advertisesOwnAddress =
+    isCentral(node) && capabilitiesOf(plan).hasOwnNetwork && !hasIsolatedNetwork(plan);
   return {
     name: node.name,
     slot: slotOf(node),
     dataDir: usesDisks && isCentral(node) ? currentDataDirs(node).dataDir : undefined,
     lacksClientProxy: planClientProxy(plan, node) === undefined,
+    isMember: isCentral(node),
+    unfaultedPorts: advertisesOwnAddress
+      ? currentClientPorts(node).filter((port) => !listFaultedPorts(node).includes(port))
+      : [],
     publishedPorts: [...new Set(selectRules(plan.publish, node).map(({ port }) => port))].filter(
       (port) => !includedPorts.includes(port),
     ),

@@ -63,7 +63,11 @@ export type DaemonCalls = {
     Progress
   >;
   readonly inject: CallSignature<
-    { readonly spec: FaultSpec; readonly forMs: number },
+    {
+      readonly spec: FaultSpec;
+      readonly forMs: number;
+      readonly allowMisses?: boolean | undefined;
+    },
     // An older daemon returns nothing for a one-shot fault.
     FaultRecord | OneShotResult | undefined
   >;
@@ -196,6 +200,7 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
     inject: (params) => ({
       spec: parseFault(params.any('spec')),
       forMs: params.optionalNumber('forMs') ?? 0,
+      allowMisses: params.optionalFlag('allowMisses'),
     }),
     injectIntoUnit: (params) => ({
       spec: parseFault(params.any('spec')),

@@ -37,6 +37,9 @@ export type NodeFacts = {
   readonly dataDir?: string | undefined;
   /** Whether the node has no client proxy, usually because it runs no etcd. */
   readonly lacksClientProxy?: boolean;
+  readonly isMember?: boolean;
+  /** The advertised client ports at which Corral cannot tell the host's clients from its own connections. */
+  readonly unfaultedPorts?: readonly number[];
   readonly publishedPorts: readonly number[];
   readonly programs: readonly UserProgram[];
   /** Which of the node's files the fault applies to. Present only for disk faults and power losses. */
@@ -54,6 +57,8 @@ export type NodeFacts = {
 
 export type ReachFacts = Pick<ClusterPlan, 'name' | 'runtime'> & {
   readonly nodes: readonly NodeFacts[];
+  /** Whether a container of the user is on the cluster's network. Set only for a fault on `client`. */
+  readonly hasClientContainers?: boolean;
 };
 
 /**
@@ -73,6 +78,7 @@ export function decideReach(spec: Fault, facts: ReachFacts): FaultReach {
       missed: [
         ...parts.flatMap(({ missed }) => missed),
         ...nodes.flatMap((node) => findOldNodeMisses(spec, node, facts)),
+        ...nodes.flatMap((node) => findAdvertisedUrlMisses(spec, node, facts)),
       ],
     };
   }
@@ -117,6 +123,8 @@ export function decideReach(spec: Fault, facts: ReachFacts): FaultReach {
   }
 }
 
+export const containerNodesRemedy: Remedy = 'use container nodes: --runtime docker';
+
 function decideUnit(unit: string, nodes: readonly NodeFacts[]): FaultReach {
   const containers = nodes.flatMap((node) =>
     (node.unit?.containers ?? []).map((name) => `container ${name} on ${node.name}`),
@@ -140,26 +148,27 @@ function decideNodeLinks({ links }: LinkFault, facts: ReachFacts): FaultReach {
     .map(({ from, to }) => [from, to])
     .filter((pair) => !pair.includes(clientEndpoint));
   if (ends.length === 0) return { reached: [], missed: [] };
-  const reached = [
-    `${describeTraffic(facts)} on ${ends.length === 1 ? 'this link' : 'these links'} between nodes`,
-  ];
-  if (capabilitiesOf(facts).linkFaultsReachAllPrograms) return { reached, missed: [] };
+  const traffic = `${describeTraffic(facts)} on ${ends.length === 1 ? 'this link' : 'these links'} between nodes`;
+  if (capabilitiesOf(facts).linkFaultsReachAllPrograms) return { reached: [traffic], missed: [] };
   const names = new Set(ends.flat());
-  const missed = facts.nodes
-    .filter(({ name }) => names.has(name))
-    .flatMap((node) =>
-      toMisses(node, node.programs, {
-        cause: 'process-node',
-        reason: "on process nodes, third-party programs connect to other nodes' addresses directly",
-        remedy: 'use container nodes: --runtime docker',
-      }),
-    );
-  return { reached, missed };
+  const nodes = facts.nodes.filter(({ name }) => names.has(name));
+  const missed = nodes.flatMap((node) =>
+    toMisses(node, node.programs, {
+      cause: 'process-node',
+      reason: "on process nodes, third-party programs connect to other nodes' addresses directly",
+      remedy: containerNodesRemedy,
+    }).map((miss) => ({ ...miss, isInResult: true })),
+  );
+  const units = [...new Set(missed.flatMap((miss) => miss.units))];
+  return {
+    reached: [units.length === 0 ? traffic : `${traffic}, not that of ${formatList(units)}`],
+    missed,
+  };
 }
 
 function decideClientLinks(
   { links, published }: LinkFault,
-  { nodes, runtime }: ReachFacts,
+  { nodes, hasClientContainers = false }: ReachFacts,
 ): FaultReach {
   const peers = listClientPeers(links);
   if (peers.length === 0) return { reached: [], missed: [] };
@@ -168,7 +177,7 @@ function decideClientLinks(
   );
   const reached = [
     ...(proxied.length > 0 ? [`the host's clients of etcd on ${formatList(proxied)}`] : []),
-    ...(runtime === 'docker' ? ['client containers'] : []),
+    ...(hasClientContainers ? ['client containers'] : []),
   ];
   const publishers = nodes.filter(
     ({ name, publishedPorts }) => peers.includes(name) && publishedPorts.length > 0,
@@ -206,10 +215,29 @@ function findOldNodeMisses(
   );
 }
 
+function findAdvertisedUrlMisses(
+  { kind, links }: LinkFault,
+  { name: node, unfaultedPorts = [] }: NodeFacts,
+  { name }: ReachFacts,
+): readonly FaultMiss[] {
+  // Packet loss applies to all of the host's connections.
+  if (kind === 'drop' || unfaultedPorts.length === 0 || !listClientPeers(links).includes(node))
+    return [];
+  return [
+    {
+      node,
+      cause: 'old-node',
+      units: [],
+      message: `the fault misses the URLs that ${node} advertises: its container was created by an older release, or without port ${unfaultedPorts.join(', ')}`,
+      remedy: `corral up ${name} --recreate  # deletes the cluster's data`,
+    },
+  ];
+}
+
 function describeTraffic(facts: ReachFacts): string {
   return capabilitiesOf(facts).linkFaultsReachAllPrograms
     ? 'the traffic of all programs'
-    : "the traffic of etcd and Corral's programs";
+    : "only the traffic of etcd and Corral's programs";
 }
 
 function describeFiles(spec: Fault, nodes: readonly NodeFacts[]): readonly string[] {
@@ -242,7 +270,7 @@ function runsEtcd({ dataDir, lacksClientProxy }: NodeFacts): boolean {
   return dataDir !== undefined || lacksClientProxy !== true;
 }
 
-function isWrittenBack({ kind }: Fault, { wasDown = false, coverage }: NodeFacts): boolean {
+export function isWrittenBack({ kind }: Fault, { wasDown = false, coverage }: NodeFacts): boolean {
   return kind === 'power-loss' && wasDown && (coverage?.disks.length ?? 0) > 0;
 }
 

@@ -315,6 +315,8 @@ export interface NodeRuntime {
   remove(node: NodeHandle): Promise<void>;
   /** Applies a plan whose nodes have changed, so that every pair of nodes has a link. */
   setPlan(plan: ClusterPlan): Promise<void>;
+  /** Whether a container of the user has joined the cluster's network. */
+  hasClientContainers?(): Promise<boolean>;
   /** Connects to a TCP port of a node. Returns undefined if the host can reach the node's address itself. */
   openTunnel?(node: NodePlan, port: number): Duplex | undefined;
   /**

@@ -138,7 +138,7 @@ export class DockerRuntime implements NodeRuntime {
       run: async (name, script) => this.#nodes.get(name)?.runIfUp(script),
       getDelayProgram: readDelayProgram,
       readMacAddresses: () => readMacAddresses(options.engine, options.key),
-      hasClientContainers: () => hasClientContainers(options.engine, options.key, plan),
+      hasClientContainers: () => this.hasClientContainers(),
     });
   }
 
@@ -218,6 +218,10 @@ export class DockerRuntime implements NodeRuntime {
     if (hasNewRoutes)
       await Promise.all([...this.#nodes.values()].map((node) => node.updateMemberRoutes()));
     if (hasNewNames) await this.#updateDnsRecords();
+  }
+
+  hasClientContainers(): Promise<boolean> {
+    return hasClientContainers(this.#options.engine, this.#options.key, this.#plan);
   }
 
   openTunnel({ name, address }: NodePlan, port: number): Duplex | undefined {

@@ -44,7 +44,11 @@ describe('a fault on `client` for a worker without etcd', () => {
       missed: [],
     },
   ] as const)('reaches $reached on $runtime nodes', async ({ runtime, published, ...expected }) => {
-    const { faults } = await createFaultFixture({ runtime, publish });
+    const fixture = await createFaultFixture({ runtime, publish });
+    const { faults } = fixture;
+    Object.assign(fixture.runtime, {
+      hasClientContainers: () => Promise.resolve(runtime === 'docker'),
+    });
 
     const { reach } = await faults.inject({ kind: 'refuse', links, published }, 0);
 
@@ -62,6 +66,7 @@ describe('a fault on `client` for a worker without etcd', () => {
 
   it.for([
     { kind: 'cut', overrides: { publish }, remedy: 'add --published, or' },
+    { kind: 'cut', overrides: { publish, runtime: 'docker' }, remedy: 'add --published, or' },
     { kind: 'reset', overrides: {}, remedy: 'after publishing the port' },
   ] as const)('is rejected if a $kind would reach nothing', async ({ kind, overrides, remedy }) => {
     const { faults, runtime } = await createFaultFixture(overrides);
@@ -73,6 +78,37 @@ describe('a fault on `client` for a worker without etcd', () => {
     });
 
     expect([...faults.list(), ...runtime.rules, ...runtime.resets]).toEqual([]);
+  });
+});
+
+describe('a link fault between process nodes that run units but no member', () => {
+  const spec = { kind: 'cut', links: linksBetween(['w1'], ['w2']) } as const;
+
+  async function createFixture(): Promise<FaultFixture> {
+    const fixture = await createFaultFixture(testPlan({ central: 1, workers: 2 }));
+    const info = await fixture.node('w2').inspect();
+    const units = [{ name: 'app.service', state: 'active' }];
+    fixture.node('w2').inspect = () => Promise.resolve({ ...info, units, pid: 1 });
+    return fixture;
+  }
+
+  it('is rejected before it acts', async () => {
+    const { faults, runtime } = await createFixture();
+
+    await expect(faults.inject(spec, 0)).rejects.toMatchObject({
+      code: 'E_FAULT_UNAVAILABLE',
+      remedies: ['use container nodes: --runtime docker'],
+    });
+
+    expect([...faults.list(), ...runtime.rules]).toEqual([]);
+  });
+
+  it('is injected with `allowMisses`', async () => {
+    const { controller } = await createFixture();
+
+    const { reach } = await controller.inject(spec, 0, { allowMisses: true });
+
+    expect(reach?.missed).toMatchObject([{ node: 'w2', units: ['app.service'] }]);
   });
 });
 

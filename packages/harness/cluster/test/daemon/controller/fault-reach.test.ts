@@ -82,7 +82,6 @@ describe('with a real etcd', () => {
     const cutPower = vi.fn<() => Promise<void>>(() => n1.kill());
     Object.assign(n1.machine, { getDiskCoverage, cutPower });
 
-    await faults.inject({ kind: 'kill', node: 'n1' }, 0);
     const record = await faults.inject({ kind: 'power-loss', node: 'n1', seed: 5 }, 0);
 
     expect(cutPower).toHaveBeenCalledOnce();

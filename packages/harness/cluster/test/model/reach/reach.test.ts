@@ -1,6 +1,6 @@
 // Tests what each kind of fault reports as reached and missed.
 import type { Fault } from '@corral/check';
-import { formatMiss } from '@corral/check/internal/faults';
+import { formatMiss, listWarnings } from '@corral/check/internal/faults';
 import { describe, expect, it } from 'vitest';
 import { decideReach } from '../../../src/model/reach/reach.js';
 import type { NodeFacts } from '../../../src/model/reach/reach.js';
@@ -29,7 +29,12 @@ function decide(spec: Fault, { runtime, ...facts }: Setup) {
     coverage: { disks: [], store: 'simulated' },
     ...facts,
   };
-  return decideReach(spec, { name: 'x', runtime: runtime ?? 'docker', nodes: [node] });
+  return decideReach(spec, {
+    name: 'x',
+    runtime: runtime ?? 'docker',
+    nodes: [node],
+    hasClientContainers: runtime === undefined,
+  });
 }
 
 it.each<[Fault, Setup, string]>([
@@ -40,7 +45,7 @@ it.each<[Fault, Setup, string]>([
   [
     { kind: 'no-leader' },
     onProcesses,
-    "the traffic of etcd and Corral's programs between the central nodes",
+    "only the traffic of etcd and Corral's programs between the central nodes",
   ],
   [
     { kind: 'cut', links },
@@ -115,6 +120,7 @@ it.each<[Fault, Setup, string, string[], string]>([
     'misses the files in /data of db.service on w1',
   ],
   [clientCut, withPort, 'published-port', [], '--published'],
+  [clientCut, { unfaultedPorts: [2379] }, 'old-node', [], 'the URLs that w1 advertises'],
 ])('%j with %j warns of %s', (spec, setup, cause, units, text) => {
   const { missed } = decide(spec, setup);
 
@@ -215,9 +221,10 @@ describe('with several nodes', () => {
     );
 
     expect(reach.reached).toEqual([
-      "the traffic of etcd and Corral's programs on these links between nodes",
+      "only the traffic of etcd and Corral's programs on these links between nodes, not that of app.service",
       "the host's clients of etcd on w1",
     ]);
+    expect(listWarnings(reach)).toEqual([expect.stringContaining('published ports')]);
     expect(reach.missed.map(({ node, cause }) => `${node} ${cause}`)).toEqual([
       'n1 process-node',
       'n2 process-node',

@@ -210,11 +210,13 @@ function FaultList() {
             {(report.losses ?? report.damage) !== undefined && (
               <p class="aside">{describeDataReport(report)}</p>
             )}
-            {reach?.missed.map((miss) => (
-              <p key={miss.message} class="missed">
-                Warning: {formatMiss(miss)}
-              </p>
-            ))}
+            {reach?.missed
+              .filter(({ isInResult }) => isInResult !== true)
+              .map((miss) => (
+                <p key={miss.message} class="missed">
+                  Warning: {formatMiss(miss)}
+                </p>
+              ))}
           </li>
         ))}
       </ul>

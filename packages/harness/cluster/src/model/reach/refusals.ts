@@ -1,0 +1,89 @@
+// Decides whether a fault would miss what it is aimed at, so that a test with that fault would pass without
+// having been put to the test. Does no I/O.
+import { uncheckedRemedy } from '@corral/kit';
+import type { Remedy } from '@corral/kit';
+import type { Fault, LinkFault } from '@corral/check/faults';
+import { listClientPeers } from '@corral/check/internal/faults';
+import type { FaultMiss, FaultReach } from '@corral/check/internal/faults';
+import { formatList } from '../events/describe-fault.js';
+import { formatDiskRemedy } from './disk-remedy.js';
+import { containerNodesRemedy, decideReach, isWrittenBack, noVolumeReason } from './reach.js';
+import type { NodeFacts, ReachFacts } from './reach.js';
+
+export type Refusal = { readonly reason: string; readonly remedies: readonly Remedy[] };
+
+/** Returns why the fault must not be injected, or undefined if it reaches something that it is aimed at. */
+export function findRefusal(spec: Fault, facts: ReachFacts): Refusal | undefined {
+  const reach = decideReach(spec, facts);
+  if ('links' in spec) return findLinkRefusal(spec, facts, reach);
+  const usesFiles = spec.kind === 'disk' || spec.kind === 'power-loss';
+  return usesFiles ? findFileRefusal(spec, facts, reach) : undefined;
+}
+
+function findLinkRefusal(
+  { links }: LinkFault,
+  { nodes }: ReachFacts,
+  { reached, missed }: FaultReach,
+): Refusal | undefined {
+  if (reached.length === 0)
+    return {
+      reason: `it would reach nothing, because no etcd serves clients on ${formatList(listClientPeers(links))}`,
+      remedies: [
+        missed.some(({ cause }) => cause === 'published-port')
+          ? 'add --published, or published: true in code'
+          : 'add --published, after publishing the port of your service with --publish',
+      ],
+    };
+  const bypassing = missed.filter(({ cause }) => cause === 'process-node');
+  if (bypassing.length > 0 && !nodes.some(({ isMember }) => isMember === true)) {
+    const units = bypassing.map((miss) => `${formatList(miss.units)} on ${miss.node}`);
+    return {
+      reason: `it would reach no etcd member, and on process nodes it cannot reach the traffic of your units (${units.join('; ')})`,
+      remedies: [containerNodesRemedy],
+    };
+  }
+  return toRefusal(missed.filter(({ cause, units }) => cause === 'old-node' && units.length > 0));
+}
+
+function findFileRefusal(
+  spec: Fault,
+  { nodes, runtime }: ReachFacts,
+  { missed }: FaultReach,
+): Refusal | undefined {
+  if (nodes.some((node) => reachesData(spec, node))) return undefined;
+  if (spec.kind === 'power-loss') {
+    // For a node without data, a power loss truly is no more than a kill.
+    const refusal = toRefusal(missed.filter(({ message }) => !message.endsWith(noVolumeReason)));
+    if (refusal === undefined || nodes.every(({ wasDown }) => wasDown === true)) return refusal;
+    return {
+      ...refusal,
+      remedies: [...refusal.remedies, 'use the fault "kill", which loses no data'],
+    };
+  }
+  if (missed.length > 0) return toRefusal(missed);
+  if (nodes.some(({ lacksClientProxy }) => lacksClientProxy !== true)) return undefined;
+  return {
+    reason: `it would reach no files, because there is neither etcd nor a disk on ${formatList(nodes.map(({ name }) => name))}`,
+    remedies: nodes.slice(0, 1).map(({ slot }) => formatDiskRemedy(`${slot}=PATH`, runtime)),
+  };
+}
+
+/** Whether the fault reaches a member's files, or a disk on which a program of the node can keep files. */
+function reachesData(spec: Fault, node: NodeFacts): boolean {
+  const { coverage, isMember = false, programs } = node;
+  if (isMember && coverage?.store === 'simulated') return true;
+  if (coverage === undefined || coverage.disks.length === 0 || isWrittenBack(spec, node))
+    return false;
+  // The unit of a Compose service only runs the service's container.
+  const users = programs.filter(({ name }) => name !== node.compose?.unit);
+  return (
+    (isMember && coverage.store === 'disk') ||
+    users.length === 0 ||
+    users.some(({ mountsNoDisk }) => mountsNoDisk !== true)
+  );
+}
+
+function toRefusal(misses: readonly FaultMiss[]): Refusal | undefined {
+  const [first] = misses;
+  return first && { reason: first.message, remedies: [uncheckedRemedy(first.remedy)] };
+}
