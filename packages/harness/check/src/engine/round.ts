@@ -258,6 +258,8 @@ export class RoundExecution {
       try {
         const record = await control.inject(spec, {
           forMs: isInstant(fault) ? 0 : forMs,
+          // The check reports what a fault misses as a gap in its coverage.
+          allowMisses: true,
           onReach: ({ missed }) =>
             this.gaps.push(
               ...missed.map(({ message }) => ({

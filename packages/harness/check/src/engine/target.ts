@@ -30,7 +30,11 @@ export type Isolation = {
 export interface FaultInjector {
   inject(
     spec: FaultSpec,
-    options: { readonly forMs: number; readonly onReach: (reach: FaultReach) => void },
+    options: {
+      readonly forMs: number;
+      readonly onReach: (reach: FaultReach) => void;
+      readonly allowMisses?: boolean;
+    },
   ): Promise<FaultRecord | undefined>;
   heal(faults: readonly FaultRecord[]): Promise<unknown>;
 }
