@@ -30,14 +30,14 @@ ${Object.values(commands)
   .join('')}`;
 
 describeEachRuntime('one-shot units on %s nodes', { timeout: 120_000 }, (runtime) => {
-  test.override('spec', {
+  const it = test.extend('spec', {
     runtime,
     central: 1,
     workers: 0,
     cloudConfigs: { central: { file: 'central.yaml', text } },
   });
 
-  test('a failed unit is not completed after reset-failed', async ({ cluster }) => {
+  it('a failed unit is not completed after reset-failed', async ({ cluster }) => {
     const script = `for unit in ${names.join(' ')}; do systemctl start $unit; done; systemctl reset-failed`;
     await cluster.exec('n1', ['sh', '-c', script]);
 
