@@ -2,7 +2,7 @@
 import { systemErrorCode } from '@corral/kit';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { formatRule } from '../../model/plan/rule-syntax.js';
-import { requirePublishedPorts } from '../../nodes/host/local-port.js';
+import { findLocalListener, requirePublishedPorts } from '../../nodes/host/local-port.js';
 import type { PortRequest } from './translate.js';
 
 export type HostPortOptions = {
@@ -58,10 +58,13 @@ async function choose(
 }
 
 /** Docker publishes ports as root, but Corral's daemon runs as the user. */
-function probe(hostPort: number): Promise<'free' | 'in-use' | 'denied'> {
-  return requirePublishedPorts([hostPort]).then(
-    () => 'free',
-    (error: unknown) =>
-      systemErrorCode((error as Error).cause) === 'EACCES' ? 'denied' : 'in-use',
-  );
+async function probe(hostPort: number): Promise<'free' | 'in-use' | 'denied'> {
+  try {
+    await requirePublishedPorts([hostPort]);
+    return 'free';
+  } catch (error) {
+    if (systemErrorCode((error as Error).cause) !== 'EACCES') return 'in-use';
+    // If a free port replaced one that is in use, a client that is redirected there would reach the other program.
+    return (await findLocalListener(hostPort)) === undefined ? 'denied' : 'in-use';
+  }
 }

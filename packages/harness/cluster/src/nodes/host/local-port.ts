@@ -5,13 +5,17 @@ import {
   Listener,
   errorMessage,
   localhostAddresses,
+  systemClock,
   systemErrorCode,
   findWildcardConflict,
 } from '@corral/kit';
-import { advise } from '@corral/kit/internal';
+import { advise, isAddressInUse, retryWhileAddressInUse } from '@corral/kit/internal';
 import type { Suggestion } from '@corral/kit/internal';
-import { findListenerOwner } from './socket-owner.js';
+import { findListenerOwner, hasListener } from './socket-owner.js';
 import type { SocketOwner } from './socket-owner.js';
+
+/** How long another Corral command may bind a port to see whether it is free. */
+const probeTimeoutMs = 200;
 
 /** Listens on a localhost port from `--port`. Throws ClusterError E_PORT_TAKEN if that fails. */
 export function bindLocalPort(port: number): Promise<Listener> {
@@ -36,6 +40,21 @@ export async function requireStoredPorts(ports: readonly number[]): Promise<void
 /** Throws ClusterError E_PORT_TAKEN unless all the ports are free. */
 export async function requireLocalPorts(ports: readonly number[] = []): Promise<void> {
   for (const port of ports) (await bindLocalPort(port)).close();
+}
+
+/** Describes the program that listens on a localhost port, if there is one. */
+export async function findLocalListener(
+  port: number,
+): Promise<ReturnType<typeof findOwner> | undefined> {
+  try {
+    const bindBriefly = async (): Promise<void> => (await open(port)).close();
+    await retryWhileAddressInUse(bindBriefly, systemClock, systemClock.now() + probeTimeoutMs);
+    return undefined;
+  } catch (error) {
+    if (isInUse(port, error)) return findOwner(port);
+    if (systemErrorCode(error) === 'EACCES') return undefined;
+    throw error;
+  }
 }
 
 /**
@@ -85,7 +104,7 @@ function storedPortError(
   ...remedies: readonly Suggestion[]
 ): ClusterError {
   const summary = `cannot publish on localhost port ${port}`;
-  if (systemErrorCode(cause) !== 'EADDRINUSE') {
+  if (!isInUse(port, cause)) {
     return new ClusterError('E_PORT_TAKEN', `${summary}: ${errorMessage(cause)}`, {
       cause,
       remedies: ['use a host port of 1024 or higher with --publish'],
@@ -101,12 +120,22 @@ function storedPortError(
 
 async function bind(port: number, toError: typeof localPortError): Promise<Listener> {
   try {
-    const conflict = await findWildcardConflict(port);
-    if (conflict !== undefined) throw conflict;
-    return await Listener.open(localhostAddresses(port));
+    return await open(port);
   } catch (error) {
     throw toError(port, error);
   }
+}
+
+async function open(port: number): Promise<Listener> {
+  const conflict = await findWildcardConflict(port);
+  if (conflict !== undefined) throw conflict;
+  return Listener.open(localhostAddresses(port));
+}
+
+/** Linux denies a port below 1024 before it looks whether the port is in use. */
+function isInUse(port: number, bindError: unknown): boolean {
+  if (systemErrorCode(bindError) !== 'EACCES') return isAddressInUse(bindError);
+  return hasListener('127.0.0.1', port) || hasListener('::1', port);
 }
 
 function findOwner(port: number): {

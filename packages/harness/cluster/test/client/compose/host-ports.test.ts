@@ -2,7 +2,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { expect, it, onTestFinished } from 'vitest';
+import { Listener } from '@corral/kit';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { chooseHostPorts } from '../../../src/client/compose/host-ports.js';
 import type { HostPortOptions } from '../../../src/client/compose/host-ports.js';
 
@@ -27,6 +28,15 @@ function choose(
 
 it('skips the ports of other programs and clusters', async () => {
   expect(await choose([[await occupyPort(), 7999, 8000]], [8000])).toEqual(['w1=8000:80']);
+});
+
+it('does not replace a port that needs root while another program listens on it', async () => {
+  const port = await occupyPort();
+  const denial = Object.assign(new Error('permission denied'), { code: 'EACCES' });
+  const spy = vi.spyOn(Listener, 'open').mockRejectedValue(denial);
+  onTestFinished(() => spy.mockRestore());
+
+  expect(await choose([[1, port]], [])).toEqual([`w1=${port}:80`]);
 });
 
 it('spreads a range over replicas, around the single ports', async () => {
