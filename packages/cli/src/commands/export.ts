@@ -168,10 +168,12 @@ function requireFilesAbsent(dir: string, files: readonly ExportedFile[]): void {
   if (existingPath !== undefined) throw cannotWriteError(dir, `${existingPath} already exists`);
 }
 
+/** The files are private, because they keep the cluster's secrets. No exported container mounts them. */
 function writeFiles(dir: string, files: readonly ExportedFile[]): void {
   try {
     makeDirs(dir);
-    for (const { name, text } of files) writeFileSync(join(dir, name), text, { flag: 'wx' });
+    for (const { name, text } of files)
+      writeFileSync(join(dir, name), text, { flag: 'wx', mode: 0o600 });
   } catch (error) {
     throw cannotWriteError(dir, errorMessage(error), error);
   }

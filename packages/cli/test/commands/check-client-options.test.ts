@@ -2,6 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Redactor } from '@corral/kit/internal';
 import { expect, it, onTestFinished } from 'vitest';
 import { openClientLog } from '../../src/commands/check/client-log.js';
 import { listIgnoredOptions } from '../../src/commands/check/ignored-options.js';
@@ -36,13 +37,24 @@ it.for([
 it('keeps the start and the end of a long client.log', () => {
   const dir = mkdtempSync(join(tmpdir(), 'corral-log-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
-  const append = openClientLog(join(dir, 'client.log'), 400);
+  const { append } = openClientLog(join(dir, 'client.log'), new Redactor(), 400);
 
   for (let i = 1; i <= 200; i += 1) append(Buffer.from(`line ${i}\n`));
 
   const log = readFileSync(join(dir, 'client.log'), 'utf8');
   expect(log).toMatch(/^line 1\n[^[]*\[the middle of the log was omitted][^[]*line 200\n$/);
   expect(log.length).toBeLessThanOrEqual(400);
+});
+
+it('masks a secret in client.log that is split between two chunks', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-log-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const log = openClientLog(join(dir, 'client.log'), new Redactor().addSecret('made-up-1'));
+
+  for (const chunk of ['a\nb made', '-up-1\nc made-', 'up-1']) log.append(Buffer.from(chunk));
+  log.flush();
+
+  expect(readFileSync(join(dir, 'client.log'), 'utf8')).toBe('a\nb (not shown)\nc (not shown)');
 });
 
 it('replays every probe with its password, and the rate that the run had', () => {

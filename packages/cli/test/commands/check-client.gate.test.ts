@@ -20,7 +20,7 @@ const check = (...args: readonly string[]): Promise<RunResult> =>
 const read = (path: string): string => readFileSync(join(home, path), 'utf8');
 
 const server = `const ids = [];
-console.log('listening');
+console.log('listening with ' + process.env.DB_PASSWORD);
 require('node:http').createServer(({ url }, response) => {
   if (url !== '/') ids.push(url.slice(1));
   response.end(JSON.stringify(url === '/' ? ids : null));
@@ -37,7 +37,7 @@ for await (const line of createInterface(process.stdin)) {
 
 // The unit has no restart policy, so the check must start it.
 const unit =
-  '[Service]\nEnvironment=HOST=$private_ipv4\nExecStart=/usr/bin/env node /opt/app.cjs\n';
+  '[Service]\nEnvironment=HOST=$private_ipv4 DB_PASSWORD=made-up-1\nExecStart=/usr/bin/env node /opt/app.cjs\n';
 const cloudConfig = {
   write_files: [{ path: '/opt/app.cjs', content: server }],
   coreos: { units: [{ name: 'app.service', command: 'start', content: unit }] },
@@ -60,13 +60,39 @@ beforeAll(() => {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(home, name), text);
 });
 
-it('reduces a loss to one fault, keeps the evidence, and removes its cluster', async () => {
-  // This server stands for the project's own cluster, which holds the file's host port.
+/** Writes fixed.yaml, and starts a server that stands for the project's own stack, which holds the file's host port. */
+async function holdFixedPort() {
   const holder = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => void holder.close());
   await once(holder, 'listening');
   const { port } = holder.address() as AddressInfo;
   writeFileSync(join(home, 'fixed.yaml'), read('corral.yaml').replace('8000', `${port}:8000`));
+  return { holder, port };
+}
+
+it("does not start the client while another program listens on the service's host port", async () => {
+  const { port } = await holdFixedPort();
+  const args = ['check', 'run', '--config', 'fixed.yaml', '--faults', 'none', '--time', '1s'];
+
+  const { code, stderr } = await runInProcess([...args, '--client', 'touch started'], { home });
+  const kept = await check('--config', 'fixed.yaml', '--keep-ports');
+  const probed = await runInProcess(
+    [...args, '--probe', 'http://me:made-up-2@w1:8000/', '-o', 'json'],
+    { home },
+  );
+
+  expect(code).toBe(5);
+  expect(stderr).toContain(`publishes localhost port ${port}, which is in use by`);
+  expect(existsSync(join(home, 'started'))).toBe(false);
+  expect(kept.stderr).toMatch(new RegExp(`E_PORT_TAKEN.*${port}`));
+  expect(JSON.parse(probed.stdout)).toMatchObject({
+    repeat: expect.stringContaining('--probe http://me:"${CORRAL_SECRET_1:?') as string,
+  });
+});
+
+it('reduces a loss to one fault, keeps the evidence, and removes its cluster', async () => {
+  const { holder } = await holdFixedPort();
+  await once(holder.close(), 'close');
 
   // Each rerun boots a cluster, so press Ctrl-C once the first has been counted. check-reduction tests a whole
   // search without clusters.
@@ -81,10 +107,7 @@ it('reduces a loss to one fault, keeps the evidence, and removes its cluster', a
     onStderr,
     signal: interruption.signal,
   });
-  const kept = await check('--config', 'fixed.yaml', '--keep-ports');
 
-  expect(kept.stderr).toMatch(new RegExp(`E_PORT_TAKEN.*${port}`));
-  expect(stderr).toContain(`drops the fixed host ports of w1=${port}:8000`);
   expect(code, stdout + stderr).toBe(9);
   expect(stdout).toMatch(/^FAIL {2}\d+ of \d+ acknowledged writes were lost/);
   expect(stdout).toMatch(/\n smallest schedule +kill-unit w1, which failed in 1 of 1 rerun;/);
@@ -95,7 +118,7 @@ it('reduces a loss to one fault, keeps the evidence, and removes its cluster', a
     rounds: rounds.slice(1),
   });
   expect(read('lost/repro.sh')).toMatch(/\nexec "\$corral" check run --client 'node client.mjs' /);
-  expect(read('lost/logs/w1.log')).toContain('listening');
+  expect(read('lost/logs/w1.log')).toContain('listening with (not shown)');
   expect(await runInProcess(['check', 'report', 'lost'], { home })).toMatchObject({ code, stdout });
   expect(Cluster.list(home)).toEqual([]);
 });

@@ -2,13 +2,15 @@
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import type { ClusterSpec } from '@corral/cluster';
+import { Redactor } from '@corral/kit/internal';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { openServiceHost } from '../../src/commands/check/service-cluster.js';
+import { prepareServiceHost } from '../../src/commands/check/service-cluster.js';
 import { createContext, createTempHome } from '../run-cli.js';
 
 vi.mock('@corral/cluster/internal', async (importOriginal) => ({
   ...(await importOriginal<object>()),
-  resolveSpec: () => Promise.resolve({ spec: { runtime: 'docker', central: 1, workers: 0 } }),
+  resolveSpec: () =>
+    Promise.resolve({ spec: { runtime: 'docker', central: 1, workers: 0, cloudConfigs: {} } }),
   withComposeProject: (spec: ClusterSpec) => Promise.resolve(spec),
 }));
 vi.spyOn(Cluster, 'up').mockResolvedValue(Object.create(Cluster.prototype) as Cluster);
@@ -22,7 +24,9 @@ it.each([
   const { context } = createContext({ home });
 
   for (const compose of [files, files.map((file) => join(home, file))]) {
-    const host = await openServiceHost({ clients: '1', compose }, [], context, () => undefined);
+    const output = { progress: { on: () => undefined }, redactor: new Redactor() };
+    const boot = await prepareServiceHost({ clients: '1', compose }, [], context, output);
+    const host = await boot();
 
     expect(host.clusterFile).toBe(files[0]);
     expect(host.arguments.filter((text) => text.startsWith('--compose'))).toEqual(

@@ -27,7 +27,7 @@ function createFixture(files: Readonly<Record<string, string | Buffer>> = {}) {
   };
 }
 
-it("copies a unit's log byte for byte, and says so", async () => {
+it("copies a unit's log byte for byte, apart from its secrets", async () => {
   const text = `password=mine\n\n\u00ff\r\n${'x'.repeat(300_000)}`;
   const { run, read, out } = createFixture({
     'nodes/n1/log/web@a:1.service.log': Buffer.from(text, 'latin1'),
@@ -38,8 +38,7 @@ it("copies a unit's log byte for byte, and says so", async () => {
   const { code, stderr } = await run('idle');
 
   expect(code, stderr).toBe(0);
-  expect(stderr).toContain("Units' logs are copied unchanged");
-  expect(read('nodes/n1/web@a_1.service.log')).toBe(text);
+  expect(read('nodes/n1/web@a_1.service.log')).toBe(text.replace('mine', '(not shown)'));
   expect(read('nodes/n1/quiet.service.log')).toBe('');
 });
 

@@ -1,9 +1,10 @@
 // Compares two plans by their effects on a node. Secrets are compared, but hidden in the output.
+import { Redactor, isSecretName, redactedText } from '@corral/kit/internal';
 import type { Step } from '../apply/plan.js';
 import { diffLines } from './diff-lines.js';
 import { computeEffects } from './effects.js';
 import type { Effect, EffectKind } from './effects.js';
-import { redactSecrets, isSecretName, redactedText, redactLines } from './secrets.js';
+import { addPlanSecrets } from './secrets.js';
 
 export type PlanChange = {
   readonly kind: EffectKind;
@@ -30,8 +31,9 @@ export function comparePlans(
   { secrets: showSecrets = false }: { readonly secrets?: boolean } = {},
 ): readonly PlanChange[] {
   const [oldEffects, newEffects] = [computeEffects(before), computeEffects(after)];
+  const redactor = showSecrets ? undefined : addPlanSecrets(new Redactor(), [...before, ...after]);
   return [...new Set([...oldEffects.keys(), ...newEffects.keys()])].flatMap((key) => {
-    const change = compareEffects(oldEffects.get(key), newEffects.get(key), showSecrets);
+    const change = compareEffects(oldEffects.get(key), newEffects.get(key), redactor);
     return change === undefined ? [] : [change];
   });
 }
@@ -39,7 +41,7 @@ export function comparePlans(
 function compareEffects(
   oldEffect: Effect | undefined,
   newEffect: Effect | undefined,
-  showSecrets: boolean,
+  redactor: Redactor | undefined,
 ): PlanChange | undefined {
   const { kind, subject } = (newEffect ?? oldEffect) as Effect;
   if (kind === 'order')
@@ -56,11 +58,11 @@ function compareEffects(
     ];
     if (a === b) return [];
     const redact = (value: string | null): string | null =>
-      value === null || showSecrets
+      value === null || redactor === undefined
         ? value
-        : isSecretName(`${subject} ${name}`)
+        : isSecretName(kind === 'setting' ? subject : name)
           ? redactedText
-          : redactSecrets(value);
+          : redactor.redactConfig(value);
     return [{ name, before: redact(a), after: redact(b) }];
   });
   const change =
@@ -68,15 +70,22 @@ function compareEffects(
   const lines =
     oldEffect === undefined || newEffect === undefined
       ? []
-      : diffContent(oldEffect, newEffect, showSecrets);
+      : diffContent(oldEffect, newEffect, redactor);
   if (change === 'changed' && attributes.length === 0 && lines.length === 0) return undefined;
-  return { kind, subject, change, facts: attributes, ...(lines.length === 0 ? {} : { lines }) };
+  const shownSubject = redactor?.redact(subject) ?? subject;
+  return {
+    kind,
+    subject: shownSubject,
+    change,
+    facts: attributes,
+    ...(lines.length === 0 ? {} : { lines }),
+  };
 }
 
 function diffContent(
   oldEffect: Effect,
   newEffect: Effect,
-  showSecrets: boolean,
+  redactor: Redactor | undefined,
 ): readonly string[] {
   const [a, b] = [oldEffect.bytes, newEffect.bytes];
   if (a === undefined || b === undefined || a.equals(b)) return [];
@@ -85,20 +94,20 @@ function diffContent(
   const isPrivate = [oldEffect, newEffect].some(({ attributes }) =>
     /00$/.test(attributes.get('mode') ?? ''),
   );
-  if (isPrivate && !showSecrets)
+  if (isPrivate && redactor !== undefined)
     return ['the content differs (hidden, because only its owner may read it)'];
-  const [before, after] = [toDiffLines(a), toDiffLines(b)];
-  if (showSecrets) return diffLines(before, after);
-  const redacted = { before: redactLines(before), after: redactLines(after) };
-  return diffLines(before, after, redacted);
+  const [before, after] = [toDiffLines(a.toString()), toDiffLines(b.toString())];
+  if (redactor === undefined) return diffLines(before, after);
+  const redact = (bytes: Buffer) => toDiffLines(redactor.redactConfig(bytes.toString()));
+  return diffLines(before, after, { before: redact(a), after: redact(b) });
 }
 
 /**
  * Splits a file into lines for diffing. A last line without a newline gets a marker, so that it
  * differs from the same line with one.
  */
-function toDiffLines(bytes: Buffer): readonly string[] {
-  const lines = bytes.toString().split('\n');
+function toDiffLines(text: string): readonly string[] {
+  const lines = text.split('\n');
   const last = lines.pop() ?? '';
   return last === '' ? lines : [...lines, `${last} (no newline at end of file)`];
 }

@@ -18,6 +18,16 @@ export function withoutPassword(url: string): string {
   return url.replace(/^([a-z][a-z\d+.-]*:\/\/[^/?#:]*):[^/?#]*@/i, '$1@');
 }
 
+/**
+ * Shortens text to at most `lengthMax` characters. It drops a word that the limit splits, unless that is the only one,
+ * because a part of a secret could no longer be recognized and masked.
+ */
+export function truncateAtWord(text: string, lengthMax: number): string {
+  if (text.length <= lengthMax) return text;
+  const words = /^[^]*(?=[\s"])/.exec(text.slice(0, lengthMax + 1))?.[0];
+  return words || text.slice(0, lengthMax);
+}
+
 /** Quotes text for a shell, unless it is already a single safe word. */
 export function shellQuote(text: string): string {
   return /^[\w.,:/@%+=-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

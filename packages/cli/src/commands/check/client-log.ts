@@ -4,11 +4,40 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { tryOrUndefined } from '@corral/kit';
 import { makeDirs } from '@corral/kit/internal';
+import type { Redactor } from '@corral/kit/internal';
 
 const omissionMark = Buffer.from('\n[the middle of the log was omitted]\n');
+const lineBytesMax = 1024 ** 2;
 
-/** Returns a function that appends to the log. A log that cannot be written does not end the check. */
-export function openClientLog(path: string, bytesMax = 16 * 1024 ** 2): (chunk: Buffer) => void {
+export type ClientLog = {
+  /** Writes only whole lines, because a secret that is split between two chunks could not be masked. */
+  readonly append: (chunk: Buffer) => void;
+  /** Writes a last line that has no newline. */
+  readonly flush: () => void;
+};
+
+/** A log that cannot be written does not end the check. */
+export function openClientLog(
+  path: string,
+  redactor: Redactor,
+  bytesMax = 16 * 1024 ** 2,
+): ClientLog {
+  const write = createWriter(path, bytesMax);
+  let pending = Buffer.alloc(0);
+  const writePending = (length: number): void => {
+    if (length > 0) write(redactor.redactBytes(pending.subarray(0, length)));
+    pending = pending.subarray(length);
+  };
+  return {
+    append(chunk) {
+      pending = Buffer.concat([pending, chunk]);
+      writePending(pending.length > lineBytesMax ? pending.length : pending.lastIndexOf('\n') + 1);
+    },
+    flush: () => writePending(pending.length),
+  };
+}
+
+function createWriter(path: string, bytesMax: number): (chunk: Buffer) => void {
   let bytes = 0;
   return (chunk) => {
     tryOrUndefined(() => {

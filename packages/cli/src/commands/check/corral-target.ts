@@ -15,6 +15,7 @@ import {
   writeLogs,
 } from '@corral/cluster/check';
 import {
+  addClusterSecrets,
   describeCrashes,
   runDefaultCheck,
   withSmallSnapshots,
@@ -43,7 +44,14 @@ import {
   joinWithAnd,
   formatSharedOptions,
 } from './target.js';
-import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget, EtcdOutcome } from './target.js';
+import type {
+  CheckParams,
+  CheckFlags,
+  CheckOutcome,
+  CheckOutput,
+  CheckTarget,
+  EtcdOutcome,
+} from './target.js';
 
 type FaultCheckParams = CheckParams & {
   readonly faults: readonly CheckFaultKind[];
@@ -67,7 +75,7 @@ export async function createCorralTarget(
   commonParams: CheckParams,
   flags: CheckFlags,
   context: Context,
-  progress: ProgressReporter,
+  { progress, redactor }: CheckOutput,
 ): Promise<CheckTarget> {
   const { signal, environment } = context;
   const misplacedOption = externalOnlyOptions.find((option) => flags[option] !== undefined);
@@ -89,6 +97,7 @@ export async function createCorralTarget(
   );
   const isFresh = boot !== undefined;
   let { cluster } = opened;
+  addClusterSecrets(redactor, cluster.plan);
   if (isDefault && isFresh && flags.time === undefined) params.timeMs = fullCheckMs;
   const setup = { flags, environment, isFresh, settings };
   return {

@@ -8,12 +8,12 @@ import { withUserPath } from '@corral/kit/internal';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
-import type { ProgressReporter } from '../../render/progress.js';
 import { pluralize } from '../../render/table.js';
 import { readConnectionOptions } from './connection-options.js';
+import { redactFile } from './redaction.js';
 import { evaluateEtcdOutcome } from './results.js';
 import { describeUncomparedMembers, joinWithAnd, formatSharedOptions } from './target.js';
-import type { CheckParams, CheckFlags, CheckTarget } from './target.js';
+import type { CheckParams, CheckFlags, CheckOutput, CheckTarget } from './target.js';
 
 /** Options that conflict with `--endpoints`, each with the reason. */
 const conflictingOptions: readonly (readonly [keyof CheckFlags, string])[] = [
@@ -33,7 +33,7 @@ export async function createExternalTarget(
   params: CheckParams,
   flags: CheckFlags,
   context: Context,
-  { progress, dir }: { readonly progress: ProgressReporter; readonly dir: string },
+  { progress, dir, redactor }: CheckOutput,
 ): Promise<CheckTarget> {
   const conflict = conflictingOptions.find(([option]) => flags[option] !== undefined);
   if (conflict !== undefined)
@@ -42,7 +42,9 @@ export async function createExternalTarget(
     );
   const { api, ...checkParams } = params;
   const connectionOptions = { ...(await readConnectionOptions(flags, context)), api };
+  redactor.addSecret(connectionOptions.password ?? '');
   const { signal, environment } = context;
+  const log = join(dir, 'nemesis.log');
   const nemesis = flags.nemesis;
   return {
     async run() {
@@ -56,7 +58,7 @@ export async function createExternalTarget(
             ? undefined
             : {
                 command: nemesis,
-                log: join(dir, 'nemesis.log'),
+                log,
                 folder: context.folder,
                 environment: withUserPath(environment),
               },
@@ -69,7 +71,7 @@ export async function createExternalTarget(
           hint: `to clean up manually: ${healCommand}${cleanupCommand(info)}`,
         });
         if (flags.quiet !== true) printErr(context, describeCheck(info, params, nemesis));
-      });
+      }).finally(() => redactFile(log, redactor));
       if (run.left !== undefined && clusterInfo !== undefined) {
         printErr(context, `${run.left.message}\n    fix     ${cleanupCommand(clusterInfo)}\n`);
       }

@@ -1,16 +1,15 @@
 // Implements `corral check`, which runs clients against a cluster while faults are injected, and
 // then checks the recorded history.
 import { randomInt } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { readSchedule } from '@corral/check/internal/check';
 import { apiNames } from '@corral/cluster';
-import { assertEmptyDir, v3Workloads, workloadNames } from '@corral/cluster/check';
+import { v3Workloads, workloadNames } from '@corral/cluster/check';
+import type { Redactor } from '@corral/kit/internal';
 import type { Context } from '../../context/context.js';
 import { printErr, printOut } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printObject } from '../../render/objects.js';
-import type { ProgressReporter } from '../../render/progress.js';
 import { verdictExitCode, renderVerdict, toVerdictJson } from '../../render/verdict.js';
 import type { CheckMetadata } from '../../render/verdict.js';
 import { readOutputFormat } from '../../options/output-format.js';
@@ -20,14 +19,16 @@ import { withClusterName } from '../../options/select-cluster.js';
 import { createExternalTarget } from './external-target.js';
 import { createCorralTarget } from './corral-target.js';
 import { listIgnoredOptions } from './ignored-options.js';
+import { createCheckRedactor, redactOutcome, withRedactedStderr } from './redaction.js';
 import { readShrinkTime, reduceFailure } from './reduction.js';
 import { moveProgramLogs, summarizeRuns, toRunDirName } from './repetition.js';
+import { claimOutput } from './results-claim.js';
 import { reevaluateHistories, saveOutcome } from './results.js';
 import type { Evaluation } from './results.js';
 import { readServiceParams, rejectOptions, rejectServiceOptions } from './service-options.js';
 import { createServiceTarget } from './service-target.js';
 import { isServiceCheck } from './target.js';
-import type { CheckParams, CheckFlags, CheckOutcome, CheckTarget } from './target.js';
+import type { CheckParams, CheckFlags, CheckOutcome, CheckOutput, CheckTarget } from './target.js';
 
 export async function runCheckRun(
   argument: string | undefined,
@@ -36,6 +37,16 @@ export async function runCheckRun(
   exit: (code: number) => void,
 ): Promise<void> {
   const flags = withClusterName(argument, rawFlags);
+  const redactor = createCheckRedactor(flags, context);
+  try {
+    exit(await runChecks(flags, withRedactedStderr(context, redactor), redactor));
+  } catch (error) {
+    throw redactor.redactError(error);
+  }
+}
+
+/** Runs the check as often as `--repeat` requests, and returns the exit code. */
+async function runChecks(flags: CheckFlags, context: Context, redactor: Redactor): Promise<number> {
   const format = readOutputFormat(flags);
   const seed = flags.seed === undefined ? randomInt(1_000_000) : readInteger('--seed', flags.seed);
   if (flags.schedule !== undefined)
@@ -57,9 +68,11 @@ export async function runCheckRun(
     clients: readInteger('--clients', flags.clients),
     rate: flags.rate === undefined ? undefined : readInteger('--rate', flags.rate),
   };
-  const dir = resolve(context.folder, flags.out ?? findUnusedName(`corral-check-${seed}`, context));
-  assertEmptyDir(dir);
-  const { folder: cwd, signal } = context;
+  const { folder: cwd, environment, signal } = context;
+  using claim = claimOutput(cwd, flags.out, seed);
+  const { dir } = claim;
+  const save = (path: string, outcome: CheckOutcome, replay?: Parameters<typeof saveOutcome>[3]) =>
+    saveOutcome(path, redactOutcome(outcome, redactor, environment), cwd, replay);
   const runs: CheckMetadata[] = [];
   for (let run = 1; ; run += 1) {
     if (runsMax > 1 && flags.quiet !== true)
@@ -67,7 +80,7 @@ export async function runCheckRun(
     const progress = createProgress(flags, context, 'corral check run');
     let target: CheckTarget | undefined;
     try {
-      target = await createTarget(params, flags, context, { progress, dir });
+      target = await createTarget(params, flags, context, { progress, dir, redactor });
       for (const text of run === 1 ? listIgnoredOptions(flags, target.rerun !== undefined) : [])
         progress.on({ kind: 'warning', text });
       let outcome = await target.run();
@@ -81,7 +94,7 @@ export async function runCheckRun(
       if (isLast && runsMax > 1)
         outcome = withMetadata(outcome, summarizeRuns(runs, exitCode === 0));
       // Save the run and the logs now, because the search for the smallest schedule destroys the cluster's state.
-      let saved = saveOutcome(runDir, outcome, cwd);
+      let saved = save(runDir, outcome);
       const { unexpectedExits, manualRecoveries } = outcome.metadata;
       if (exitCode !== 0 || (unexpectedExits ?? manualRecoveries) !== undefined)
         await target.writeLogs?.(runDir);
@@ -98,14 +111,13 @@ export async function runCheckRun(
       if (reduction !== undefined) {
         const { smallest: reliability, text } = reduction;
         if (reliability !== undefined)
-          saveOutcome(join(dir, 'smallest'), reliability.evidence, cwd, { reliability });
+          save(join(dir, 'smallest'), reliability.evidence, { reliability });
         const replay = reliability && { reliability, schedulePath: 'smallest/schedule.json' };
-        saved = saveOutcome(dir, withMetadata(outcome, { smallest: text }), cwd, replay);
+        saved = save(dir, withMetadata(outcome, { smallest: text }), replay);
       }
       const shownDir = relative(cwd, dir).startsWith('..') ? dir : relative(cwd, dir) || '.';
       await printVerdict(saved, shownDir, format, context, flags);
-      exit(signal.aborted && exitCode !== 9 ? 130 : exitCode);
-      return;
+      return signal.aborted && exitCode !== 9 ? 130 : exitCode;
     } finally {
       progress.close();
       await target?.close?.();
@@ -121,14 +133,14 @@ function createTarget(
   params: Omit<CheckParams, 'workload' | 'api'>,
   flags: CheckFlags,
   context: Context,
-  output: { readonly progress: ProgressReporter; readonly dir: string },
+  output: CheckOutput,
 ): Promise<CheckTarget> {
   if (isServiceCheck(flags))
     return createServiceTarget(readServiceParams(params, flags), flags, context, output);
   rejectServiceOptions(flags);
   const etcdParams = { ...params, ...readWorkloads(flags) };
   return flags.endpoints === undefined
-    ? createCorralTarget(etcdParams, flags, context, output.progress)
+    ? createCorralTarget(etcdParams, flags, context, output)
     : createExternalTarget(etcdParams, flags, context, output);
 }
 
@@ -174,10 +186,4 @@ function readWorkloads({
     throw new UsageError(`--workload ${v3Workload} needs the v3 API: remove --api v2`);
   }
   return { workload, api: v3Workload === undefined ? api : 'v3' };
-}
-
-function findUnusedName(name: string, { folder: dir }: Context): string {
-  let candidate = name;
-  for (let i = 2; existsSync(resolve(dir, candidate)); i += 1) candidate = `${name}-${i}`;
-  return candidate;
 }

@@ -4,9 +4,14 @@ import { randomBytes } from 'node:crypto';
 import { relative, resolve } from 'node:path';
 import type { HttpProbe } from '@corral/check/internal/service';
 import { Cluster } from '@corral/cluster';
-import type { ClusterSpec, Progress } from '@corral/cluster';
 import { explainSource, resolveSpec, withComposeProject } from '@corral/cluster/internal';
-import { requireComposeServices, withProbedPorts } from '@corral/cluster/internal/check';
+import {
+  addClusterSecrets,
+  addSpecSecrets,
+  requireComposeServices,
+  requireDroppedPortsUnused,
+  withProbedPorts,
+} from '@corral/cluster/internal/check';
 import {
   parseOptions,
   pickOptions,
@@ -20,7 +25,7 @@ import { openCluster } from '../../options/select-cluster.js';
 import { UsageError } from '../../render/error.js';
 import { selectClusterFile } from '../up/select-file.js';
 import { adaptBootRemedies } from './boot-remedies.js';
-import type { CheckFlags } from './target.js';
+import type { CheckFlags, CheckOutput } from './target.js';
 
 export interface ServiceHost extends AsyncDisposable {
   readonly cluster: Cluster;
@@ -32,14 +37,20 @@ export interface ServiceHost extends AsyncDisposable {
   readonly recreate?: (signal: AbortSignal) => Promise<void>;
 }
 
-export async function openServiceHost(
+type HostOutput = {
+  readonly progress: Pick<CheckOutput['progress'], 'on'>;
+  readonly redactor: CheckOutput['redactor'];
+};
+
+/** Does everything that must precede the start of the client, and returns a function that boots the cluster if needed. */
+export async function prepareServiceHost(
   flags: CheckFlags,
   probes: readonly HttpProbe[],
   context: Context,
-  onProgress: (progress: Progress) => void,
-): Promise<ServiceHost> {
+  output: HostOutput,
+): Promise<() => Promise<ServiceHost>> {
   if (flags.name === undefined || flags.fresh === true)
-    return bootHost(flags, probes, context, onProgress);
+    return prepareBoot(flags, probes, context, output);
   const bootOptions = [
     ...Object.keys(pickOptions(flags)),
     ...(flags.config === undefined ? [] : ['config']),
@@ -51,23 +62,26 @@ export async function openServiceHost(
       `--${bootOption} applies only to a cluster that the check boots: remove the cluster's name`,
     );
   const cluster = await openCluster(undefined, flags, context);
-  context.onLeave({
-    undoing: 'Healing the faults and saving the history',
-    hint: `the faults heal automatically; to heal them now: corral fault heal --all -n ${cluster.name}`,
-  });
-  return {
-    cluster,
-    arguments: [`-n ${cluster.name}`],
-    [Symbol.asyncDispose]: () => Promise.resolve(),
+  addClusterSecrets(output.redactor, cluster.plan);
+  return () => {
+    context.onLeave({
+      undoing: 'Healing the faults and saving the history',
+      hint: `the faults heal automatically; to heal them now: corral fault heal --all -n ${cluster.name}`,
+    });
+    return Promise.resolve({
+      cluster,
+      arguments: [`-n ${cluster.name}`],
+      [Symbol.asyncDispose]: () => Promise.resolve(),
+    });
   };
 }
 
-async function bootHost(
+async function prepareBoot(
   flags: CheckFlags,
   probes: readonly HttpProbe[],
   context: Context,
-  onProgress: (progress: Progress) => void,
-): Promise<ServiceHost> {
+  { progress: { on: onProgress }, redactor }: HostOutput,
+): Promise<() => Promise<ServiceHost>> {
   const { home, environment } = context;
   const rejectBoot = (error: unknown): never => {
     throw adaptBootRemedies(error, { hasFile: true });
@@ -91,64 +105,55 @@ async function bootHost(
     onProgress,
   }).catch(rejectBoot);
   requireComposeServices(fullSpec, flags.unit);
-  const publish =
-    flags.keepPorts === true ? undefined : dropHostPorts(fullSpec, probes.length > 0, context);
+  addSpecSecrets(redactor, fullSpec);
+  // Drop the fixed host ports, so that several checks can run at once. The client is given the addresses.
+  const rules = flags.keepPorts === true ? undefined : fullSpec.publish;
+  const publish = rules && [...new Set(rules.map(withoutHostPort))];
+  // A probe follows no redirect, so it reaches only the temporary cluster.
+  const guardedRules = probes.length === 0 ? (rules ?? []) : [];
+  await requireDroppedPortsUnused(guardedRules);
   const spec = withProbedPorts({ ...fullSpec, ...(publish && { publish }) }, probes);
   const { name, runtime, central, workers } = spec;
-  if (flags.quiet !== true)
-    printErr(
-      context,
-      `booting a temporary cluster "${name}" with ${pluralize(workers + (spec.compose === undefined ? central : 0), 'node')} · runtime: ${runtime}\n`,
-    );
-  const bootOptions = { home, environment, spec, isTemporary: true };
-  let cluster = await Cluster.up({ ...bootOptions, signal: context.signal, onProgress }).catch(
-    (error: unknown) => {
-      throw explainSource(
-        adaptBootRemedies(error, { spec, hasFile: file !== undefined }),
-        resolved,
+  return async () => {
+    if (flags.quiet !== true)
+      printErr(
+        context,
+        `booting a temporary cluster "${name}" with ${pluralize(workers + (spec.compose === undefined ? central : 0), 'node')} · runtime: ${runtime}\n`,
       );
-    },
-  );
-  context.onLeave({
-    undoing: `Saving the results, then removing "${name}"`,
-    hint: 'the cluster removes itself; to check on it: corral ls',
-  });
-  // A relative path also works in another checkout.
-  const toRelative = (path: string): string =>
-    relative(context.folder, resolve(context.folder, path));
-  const clusterFile = flags.config && toRelative(flags.config);
-  const compose = flags.compose?.map(toRelative);
-  return {
-    clusterFile: clusterFile ?? compose?.[0],
-    get cluster() {
-      return cluster;
-    },
-    arguments: [
-      ...(clusterFile === undefined ? [] : [`--config ${shellQuote(clusterFile)}`]),
-      ...(flags.keepPorts === true ? ['--keep-ports'] : []),
-      ...toArguments(pickOptions({ ...flags, name: undefined, runtime, compose })),
-    ],
-    async recreate(signal) {
-      await cluster.down();
-      cluster = await Cluster.up({ ...bootOptions, signal });
-    },
-    [Symbol.asyncDispose]: () => cluster.down(),
-  };
-}
-
-/** The project's own cluster may be using the fixed ports, and the client is given the addresses. */
-function dropHostPorts(
-  { publish: rules, compose }: ClusterSpec,
-  isProbed: boolean,
-  context: Context,
-): readonly string[] | undefined {
-  const fixed = (rules ?? []).filter((rule) => withoutHostPort(rule) !== rule);
-  // The positions of the nodes mean nothing to the author of a Compose file.
-  const texts = compose === undefined ? fixed : fixed.map((rule) => rule.replace(/^w\d+=/, ''));
-  if (fixed.length > 0 && !isProbed)
-    printErr(
-      context,
-      `warning: the temporary cluster drops the fixed host ports of ${texts.join(', ')}, so the client must use the "addresses" of each request; to keep them, add --keep-ports\n`,
+    const bootOptions = { home, environment, spec, isTemporary: true };
+    let cluster = await Cluster.up({ ...bootOptions, signal: context.signal, onProgress }).catch(
+      (error: unknown) => {
+        throw explainSource(
+          adaptBootRemedies(error, { spec, hasFile: file !== undefined }),
+          resolved,
+        );
+      },
     );
-  return rules && [...new Set(rules.map(withoutHostPort))];
+    context.onLeave({
+      undoing: `Saving the results, then removing "${name}"`,
+      hint: 'the cluster removes itself; to check on it: corral ls',
+    });
+    // A relative path also works in another checkout.
+    const toRelative = (path: string): string =>
+      relative(context.folder, resolve(context.folder, path));
+    const clusterFile = flags.config && toRelative(flags.config);
+    const compose = flags.compose?.map(toRelative);
+    return {
+      clusterFile: clusterFile ?? compose?.[0],
+      get cluster() {
+        return cluster;
+      },
+      arguments: [
+        ...(clusterFile === undefined ? [] : [`--config ${shellQuote(clusterFile)}`]),
+        ...(flags.keepPorts === true ? ['--keep-ports'] : []),
+        ...toArguments(pickOptions({ ...flags, name: undefined, runtime, compose })),
+      ],
+      async recreate(signal) {
+        await cluster.down();
+        await requireDroppedPortsUnused(guardedRules);
+        cluster = await Cluster.up({ ...bootOptions, signal });
+      },
+      [Symbol.asyncDispose]: () => cluster.down(),
+    };
+  };
 }

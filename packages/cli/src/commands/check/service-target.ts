@@ -18,25 +18,25 @@ import {
   writeUnitLogs,
 } from '@corral/cluster/internal/check';
 import { ClusterError, errorMessage } from '@corral/kit';
+import type { Redactor } from '@corral/kit/internal';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printNotice } from '../../render/progress.js';
-import type { ProgressReporter } from '../../render/progress.js';
 import { openClientLog } from './client-log.js';
 import { describeMissingEvidence } from './missing-evidence.js';
-import { openServiceHost } from './service-cluster.js';
+import { prepareServiceHost } from './service-cluster.js';
 import type { ServiceHost } from './service-cluster.js';
 import { formatServiceOptions } from './service-options.js';
 import type { ServiceParams } from './service-options.js';
 import { toServiceMetadata } from './service-results.js';
-import type { CheckFlags, CheckOutcome, CheckTarget } from './target.js';
+import type { CheckFlags, CheckOutcome, CheckOutput, CheckTarget } from './target.js';
 
 export async function createServiceTarget(
   params: ServiceParams,
   flags: CheckFlags,
   context: Context,
-  { progress, dir }: { readonly progress: ProgressReporter; readonly dir: string },
+  { progress, dir, redactor }: CheckOutput,
 ): Promise<CheckTarget> {
   const { folder: cwd, environment, signal } = context;
   const announce = (text: string): void => {
@@ -46,21 +46,32 @@ export async function createServiceTarget(
   if (recoveryCommand !== undefined) validateRecoveryCommand(recoveryCommand, context);
   const { probes } = params;
   const hasClient = probes.length === 0;
-  const log = openClientLog(join(dir, 'client.log'));
-  const client = { command: flags.client ?? '', cwd, environment, log };
+  const openHost = await prepareServiceHost(flags, probes, context, { progress, redactor });
+  const openLog = (name: string) => openClientLog(join(dir, name), redactor);
+  const logs = {
+    client: openLog('client.log'),
+    reruns: openLog('reruns.log'),
+    recovery: openLog('recovery.log'),
+  };
+  const flushLogs = (): void => {
+    for (const log of Object.values(logs)) log.flush();
+  };
+  const client = { command: flags.client ?? '', cwd, environment, log: logs.client.append };
   const trial = hasClient ? await startClientTrial(client, signal) : undefined;
   const runCheck = hasClient ? runServiceCheck : runProbeCheck;
   const closeTrial = async (): Promise<void> => trial?.[Symbol.asyncDispose]();
-  const host = await openServiceHost(flags, probes, context, progress.on).catch(
-    rethrowAfter(closeTrial),
-  );
+  const host = await openHost().catch(rethrowAfter(closeTrial));
   const close = async (): Promise<void> => {
     await Promise.all([closeTrial(), host[Symbol.asyncDispose]()]);
   };
   const recover =
     recoveryCommand === undefined
       ? undefined
-      : createRecovery(host, { ...client, command: recoveryCommand }, dir, announce);
+      : createRecovery(
+          host,
+          { ...client, command: recoveryCommand, log: logs.recovery.append },
+          announce,
+        );
   const options = {
     ...params,
     client,
@@ -82,7 +93,7 @@ export async function createServiceTarget(
   // Naming all services of a Compose project would change the nodes that the client gets.
   const isDefault = flags.unit === undefined && host.cluster.plan.compose !== undefined;
   const units = isDefault ? undefined : Object.keys(service.layout.nodesByUnit).join(',');
-  const writeLogs = (runDir: string) => saveUnitLogs(runDir, host, service, context);
+  const writeLogs = (runDir: string) => saveUnitLogs(runDir, host, service, redactor, context);
   const replayOptions = [...formatServiceOptions(params, units, flags), ...host.arguments];
   const toOutcome = (run: ServiceRun): CheckOutcome => ({
     ...toServiceOutcome(run, { ...params, unit: service.layout.unit }),
@@ -93,18 +104,20 @@ export async function createServiceTarget(
     replayCommand: ['corral check run', ...replayOptions].join(' '),
   });
   const { recreate } = host;
-  const rerunClient = { ...client, log: openClientLog(join(dir, 'reruns.log')) };
+  const rerunClient = { ...client, log: logs.reruns.append };
   return {
     async run() {
       if (hasClient) requireAddresses(service, host);
       if (host.cluster.plan.compose !== undefined) announce(describeTargets(service, hasClient));
       announce(`seed ${params.seed}`);
-      const run = await runCheck(service, options).catch(async (error: unknown) => {
-        progress.close();
-        await writeLogs(dir);
-        announce(`the logs are in ${join(dir, 'logs')}`);
-        throw error;
-      });
+      const run = await runCheck(service, options)
+        .finally(flushLogs)
+        .catch(async (error: unknown) => {
+          progress.close();
+          await writeLogs(dir);
+          announce(`the logs are in ${join(dir, 'logs')}`);
+          throw error;
+        });
       return toOutcome(run);
     },
     rerun:
@@ -123,7 +136,7 @@ export async function createServiceTarget(
           signal: rerunSignal,
         };
         const emptyService = await openService(host.cluster, { ...rerunOptions, unit: units });
-        return toOutcome(await runCheck(emptyService, rerunOptions));
+        return toOutcome(await runCheck(emptyService, rerunOptions).finally(flushLogs));
       }),
     writeLogs,
     close,
@@ -172,10 +185,15 @@ function saveUnitLogs(
   dir: string,
   { cluster }: ServiceHost,
   { layout }: CheckedService,
+  redactor: Redactor,
   context: Context,
 ): Promise<void> {
-  return writeUnitLogs(dir, cluster, context.environment, (node) =>
-    listWatchedUnits(layout, node),
+  return writeUnitLogs(
+    dir,
+    cluster,
+    context.environment,
+    (node) => listWatchedUnits(layout, node),
+    redactor,
   ).catch((error: unknown) =>
     printErr(context, `warning: cannot save the logs of ${layout.unit}: ${errorMessage(error)}\n`),
   );
@@ -184,14 +202,12 @@ function saveUnitLogs(
 function createRecovery(
   host: ServiceHost,
   command: ClientCommand,
-  dir: string,
   announce: (text: string) => void,
 ): (signal: AbortSignal) => Promise<void> {
-  const log = openClientLog(join(dir, 'recovery.log'));
   return (signal) => {
     announce('running the recovery command, because the service has not recovered by itself');
     // A rerun replaces `host.cluster`.
-    return runRecoveryCommand(host.cluster, { ...command, log }, signal);
+    return runRecoveryCommand(host.cluster, command, signal);
   };
 }
 

@@ -3,6 +3,8 @@
 import type { EtcdRun, EvaluatedRun, Rerun, Schedule } from '@corral/check/internal/check';
 import type { ApiName } from '@corral/cluster';
 import type { CheckResult, CheckRun, WorkloadName } from '@corral/cluster/check';
+import type { Redactor } from '@corral/kit/internal';
+import type { ProgressReporter } from '../../render/progress.js';
 import type { CheckMetadata } from '../../render/verdict.js';
 import type { CommonOptions } from '../../options/output-format.js';
 
@@ -105,6 +107,14 @@ export type CheckOutcome = EvaluatedRun & {
   readonly composeProfiles?: string | undefined;
   /** A wait that is probably long enough for the reruns of this failure, if it is shorter than the check's. */
   readonly shortRecoveryMs?: number | undefined;
+};
+
+export type CheckOutput = {
+  readonly progress: ProgressReporter;
+  /** The results directory. */
+  readonly dir: string;
+  /** Masks all output of the check. A target adds the secrets that it passes on. */
+  readonly redactor: Redactor;
 };
 
 export interface CheckTarget {

@@ -1,9 +1,9 @@
 // Implements `corral cloud-config plan`, which lists the steps with which a node applies a cloud-config. It
 // also lists the parts that a node skips if it runs as a process instead of a container.
 import {
+  addPlanSecrets,
   checkUserData,
   explainPlanWithContent,
-  redactSecrets,
   planCloudConfig,
   substituteAddresses,
 } from '@corral/cloudinit';
@@ -13,6 +13,7 @@ import { isCloudConfigTarget, targetRole } from '@corral/cluster/internal/foreca
 import type { CloudConfigTarget } from '@corral/cluster/internal/forecast';
 import type { DryRunUnit, Role, RoleDryRun, RuntimeKind } from '@corral/cluster/forecast';
 import { escapeControls } from '@corral/kit';
+import { Redactor } from '@corral/kit/internal';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr, createColors } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
@@ -70,15 +71,15 @@ export async function runPlan(argument: string, flags: PlanFlags, context: Conte
   const nodeAddress = readNodeAddress(flags);
   const file = await readUserFile(name, context);
   const config = parseCloudConfig(file, nodeAddress.addresses);
-  if (flags.quiet !== true) printErrors(file, context);
   const steps = planCloudConfig(config, nodeAddress.addresses, { onFailure: () => undefined });
+  const redactor = addPlanSecrets(new Redactor(), steps).addConfig(file.text);
+  if (flags.quiet !== true) printErrors(file, redactor, context);
   const explainedSteps = explainPlanWithContent(config, nodeAddress.addresses);
   const substitutedFile = {
     file: file.file,
     text: substituteAddresses(file.text, nodeAddress.addresses),
   };
   const translateLocations = createLocationTranslator(substitutedFile, explainedSteps);
-  const toUserText = (text: string): string => redactSecrets(translateLocations(text));
   const units = runtime === 'process' ? await dryRunUnits(steps, config.hostname) : [];
   const plan: FilePlan = {
     schema: 1,
@@ -93,15 +94,16 @@ export async function runPlan(argument: string, flags: PlanFlags, context: Conte
       .filter(({ state, warnings }) => state !== 'starts' || warnings.length > 0)
       .map(({ reason, warnings, ...unit }) => ({
         ...unit,
-        ...(reason === undefined ? {} : { reason: toUserText(reason) }),
-        warnings: warnings.map(toUserText),
+        ...(reason === undefined ? {} : { reason: translateLocations(reason) }),
+        warnings: warnings.map(translateLocations),
       })),
     ...(target && {
       cluster: toClusterSection(target, dryRunRole(file, target, runtime, otherFiles)),
     }),
   };
-  if (format !== 'table') await printObject(context, format, plan);
-  else printOut(context, renderPlan(plan, nodeAddress, context));
+  const shownPlan = flags.showContent === true ? plan : redactor.redactStrings(plan);
+  if (format !== 'table') await printObject(context, format, shownPlan);
+  else printOut(context, renderPlan(shownPlan, nodeAddress, context));
 }
 
 function readTarget(
@@ -135,10 +137,13 @@ function encodeContent(bytes: Buffer): { readonly content: string } | { readonly
 }
 
 /** Prints the file's errors, because the plan silently omits invalid settings. */
-function printErrors({ file, text }: UserFile, context: Context): void {
+function printErrors({ file, text }: UserFile, redactor: Redactor, context: Context): void {
   for (const { severity, line, column, message } of checkUserData(text).findings) {
     if (severity !== 'error') continue;
-    printErr(context, `${file}:${line}:${column}  error: ${escapeControls(message)}\n`);
+    printErr(
+      context,
+      `${file}:${line}:${column}  error: ${escapeControls(redactor.redact(message))}\n`,
+    );
   }
 }
 

@@ -19,6 +19,7 @@ import {
   shellQuote,
   systemErrorCode,
 } from '@corral/kit';
+import { Redactor } from '@corral/kit/internal';
 import type { Context } from '../../context/context.js';
 import { consumeStdin } from '../../context/stdin.js';
 import { UsageError } from '../../render/error.js';
@@ -98,6 +99,7 @@ export function parseCloudConfig({ file, text }: UserFile, addresses: Addresses)
   if (data.kind === 'cloud-config') return data.config;
   const [first] = checkUserData(text).findings;
   const { line = 1, column = 1, message = 'this is not a cloud-config' } = first ?? {};
-  const locatedMessage = `${file}:${line}:${column}  ${escapeControls(message)}`;
+  const shownMessage = new Redactor().addConfig(text).redact(message);
+  const locatedMessage = `${file}:${line}:${column}  ${escapeControls(shownMessage)}`;
   throw new ClusterError('E_CLOUD_CONFIG', locatedMessage, { remedies: ['correct the file'] });
 }

@@ -1,19 +1,14 @@
 // Implements `corral logs --export`, which saves a cluster's logs, events and status in a directory.
-import { appendFileSync, readdirSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { exportLogs } from '@corral/cluster/internal';
 import { ClusterError, errorMessage } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
-import { printErr, printOut } from '../../context/context.js';
+import { claimDir, makeDirs } from '@corral/kit/internal';
+import { printOut } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
 import { extractClusterName, selectCluster } from '../../options/select-cluster.js';
 import type { CommonOptions } from '../../options/output-format.js';
 import { UsageError } from '../../render/error.js';
-
-const notice = `Corral's tokens, keys and passwords, and the contents of cloud-configs, are omitted.
-Units' logs are copied unchanged, apart from Corral's tokens. They may contain
-secrets or quote a cloud-config, so read them before you share them.
-`;
 
 const readme = `status.json             the cluster's status, without messages that may quote a cloud-config
 events.jsonl            faults, elections and changes of nodes, oldest first
@@ -22,7 +17,8 @@ nodes/NODE/UNIT.log     the log of each unit
 nodes/NODE/journal.log  the whole journal of a container node
 errors.txt              what could not be read, if anything
 
-${notice}`;
+Secrets are replaced with "(not shown)".
+`;
 
 export async function runLogExport(
   path: string,
@@ -41,8 +37,12 @@ export async function runLogExport(
   // export is meant to record.
   const cluster = await selectCluster(undefined, flags, context);
   const dir = resolve(context.folder, path);
-  if (withDirectory(dir, () => readdirSync(dir)).length > 0)
-    throw new UsageError(`--export ${path}: ${dir} is not empty; choose a new or empty directory`);
+  const claim = withDirectory(dir, () => claimDir(dir));
+  if (claim.kind === 'rejected')
+    throw new UsageError(
+      `--export ${path}: ${dir} ${claim.reason}; choose a new or empty directory`,
+    );
+  using _claim = claim;
   const append = (name: string, data: string | Buffer): void => {
     const file = join(dir, name);
     withDirectory(dirname(file), () => appendFileSync(file, data));
@@ -50,7 +50,6 @@ export async function runLogExport(
   append('README.txt', readme);
   const { home, environment, signal } = context;
   const errors = await exportLogs(cluster, { home, environment, signal, append });
-  printErr(context, notice);
   if (errors.length > 0) {
     throw new ClusterError('E_FAILED', `the export in ${dir} lacks ${errors.join('; and ')}`, {
       remedies: ['use what was saved, or fix the cause and export to another directory'],

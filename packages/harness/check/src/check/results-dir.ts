@@ -1,7 +1,7 @@
 // Reads and writes a check's results directory. It contains the HTML report, the history (which can
 // be checked again), the cluster events, and a script that reproduces the check.
-import { closeSync, openSync, readdirSync, rmdirSync, writeFileSync, writeSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import {
   HistoryFormatError,
   HistoryReader,
@@ -10,8 +10,9 @@ import {
 } from '@corral/history-checker';
 import type { History, HistoryFile, HistoryMetadata } from '@corral/history-checker';
 import { renderProbes } from '@corral/history-checker/internal';
-import { ClusterError, errorMessage, tryOrUndefined } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
+import { ClusterError, errorMessage } from '@corral/kit';
+import { claimDir, makeDirs } from '@corral/kit/internal';
+import type { DirClaim } from '@corral/kit/internal';
 import { formatFaultTable, parseFaultTable } from './fault-table.js';
 import { readLines } from './lines.js';
 import { getCheckStatuses } from './verdict.js';
@@ -28,13 +29,26 @@ const historyLimits = { bytesMax: 2 * 1024 ** 3, lineBytesMax: 16 * 1024 ** 2 };
 
 const linesPerWrite = 5_000;
 
-/** Throws `ClusterError` E_CONFIG if the directory is not empty or cannot be created. */
+/** Throws `ClusterError` E_CONFIG if the directory is not empty, is in use, or cannot be created. */
 export function assertEmptyDir(dir: string): void {
-  let names: readonly string[];
+  claimResultsDir(dir)[Symbol.dispose]();
+}
+
+/** Like `assertEmptyDir`, but keeps other checks out of the directory until the claim is disposed of. */
+export function claimResultsDir(dir: string): DirClaim {
+  const claim = tryClaimResultsDir(dir);
+  if (claim.kind === 'claimed') return claim;
+  throw new ClusterError(
+    'E_CONFIG',
+    `${dir} ${claim.reason}; the results need a directory of their own`,
+    { remedies: ['choose a new or empty directory: --out DIR'] },
+  );
+}
+
+/** Throws `ClusterError` E_CONFIG if the directory cannot be created. */
+export function tryClaimResultsDir(dir: string): ReturnType<typeof claimDir> {
   try {
-    const topmostMissingDir = makeDirs(resolve(dir));
-    names = readdirSync(dir);
-    if (topmostMissingDir !== undefined) removeEmptyDirs(resolve(dir), topmostMissingDir);
+    return claimDir(resolve(dir));
   } catch (error) {
     throw new ClusterError(
       'E_CONFIG',
@@ -45,18 +59,6 @@ export function assertEmptyDir(dir: string): void {
       },
     );
   }
-  if (names.length === 0) return;
-  throw new ClusterError(
-    'E_CONFIG',
-    `${dir} is not empty (it contains ${names[0] ?? ''}); the results need a directory of their own`,
-    { remedies: ['choose a new or empty directory: --out DIR'] },
-  );
-}
-
-/** Removes `dir` and its parents up to `top`, unless a concurrent check has written into them. */
-function removeEmptyDirs(dir: string, top: string): void {
-  tryOrUndefined(() => rmdirSync(dir));
-  if (dir !== top) removeEmptyDirs(dirname(dir), top);
 }
 
 /** Writes the history, the events, `repro.sh` and the HTML report to `dir`. Returns the path of the report. */

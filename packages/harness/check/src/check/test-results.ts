@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { History } from '@corral/history-checker';
 import { errorMessage, tryOrUndefined } from '@corral/kit';
+import { Redactor } from '@corral/kit/internal';
 import type { RunnerTestCase } from 'vitest';
 import { shiftToZero } from './histories.js';
 import { historyFileName, writeResults } from './results-dir.js';
@@ -59,10 +60,10 @@ function identifyAttempt(task: RunnerTestCase | undefined): string {
   return [task?.result?.repeatCount, task?.result?.retryCount].join();
 }
 
-/** Returns the first line of an error message, shortened and without colors, for use as a report's headline. */
+/** Returns the first line of an error message, shortened and without colors or secrets, for use as a report's headline. */
 export function toHeadline(message: string): string {
   const [firstLine = ''] = stripVTControlCharacters(message).trim().split('\n');
-  return firstLine.slice(0, headlineLengthMax);
+  return new Redactor().addVariables(process.env).redact(firstLine).slice(0, headlineLengthMax);
 }
 
 export class TestResults {

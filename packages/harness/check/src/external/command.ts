@@ -9,7 +9,7 @@ import {
   systemClock,
   systemErrorCode,
 } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
+import { makeDirs, truncateAtWord } from '@corral/kit/internal';
 
 export type Action = 'start' | 'stop';
 
@@ -113,5 +113,5 @@ function signalGroup(pid: number | undefined, signal: NodeJS.Signals): void {
 function toSingleLine(text: string): string {
   const lines = text.split(/\r?\n|\r/).map((line) => escapeControls(line.trim()));
   const output = lines.filter((line) => line !== '').join(' · ');
-  return output.length > outputLengthMax ? `${output.slice(0, outputLengthMax)}…` : output;
+  return output.length > outputLengthMax ? `${truncateAtWord(output, outputLengthMax)}…` : output;
 }

@@ -31,3 +31,4 @@ export { compactHistory } from '../check/sequences/compaction.js';
 export { installSnapshotUnderWatch } from '../check/sequences/snapshot-install.js';
 export { compareMemberState, writeLongLivedState } from '../check/member-state.js';
 export { formatFaultTable, parseFaultTable } from '../check/fault-table.js';
+export { claimResultsDir, tryClaimResultsDir } from '../check/results-dir.js';

@@ -1,6 +1,7 @@
 // One process of the user's client program. It reads a JSON request per line, and responds with one line.
 import type { ChildProcess } from 'node:child_process';
 import { LineSplitter, errorMessage, spawnGuarded, tryOrUndefined } from '@corral/kit';
+import { truncateAtWord } from '@corral/kit/internal';
 import { ContractError } from '../workload/service-calls.js';
 import { createClientPipes } from './client-pipes.js';
 import { summarizeError } from './error-summary.js';
@@ -122,7 +123,7 @@ export class ClientProcess {
         : `the response must be a JSON object with "id": ${this.#lastId} and one of these as its "type": ${responseTypes.join(', ')}`;
     const error = new ContractError(
       'E_USAGE',
-      `the client printed '${line.slice(0, quoteLengthMax)}', but ${expectation}`,
+      `the client printed '${truncateAtWord(line, quoteLengthMax)}', but ${expectation}`,
       {
         remedies: ['make the client print one line for each request, and anything else on stderr'],
       },

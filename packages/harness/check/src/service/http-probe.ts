@@ -1,6 +1,7 @@
 // Sends the GET requests of a probe to the published address of a node.
 import { request } from 'node:http';
 import { ClusterError, errorMessage, escapeControls } from '@corral/kit';
+import { truncateAtWord } from '@corral/kit/internal';
 
 export type HttpProbe = {
   readonly url: URL;
@@ -77,5 +78,5 @@ function quote(body: string): string {
     .replaceAll(/<head>[^]*<\/head>|<[^>]*>/gi, ' ')
     .replaceAll(/\s+/g, ' ')
     .trim();
-  return text === '' ? '' : ` (${escapeControls(text.slice(0, quotedLengthMax))})`;
+  return text === '' ? '' : ` (${escapeControls(truncateAtWord(text, quotedLengthMax))})`;
 }

@@ -2,6 +2,7 @@
 // limits the duration of its calls, and describes its errors.
 import { inspect } from 'node:util';
 import { ClusterError, backoff, errorMessage, systemClock, systemErrorCode } from '@corral/kit';
+import { truncateAtWord } from '@corral/kit/internal';
 
 const errorLengthMax = 1_000;
 const retryBackoff = { firstMs: 5, maxMs: 100 };
@@ -155,14 +156,14 @@ export function parseIds(result: unknown): readonly string[] {
 function describeError(error: unknown): string {
   const causes = error instanceof Error && error.cause !== undefined ? [error.cause] : [];
   const innerErrors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
-  return [error, ...causes, ...innerErrors]
+  const text = [error, ...causes, ...innerErrors]
     .map((part) => {
       if (!(part instanceof Error)) return typeof part === 'string' ? part : formatValue(part);
       const [message, code = ''] = [errorMessage(part).trim(), systemErrorCode(part)];
       return message.includes(code) ? message : `${message} (${code})`;
     })
-    .join(': ')
-    .slice(0, errorLengthMax);
+    .join(': ');
+  return truncateAtWord(text, errorLengthMax);
 }
 
 export function reject(rule: string, value: unknown): never {

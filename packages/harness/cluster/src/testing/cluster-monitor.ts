@@ -11,6 +11,7 @@ import type { NodeRef, RecordingClient } from '@corral/check/internal';
 import { listEvidence, shiftToZero } from '@corral/check/internal/check';
 import { evaluateHistory, explainFailure, writeResults } from '@corral/check/check';
 import type { Cluster } from '../client/cluster.js';
+import { createClusterRedactor } from '../client/cluster-secrets.js';
 import { findCrashes, readMemberLogs } from '../client/member-logs.js';
 import { createHostTimeConverter } from '../model/events/node-time.js';
 import type { Environment } from '../model/runtime/provider.js';
@@ -147,7 +148,8 @@ export class ClusterMonitor {
     reproduceCommand: string,
     testFailure?: string,
   ): Promise<readonly string[]> {
-    const { seed } = this.#options;
+    const { seed, environment } = this.#options;
+    const redactor = createClusterRedactor(this.cluster.plan, environment);
     const histories = this.#histories;
     // Without requests, the timeline still shows the faults and the elections.
     if (histories.size === 0)
@@ -156,14 +158,20 @@ export class ClusterMonitor {
       writeResults(join(dir, name.replaceAll(' ', '-')), {
         history,
         judgement: evaluateHistory(history),
-        meta: { seed, ...(testFailure === undefined ? {} : { testFailure }) },
+        meta: {
+          seed,
+          ...(testFailure === undefined ? {} : { testFailure: redactor.redact(testFailure) }),
+        },
         repeat: reproduceCommand,
       }),
     );
     const logFile = join(dir, 'members.log');
     const lines = await this.#readLogs();
     makeDirs(dir);
-    writeFileSync(logFile, lines.map(({ node, text }) => `${node} ${text}\n`).join(''));
+    writeFileSync(
+      logFile,
+      redactor.redact(lines.map(({ node, text }) => `${node} ${text}\n`).join('')),
+    );
     return [
       ...timelines.map((path) => `timeline   ${path}`),
       `logs       ${logFile}`,

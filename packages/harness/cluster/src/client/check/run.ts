@@ -8,6 +8,7 @@ import { parseFault } from '@corral/check';
 import { isLinkKind, isNodeKind, linkFaults, nodeFaults } from '@corral/check/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
+import type { Redactor } from '@corral/kit/internal';
 import { withArgumentCheck } from '@corral/check/internal';
 import {
   commonCheckKeys,
@@ -21,6 +22,7 @@ import {
 import type { EtcdRun } from '@corral/check/internal/check';
 import { allCheckFaultKinds, needsMachineControl } from '@corral/check/internal/faults';
 import type { Cluster } from '../cluster.js';
+import { createClusterRedactor } from '../cluster-secrets.js';
 import { findCrashes, readMemberLogs } from '../member-logs.js';
 import { listUnreachedMembers } from './store-disks.js';
 import { formatDiskRemedy, storeDiskRule } from '../../model/reach/disk-remedy.js';
@@ -266,7 +268,7 @@ export async function describeCrashes(
 
 const logLinesMax = 10_000;
 
-/** Writes the end of each node's etcd log to `logs/NODE.log` under `dir`, for debugging. */
+/** Writes the end of each node's etcd log to `logs/NODE.log` under `dir`, with its secrets masked. */
 export function writeLogs(dir: string, cluster: Cluster, environment: Environment): Promise<void> {
   return writeUnitLogs(dir, cluster, environment, () => [storeUnit]);
 }
@@ -277,6 +279,7 @@ export async function writeUnitLogs(
   cluster: Cluster,
   environment: Environment,
   listUnits: (node: string) => readonly string[],
+  redactor: Redactor = createClusterRedactor(cluster.plan, environment),
 ): Promise<void> {
   mkdirSync(join(dir, 'logs'), { recursive: true });
   for (const node of (await cluster.status({ units: false })).nodes) {
@@ -285,7 +288,8 @@ export async function writeUnitLogs(
       const lines = await cluster.access(node, environment).lastLines(unit, logLinesMax);
       const name = units.length === 1 ? node.name : `${node.name}.${unit}`;
       const notice = lines.length < logLinesMax ? [] : ['[earlier lines were omitted]'];
-      writeFileSync(join(dir, 'logs', `${name}.log`), [...notice, ...lines, ''].join('\n'));
+      const text = redactor.redact([...notice, ...lines, ''].join('\n'));
+      writeFileSync(join(dir, 'logs', `${name}.log`), text);
     }
   }
 }

@@ -8,8 +8,9 @@ import { ClusterState } from '../../model/state/cluster-state.js';
 import { readDashboardAddress } from '../../model/state/dashboard-address.js';
 import { stoppedStatus } from '../../model/status/status.js';
 import type { Cluster } from '../cluster.js';
+import { createClusterRedactor } from '../cluster-secrets.js';
 import { readNodeLogs } from './node-logs.js';
-import { Redactor } from './redactor.js';
+import { formatDaemonLine, formatRecord, formatStatus } from './records.js';
 
 export type LogExportOptions = {
   readonly home: string;
@@ -44,19 +45,21 @@ export async function exportLogs(
   const status = await tryRead('the status', cluster.status({ fresh: true }));
   const history = await tryRead('the latest events', cluster.events());
   // Read the tokens only now, because the calls above may have started a daemon, which has new tokens.
-  const redactor = new Redactor(listTokens(state));
+  const redactor = createClusterRedactor(state.readPlan(), environment)
+    .addSecret(readDashboardAddress(state.dir)?.token ?? '')
+    .addSecret(tryOrUndefined(() => state.secret()) ?? '');
   const daemonLines = state.lastDaemonLogLines(Infinity);
   const allEvents = [...parseLoggedEvents(daemonLines), ...(history?.events ?? [])];
   const events = sortByTime([...new Map(allEvents.map((event) => [event.id, event])).values()]);
 
-  if (status !== undefined) appendLines('status.json', [redactor.formatStatus(status)]);
+  if (status !== undefined) appendLines('status.json', [formatStatus(status, redactor)]);
   appendLines(
     'events.jsonl',
-    events.map((event) => redactor.formatRecord({ time: new Date(event.at), ...event })),
+    events.map((event) => formatRecord({ time: new Date(event.at), ...event }, redactor)),
   );
   appendLines(
     'daemon.log',
-    daemonLines.map((line) => redactor.redactDaemonLine(line)),
+    daemonLines.map((line) => formatDaemonLine(line, redactor)),
   );
   // Export one node at a time, because all logs of a node are held in memory together.
   for (const node of (status ?? stoppedStatus(cluster.plan)).nodes) {
@@ -69,23 +72,14 @@ export async function exportLogs(
       ),
     );
     for (const [name, data] of logs ?? [])
-      append(`nodes/${node.name}/${toFileName(name)}`, redactor.redactUnitLog(data));
+      append(`nodes/${node.name}/${toFileName(name)}`, redactor.redactBytes(data));
   }
   if (errors.length > 0)
     appendLines(
       'errors.txt',
-      errors.map((text) => redactor.redactText(text)),
+      errors.map((text) => redactor.redact(text)),
     );
   return errors;
-}
-
-function listTokens(state: ClusterState): readonly string[] {
-  const { token, publicTokens } = state.readPlan();
-  const daemonTokens = [
-    readDashboardAddress(state.dir)?.token,
-    tryOrUndefined(() => state.secret()),
-  ];
-  return [token, ...publicTokens, ...daemonTokens.filter((value) => value !== undefined)];
 }
 
 /**

@@ -2,6 +2,7 @@
 import { summarizeError } from '@corral/check/internal/service';
 import type { ServiceLayout } from '@corral/check/internal/service';
 import { escapeControls, systemClock } from '@corral/kit';
+import { truncateAtWord } from '@corral/kit/internal';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { HostCluster } from './service-cluster.js';
 
@@ -72,7 +73,7 @@ export class ServiceLogs {
       .slice(0, errorsMax)
       .map(
         ({ node, text }) =>
-          `${node} logged: ${escapeControls(text.trim().slice(0, errorLengthMax))}`,
+          `${node} logged: ${escapeControls(truncateAtWord(text.trim(), errorLengthMax))}`,
       );
   }
 
