@@ -30,7 +30,7 @@ export function addExportCommand(program: Command, context: Context): void {
       'after',
       `
 Examples:
-  corral export compose > compose.yaml
+  corral export compose --out deploy
   corral export --store etcd --data default.etcd && etcd --data-dir default.etcd`,
     )
     .action(async (target: string | undefined, name: string | undefined, flags: ExportFlags) =>

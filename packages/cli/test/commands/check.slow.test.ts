@@ -345,6 +345,19 @@ describe('`corral check` on an existing cluster', () => {
     expect(readFileSync(join(home, 'external/nemesis.log'), 'utf8')).toMatch(/\nstop\n$/);
   });
 
+  it('masks the secrets in the nemesis command and in its output', async () => {
+    const { nodes } = await Cluster.attach(home, 'one').status();
+    const nemesis = ['--nemesis', 'API_TOKEN=made-up-1; echo "used $API_TOKEN to"'];
+    const args = ['--endpoints', nodes[0]?.clientUrls[0] ?? '', '--time', '1s', '--out', 'masked'];
+
+    const { stdout, stderr } = await check(...args, ...nemesis, '--verbose');
+
+    const dir = join(home, 'masked');
+    const files = readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8'));
+    expect(files.join()).toContain('used (not shown) to start');
+    expect([stdout, stderr, ...files].filter((text) => text.includes('made-up'))).toEqual([]);
+  });
+
   it.each([
     [['--endpoints', 'a:1', '--faults', 'kill'], 'cannot inject faults into an external cluster'],
     [['--endpoints', 'a:1', '-n', 'one'], 'this option selects a Corral cluster'],

@@ -79,7 +79,10 @@ export class Redactor {
     if (typeof data === 'string') return this.redact(data) as T;
     if (Array.isArray(data)) return data.map((item: unknown) => this.redactStrings(item)) as T;
     if (typeof data !== 'object' || data === null || 'toJSON' in data) return data;
-    const entries = Object.entries(data).map(([key, value]) => [key, this.redactStrings(value)]);
+    const entries = Object.entries(data).map(([key, value]) => [
+      key,
+      this.redactStrings<unknown>(value),
+    ]);
     return Object.fromEntries(entries) as T;
   }
 

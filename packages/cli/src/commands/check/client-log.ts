@@ -1,7 +1,7 @@
 // Writes the output of the user's programs. A log that outgrows its limit loses its middle, because the start shows the setup, and the
 // end shows the failure.
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { tryOrUndefined } from '@corral/kit';
 import { makeDirs } from '@corral/kit/internal';
 import type { Redactor } from '@corral/kit/internal';
@@ -15,6 +15,23 @@ export type ClientLog = {
   /** Writes a last line that has no newline. */
   readonly flush: () => void;
 };
+
+/** Returns a function that appends to each log of a service's check, and one that flushes them all. */
+export function openProgramLogs(
+  dir: string,
+  redactor: Redactor,
+): Record<'client' | 'reruns' | 'recovery', ClientLog['append']> & Pick<ClientLog, 'flush'> {
+  const open = (name: string): ClientLog => openClientLog(join(dir, `${name}.log`), redactor);
+  const [client, reruns, recovery] = [open('client'), open('reruns'), open('recovery')];
+  return {
+    client: client.append,
+    reruns: reruns.append,
+    recovery: recovery.append,
+    flush() {
+      for (const log of [client, reruns, recovery]) log.flush();
+    },
+  };
+}
 
 /** A log that cannot be written does not end the check. */
 export function openClientLog(

@@ -9,7 +9,7 @@ import {
   addClusterSecrets,
   addSpecSecrets,
   requireComposeServices,
-  requireDroppedPortsUnused,
+  requireFixedPortsUnused,
   withProbedPorts,
 } from '@corral/cluster/internal/check';
 import {
@@ -110,8 +110,8 @@ async function prepareBoot(
   const rules = flags.keepPorts === true ? undefined : fullSpec.publish;
   const publish = rules && [...new Set(rules.map(withoutHostPort))];
   // A probe follows no redirect, so it reaches only the temporary cluster.
-  const guardedRules = probes.length === 0 ? (rules ?? []) : [];
-  await requireDroppedPortsUnused(guardedRules);
+  const guardedRules = probes.length === 0 ? (fullSpec.publish ?? []) : [];
+  await requireFixedPortsUnused(guardedRules);
   const spec = withProbedPorts({ ...fullSpec, ...(publish && { publish }) }, probes);
   const { name, runtime, central, workers } = spec;
   return async () => {
@@ -150,7 +150,7 @@ async function prepareBoot(
       ],
       async recreate(signal) {
         await cluster.down();
-        await requireDroppedPortsUnused(guardedRules);
+        await requireFixedPortsUnused(guardedRules);
         cluster = await Cluster.up({ ...bootOptions, signal });
       },
       [Symbol.asyncDispose]: () => cluster.down(),

@@ -23,7 +23,7 @@ import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { printNotice } from '../../render/progress.js';
-import { openClientLog } from './client-log.js';
+import { openProgramLogs } from './client-log.js';
 import { describeMissingEvidence } from './missing-evidence.js';
 import { prepareServiceHost } from './service-cluster.js';
 import type { ServiceHost } from './service-cluster.js';
@@ -47,16 +47,8 @@ export async function createServiceTarget(
   const { probes } = params;
   const hasClient = probes.length === 0;
   const openHost = await prepareServiceHost(flags, probes, context, { progress, redactor });
-  const openLog = (name: string) => openClientLog(join(dir, name), redactor);
-  const logs = {
-    client: openLog('client.log'),
-    reruns: openLog('reruns.log'),
-    recovery: openLog('recovery.log'),
-  };
-  const flushLogs = (): void => {
-    for (const log of Object.values(logs)) log.flush();
-  };
-  const client = { command: flags.client ?? '', cwd, environment, log: logs.client.append };
+  const logs = openProgramLogs(dir, redactor);
+  const client = { command: flags.client ?? '', cwd, environment, log: logs.client };
   const trial = hasClient ? await startClientTrial(client, signal) : undefined;
   const runCheck = hasClient ? runServiceCheck : runProbeCheck;
   const closeTrial = async (): Promise<void> => trial?.[Symbol.asyncDispose]();
@@ -64,14 +56,8 @@ export async function createServiceTarget(
   const close = async (): Promise<void> => {
     await Promise.all([closeTrial(), host[Symbol.asyncDispose]()]);
   };
-  const recover =
-    recoveryCommand === undefined
-      ? undefined
-      : createRecovery(
-          host,
-          { ...client, command: recoveryCommand, log: logs.recovery.append },
-          announce,
-        );
+  const recovery = recoveryCommand && { ...client, command: recoveryCommand, log: logs.recovery };
+  const recover = recovery ? createRecovery(host, recovery, announce) : undefined;
   const options = {
     ...params,
     client,
@@ -104,14 +90,14 @@ export async function createServiceTarget(
     replayCommand: ['corral check run', ...replayOptions].join(' '),
   });
   const { recreate } = host;
-  const rerunClient = { ...client, log: logs.reruns.append };
+  const rerunClient = { ...client, log: logs.reruns };
   return {
     async run() {
       if (hasClient) requireAddresses(service, host);
       if (host.cluster.plan.compose !== undefined) announce(describeTargets(service, hasClient));
       announce(`seed ${params.seed}`);
       const run = await runCheck(service, options)
-        .finally(flushLogs)
+        .finally(logs.flush)
         .catch(async (error: unknown) => {
           progress.close();
           await writeLogs(dir);
@@ -136,7 +122,7 @@ export async function createServiceTarget(
           signal: rerunSignal,
         };
         const emptyService = await openService(host.cluster, { ...rerunOptions, unit: units });
-        return toOutcome(await runCheck(emptyService, rerunOptions).finally(flushLogs));
+        return toOutcome(await runCheck(emptyService, rerunOptions).finally(logs.flush));
       }),
     writeLogs,
     close,

@@ -63,7 +63,7 @@ function identifyAttempt(task: RunnerTestCase | undefined): string {
 /** Returns the first line of an error message, shortened and without colors or secrets, for use as a report's headline. */
 export function toHeadline(message: string): string {
   const [firstLine = ''] = stripVTControlCharacters(message).trim().split('\n');
-  return new Redactor().addVariables(process.env).redact(firstLine).slice(0, headlineLengthMax);
+  return new Redactor().redact(firstLine).slice(0, headlineLengthMax);
 }
 
 export class TestResults {

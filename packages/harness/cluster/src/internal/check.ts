@@ -3,7 +3,7 @@ export { runDefaultCheck } from '../client/check/default-check.js';
 export type { DefaultCheckOptions } from '../client/check/default-check.js';
 export { describeCrashes, writeUnitLogs } from '../client/check/run.js';
 export { addClusterSecrets, addSpecSecrets } from '../client/cluster-secrets.js';
-export { requireDroppedPortsUnused } from '../client/services/dropped-ports.js';
+export { requireFixedPortsUnused } from '../client/services/fixed-ports.js';
 export { openService } from '../client/services/checked-service.js';
 export { requireComposeServices } from '../client/services/compose-targets.js';
 export { withProbedPorts } from '../client/services/probe-ports.js';

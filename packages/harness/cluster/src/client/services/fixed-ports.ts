@@ -1,11 +1,11 @@
-// Keeps a check's client away from the user's running stack. A temporary cluster has none of the fixed host ports, but
-// its services may still redirect the client to them, as Kafka does.
+// Keeps a check's client away from the user's running stack. A temporary cluster usually drops the fixed host ports,
+// but its services may still redirect the client to them, as Kafka does.
 import { ClusterError } from '@corral/kit';
 import { parsePublishRule } from '../../model/plan/rule-syntax.js';
 import { findLocalListener } from '../../nodes/host/local-port.js';
 
 /** Throws ClusterError E_PORT_TAKEN if a program listens on a host port of these values of `--publish`. */
-export async function requireDroppedPortsUnused(rules: readonly string[]): Promise<void> {
+export async function requireFixedPortsUnused(rules: readonly string[]): Promise<void> {
   for (const port of rules.flatMap((rule) => parsePublishRule(rule).hostPort ?? [])) {
     const listener = await findLocalListener(port);
     if (listener === undefined) continue;
