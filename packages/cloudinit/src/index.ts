@@ -39,5 +39,5 @@ export { explainPlan, explainPlanWithContent } from './explain/explain-plan.js';
 export type { ExplainedFile, ExplainedStep } from './explain/explain-plan.js';
 export { comparePlans } from './explain/compare-plans.js';
 export type { PlanChange } from './explain/compare-plans.js';
-export { addPlanSecrets, redactSecrets } from './explain/secrets.js';
+export { redactSecrets } from './explain/secrets.js';
 export * from './deprecated.js';

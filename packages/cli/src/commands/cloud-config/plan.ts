@@ -1,13 +1,13 @@
 // Implements `corral cloud-config plan`, which lists the steps with which a node applies a cloud-config. It
 // also lists the parts that a node skips if it runs as a process instead of a container.
 import {
-  addPlanSecrets,
   checkUserData,
   explainPlanWithContent,
   planCloudConfig,
   substituteAddresses,
 } from '@corral/cloudinit';
 import type { ExplainedStep } from '@corral/cloudinit';
+import { addPlanSecrets } from '@corral/cloudinit/internal';
 import { dryRunRole, dryRunUnits } from '@corral/cluster/forecast';
 import { isCloudConfigTarget, targetRole } from '@corral/cluster/internal/forecast';
 import type { CloudConfigTarget } from '@corral/cluster/internal/forecast';
