@@ -38,8 +38,12 @@ export async function reportError(
     error instanceof Error && error.cause !== undefined
       ? shortenMessage(errorMessage(error.cause))
       : null;
-  if (style.format === 'json' || style.format === 'yaml')
-    return printObject(context, style.format, { id, message, cause, remedies, details, exitCode });
+  if (style.format === 'json' || style.format === 'yaml') {
+    // `text` is a whole file, which may hold secrets. It serves only for the excerpts of `printDetails`.
+    const { text: _text, ...fields } = details;
+    const result = { id, message, cause, remedies, details: fields, exitCode };
+    return printObject(context, style.format, result);
+  }
   const c = createColors(context, 'stderr');
   printErr(context, `${c.red(id)} (${exitCode})  ${message}\n`);
   printDetails(details, context);

@@ -228,6 +228,18 @@ describe('`corral up` with invalid input', () => {
     expect(existsSync(join(home, 'clusters'))).toBe(false);
   });
 
+  it('keeps the text of a rejected cloud-config, with its secrets, out of the JSON error', async () => {
+    const home = createTempHome(onTestFinished);
+    const file = join(home, 'a.yaml');
+    writeFileSync(file, '#cloud-config\nusers: [{ name: a, passwd: made-up }]\nhostnam: a\n');
+
+    const args = ['up', '--cloud-config', `central=${file}`, '-o', 'json'];
+    const { stdout } = await runInProcess(args, { home });
+
+    expect(JSON.parse(stdout)).toMatchObject({ details: { findings: [{ line: 3 }] } });
+    expect(stdout).not.toContain('made-up');
+  });
+
   it('shows a message for each error in a cloud-config', async () => {
     const home = createTempHome(onTestFinished);
     const file = join(home, 'central.yaml');
