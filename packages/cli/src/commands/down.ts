@@ -10,7 +10,7 @@ import { measureData } from '../context/data-size.js';
 import { formatDataSize, toBytesField } from '../render/data-size.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { printNotice, warnOnFailure } from '../render/progress.js';
+import { printNotice } from '../render/progress.js';
 import { pluralize, formatBytes } from '../render/table.js';
 import { readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
@@ -198,23 +198,22 @@ export async function runGc(
   const dryRun = flags.dryRun === true;
   const { environment } = context;
   const garbage = await collectGarbage(context.home, { dryRun, environment });
+  if (format === 'table') printOut(context, describeGarbage(garbage, dryRun));
   // The layers come second, because the clusters that were just removed may have used some.
   const layerBytes = await removeStaleLayers(dryRun, context);
   if (format !== 'table') return printObject(context, format, { ...garbage, layerBytes, dryRun });
-  printOut(context, describeGarbage(garbage, dryRun));
   if (layerBytes === 0) return;
   const verb = dryRun ? 'would remove' : 'removed';
   printOut(context, `${verb} ${formatBytes(layerBytes)} of image layers that no cluster uses\n`);
 }
 
-/** Returns the size of the removed layers. A failure is only a warning, so that the other results are printed. */
+/** Returns the size of the removed layers. */
 async function removeStaleLayers(dryRun: boolean, context: Context): Promise<number> {
   const { findEngine, removeSharedLayers } = await import('@corral/cluster/internal/layers');
   const { environment, signal } = context;
   const { engine } = await findEngine(environment);
   if (engine === undefined) return 0;
-  const removal = removeSharedLayers(engine, 'stale', { dryRun, signal });
-  return (await warnOnFailure(context, removal))?.freedBytes ?? 0;
+  return (await removeSharedLayers(engine, 'stale', { dryRun, signal }))?.freedBytes ?? 0;
 }
 
 export function describeGarbage(garbage: Garbage, dryRun: boolean): string {

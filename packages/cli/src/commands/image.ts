@@ -26,7 +26,7 @@ import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';
 import { printObject } from '../render/objects.js';
-import { printNotice, warnOnFailure } from '../render/progress.js';
+import { printNotice } from '../render/progress.js';
 import { formatBytes, formatTable, pluralize } from '../render/table.js';
 import { listFormats, readOutputFormat } from '../options/output-format.js';
 import type { CommonOptions } from '../options/output-format.js';
@@ -119,9 +119,12 @@ export async function runImageList(flags: ListFlags, context: Context): Promise<
   const wide = format === 'wide';
   const header = ['IMAGE', 'TAGS', 'SIZE', 'AGE', ...(wide ? ['ID'] : []), ''];
   const rows = images.map((image) => toImageRow(image, wide));
-  const layers = await warnOnFailure(context, listSharedLayers(engine));
-  if (layers !== undefined) rows.push(toLayersRow(layers, wide));
-  printOut(context, `${formatTable([header, ...rows])}\n`);
+  try {
+    const layers = await listSharedLayers(engine);
+    if (layers !== undefined) rows.push(toLayersRow(layers, wide));
+  } finally {
+    printOut(context, `${formatTable([header, ...rows])}\n`);
+  }
   if (images.length === 0 && flags.quiet !== true) {
     printErr(context, 'no images yet; to build them: corral image build\n' satisfies Hint);
   }
@@ -140,19 +143,22 @@ export async function runImageRemove(
   const engine = await connectEngine(context.environment);
   const progress = createProgress(flags, context, 'corral image rm');
   const imageNames = names.filter((name) => name !== layersName);
-  // The layers come first, because their removal needs a node image.
-  const remove = async (): Promise<readonly RemovedImage[]> => {
-    if (isAll) {
-      // Removing layers needs a new container, which can fail on a full disk, and `--all` is the remedy for that.
-      const layers = await warnOnFailure(context, removeLayers(engine, context));
-      return [...(layers ?? []), ...(await removeImages(engine, { all: true }))];
-    }
-    const layers = names.includes(layersName) ? await removeLayers(engine, context) : [];
-    return [...layers, ...(await removeImages(engine, { names: imageNames }))];
+  const removed: RemovedImage[] = [];
+  const remove = async (): Promise<void> => {
+    // The layers come first, because their removal needs a node image.
+    const layers = isAll || names.includes(layersName) ? removeLayers(engine, context) : [];
+    // Removing layers needs a new container, which can fail on a full disk, and `--all` is the remedy for that.
+    if (isAll) await Promise.allSettled([layers]);
+    else await layers;
+    context.signal.throwIfAborted();
+    removed.push(...(await removeImages(engine, isAll ? { all: true } : { names: imageNames })));
+    removed.unshift(...(await layers));
   };
-  const removed = await progress.during('removing', remove());
+  await progress.during('removing', remove()).finally(() => {
+    if (format === 'table')
+      for (const { references } of removed) printOut(context, `removed ${references.join(' ')}\n`);
+  });
   if (format !== 'table') return printObject(context, format, removed);
-  for (const { references } of removed) printOut(context, `removed ${references.join(' ')}\n`);
   if (removed.length === 0) printOut(context, 'no images\n');
 }
 

@@ -3,7 +3,6 @@
 // timestamped line, and a slow step prints heartbeats at growing intervals so that it does not look
 // hung.
 import type { Progress } from '@corral/cluster';
-import { errorMessage } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 import { formatSeconds } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';
@@ -22,15 +21,6 @@ const eraseLine = controlCode('\r\u001b[K');
  */
 export function printNotice(context: Context, text: string): void {
   printErr(context, `${context.terminal.live ? eraseLine : ''}${text}\n`);
-}
-
-/** Resolves to undefined and prints a warning if `work` fails, except after Ctrl-C. */
-export function warnOnFailure<T>(context: Context, work: Promise<T>): Promise<T | undefined> {
-  return work.catch((error: unknown) => {
-    context.signal.throwIfAborted();
-    printNotice(context, `warning: ${errorMessage(error)}`);
-    return undefined;
-  });
 }
 
 export type ProgressOptions = {

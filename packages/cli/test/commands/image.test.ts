@@ -222,18 +222,21 @@ describe('`corral image rm` and `corral image load`', () => {
   it.each([
     [['ls'], /^etcd2 /m],
     [['rm', '--all'], /^removed corral\/etcd2/],
-  ])('`image %s` only warns if the shared layers cannot be opened', async (args, output) => {
-    const { environment } = await startFakeDocker({
-      '/images/json': images,
-      '/volumes/corral-layers': {},
-    });
+  ])(
+    '`image %s` does the rest, and fails, if the shared layers cannot be opened',
+    async (args, output) => {
+      const { environment } = await startFakeDocker({
+        '/images/json': images,
+        '/volumes/corral-layers': {},
+      });
 
-    const { code, stdout, stderr } = await run(['image', ...args], environment);
+      const { code, stdout, stderr } = await run(['image', ...args], environment);
 
-    expect(stderr).toContain('warning: cannot use the shared image layers');
-    expect([code, stdout]).toEqual([0, expect.stringMatching(output)]);
-    expect((await run(['image', 'rm', 'layers'], environment)).code).toBe(1);
-  });
+      expect(stderr).toContain('cannot use the shared image layers');
+      expect([code, stdout]).toEqual([1, expect.stringMatching(output)]);
+      expect((await run(['image', 'rm', 'layers'], environment)).code).toBe(1);
+    },
+  );
 
   it('warns if the loaded image belongs to another version of Corral', async () => {
     const { environment } = await startFakeDocker({
