@@ -31,7 +31,6 @@ const root = join(import.meta.dirname, '../..');
 const packages = findPackages(root);
 const read = (...path: string[]): string => readFileSync(join(root, ...path), 'utf8');
 const readManifest = (dir: string): Manifest => JSON.parse(read(dir, 'package.json')) as Manifest;
-/** Returns undefined for the released name of a renamed package, so that no layer may import it. */
 const layerOf = (name: string): string | undefined => packages.get(name)?.split('/')[1];
 
 function listAllowedLayers(layer: string): readonly string[] {

@@ -57,10 +57,7 @@ function parseEdit(value: unknown, location: string): Edit {
   return { file: resolvePackageName(file), from, to };
 }
 
-/**
- * A path may start with a package's name in place of its directory. npm's links also cover the
- * released names of renamed packages, so `store/src/` becomes `etcd/v2-store/src/`.
- */
+/** A path may start with a package's name in place of its directory, so `raft/src/` becomes `etcd/raft/src/`. */
 function resolvePackageName(file: string): string {
   const [name = '', ...segments] = file.split('/');
   const link = join(repoRoot, 'node_modules/@corral', name);
