@@ -10,9 +10,9 @@ import { findSourceCommit } from './source-commit.js';
 
 /** The entry points that users import. They must match `exports` in package.json. */
 export const libraryEntries = {
-  index: 'packages/harness/cluster/src/index.ts',
+  index: 'packages/harness/cluster/src/public/index.ts',
   vitest: 'packages/harness/cluster/src/vitest.ts',
-  check: 'packages/harness/cluster/src/client/check/index.ts',
+  check: 'packages/harness/cluster/src/public/check.ts',
 };
 const read = (/** @type {string} */ path) => readFileSync(join(root, path), 'utf8');
 

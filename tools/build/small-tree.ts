@@ -21,9 +21,9 @@ const entriesByPackage: Readonly<Record<string, readonly string[]>> = {
   cli: ['main'],
   'discovery-service': ['index'],
   'harness/cluster': [
-    'index',
+    'public/index',
     'vitest',
-    'client/check/index',
+    'public/check',
     'daemon/main',
     'nodes/client-proxy/client-proxies.worker',
     'nodes/machine/preload/main',

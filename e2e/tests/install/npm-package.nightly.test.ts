@@ -221,13 +221,13 @@ function parseTestOutcomes(json: string): Readonly<Record<string, string>> {
 
 const consumerSource = `import { Cluster, ClusterError } from 'corral';
 import type { ClusterStatus } from 'corral';
-import { judge, runCheck } from 'corral/check';
+import { evaluateHistory, runCheck } from 'corral/check';
 
 export async function leaderOf(cluster: Cluster): Promise<string | undefined> {
   const status: ClusterStatus = await cluster.status();
   return status.nodes.find((node) => node.raft?.role === 'leader')?.name;
 }
-export const all = [Cluster.up, ClusterError, judge, runCheck];
+export const all = [Cluster.up, ClusterError, evaluateHistory, runCheck];
 `;
 
 const strictTsconfig = {
