@@ -40,4 +40,3 @@ export type { ExplainedFile, ExplainedStep } from './explain/explain-plan.js';
 export { comparePlans } from './explain/compare-plans.js';
 export type { PlanChange } from './explain/compare-plans.js';
 export { redactSecrets } from './explain/secrets.js';
-export * from './deprecated.js';

@@ -223,4 +223,3 @@ export {
 } from './programs/builtin-programs.js';
 export type { BuiltinProgram, ReloadStrategy } from './programs/builtin-programs.js';
 export { packageNames } from './programs/workspace-packages.js';
-export * from './deprecated.js';

@@ -4,4 +4,3 @@ export type { NameFlag, Remedy } from './errors/remedies.js';
 export { splitLogLine } from './text/log-line.js';
 export type { LogLineParts } from './text/log-line.js';
 export { escapeControls, shellQuote } from './text/format.js';
-export * from './page.deprecated.js';

@@ -8,4 +8,3 @@ export type { ImportedData, ImportSummary } from './etcd-data/import-data.js';
 export { EtcdDataError } from './etcd-data/errors.js';
 export type { EtcdDataErrorCode } from './etcd-data/errors.js';
 export type { NewEtcdMember } from './etcd-data/write-member.js';
-export * from './data.deprecated.js';

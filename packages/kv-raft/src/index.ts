@@ -7,4 +7,3 @@ export type { StartOptions } from './bootstrap/start-options.js';
 export { readConfig } from './config/config.js';
 export type { FailoverMode } from './config/failover.js';
 export type { ConfigResult, ServerConfig } from './config/config.js';
-export * from './deprecated.js';

@@ -49,4 +49,3 @@ export type {
   Transport,
   TransportEvents,
 } from './peer/transport.js';
-export * from './parts.deprecated.js';

@@ -5,4 +5,3 @@ export { ProxyError } from './saved-cluster.js';
 export { findPeers, runProxy } from './run-proxy.js';
 export type { RunProxyOptions } from './run-proxy.js';
 export { etcdProxyProgram } from './config.js';
-export * from './deprecated.js';

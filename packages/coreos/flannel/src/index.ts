@@ -22,4 +22,3 @@ export type { DockerOptionsFormat } from './docker-options.js';
 // Errors
 export { FlannelError } from './errors.js';
 export type { FlannelErrorCode } from './errors.js';
-export * from './deprecated.js';

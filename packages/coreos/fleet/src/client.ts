@@ -9,4 +9,3 @@ export { splitUnitName, withUnitType } from './model/unit-name.js';
 export { parseUnitText } from './model/unit-text.js';
 export type { UnitOption } from './model/unit-text.js';
 export type { Job, Snapshot, TargetState } from './model/snapshot.js';
-export * from './client.deprecated.js';

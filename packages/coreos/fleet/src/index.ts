@@ -42,4 +42,3 @@ export type { FleetdOptions } from './fleetd/daemon.js';
 export { createFleetApi } from './api/server.js';
 export type { FleetApiOptions } from './api/server.js';
 export type { UnitLocation, UnitReports } from './api/extensions.js';
-export * from './deprecated.js';

@@ -15,4 +15,3 @@ export {
 export type { UpdateStatus } from './update-status.js';
 export { LocksmithError } from './errors.js';
 export type { LocksmithErrorCode } from './errors.js';
-export * from './deprecated.js';

@@ -56,4 +56,3 @@ export {
   parseExecLine,
   splitQuotedWords,
 } from './options/command-line.js';
-export * from './deprecated.js';

@@ -22,4 +22,3 @@ export { isUnknownPath, explainMissingV2 } from './api-rules.js';
 // Reads and formats the member list that etcd serves on its peer port.
 export { fetchCluster, parseMembers, renderMembers } from './peer-info.js';
 export type { RemoteCluster, RemoteMember } from './peer-info.js';
-export * from './deprecated.js';

@@ -15,4 +15,3 @@ export {
 } from './framing/frames.js';
 export { errorTrailersFrame, headerFrames, trailersOnlyFrame } from './framing/response-frames.js';
 export { HpackDecoder } from './hpack/decoder.js';
-export * from './http2.deprecated.js';

@@ -20,4 +20,3 @@ export type {
   HttpHandler,
   HttpRequest,
 } from './api/options.js';
-export * from './deprecated.js';

@@ -71,4 +71,3 @@ export {
   leaseTtlMax,
 } from './checks.js';
 export { isReadOnly, isSerializable } from './keyspace/transaction.js';
-export * from './deprecated.js';

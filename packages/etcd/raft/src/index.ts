@@ -41,4 +41,3 @@ export type { RaftConfig, RandomSource } from './config.js';
 // Errors
 export { RaftError } from './errors.js';
 export type { RaftErrorCode } from './errors.js';
-export * from './deprecated.js';

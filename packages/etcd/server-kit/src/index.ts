@@ -36,4 +36,3 @@ export {
   formatListenUrl,
 } from './urls.js';
 export type { ListenAddress, BaseUrl } from './urls.js';
-export * from './deprecated.js';

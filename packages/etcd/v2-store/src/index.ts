@@ -27,4 +27,3 @@ export type { StoreError, StoreErrorCode, StoreSnapshotErrorCode } from './comma
 
 // Path normalization
 export { cleanPath } from './tree/path.js';
-export * from './deprecated.js';

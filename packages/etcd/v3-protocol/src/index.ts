@@ -155,4 +155,3 @@ export type {
   StoredMember,
   StoredRevision,
 } from './database/records.js';
-export * from './deprecated.js';

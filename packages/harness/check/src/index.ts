@@ -16,4 +16,3 @@ export { Timeline, describeFault } from './timeline.js';
 export type { TimelineEvent } from '@corral/history-checker';
 export { ClusterWaiter } from './cluster-waiter.js';
 export { suggestQuickFailover } from './store/failover-advice.js';
-export * from './deprecated.js';

@@ -159,4 +159,3 @@ export type {
 export type { Schedule } from '@corral/check/internal/check';
 export type { FaultReport } from '@corral/check/internal/service';
 export type { RunFaultsOptions } from './client/services/run-faults.js';
-export * from './deprecated.js';

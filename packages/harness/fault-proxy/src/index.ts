@@ -29,4 +29,3 @@ export type {
   RecordedRequest,
   RequestType,
 } from './requests/types.js';
-export * from './deprecated.js';

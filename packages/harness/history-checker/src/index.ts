@@ -42,4 +42,3 @@ export { jepsenRegister, readJepsen, writeJepsen } from './formats/jepsen.js';
 export { escapeHtml } from './visualization/escape.js';
 export { htmlPage } from './visualization/html.js';
 export { renderHistory } from './visualization/page.js';
-export * from './deprecated.js';

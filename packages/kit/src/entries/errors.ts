@@ -6,4 +6,3 @@ export {
   systemErrorCode,
 } from '../errors/errors.js';
 export type { CodedErrorOptions } from '../errors/errors.js';
-export * from './errors.deprecated.js';

@@ -1,3 +1,2 @@
 // The entry point `@corral/kit/needed-node`.
 export { checkNodeVersion, nodeVersionMin, requireNode } from '../machine/needed-node.js';
-export * from './needed-node.deprecated.js';

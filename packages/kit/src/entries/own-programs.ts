@@ -7,4 +7,3 @@ export {
   programNamesIn,
 } from '../programs/builtin-programs.js';
 export type { BuiltinProgram, ReloadStrategy } from '../programs/builtin-programs.js';
-export * from './own-programs.deprecated.js';

@@ -7,4 +7,3 @@ export {
   resolveSettingName,
 } from '../settings.js';
 export type { SettingCheckResult, StoreKind } from '../settings.js';
-export * from './settings.deprecated.js';

@@ -1,4 +1,3 @@
 // The entry point `@corral/proxy/flags`.
 export { proxyFlags, readProxySettings } from '../flags.js';
 export type { ProxySettings } from '../flags.js';
-export * from './flags.deprecated.js';

@@ -27,4 +27,3 @@ export { renderFindings } from './report/text.js';
 export { toReportObject } from './report/json.js';
 export { writeJunit } from './report/junit.js';
 export { writeFindingsPage } from './report/page/page.js';
-export * from './deprecated.js';

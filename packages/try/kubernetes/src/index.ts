@@ -9,4 +9,3 @@ export { Testbed } from './testbed.js';
 export { ControlPlane } from './control-plane/control-plane.js';
 export { KubernetesApiError } from './control-plane/api.js';
 export type { ApiWatchEvent, KubernetesApi, KubernetesObject } from './control-plane/api.js';
-export * from './deprecated.js';

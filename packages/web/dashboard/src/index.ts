@@ -9,4 +9,3 @@ export type {
   ErrorResponse,
   StatusResponse,
 } from './server/api-types.js';
-export * from './deprecated.js';

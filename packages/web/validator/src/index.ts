@@ -7,4 +7,3 @@ export type { ValidatorRoutesOptions } from './routes.js';
 export { securityHeaders, buildContentSecurityPolicy } from './page-headers.js';
 export { checkHostAndOrigin } from '@corral/kit';
 export type { OriginHeaders } from '@corral/kit';
-export * from './deprecated.js';

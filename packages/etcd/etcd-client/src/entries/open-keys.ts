@@ -9,4 +9,3 @@ export {
   v3Warnings,
 } from '../both-apis/unprotected-keys.js';
 export type { CommandPrefixer } from '../both-apis/unprotected-keys.js';
-export * from './open-keys.deprecated.js';

@@ -2,4 +2,3 @@
 export { sendRawRequest, readResponse, openRawRequest } from './raw-request.js';
 export type { RawResponse, RawRequest } from './raw-request.js';
 export { CallFailure, V3Client, V3Stream } from './v3-client.js';
-export * from './deprecated.js';

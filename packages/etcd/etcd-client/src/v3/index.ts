@@ -16,4 +16,3 @@ export type { Condition, Operation, OperationResult, Transaction } from './trans
 export type { WatchEvent, WatchOptions } from './watch.js';
 export type { Lease } from './lease.js';
 export { Etcd3ApiError } from './errors.js';
-export * from './deprecated.js';

@@ -1,3 +1,2 @@
 // The entry point `@corral/grpc/messages`.
 export { MessageSplitter, frameMessage } from '../messages.js';
-export * from './messages.deprecated.js';

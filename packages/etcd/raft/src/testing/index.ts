@@ -5,4 +5,3 @@ export { CheckResults, Violation } from './check-results.js';
 export { extendLogHash, mixHash } from './hash.js';
 export { EventHeap } from './event-heap.js';
 export type { TimedEvent } from './event-heap.js';
-export * from './deprecated.js';

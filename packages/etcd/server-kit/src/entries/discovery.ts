@@ -1,4 +1,3 @@
 // The entry point `@corral/server-kit/discovery`.
 export { joinDiscovery, waitForDiscoveredCluster } from '../discovery-client.js';
 export type { DiscoveryOptions, DiscoveryResult } from '../discovery-client.js';
-export * from './discovery.deprecated.js';

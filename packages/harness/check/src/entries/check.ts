@@ -28,4 +28,3 @@ export type {
 export type { CommandOptions } from '../external/command.js';
 export { parseEndpoints } from '../external/endpoints.js';
 export type { ExternalClusterOptions } from '../external/external-cluster.js';
-export * from './check.deprecated.js';

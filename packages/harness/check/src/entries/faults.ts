@@ -31,4 +31,3 @@ export type {
   NodeFaultKind,
   PartitionSides,
 } from '../faults.js';
-export * from './faults.deprecated.js';

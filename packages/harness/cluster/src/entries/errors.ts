@@ -1,4 +1,3 @@
 // The entry point `@corral/cluster/errors`.
 export { ClusterError, exitCodes, hasErrorCode } from '../model/errors.js';
 export type { ClusterErrorCode } from '../model/errors.js';
-export * from './errors.deprecated.js';

@@ -25,4 +25,3 @@ export {
 export { settledMs } from './injection/test-pauser.js';
 export type { Pause } from './injection/test-pauser.js';
 export { findFreePort } from '../host/ports.js';
-export * from './deprecated.js';

@@ -5,4 +5,3 @@ export {
   outerEngineVariable,
   pointsToNodeEngine,
 } from '../engine/docker-host.js';
-export * from './docker-host.deprecated.js';

@@ -1,3 +1,2 @@
 // The entry point `@corral/dashboard/fail-next`.
 export { startFailNextServer } from '../server/fail-next-server.js';
-export * from './fail-next.deprecated.js';

@@ -34,4 +34,3 @@ export type {
   FaultOutcome,
   WorkloadName,
 } from '@corral/check/check';
-export * from './deprecated.js';

@@ -7,4 +7,3 @@ export type { Component, ComponentName } from '../../model/installation/componen
 export { TypeChecker } from './type-check.js';
 export type { TypeReport } from './type-check.js';
 export { Coalescer, listSourceDirs, watchSources, watchTree } from './watch.js';
-export * from './deprecated.js';

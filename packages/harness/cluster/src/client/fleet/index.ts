@@ -3,4 +3,3 @@ export { withUnitType } from '@corral/fleet/client';
 export { withoutFleetctlVariables } from '../../model/installation/installation.js';
 export { fleetKeyPrefix, describeUnitLocation } from './fleet.js';
 export { isInState, unitStates } from './units.js';
-export * from './deprecated.js';

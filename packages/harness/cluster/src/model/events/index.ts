@@ -15,4 +15,3 @@ export {
   listAmounts as describeSlowLink,
 } from '@corral/check/internal/faults';
 export type { PartitionSides } from '@corral/check/faults';
-export * from './deprecated.js';

@@ -7,4 +7,3 @@ export type { MissingNode, QuorumView } from './missing-nodes.js';
 export { commitIndexOf, leaderOf, membersOf, votersOf } from './status.js';
 export { describeVerdict } from './verdict.js';
 export type { Verdict, VerdictView } from './verdict.js';
-export * from './deprecated.js';

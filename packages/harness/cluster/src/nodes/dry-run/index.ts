@@ -5,4 +5,3 @@ export type { DryRunUnit } from '@corral/units';
 export { dryRunRole } from './role.js';
 export type { RoleDryRun } from './role.js';
 export type { Role, RuntimeKind } from '../../model/plan/cluster-plan.js';
-export * from './deprecated.js';
