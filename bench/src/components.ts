@@ -13,8 +13,8 @@ import {
   decodeMessage,
   encodeMessage,
   openMember,
-} from '@corral/kv-raft/host';
-import type { DataDirOptions } from '@corral/kv-raft/host';
+} from '@corral/kv-raft/parts';
+import type { DataDirOptions } from '@corral/kv-raft/parts';
 import type { Entry } from '@corral/raft';
 import { Store } from '@corral/v2-store';
 import type { WriteCommand } from '@corral/v2-store';

@@ -1,8 +1,8 @@
 // Starts a member without peers and with no-op storage. A request then passes only through the
 // handlers, the Raft core and the store.
 import { silentLogger, systemClock } from '@corral/kit';
-import { EtcdServer, encodeChangeContext } from '@corral/kv-raft/host';
-import type { Storage, Transport } from '@corral/kv-raft/host';
+import { EtcdServer, encodeChangeContext } from '@corral/kv-raft/parts';
+import type { Storage, Transport } from '@corral/kv-raft/parts';
 import { defaultConfig } from '@corral/raft';
 
 const id = 'a1';

@@ -1,7 +1,7 @@
 // Runs tests on process nodes and on containers, as far as this host can boot them. The summary of the
 // run says why a runtime was skipped.
 import type { RuntimeKind } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe } from 'vitest';
 import type { TestOptions } from 'vitest';

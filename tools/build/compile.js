@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { kit, root } from './kit.js';
 import { extendLock } from './lock.js';
 
-/** @import { FileStates } from '@corral/kit/internal/build' */
+/** @import { FileStates } from '@corral/kit/build' */
 
 const configs = ['tsconfig.json', 'tsconfig.base.json'];
 const projectConfigs = ['tsconfig.build.json', 'tsconfig.page.json'];

@@ -1,8 +1,7 @@
 // Applies a seeded sequence of edits and rollbacks before and during builds. The model is the text of the sources:
 // after a build that nothing disturbs, every output has their current words. CORRAL_SEED chooses another sequence.
 import { utimesSync } from 'node:fs';
-import { seededPrng } from '@corral/kit';
-import { choose } from '@corral/kit/internal';
+import { choose, seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { SmallTree } from './small-tree.js';
 

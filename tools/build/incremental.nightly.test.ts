@@ -2,7 +2,7 @@
 // CORRAL_SEED repeats a sequence, and CORRAL_BUILD_ROUNDS says how often it has each kind of change.
 import { randomInt } from 'node:crypto';
 import { chmodSync, copyFileSync, renameSync, utimesSync, watch } from 'node:fs';
-import { seededPrng } from '@corral/kit/internal/prng';
+import { seededPrng } from '@corral/kit/prng';
 import { expect, it } from 'vitest';
 import { SmallTree } from './small-tree.js';
 

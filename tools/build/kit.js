@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { build, rolldown } from 'rolldown';
 
-/** @import { BundleRequest } from '@corral/kit/internal/build' */
+/** @import { BundleRequest } from '@corral/kit/build' */
 /** @typedef {typeof import('./kit-exports.js')} Kit */
 
 export const root = join(import.meta.dirname, '../..');

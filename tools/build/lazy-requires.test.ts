@@ -1,7 +1,7 @@
 // Runs `makeRequiresLazy` on real output of the bundler, because it depends on the format of that output.
 import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
-import { bundleSources } from '@corral/kit/internal/build';
+import { bundleSources } from '@corral/kit/build';
 import { rolldown } from 'rolldown';
 import { describe, expect, it } from 'vitest';
 import { makeRequiresLazy } from './lazy-requires.js';

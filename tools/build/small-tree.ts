@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { builtinPrograms } from '@corral/kit';
-import { hashContent } from '@corral/kit/internal/build';
+import { hashContent } from '@corral/kit/build';
 import { onTestFinished } from 'vitest';
 
 export type BuildResult = { readonly code: number | null; readonly output: string };

@@ -2,8 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { builtinPrograms } from '@corral/kit';
-import { findPackages } from '@corral/kit/internal';
+import { builtinPrograms, findPackages } from '@corral/kit';
 import { beforeAll, describe, expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '../..');

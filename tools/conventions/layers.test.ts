@@ -2,7 +2,7 @@
 // group whose packages may import each other. .oxlintrc.json keeps the pure packages pure.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { findPackages } from '@corral/kit/internal';
+import { findPackages } from '@corral/kit';
 import { expect, it } from 'vitest';
 
 /** The layers directly below each layer. A layer may import these, and everything that they may. */

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
-import { findPackages } from '@corral/kit/internal';
+import { findPackages } from '@corral/kit';
 import { checkNodeVersion, nodeVersionMin } from '@corral/kit/needed-node';
 import { subset } from 'semver';
 import { describe, expect, it } from 'vitest';

@@ -4,8 +4,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { sharedTest, test } from 'corral/vitest';
 import { describe, expect } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';

@@ -1,6 +1,6 @@
 // Tests fleet, started from a cloud-config. A submitted unit must run on a node with matching
 // metadata, and fleetctl must reach it from another node. The failover suite covers lost nodes.
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { test } from 'corral/vitest';
 import { expect } from 'vitest';
 import { describeEachRuntime } from '../../support/each-runtime.js';

@@ -2,7 +2,7 @@
 // service on another worker, both before and after all nodes are upgraded to a new image.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { test } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';

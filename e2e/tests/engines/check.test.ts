@@ -1,4 +1,4 @@
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';
 import { createHome, run } from '../../support/installed-commands.js';

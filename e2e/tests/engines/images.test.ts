@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { cpSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { docker } from '../../support/docker.js';

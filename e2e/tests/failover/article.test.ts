@@ -1,6 +1,6 @@
 // Replication and failover in the cluster from CoreOS's overview article. Its three central nodes and
 // two workers find each other through the public discovery URL, which Corral serves locally.
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, failoverTest } from 'corral/vitest';
 import { describe } from 'vitest';

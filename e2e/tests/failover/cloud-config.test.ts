@@ -1,7 +1,7 @@
 // A machine ends in the state that its cloud-config describes, however its boots are interrupted or
 // ordered. The stories judge by the files, users and processes on the machine.
 import { readCloudConfig } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { expect, failoverTest } from 'corral/vitest';
 import type { Cluster, TestSpec } from 'corral/vitest';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

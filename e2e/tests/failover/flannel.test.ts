@@ -1,6 +1,6 @@
 // A node keeps its subnet through reboots and outages, no two nodes share one, and packets reach the
 // node that holds a subnet. CoreOS's kola only pings between the nodes of a healthy cluster.
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import type { EtcdClient, EtcdNode } from '@corral/etcd-client';
 import { expect, failoverTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';

@@ -1,6 +1,6 @@
 // locksmithd reboots real nodes, and the nodes' own records of their shutdowns and boots show who was
 // down when. The first story and the `reboot` strategy follow CoreOS's kola tests (kola/tests/locksmith).
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { expect, failoverTest } from 'corral/vitest';
 import type { TestSpec } from 'corral/vitest';
 import { describe } from 'vitest';

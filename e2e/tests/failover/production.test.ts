@@ -1,6 +1,6 @@
 // The production cluster of CoreOS's overview article, as a whole. Each of three central nodes runs etcd
 // and a web proxy. fleet runs the web service in containers on the workers, and flannel connects them.
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { RecordedWatch, expect, failoverTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 import { vi } from 'vitest';

@@ -5,8 +5,8 @@ import {
   compareMemberState,
   installSnapshotUnderWatch,
   writeLongLivedState,
-} from '@corral/check/internal/check';
-import { withSmallSnapshots } from '@corral/cluster/internal/check';
+} from '@corral/check/check';
+import { withSmallSnapshots } from '@corral/cluster/check';
 import { failoverTest, runSequence } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';
 import { stableLeader } from '../../support/stable-leader.js';

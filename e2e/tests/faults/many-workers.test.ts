@@ -1,7 +1,7 @@
 // Tests the production preset with 50 workers and 100 units. `--workers N` sets another size, and 0
 // skips the tests. They share one cluster, without a reset in between.
 import type { Cluster, NodePlan } from '@corral/cluster';
-import { describeProblems, saveTestLogs } from '@corral/cluster/internal';
+import { describeProblems, saveTestLogs } from '@corral/cluster';
 import { errorMessage, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, sharedTest } from 'corral/vitest';

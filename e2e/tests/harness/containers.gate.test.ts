@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
 import type { ClusterSpec } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { sharedTest, test } from 'corral/vitest';

@@ -1,6 +1,6 @@
 // Tests the dashboard in a browser against a real cluster. Its buttons must affect the cluster, and
 // the cluster's events must appear on the page.
-import { withNodeImage } from '@corral/cluster/internal/testing';
+import { withNodeImage } from '@corral/cluster/testing';
 import { browserOptions, hasBrowserFor } from '@corral/kit/testing';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';

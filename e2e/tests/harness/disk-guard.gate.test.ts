@@ -1,6 +1,6 @@
 // Tests the guard of the disks from `--disk`: a fault or a reset must never damage a file system other than
 // the one that Corral mounted.
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';
 import { disk, useDiskWorker } from './support/disk-worker.js';

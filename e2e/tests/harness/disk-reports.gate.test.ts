@@ -1,5 +1,5 @@
 // Tests that what a power loss, a corruption or a full disk reports is what happened on the disks from `--disk`.
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '@corral/cluster';
 import { reportNotTested } from '@corral/kit/testing';

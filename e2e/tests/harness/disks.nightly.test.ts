@@ -1,5 +1,5 @@
 // The combinations of faults, and the store, that disks.test.ts leaves out.
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { describe } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';
 import { defineOverlappingFaultTests, describeMemberOnDisk } from './support/disk-faults.js';

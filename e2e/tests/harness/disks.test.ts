@@ -2,7 +2,7 @@
 // program is tested in e2e/tests/reach.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { afterAll, describe, expect, it } from 'vitest';
 import { nodeImageReference } from '@corral/images';
 import { docker, killDaemon, listDockerResources } from '../../support/docker.js';

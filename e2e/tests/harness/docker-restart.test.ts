@@ -3,7 +3,7 @@
 // such as tools/engine.sh.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { sharedTest } from 'corral/vitest';
 import { describe, expect } from 'vitest';

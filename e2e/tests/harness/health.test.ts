@@ -1,5 +1,5 @@
 // Tests that a cluster is only healthy while the stack services of all its nodes work.
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { test } from 'corral/vitest';
 import { expect } from 'vitest';
 import { describeEachRuntime } from '../../support/each-runtime.js';

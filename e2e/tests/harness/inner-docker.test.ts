@@ -1,7 +1,7 @@
 // Tests what containers on a node can do, and how they and the node resolve names. The tests share
 // one node.
 import type { Cluster } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { sharedTest } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';

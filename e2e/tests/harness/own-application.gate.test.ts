@@ -9,7 +9,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Cluster } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { test } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';
 import { docker, killDaemon } from '../../support/docker.js';

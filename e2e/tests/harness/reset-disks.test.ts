@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
 import { canBoot } from '../../support/each-runtime.js';

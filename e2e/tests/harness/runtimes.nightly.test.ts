@@ -1,5 +1,5 @@
 // Runs the workload tests of runtimes.test.ts in containers.
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { sharedTest } from 'corral/vitest';
 import { describe } from 'vitest';
 import { canBoot } from '../../support/each-runtime.js';

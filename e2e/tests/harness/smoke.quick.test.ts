@@ -3,7 +3,7 @@
 // application. try/jobs-example.nightly.test.ts runs the whole search for that fault.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { defaultRuntime } from '@corral/cluster';
-import { withNodeImage } from '@corral/cluster/internal/testing';
+import { withNodeImage } from '@corral/cluster/testing';
 import { describe, expect, it } from 'vitest';
 import { createHome, run, tryJobsExample } from '../../support/installed-commands.js';
 import { findRuntimeSkipReason } from '../../support/runtimes.js';

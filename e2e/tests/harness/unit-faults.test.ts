@@ -2,7 +2,7 @@
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { dockerBooleanFlags } from '@corral/cluster/internal';
+import { dockerBooleanFlags } from '@corral/cluster';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
 import { describeEachRuntime } from '../../support/each-runtime.js';

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { hasDocker } from '@corral/cluster/internal/testing';
+import { hasDocker } from '@corral/cluster/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { generateServiceVariants } from './support/service-variants.js';

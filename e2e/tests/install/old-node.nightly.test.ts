@@ -2,7 +2,7 @@
 // a syntax error. Also tests that `corral` reports when Node is missing.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { programNamesIn } from '@corral/kit/own-programs';
+import { programNamesIn } from '@corral/kit/builtin-programs';
 import { expect, it } from 'vitest';
 import { runOnOldNodeVersions } from './support/old-node-versions.js';
 import { createTempDir } from './support/distributions.js';

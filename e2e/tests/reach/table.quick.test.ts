@@ -1,7 +1,7 @@
 // Checks the table of the reach matrix against the registry of faults and the docs, without a cluster.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { faultKinds, missCauses } from '@corral/check/internal/faults';
+import { faultKinds, missCauses } from '@corral/check/faults';
 import { expect, it } from 'vitest';
 import { rows } from './support/table.js';
 

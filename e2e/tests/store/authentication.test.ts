@@ -1,6 +1,6 @@
 // Tests authentication on a cluster of `corral up`, through `corral etcdctl` and through the addresses
 // that `corral up` prints. The tests share one cluster and depend on running in order.
-import { selectApi } from '@corral/etcd-client/which-api';
+import { selectApi } from '@corral/etcd-client/select-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../support/default-cluster.js';
 import type { RunResult, RunOptions } from '../../support/default-cluster.js';

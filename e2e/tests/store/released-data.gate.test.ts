@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { useNodeImage, withNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage, withNodeImage } from '@corral/cluster/testing';
 import { poll, systemClock } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';

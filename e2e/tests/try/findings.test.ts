@@ -14,7 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { defaultRuntime } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { sharedTest } from '@corral/cluster/vitest';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, describe, expect, it, vi } from 'vitest';

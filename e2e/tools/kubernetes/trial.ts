@@ -6,15 +6,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@corral/cluster';
-import { poll, systemClock } from '@corral/kit';
-import { formatSeconds } from '@corral/kit/internal';
+import { formatSeconds, poll, systemClock } from '@corral/kit';
 import { bootTestCluster } from '../test-cluster.js';
 import type { ClusterOptions } from '../test-cluster.js';
-import type { KubernetesApi, KubernetesObject } from '@corral/kubernetes';
+import type { KubernetesApi, KubernetesBinaries, KubernetesObject } from '@corral/kubernetes';
 import { ControlPlane } from '@corral/kubernetes';
 import { configMapsPath, writeDuringOutage } from './outage.js';
 import type { OutageKind, OutageResult } from './outage.js';
-import type { KubernetesBinaries } from '@corral/kubernetes';
 
 export type TrialOptions = {
   readonly binaries: KubernetesBinaries;

@@ -1,7 +1,7 @@
 // Decides whether the clients of two stores observed the same behavior during an outage. Results
 // vary between runs even for one store, so the comparison is loose. The fraction of clients with
 // each outcome may differ widely, and times may differ by a factor of two.
-import { formatSeconds } from '@corral/kit/internal';
+import { formatSeconds } from '@corral/kit';
 import type { Outcome, Observations } from './outage.js';
 
 /** `share` is the fraction of clients that observed `result`, and `ms` is their median time. */

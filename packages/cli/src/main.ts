@@ -1,7 +1,6 @@
 // Connects the CLI to the Node process: its streams, terminal, signals and exit code.
 import { once } from 'node:events';
-import { errorMessage, readRawArgs, systemErrorCode } from '@corral/kit';
-import { processWaits } from '@corral/kit/internal';
+import { errorMessage, processWaits, readRawArgs, systemErrorCode } from '@corral/kit';
 import { stateHome } from './context/context.js';
 import type { Context } from './context/context.js';
 import { InterruptHandler } from './context/interrupt-handler.js';

@@ -1,5 +1,5 @@
 // Imitates hosts that deny user namespaces.
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 
 export type NamespaceDenial = {
   readonly cause: string;

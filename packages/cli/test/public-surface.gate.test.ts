@@ -14,25 +14,31 @@ const entryFiles = {
 /** These fields of the status depend on the moment or on the host. */
 const unstablePattern = /\.(timings|units|problems|unconfirmed)\b/;
 
-it('has the commands, flags, exports and status fields of the snapshot', { timeout: 120_000 }, async () => {
-  const home = createTempHome(onTestFinished);
-  const corral = async (...args: readonly string[]): Promise<string> =>
-    (await runInProcess(args, { home, terminal: { width: 1_000 } })).stdout;
-  onTestFinished(async () => void (await corral('down', '--all')));
-  await corral('up', '--runtime=process', '--central=1', '--workers=1');
-  await corral('wait', 'ready');
-  const status: unknown = JSON.parse(await corral('status', '-o', 'json'));
+it(
+  'has the commands, flags, exports and status fields of the snapshot',
+  { timeout: 120_000 },
+  async () => {
+    const home = createTempHome(onTestFinished);
+    const corral = async (...args: readonly string[]): Promise<string> =>
+      (await runInProcess(args, { home, terminal: { width: 1_000 } })).stdout;
+    onTestFinished(async () => void (await corral('down', '--all')));
+    await corral('up', '--runtime=process', '--central=1', '--workers=1');
+    await corral('wait', 'ready');
+    const status: unknown = JSON.parse(await corral('status', '-o', 'json'));
 
-  const lines = [
-    ...(await listCommands(corral, [])),
-    ...Object.entries(entryFiles).map(([name, file]) => `import ${name}: ${listExports(file)}`),
-    ...[...new Set(listFields(status, 'status'))].filter((line) => !unstablePattern.test(line)).sort(),
-  ];
+    const lines = [
+      ...(await listCommands(corral, [])),
+      ...Object.entries(entryFiles).map(([name, file]) => `import ${name}: ${listExports(file)}`),
+      ...[...new Set(listFields(status, 'status'))]
+        .filter((line) => !unstablePattern.test(line))
+        .sort(),
+    ];
 
-  const text = `${lines.join('\n')}\n`;
-  if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(snapshotPath, text);
-  expect(text).toBe(readFileSync(snapshotPath, 'utf8'));
-});
+    const text = `${lines.join('\n')}\n`;
+    if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(snapshotPath, text);
+    expect(text).toBe(readFileSync(snapshotPath, 'utf8'));
+  },
+);
 
 /** Returns a line with the flags for the command `path` and for each of its subcommands. */
 async function listCommands(
@@ -40,7 +46,11 @@ async function listCommands(
   path: readonly string[],
 ): Promise<readonly string[]> {
   const help = await corral(...path, '--help');
-  const flags = help.match(/^ {2}-.*?(?= {2}|$)/gm)?.join().match(/(?<![\w-])--?[a-z][\w-]*/g) ?? [];
+  const flags =
+    help
+      .match(/^ {2}-.*?(?= {2}|$)/gm)
+      ?.join()
+      .match(/(?<![\w-])--?[a-z][\w-]*/g) ?? [];
   const sections = help.match(/^Commands\b.*:\n( .*\n)*/gm)?.join('') ?? '';
   const lines = [`${['corral', ...path].join(' ')}: ${flags.sort().join(' ')}`];
   for (const name of sections.match(/(?<=^ {2})[a-z][\w-]*/gm)?.sort() ?? [])

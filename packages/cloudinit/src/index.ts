@@ -39,4 +39,4 @@ export { explainPlan, explainPlanWithContent } from './explain/explain-plan.js';
 export type { ExplainedFile, ExplainedStep } from './explain/explain-plan.js';
 export { comparePlans } from './explain/compare-plans.js';
 export type { PlanChange } from './explain/compare-plans.js';
-export { redactSecrets } from './explain/secrets.js';
+export { addPlanSecrets, redactSecrets } from './explain/secrets.js';

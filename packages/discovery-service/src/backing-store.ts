@@ -5,8 +5,7 @@ import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { HttpTransport, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
-import { errorMessage, unbracketHost } from '@corral/kit';
-import { createHttpsAgent } from '@corral/kit/internal';
+import { createHttpsAgent, errorMessage, unbracketHost } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { DiscoveryServiceError } from './errors.js';
 

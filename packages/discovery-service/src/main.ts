@@ -1,14 +1,14 @@
 // The discovery-service process.
 import {
-  errorMessage,
   connectToOwner,
+  errorMessage,
   jsonLogger,
-  streamLogWriter,
   randomPrng,
+  stackSuffix,
+  streamLogWriter,
   systemClock,
   trustedCertificates,
 } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
 import { readServiceConfig, helpText } from './config.js';
 import type { ServiceConfig } from './config.js';
 import { startDiscoveryService } from './server.js';

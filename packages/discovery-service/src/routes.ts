@@ -2,8 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { noSchemaController } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { errorFields, noSchemaController } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { BackingStore } from './backing-store.js';
 import type { ServiceOptions } from './config.js';

@@ -16,11 +16,13 @@ export { tryOrUndefined } from './errors/try-or-undefined.js';
 // text
 export { TextEncodingError, decodeText } from './text/decode-text.js';
 export {
-  pluralize,
   escapeControls,
   formatHelpColumns,
+  formatSeconds,
+  pluralize,
   quoteUnitFileWord,
   shellQuote,
+  truncateAtWord,
   withoutPassword,
 } from './text/format.js';
 export {
@@ -38,13 +40,14 @@ export type { Duration } from './text/duration.js';
 // time, randomness and logging, which tests replace with fakes
 export {
   everyUsingTimer,
+  runAfterIo,
   setPauseAwareTimer,
   sleepUsingTimer,
   systemClock,
   uptimeMs,
 } from './seams/clock.js';
 export type { Clock, Timer } from './seams/clock.js';
-export { randomPrng, seededPrng } from './seams/prng.js';
+export { choose, randomPrng, seededPrng } from './seams/prng.js';
 export type { Prng } from './seams/prng.js';
 export { fileLogWriter, streamLogWriter } from './seams/log-output.js';
 export { jsonLogger, pathForLog, silentLogger } from './seams/log.js';
@@ -93,6 +96,7 @@ export {
   signalProcesses,
 } from './processes/process-table.js';
 export type {
+  ConnectionSnapshot,
   DaemonLock,
   ProcessEntry,
   ProcessIdentity,
@@ -114,9 +118,8 @@ export {
   readEphemeralPorts,
   snapshotConnections,
 } from './sockets/socket-table.js';
-export type { ConnectionSnapshot } from './system/operating-system.js';
-export { daemonLock, shortenSocketPath } from './sockets/unix-sockets.js';
-export { createPrivateSocketPath } from './system/private-directory.js';
+export { daemonLock, mayBeListening, shortenSocketPath } from './sockets/unix-sockets.js';
+export { createPrivateSocketPath, ensurePrivateDirectory } from './system/private-directory.js';
 export { isOpenElsewhere } from './system/lsof.js';
 export { canonicalPath } from './system/canonical-path.js';
 export { RunProcesses, terminationGraceMs } from './processes/run-processes.js';
@@ -157,13 +160,19 @@ export {
 } from './net/hosts.js';
 export { findWildcardConflict } from './net/wildcard-conflict.js';
 export { blockPortsMax, reservePortBlock } from './net/port-block.js';
-export { Listener, localhostAddresses } from './net/listener.js';
+export {
+  Listener,
+  isAddressInUse,
+  isAddressMissing,
+  localhostAddresses,
+  retryWhileAddressInUse,
+} from './net/listener.js';
 export type { ListenAddress } from './net/listener.js';
 export { resetConnection } from './net/reset.js';
 export { checkHostAndOrigin } from './net/origin-check.js';
 export type { OriginHeaders } from './net/origin-check.js';
 export { ConnectionTracker, reservedDescriptors } from './net/connection-tracker.js';
-export { memberProbePath, parseMemberProbe } from './net/member-probe.js';
+export { closeOnChangeHeader, memberProbePath, parseMemberProbe } from './net/member-probe.js';
 export type { MemberProbe } from './net/member-probe.js';
 export { createMemoryConnection } from './net/memory-connection.js';
 export { ProtocolDetector } from './net/protocol-detector.js';
@@ -222,4 +231,68 @@ export {
   programNamesIn,
 } from './programs/builtin-programs.js';
 export type { BuiltinProgram, ReloadStrategy } from './programs/builtin-programs.js';
-export { packageNames } from './programs/workspace-packages.js';
+export {
+  findPackageDir,
+  findPackages,
+  findPackagesWithDependencies,
+  packageNames,
+} from './programs/workspace-packages.js';
+export { UsageError } from './errors/usage-error.js';
+export { advise, attachSuggestions } from './errors/suggestions.js';
+export type { BootCommand, RejectedOption, Suggestion } from './errors/suggestions.js';
+export { notObserved, observed } from './errors/observation.js';
+export type { MissingObservation, Observation } from './errors/observation.js';
+export { KeyedSerialQueue, SerialQueue } from './work/serial-queue.js';
+export { WaitInterruptedError, processWaits } from './work/wait-tracker.js';
+export type { Stall, Wait } from './work/wait-tracker.js';
+export { normalizeSpawnError } from './machine/spawn-error.js';
+export { withUserPath } from './machine/user-path.js';
+export { excerptLine, shortenMessage } from './text/excerpts.js';
+export { isSecretName } from './secrets/names.js';
+export { Redactor, redactedText } from './secrets/redactor.js';
+export { readChoice, readInteger, readPorts } from './text/option-values.js';
+export { checkRemovable, listMountsWithin, removeTree } from './files/remove-tree.js';
+export { claimDir } from './files/claim-dir.js';
+export type { DirClaim } from './files/claim-dir.js';
+export { makeDirs } from './files/make-dirs.js';
+export { parseMountTable, readMountTable } from './files/mount-table.js';
+export type { MountEntry } from './files/mount-table.js';
+export { RotatedLog, formatDropNotice, rotateLog, toLogFiles } from './files/rotated-log.js';
+export {
+  estimateLineTimes,
+  findWriteTime,
+  readWriteTimes,
+  recordUnknownWriteTime,
+  recordWriteTime,
+  sliceWriteTimes,
+} from './files/log-times.js';
+export type { WriteTime } from './files/log-times.js';
+export {
+  hasFreeDescriptors,
+  isOutOfDescriptors,
+  requireSpawned,
+  tryUnlessExhausted,
+} from './machine/descriptors.js';
+export {
+  EtcdProblemTracker,
+  etcdProblemPrefix,
+  isProblemStatus,
+  sharedNetworkReason,
+  startEtcdProbe,
+} from './machine/service-status.js';
+export type { ProblemListener } from './machine/service-status.js';
+export {
+  createNodeDialMap,
+  findOutsideAddresses,
+  keepOutsideEtcdOption,
+  readLocalEtcd,
+  redirectEndpoints,
+  replaceOutsideUrls,
+  toHostEntry,
+  toLocalEtcdVariables,
+} from './net/local-etcd.js';
+export type { LocalEtcd, Redirection } from './net/local-etcd.js';
+export { fetchDirectly } from './net/direct-fetch.js';
+export type { DirectFetchOptions } from './net/direct-fetch.js';
+export { connectTls, createHttpsAgent } from './net/tls-connect.js';
+export { errorFields, stackSuffix } from './errors/stacks.js';

@@ -4,8 +4,7 @@
 // proxy's work. Every other request gets its own connection.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { errorMessage, serverIdentityOptions, unbracketHost } from '@corral/kit';
-import { connectTls } from '@corral/kit/internal';
+import { connectTls, errorMessage, serverIdentityOptions, unbracketHost } from '@corral/kit';
 import type { Clock, DialOptions, Timer } from '@corral/kit';
 import { ResponseParser } from './response-parser.js';
 import type { ResponseChunk } from './response-parser.js';

@@ -4,7 +4,7 @@
 import type { Clock, DialOptions, Logger, Timer } from '@corral/kit';
 import { HttpTransport, isUnknownPath, explainMissingV2 } from '@corral/etcd-client';
 import type { RemoteCluster } from '@corral/etcd-client';
-import { errorFields } from '@corral/kit/internal';
+import { errorFields } from '@corral/kit';
 import type { EndpointBalancer } from './endpoints.js';
 import { fetchMembers, fetchTimeoutMs } from './fetch-members.js';
 import {

@@ -6,8 +6,7 @@
 //
 // A member with a bad disk asks to be avoided. It closes the probe's connection when that starts or
 // ends, so an "avoided" result stays valid in the same way.
-import { memberProbePath, parseMemberProbe } from '@corral/kit';
-import { closeOnChangeHeader } from '@corral/kit/internal';
+import { closeOnChangeHeader, memberProbePath, parseMemberProbe } from '@corral/kit';
 import { ConnectionPool } from './connection-pool.js';
 import type {
   ResponseListener,

@@ -8,16 +8,16 @@ import { networkInterfaces } from 'node:os';
 import {
   ConnectionTracker,
   ProtocolDetector,
-  isWebSocketRequest,
   bracketHost,
-  passToNodeServer,
-  interceptConnections,
-  listenBacklog,
-  systemErrorCode,
+  errorFields,
   hijackConnection,
+  interceptConnections,
+  isWebSocketRequest,
+  listenBacklog,
+  passToNodeServer,
+  systemErrorCode,
   unbracketHost,
 } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
 import type { Clock, DialOptions, Logger, Prng, TlsFiles } from '@corral/kit';
 import { parseListenAddress, readBody } from '@corral/server-kit';
 import { NodeClient, FastPathClient } from './client.js';

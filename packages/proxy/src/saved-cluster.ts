@@ -2,8 +2,7 @@
 // ignores, identifies the cluster that those peers belonged to.
 import { closeSync, existsSync, fsyncSync, openSync, renameSync, writeSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { CodedError, decodeText, errorMessage, readLimitedSync } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
+import { CodedError, decodeText, errorMessage, makeDirs, readLimitedSync } from '@corral/kit';
 
 const fileBytesMax = 1024 * 1024;
 

@@ -1,8 +1,7 @@
 // Lets a story control the first boot of a cluster. Each node stops at a gate among the units of its
 // cloud-config, until the story opens it.
-import { Cluster } from '@corral/cluster';
+import { Cluster, saveTestLogs } from '@corral/cluster';
 import type { ClusterSpec } from '@corral/cluster';
-import { saveTestLogs } from '@corral/cluster/internal';
 import { failoverTest, testHome } from 'corral/vitest';
 import { randomBytes } from 'node:crypto';
 import { pollNodes } from '../../../support/helpers.js';

@@ -1,6 +1,6 @@
 // Boots fleet clusters for the stories, and runs units that record their own starts and stops.
 import { isDeepStrictEqual } from 'node:util';
-import { withNodeImage } from '@corral/cluster/internal/testing';
+import { withNodeImage } from '@corral/cluster/testing';
 import { errorMessage, poll, systemClock } from '@corral/kit';
 import { expect, failoverTest } from 'corral/vitest';
 import type { Cluster } from 'corral/vitest';

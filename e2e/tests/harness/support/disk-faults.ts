@@ -1,7 +1,7 @@
 // The tests that disks.test.ts and disks.nightly.test.ts run with different parameters.
 import { spawnSync } from 'node:child_process';
 import { Cluster } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { describe, expect, it } from 'vitest';
 import { DefaultCluster } from '../../../support/default-cluster.js';
 import { canBoot } from '../../../support/each-runtime.js';

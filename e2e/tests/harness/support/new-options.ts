@@ -2,11 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { Cluster } from '@corral/cluster';
+import { Cluster, buildPrograms } from '@corral/cluster';
 import type { ClusterSpec, RuntimeKind } from '@corral/cluster';
 import { buildComponent, findComponent } from '@corral/cluster/dev';
-import { buildPrograms } from '@corral/cluster/internal';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { test, testHome } from 'corral/vitest';
 import { describe, expect } from 'vitest';
 import { Debugger } from '../../../support/debugger.js';

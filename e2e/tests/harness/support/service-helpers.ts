@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Cluster } from '@corral/cluster';
 import type { RuntimeKind } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { testHome } from 'corral/vitest';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { canBoot } from '../../../support/each-runtime.js';

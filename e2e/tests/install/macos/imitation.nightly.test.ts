@@ -1,6 +1,6 @@
 // Checks that the imitation has the restrictions of macOS. Without them, the other tests in this
 // directory would pass for code that only works on Linux.
-import { withNodeImage } from '@corral/cluster/internal/testing';
+import { withNodeImage } from '@corral/cluster/testing';
 import { nodeImageReference } from '@corral/images';
 import { shellQuote } from '@corral/kit';
 import { describe, expect, it } from 'vitest';

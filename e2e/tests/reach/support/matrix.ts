@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Cluster, FaultRecord } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { sharedTest } from 'corral/vitest';
 import { describe, expect, onTestFinished } from 'vitest';

@@ -2,10 +2,9 @@
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterStatus, RuntimeKind } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { findTool } from '@corral/kit';
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
-import { createTestAuthority } from '@corral/kit/testing';
+import { allowsUserNamespaces, createTestAuthority } from '@corral/kit/testing';
 import { describe, expect, it, vi } from 'vitest';
 import type { TestContext } from 'vitest';
 import { DefaultCluster } from '../../../support/default-cluster.js';

@@ -1,7 +1,7 @@
 // Implements `corral exec`, `shell` and `ssh`, which run a program on a node. The program uses
 // Corral's terminal, and its exit code is passed through.
 import type { Cluster, NodeAccess } from '@corral/cluster';
-import { withNoProxy } from '@corral/cluster/internal';
+import { withNoProxy } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import type { CommonOptions } from '../options/output-format.js';

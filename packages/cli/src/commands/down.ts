@@ -1,7 +1,12 @@
 // Implements `corral down`, `stop` and `gc`, the commands that stop processes and remove data.
-import { Cluster, collectGarbage, recoverClusters } from '@corral/cluster';
+import {
+  Cluster,
+  collectGarbage,
+  findProject,
+  readProjectName,
+  recoverClusters,
+} from '@corral/cluster';
 import type { ClusterPlan, Garbage } from '@corral/cluster';
-import { findProject, readProjectName } from '@corral/cluster/internal';
 import { ClusterError, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';
@@ -209,7 +214,7 @@ export async function runGc(
 
 /** Returns the size of the removed layers. */
 async function removeStaleLayers(dryRun: boolean, context: Context): Promise<number> {
-  const { findEngine, removeSharedLayers } = await import('@corral/cluster/internal/layers');
+  const { findEngine, removeSharedLayers } = await import('@corral/cluster/layers');
   const { environment, signal } = context;
   const { engine } = await findEngine(environment);
   if (engine === undefined) return 0;

@@ -1,42 +1,41 @@
 // Implements `corral fault`, which injects, heals and lists faults. The commands are defined in
 // definitions/fault.ts.
 import {
+  expandWorkers,
   formatAge,
   listMemberLinks,
   nameFlag,
+  requireRelayedLinks,
   votersOf,
   withExternalVoters,
-  requireRelayedLinks,
 } from '@corral/cluster';
-import { expandWorkers } from '@corral/cluster/internal';
-import { isCentral } from '@corral/cluster/internal/status';
+import { isCentral } from '@corral/cluster/status';
 import type { Cluster, ClusterStatus, FaultOptions, NodeStatus } from '@corral/cluster';
 import { escapeControls, systemClock } from '@corral/kit';
 import type { Hint, Remedy } from '@corral/kit';
 import { parseFault } from '@corral/check';
 import {
   clientEndpoint,
+  describeDataReport,
+  formatNodeTarget,
   getAffectedNodes,
+  getParameterValues,
   linkFaults,
   linksBetween,
-  nodeFaults,
-} from '@corral/check/faults';
-import {
-  describeDataReport,
+  listClientPeers,
   listWarnings,
   needsMachineControl,
-  getParameterValues,
-  listClientPeers,
-  formatNodeTarget,
-} from '@corral/check/internal/faults';
+  nodeFaults,
+} from '@corral/check/faults';
 import type {
+  DirectedLink,
   Fault,
+  FaultReach,
   FaultRecord,
   LinkFaultKind,
-  DirectedLink,
   NodeFaultKind,
+  ParameterValues,
 } from '@corral/check/faults';
-import type { FaultReach, ParameterValues } from '@corral/check/internal/faults';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { UsageError } from '../render/error.js';

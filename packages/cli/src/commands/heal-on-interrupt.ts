@@ -1,9 +1,8 @@
 // Heals the fault of a command that is interrupted, and leaves all other faults as they were.
 import { nameFlag } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { getAffectedNodes } from '@corral/check/faults';
+import { describeDataReport, getAffectedNodes, takesDown } from '@corral/check/faults';
 import type { FaultRecord } from '@corral/check/faults';
-import { describeDataReport, takesDown } from '@corral/check/internal/faults';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';

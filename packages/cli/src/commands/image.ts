@@ -17,8 +17,8 @@ import type {
   RemovedImage,
   StoredImage,
 } from '@corral/cluster/images';
-import { listSharedLayers, removeSharedLayers } from '@corral/cluster/internal/layers';
-import type { SharedImage, SharedLayers } from '@corral/cluster/internal/layers';
+import { listSharedLayers, removeSharedLayers } from '@corral/cluster/layers';
+import type { SharedImage, SharedLayers } from '@corral/cluster/layers';
 import { formatAge } from '@corral/cluster';
 import { ClusterError, errorMessage, openInput, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';

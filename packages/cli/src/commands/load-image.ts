@@ -1,5 +1,5 @@
 // Implements `corral node load-image`, which copies images from the host's Docker into running nodes.
-import { loadImages } from '@corral/cluster/internal';
+import { loadImages } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';
 import { createProgress } from '../options/options.js';

@@ -1,8 +1,15 @@
 // Implements `corral node`, which lists, inspects, adds, removes, starts and stops nodes.
 import { shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
-import { explainMissing, nameFlag, reportDisks, urlsForClients } from '@corral/cluster';
-import { currentRole, isCentral, reportProblems } from '@corral/cluster/internal';
+import {
+  currentRole,
+  explainMissing,
+  isCentral,
+  nameFlag,
+  reportDisks,
+  reportProblems,
+  urlsForClients,
+} from '@corral/cluster';
 import type { Cluster, NodePlan, NodeStatus } from '@corral/cluster';
 import type { Context } from '../context/context.js';
 import { printOut } from '../context/context.js';

@@ -1,13 +1,15 @@
 // Implements `corral status` and `corral ls`.
-import { Cluster, formatAge, recoverClusters } from '@corral/cluster';
-import type { ClusterStatus } from '@corral/cluster';
 import {
-  listOutdatedCode,
-  daemonLiveness,
+  Cluster,
   UnresponsiveDaemonError,
   briefSilenceMsMax,
+  daemonLiveness,
+  formatAge,
+  listOutdatedCode,
+  recoverClusters,
   waitForDaemonResponse,
-} from '@corral/cluster/internal';
+} from '@corral/cluster';
+import type { ClusterStatus } from '@corral/cluster';
 import { errorMessage, escapeControls, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
 import type { Context } from '../context/context.js';

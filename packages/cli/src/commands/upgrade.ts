@@ -2,9 +2,8 @@
 // `--plan` only shows what it would do.
 import { nameFlag } from '@corral/cluster';
 import type { Cluster, PlannedNode, UpgradePlan, UpgradeReport } from '@corral/cluster';
-import { shellQuote } from '@corral/kit';
+import { formatSeconds, shellQuote } from '@corral/kit';
 import type { Hint } from '@corral/kit';
-import { formatSeconds } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { printObject } from '../render/objects.js';

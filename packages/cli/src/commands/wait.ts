@@ -1,16 +1,18 @@
 // Implements `corral wait`, which waits for a condition and describes the cluster's state if it
 // times out.
 import {
+  UnitProbe,
   canUseQuickFailover,
+  describeProblems,
   describeWriteProblems,
   explainMissing,
   hasConnectedLeader,
   hasKey,
+  isCentral,
   nameFlag,
 } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { isInState, unitStates, describeUnitLocation, withUnitType } from '@corral/cluster/fleet';
-import { UnitProbe, isCentral, describeProblems } from '@corral/cluster/internal';
 import { ClusterError, errorMessage, poll, systemClock } from '@corral/kit';
 import { suggestQuickFailover } from '@corral/check';
 import type { Context } from '../context/context.js';

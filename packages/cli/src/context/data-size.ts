@@ -1,9 +1,8 @@
 // Measures all the data that the removal of a cluster or a node deletes.
 import type { Cluster, NodeStatus } from '@corral/cluster';
-import { measureRuntimeData } from '@corral/cluster/internal';
-import { errorMessage } from '@corral/kit';
-import { notObserved, observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
+import { measureRuntimeData } from '@corral/cluster';
+import { errorMessage, notObserved, observed } from '@corral/kit';
+import type { Observation } from '@corral/kit';
 import type { Context } from './context.js';
 import { diskUsage } from './disk-usage.js';
 

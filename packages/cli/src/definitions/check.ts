@@ -1,5 +1,5 @@
 // Defines `corral check`. The implementation is in commands/check/.
-import { allCheckFaultKinds } from '@corral/check/internal/faults';
+import { allCheckFaultKinds } from '@corral/check/faults';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { CheckFlags } from '../commands/check/target.js';

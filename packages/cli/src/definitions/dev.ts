@@ -1,5 +1,5 @@
 // Defines `corral dev`. The implementation is in commands/dev/.
-import { componentLabels } from '@corral/kit/own-programs';
+import { componentLabels } from '@corral/kit/builtin-programs';
 import type { Command } from 'commander';
 import type { DevFlags } from '../commands/dev/options.js';
 import type { Context } from '../context/context.js';

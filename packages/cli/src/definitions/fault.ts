@@ -1,12 +1,12 @@
 // Defines `corral fault`. The implementation is in commands/fault.ts.
 import {
+  clusterFaults,
   linkFaultKinds,
   linkFaults,
+  listParameters,
   nodeFaultKinds,
   nodeFaults,
-  clusterFaults,
 } from '@corral/check/faults';
-import { listParameters } from '@corral/check/internal/faults';
 import type { LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
 import { Option } from 'commander';
 import type { Command } from 'commander';

@@ -1,5 +1,5 @@
 // Defines `corral image build`, `load`, `ls` and `rm`. The implementation is in commands/image.ts.
-import { componentImages } from '@corral/kit/own-programs';
+import { componentImages } from '@corral/kit/builtin-programs';
 import type { Command } from 'commander';
 import type { BuildFlags, ListFlags, RemoveFlags } from '../commands/image.js';
 import type { CommonOptions } from '../options/output-format.js';

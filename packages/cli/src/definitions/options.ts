@@ -3,8 +3,8 @@
 // the table of options.
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { optionList } from '@corral/cluster/internal/options';
-import type { BootCommandName } from '@corral/cluster/internal/options';
+import { optionList } from '@corral/cluster/options';
+import type { BootCommandName } from '@corral/cluster/options';
 import { listFormats, resultFormats } from '../options/output-format.js';
 
 export const nodeHelp = 'a node name (n1, w2) or a role (leader, follower, worker, any)';

@@ -1,18 +1,13 @@
 // Reads the `--cloud-config` options. In TARGET=FILE, the target is a role or a single node.
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import {
-  isCloudConfigTarget,
-  readCloudConfig,
-  slotOf,
-  targetRole,
-} from '@corral/cluster/internal/forecast';
+import { isCloudConfigTarget, readCloudConfig, slotOf, targetRole } from '@corral/cluster/dry-run';
 import type {
   CloudConfigFile,
   CloudConfigTarget,
   ClusterSpec,
   NodePlan,
-} from '@corral/cluster/internal/forecast';
+} from '@corral/cluster/dry-run';
 import { shellQuote } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { UsageError } from '../render/error.js';

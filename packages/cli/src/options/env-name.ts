@@ -1,7 +1,6 @@
 // Recognizes a CORRAL_NAME that `corral env` exported. That name stays in the shell when the user
 // changes to another project, so it does not prove that the user means that cluster.
-import { Cluster } from '@corral/cluster';
-import { findProject } from '@corral/cluster/internal';
+import { Cluster, findProject } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../context/context.js';

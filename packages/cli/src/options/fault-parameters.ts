@@ -1,12 +1,11 @@
 // Reads the options that set a fault's parameters, such as `--delay` or `--loss`.
-import {
-  getDescriptor,
-  isTextType,
-  listParameters,
-  parameterTypes,
-} from '@corral/check/internal/faults';
-import type { FaultParameter, ParameterValues } from '@corral/check/internal/faults';
-import type { LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
+import { getDescriptor, isTextType, listParameters, parameterTypes } from '@corral/check/faults';
+import type {
+  FaultParameter,
+  LinkFaultKind,
+  NodeFaultKind,
+  ParameterValues,
+} from '@corral/check/faults';
 import { UsageError } from '../render/error.js';
 
 /**

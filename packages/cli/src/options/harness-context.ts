@@ -1,5 +1,5 @@
 // Connects the harness of `corral run` and `corral try` to the command line and the terminal.
-import type { HarnessContext } from '@corral/test-environment/internal';
+import type { HarnessContext } from '@corral/test-environment';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';
 import { reportError } from '../render/error.js';

@@ -7,7 +7,7 @@ import type { ProgressOptions } from '../render/progress.js';
 import { UsageError } from '../render/error.js';
 import type { CommonOptions } from './output-format.js';
 
-export { readChoice, readInteger } from '@corral/kit/internal';
+export { readChoice, readInteger } from '@corral/kit';
 
 /** Splits arguments into node names. Accepts both `n1 n2` and `n1,n2`. */
 export function splitNodeList(args: readonly string[]): readonly string[] {

@@ -1,10 +1,8 @@
 // The rules for selecting a cluster inside a project. A project is a directory that has a corral.yaml or a
 // Compose file, together with its subdirectories.
 import { basename, dirname, relative } from 'node:path';
-import { Cluster } from '@corral/cluster';
-import type { ClusterPlan } from '@corral/cluster';
-import { findProject, isWithin, readProjectName, relateToFile } from '@corral/cluster/internal';
-import type { Project } from '@corral/cluster/internal';
+import { Cluster, findProject, isWithin, readProjectName, relateToFile } from '@corral/cluster';
+import type { ClusterPlan, Project } from '@corral/cluster';
 import {
   ClusterError,
   canonicalPath,

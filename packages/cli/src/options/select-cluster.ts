@@ -1,7 +1,6 @@
 // Selects the cluster that a command applies to.
-import { Cluster, recoverClusters } from '@corral/cluster';
-import { findProject } from '@corral/cluster/internal';
-import type { Project } from '@corral/cluster/internal';
+import { Cluster, findProject, recoverClusters } from '@corral/cluster';
+import type { Project } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { printErr } from '../context/context.js';

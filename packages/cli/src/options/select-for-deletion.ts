@@ -1,6 +1,6 @@
 // The one rule by which every command that deletes data chooses its cluster. docs/reference/cli.md states it.
 import type { Cluster } from '@corral/cluster';
-import { findProject } from '@corral/cluster/internal';
+import { findProject } from '@corral/cluster';
 import { ClusterError, escapeControls, tryOrUndefined } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../context/context.js';

@@ -1,7 +1,6 @@
 // Applies `--timeout` to a whole command. On timeout the work is aborted, and the error names the
 // slow node and includes the end of its log. Ctrl-C also aborts the work.
-import { reportDisks, storeUnit } from '@corral/cluster';
-import { isCentral, UnresponsiveDaemonError } from '@corral/cluster/internal';
+import { UnresponsiveDaemonError, isCentral, reportDisks, storeUnit } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';

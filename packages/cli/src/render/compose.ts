@@ -1,7 +1,12 @@
 // Renders a cluster from a Compose file by its services, without the etcd node that Corral adds.
-import type { ClusterSpec, ClusterStatus, NodeStatus } from '@corral/cluster';
-import type { ComposeContainer, UpChanges } from '@corral/cluster/internal';
-import { formatNodeList, formatUserUnitState } from '@corral/cluster/internal/status';
+import type {
+  ClusterSpec,
+  ClusterStatus,
+  ComposeContainer,
+  NodeStatus,
+  UpChanges,
+} from '@corral/cluster';
+import { formatNodeList, formatUserUnitState } from '@corral/cluster/status';
 import { escapeControls } from '@corral/kit';
 import { pluralize } from './table.js';
 

@@ -1,5 +1,5 @@
 // Renders the size of the data that a command deletes.
-import type { Observation } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit';
 import { formatBytes } from './table.js';
 
 /** Returns a text such as "1.5 MiB of data". */

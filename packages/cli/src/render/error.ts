@@ -1,12 +1,19 @@
 // Prints an error as text (ID, message and remedies), JSON or YAML, and maps it to an exit code.
-import { ClusterError, CodedError, errorMessage, exitCodes, shellQuote } from '@corral/kit';
+import {
+  ClusterError,
+  CodedError,
+  errorMessage,
+  excerptLine,
+  exitCodes,
+  shellQuote,
+  shortenMessage,
+} from '@corral/kit';
 import type { Hint } from '@corral/kit';
-import { excerptLine, shortenMessage } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';
 import { createColors, withNpxPrefix, escapeForTerminal, printErr } from '../context/context.js';
 import { printObject } from './objects.js';
 
-export { UsageError } from '@corral/kit/internal';
+export { UsageError } from '@corral/kit';
 
 export type ErrorStyle = {
   readonly format?: string | undefined;

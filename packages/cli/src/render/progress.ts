@@ -4,7 +4,7 @@
 // hung.
 import type { Progress } from '@corral/cluster';
 import type { Clock, Timer } from '@corral/kit';
-import { formatSeconds } from '@corral/kit/internal';
+import { formatSeconds } from '@corral/kit';
 import type { Context } from '../context/context.js';
 import { createColors, controlCode, printErr } from '../context/context.js';
 import { truncate } from './table.js';

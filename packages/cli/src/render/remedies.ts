@@ -1,12 +1,11 @@
 // Rewrites the commands that an error suggests, so that they match the user's `corral run` or `corral try`
 // command line. The packages that throw these errors cannot do that: the cluster package suggests
 // `corral up`, and the fault search does not know the user's flags.
-import { omitEqualOptions, optionList } from '@corral/cluster/internal/options';
+import { omitEqualOptions, optionList } from '@corral/cluster/options';
 import { ClusterError, shellQuote, uncheckedRemedy } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
-import type { RejectedOption, Suggestion } from '@corral/kit/internal';
-import { formatBootFlags } from '@corral/test-environment/internal';
-import type { BootFlags } from '@corral/test-environment/internal';
+import type { RejectedOption, Remedy, Suggestion } from '@corral/kit';
+import { formatBootFlags } from '@corral/test-environment';
+import type { BootFlags } from '@corral/test-environment';
 
 export type CommandLine = {
   readonly name: 'run' | 'try';

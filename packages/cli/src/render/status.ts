@@ -2,18 +2,20 @@
 // active faults with the commands that fix them.
 import type { Hint, Remedy } from '@corral/kit';
 import {
-  formatAge,
+  addNodesCommand,
   alarmAdvice,
   clearAlarmCommands,
   describeVerdict,
   explainAbsent,
   explainMissing,
-  nameFlag,
+  formatAge,
+  hasProblem,
+  isCentral,
   listSlowNodes,
+  nameFlag,
   reportDisks,
   urlsForClients,
 } from '@corral/cluster';
-import { hasProblem, isCentral, addNodesCommand } from '@corral/cluster/internal';
 import {
   foldUserUnits,
   formatNodeList,
@@ -24,7 +26,7 @@ import {
   labelInstances,
   summarizeUserUnits,
   unfoldedRowsMax,
-} from '@corral/cluster/internal/status';
+} from '@corral/cluster/status';
 import type {
   ClusterStatus,
   FaultRecord,
@@ -33,8 +35,7 @@ import type {
   QuorumView,
   FleetUnit,
 } from '@corral/cluster';
-import { getClusterFaultTexts } from '@corral/check/faults';
-import { listAmounts } from '@corral/check/internal/faults';
+import { getClusterFaultTexts, listAmounts } from '@corral/check/faults';
 import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
 import { isComposeCluster, listServiceRows, summarizeServices } from './compose.js';

@@ -1,8 +1,7 @@
 // Lists the problems of stack services, failed and skipped units, and cloud-config warnings, each
 // with its reason. A problem that several nodes share is listed once.
-import { storeUnit } from '@corral/cluster';
-import { reportProblems } from '@corral/cluster/internal';
-import { formatNodeList } from '@corral/cluster/internal/status';
+import { reportProblems, storeUnit } from '@corral/cluster';
+import { formatNodeList } from '@corral/cluster/status';
 import type { ClusterStatus } from '@corral/cluster';
 
 type Unit = ClusterStatus['nodes'][number]['units'][number];

@@ -1,13 +1,10 @@
 // Renders the verdict of `corral check`: PASS, FAIL or UNDECIDED with a reason, followed by the
 // statistics. Without `--verbose`, a FAIL leaves out what does not help to understand the failure.
 import { dirname, join } from 'node:path';
-import { formatFaultTable, parseFaultTable, tooShortReason } from '@corral/check/internal/check';
-import { escapeControls, exitCodes, shellQuote } from '@corral/kit';
-import { formatSeconds } from '@corral/kit/internal';
-import { explainFailure } from '@corral/cluster/check';
-import type { CheckResult } from '@corral/cluster/check';
-import { getCheckStatuses } from '@corral/cluster/internal/check';
-import type { CheckStatus } from '@corral/cluster/internal/check';
+import { formatFaultTable, parseFaultTable, tooShortReason } from '@corral/check/check';
+import { escapeControls, exitCodes, formatSeconds, shellQuote } from '@corral/kit';
+import { explainFailure, getCheckStatuses } from '@corral/cluster/check';
+import type { CheckResult, CheckStatus } from '@corral/cluster/check';
 import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
 import { describeLostWrites } from './lost-writes.js';

@@ -3,7 +3,7 @@ import { isSettled, nameFlag } from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import type { FaultReach, DataReport } from '@corral/check/internal/faults';
+import type { FaultReach, DataReport } from '@corral/check/faults';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
 import { isComposeCluster } from '../render/compose.js';

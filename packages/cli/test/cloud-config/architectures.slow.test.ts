@@ -2,7 +2,7 @@
 // that they match the presets, and examples/production boots the `production` architecture.
 import { join } from 'node:path';
 import type { ClusterStatus } from '@corral/cluster';
-import { hasDocker, withNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, withNodeImage } from '@corral/cluster/testing';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';

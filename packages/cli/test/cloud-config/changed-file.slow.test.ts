@@ -2,7 +2,7 @@
 // the boot.
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { afterAll, expect, it } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';

@@ -2,7 +2,7 @@
 // and that the suggested remedy works in that state.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { afterAll, expect, it, vi } from 'vitest';
 import { runAsSubprocess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';

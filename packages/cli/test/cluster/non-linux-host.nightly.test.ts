@@ -1,5 +1,5 @@
 // Tests container nodes on a simulated non-Linux host, which has no /proc and no ldd.
-import { findContainerSkipReason, useNodeImage } from '@corral/cluster/internal/testing';
+import { findContainerSkipReason, useNodeImage } from '@corral/cluster/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { runAsSubprocess, launcher, createTempHome } from '../run-cli.js';

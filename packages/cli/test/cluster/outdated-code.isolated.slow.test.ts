@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 
-vi.mock(import('@corral/cluster/internal'), async (importOriginal) => ({
+vi.mock(import('@corral/cluster'), async (importOriginal) => ({
   ...(await importOriginal()),
   isBuildCurrent: () => false,
   listOutdatedCode: () =>

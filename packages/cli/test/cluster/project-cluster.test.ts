@@ -9,8 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { Cluster } from '@corral/cluster';
-import { withProjectIdentity } from '@corral/cluster/internal';
+import { Cluster, withProjectIdentity } from '@corral/cluster';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { selectUpTarget } from '../../src/commands/up/select-file.js';
 import { createContext, createTempHome, runInProcess } from '../run-cli.js';

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runCommandLine } from '../remedies/run-remedy.js';
 import { createTempHome } from '../run-cli.js';

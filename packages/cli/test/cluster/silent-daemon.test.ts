@@ -3,10 +3,8 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { Cluster } from '@corral/cluster';
-import { daemonLiveness } from '@corral/cluster/internal';
-import { daemonLock } from '@corral/kit';
-import { mayBeListening, processWaits } from '@corral/kit/internal';
+import { Cluster, daemonLiveness } from '@corral/cluster';
+import { daemonLock, mayBeListening, processWaits } from '@corral/kit';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 

@@ -1,7 +1,7 @@
 // Tests that `corral stop` keeps etcd's quorum until the units of all nodes have stopped.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasDocker, withNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, withNodeImage } from '@corral/cluster/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
-import { hasDocker, withNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, withNodeImage } from '@corral/cluster/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 

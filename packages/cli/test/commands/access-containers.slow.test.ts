@@ -3,7 +3,7 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { runAsSubprocess, runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';

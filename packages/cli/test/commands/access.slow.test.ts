@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { urlsForClients } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parseCopyOperand } from '../../src/commands/copy.js';
 import { namespaceDenials } from '../namespace-denials.js';

@@ -2,11 +2,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterSpec } from '@corral/cluster';
-import { listUpOptions } from '@corral/cluster/internal';
-import { ClusterError } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
-import { advise } from '@corral/kit/internal';
-import type { BootCommand, Suggestion } from '@corral/kit/internal';
+import { listUpOptions } from '@corral/cluster';
+import { ClusterError, advise } from '@corral/kit';
+import type { BootCommand, Remedy, Suggestion } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { adaptBootRemedies } from '../../src/commands/check/boot-remedies.js';
 import { createTempHome, runInProcess } from '../run-cli.js';

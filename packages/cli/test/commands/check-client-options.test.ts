@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Redactor } from '@corral/kit/internal';
+import { Redactor } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { openClientLog } from '../../src/commands/check/client-log.js';
 import { listIgnoredOptions } from '../../src/commands/check/ignored-options.js';

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { evaluateHistory } from '@corral/cluster/check';
-import { runAfterIo } from '@corral/kit/internal';
+import { runAfterIo } from '@corral/kit';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';

@@ -2,12 +2,12 @@
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import type { ClusterSpec } from '@corral/cluster';
-import { Redactor } from '@corral/kit/internal';
+import { Redactor } from '@corral/kit';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { prepareServiceHost } from '../../src/commands/check/service-cluster.js';
 import { createContext, createTempHome } from '../run-cli.js';
 
-vi.mock('@corral/cluster/internal', async (importOriginal) => ({
+vi.mock('@corral/cluster', async (importOriginal) => ({
   ...(await importOriginal<object>()),
   resolveSpec: () =>
     Promise.resolve({ spec: { runtime: 'docker', central: 1, workers: 0, cloudConfigs: {} } }),

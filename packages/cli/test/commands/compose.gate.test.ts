@@ -5,7 +5,7 @@ import { appendFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { nodeImageReference } from '@corral/cluster/images';
-import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { reportNotTested } from '@corral/kit/testing';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';

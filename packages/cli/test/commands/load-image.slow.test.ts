@@ -4,7 +4,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
-import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { afterAll, describe, expect, it } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 

@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { nodeImageReference } from '@corral/cluster/images';
-import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { afterAll, describe, expect, it } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 

@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Cluster } from '@corral/cluster';
-import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { createTempHome, runAsSubprocess } from '../run-cli.js';
 

@@ -8,7 +8,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { rotateLog } from '@corral/kit/internal';
+import { rotateLog } from '@corral/kit';
 import { expect, it, onTestFinished } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';
 import { writeStoppedCluster } from '../stopped-cluster.js';

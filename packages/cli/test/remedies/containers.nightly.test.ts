@@ -1,5 +1,5 @@
 // The remedy cases that containers.slow.test.ts leaves out.
-import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { afterAll, describe, vi } from 'vitest';
 import { createTempHome } from '../run-cli.js';
 import { defineContainerTests } from './remedy-tests.js';

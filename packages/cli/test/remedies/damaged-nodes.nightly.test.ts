@@ -2,10 +2,9 @@
 // after a manual promotion or a change of a member's unit.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasDocker } from '@corral/cluster/internal/testing';
+import { hasDocker } from '@corral/cluster/testing';
 import { findTool, issueCertificates } from '@corral/kit';
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
-import { reportNotTested } from '@corral/kit/testing';
+import { allowsUserNamespaces, reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, vi } from 'vitest';
 import { boot, describeRecovery, dropIn, wipe, writeDropIn } from './damaged-nodes.js';
 

@@ -1,7 +1,7 @@
 // Damages the nodes of a cluster, checks that commands get past them, and runs the printed remedies.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { describe, expect, it, vi } from 'vitest';
 import { boot, corruptLog, describeRecovery } from './damaged-nodes.js';
 

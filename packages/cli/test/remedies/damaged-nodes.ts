@@ -1,7 +1,7 @@
 // Boots clusters and damages their nodes, for the slow and the nightly tests of damaged nodes.
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
-import { useNodeImage } from '@corral/cluster/internal/testing';
+import { useNodeImage } from '@corral/cluster/testing';
 import { shellQuote } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createTempHome } from '../run-cli.js';

@@ -1,7 +1,7 @@
 // Tests the remedies for a stopped cluster that cannot simply be started.
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasDocker, useNodeImage } from '@corral/cluster/internal/testing';
+import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createTempHome } from '../run-cli.js';
 import { runCommandLine } from './run-remedy.js';

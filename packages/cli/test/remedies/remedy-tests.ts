@@ -1,6 +1,6 @@
 // Turns the remedy cases into tests, and boots the clusters that the cases of a file share.
 import { join } from 'node:path';
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createTempHome } from '../run-cli.js';
 import { bootCommand, containerCases } from './container-cases.js';

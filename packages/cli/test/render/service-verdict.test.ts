@@ -1,6 +1,6 @@
 // Tests the headline and the rows that only a check of a service has.
-import { evaluateProbes } from '@corral/check/internal/check';
-import type { ServiceRun } from '@corral/check/internal/service';
+import { evaluateProbes } from '@corral/check/check';
+import type { ServiceRun } from '@corral/check/service';
 import { evaluateHistory } from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
 import { describe, expect, it } from 'vitest';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
 import { findTool, identifyProcess, isAlive, isRunning } from '@corral/kit';
 import { reportNotTested } from '@corral/kit/testing';
-import { runCommandUnderTest } from '@corral/test-environment/internal';
+import { runCommandUnderTest } from '@corral/test-environment';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createTempHome, launcher, runInProcess, subprocessEnv } from '../run-cli.js';
 

@@ -1,7 +1,6 @@
 // Executes the steps of a plan on a target, in order. Minor problems are only reported. The caller
 // decides whether a failed step aborts the run.
-import { errorMessage } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
+import { errorMessage, stackSuffix } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { UnitError } from '@corral/units';
 import { CloudinitError } from '../read/errors.js';

@@ -10,12 +10,21 @@ import {
   mkdirSync,
   readFileSync,
   readdirSync,
+  renameSync,
+  rmSync,
+  rmdirSync,
   statSync,
+  symlinkSync,
+  writeFileSync,
 } from 'node:fs';
-import { renameSync, rmdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { TooLargeError, errorMessage, readLimitedSync, systemErrorCode } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
+import {
+  TooLargeError,
+  errorMessage,
+  makeDirs,
+  readLimitedSync,
+  systemErrorCode,
+} from '@corral/kit';
 import { enableUnit, isFileName, pathExists, resolveInRoot } from '@corral/units';
 import type { UnitSetup } from '@corral/units';
 import { authorizeKeys, ensureUser, resolveOwnerIds } from './accounts.js';

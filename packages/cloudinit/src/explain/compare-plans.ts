@@ -1,5 +1,5 @@
 // Compares two plans by their effects on a node. Secrets are compared, but hidden in the output.
-import { Redactor, isSecretName, redactedText } from '@corral/kit/internal';
+import { Redactor, isSecretName, redactedText } from '@corral/kit';
 import type { Step } from '../apply/plan.js';
 import { diffLines } from './diff-lines.js';
 import { computeEffects } from './effects.js';

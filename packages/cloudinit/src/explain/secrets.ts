@@ -1,5 +1,5 @@
 // Finds the secrets of a cloud-config, and masks them in what is printed about it.
-import { Redactor } from '@corral/kit/internal';
+import { Redactor } from '@corral/kit';
 import type { Step } from '../apply/plan.js';
 
 /** Masks whatever has the shape of a secret in a line of a configuration. */

@@ -1,6 +1,6 @@
 // Reads the settings of a cloud-config section, such as `etcd2`, back from the systemd drop-in that
 // was generated for it. Variable names are converted back to the section's keys.
-import { isSecretName, redactedText } from '@corral/kit/internal';
+import { isSecretName, redactedText } from '@corral/kit';
 import { redactSecrets } from './secrets.js';
 
 export type Setting = { readonly name: string; readonly value: string };

@@ -8,9 +8,9 @@ import {
   errorMessage,
   escapeControls,
   readLimitedSync,
+  stackSuffix,
   systemClock,
 } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
 import { runProgram } from '@corral/units';
 import { allFindings } from '../check/check.js';
 import { formatFindingWithExcerpt, groupFindings } from '../check/findings/findings.js';

@@ -1,9 +1,14 @@
 // Maintains a node's subnet lease while it runs, and reports the leases of other nodes. It rereads
 // all leases shortly after a change, and once a minute in case a watch hangs on a broken
 // connection.
-import { PeriodicTask, errorMessage, silentLogger } from '@corral/kit';
-import { errorFields, etcdProblemPrefix } from '@corral/kit/internal';
-import type { ProblemListener } from '@corral/kit/internal';
+import {
+  PeriodicTask,
+  errorFields,
+  errorMessage,
+  etcdProblemPrefix,
+  silentLogger,
+} from '@corral/kit';
+import type { ProblemListener } from '@corral/kit';
 import { acquireSubnet } from './acquire-subnet.js';
 import type { AcquireSubnetOptions, AcquireSubnetResult } from './acquire-subnet.js';
 import { FlannelError } from './errors.js';

@@ -2,13 +2,14 @@
 import { ClientError, EtcdClient, defaultEndpoints, parseEndpointList } from '@corral/etcd-client';
 import {
   TlsFilesError,
+  createNodeDialMap,
   dialVariable,
   parseNodeAddress,
-  resolveLocalHost,
   readClientTls,
+  redirectEndpoints,
+  resolveLocalHost,
   withoutPassword,
 } from '@corral/kit';
-import { createNodeDialMap, redirectEndpoints } from '@corral/kit/internal';
 import type { Clock } from '@corral/kit';
 import type { Options } from './options.js';
 

@@ -56,3 +56,6 @@ export {
   parseExecLine,
   splitQuotedWords,
 } from './options/command-line.js';
+export { parseShowOutput, parseUnitProperties } from './manager/show-output.js';
+export type { UnitProperties } from './manager/show-output.js';
+export { notifyUnavailableReason } from './processes/notify-socket.js';

@@ -6,8 +6,13 @@ import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
-import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
-import { createHttpsAgent, runAfterIo } from '@corral/kit/internal';
+import {
+  createHttpsAgent,
+  runAfterIo,
+  serverIdentityOptions,
+  systemClock,
+  unbracketHost,
+} from '@corral/kit';
 import type { DialMap, Timer } from '@corral/kit';
 
 export type HttpRequest = {

@@ -18,7 +18,8 @@ export type {
   HttpRequest,
   HttpResult,
 } from './http-transport.js';
-export { isUnknownPath, explainMissingV2 } from './api-rules.js';
+export { describeMissingV2, explainMissingV2, isUnknownPath } from './api-rules.js';
 // Reads and formats the member list that etcd serves on its peer port.
 export { fetchCluster, parseMembers, renderMembers } from './peer-info.js';
 export type { RemoteCluster, RemoteMember } from './peer-info.js';
+export { parseJson } from './responses.js';

@@ -1,6 +1,5 @@
 // The dependencies that a server receives from its process. Tests inject their own.
-import type { Clock, DialMap, DialOptions, Logger, Prng } from '@corral/kit';
-import type { LocalEtcd } from '@corral/kit/internal';
+import type { Clock, DialMap, DialOptions, LocalEtcd, Logger, Prng } from '@corral/kit';
 import type { DnsResolver } from './srv.js';
 
 export type ServerContext = {

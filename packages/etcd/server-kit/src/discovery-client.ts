@@ -8,10 +8,9 @@
 // - A member that registers after the cluster is full removes its key.
 import { open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { backoff, errorMessage } from '@corral/kit';
+import { backoff, errorMessage, makeDirs } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { isUnknownPath } from '@corral/etcd-client';
-import { makeDirs } from '@corral/kit/internal';
 import { parseInitialCluster } from './urls.js';
 import { sendDiscoveryRequest } from './discovery-http.js';
 import type {

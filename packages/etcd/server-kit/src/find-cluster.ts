@@ -1,7 +1,7 @@
 // Finds the members of a new cluster from the bootstrap settings. The discovery and DNS clients are
 // loaded lazily, because a restarting server does not need them.
 import { join } from 'node:path';
-import { findOutsideAddresses, keepOutsideEtcdOption } from '@corral/kit/internal';
+import { findOutsideAddresses, keepOutsideEtcdOption } from '@corral/kit';
 import { BootstrapError } from './bootstrap-error.js';
 import type { ServerContext } from './context.js';
 import type { DiscoveryOptions } from './discovery-client.js';

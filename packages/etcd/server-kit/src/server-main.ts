@@ -1,18 +1,20 @@
 // Process setup for a member or a proxy: logging, signal handling and exit.
 import { openSync } from 'node:fs';
 import {
-  errorMessage,
   connectToOwner,
+  createNodeDialMap,
+  dialPortsVariable,
+  errorFields,
+  errorMessage,
   fileLogWriter,
   jsonLogger,
-  streamLogWriter,
+  parseDialPorts,
   randomPrng,
+  readLocalEtcd,
+  streamLogWriter,
   systemClock,
   trustedCertificates,
-  dialPortsVariable,
-  parseDialPorts,
 } from '@corral/kit';
-import { errorFields, createNodeDialMap, readLocalEtcd } from '@corral/kit/internal';
 import type { LogLevel, Logger } from '@corral/kit';
 import type { ServerContext } from './context.js';
 import { LogLevels, formatConsoleLine } from './log-levels.js';

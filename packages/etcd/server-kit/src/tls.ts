@@ -3,9 +3,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { TlsFiles, issueCertificates, unbracketHost } from '@corral/kit';
+import { TlsFiles, issueCertificates, makeDirs, unbracketHost } from '@corral/kit';
 import type { TlsFileNames } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
 import type { ServerContext } from './context.js';
 import type { ListenConfig } from './settings.js';
 

@@ -1,8 +1,14 @@
 // Waits for a cluster to reach a condition. Each method resolves only after it has observed the
 // condition. A timeout error describes the cluster's current state.
-import { ClusterError, PollTimeoutError, toMilliseconds, poll, systemClock } from '@corral/kit';
+import {
+  ClusterError,
+  PollTimeoutError,
+  SerialQueue,
+  poll,
+  systemClock,
+  toMilliseconds,
+} from '@corral/kit';
 import type { Duration } from '@corral/kit';
-import { SerialQueue } from '@corral/kit/internal';
 import { toNodeName } from './arguments/node-arguments.js';
 import type { NodeRef } from './arguments/node-arguments.js';
 import { compareMembers } from './compare-members.js';

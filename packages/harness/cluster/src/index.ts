@@ -8,20 +8,31 @@ export {
 } from './nodes/access/run-on-host.js';
 export { chooseRuntime, defaultRuntime } from './nodes/choose-runtime.js';
 export type { ChosenRuntime } from './nodes/choose-runtime.js';
-export { waitForPendingShutdown } from './client/daemon-client.js';
+export { waitForDaemonResponse, waitForPendingShutdown } from './client/daemon-client.js';
 export { killAsLeader } from './daemon/controller/kill-as-leader.js';
 export { listMemberLinks } from './daemon/controller/member-links.js';
-export { collectGarbage } from './client/garbage-collection.js';
+export {
+  collectGarbage,
+  recoverClusters,
+  removeAbandonedClusters,
+} from './client/garbage-collection.js';
 export type { Garbage } from './client/garbage-collection.js';
 export type { UnknownClusterDetails } from './client/unknown-cluster.js';
-export { removeAbandonedClusters } from './client/garbage-collection.js';
 export { mountPoints } from './model/state/mounts.js';
 export { explainDirError } from './model/state/directory-errors.js';
 export { chooseTempDir, homeAllowsPrograms } from './model/state/temp-dir.js';
 export { removeTempDir } from '@corral/kit/temporary';
-export { recoverClusters } from './client/garbage-collection.js';
 export { requireRelayedLinks } from './model/plan/bare-limits.js';
-export type { RuntimeKind } from './model/plan/cluster-plan.js';
+export type {
+  CloudConfigFile,
+  CloudConfigTarget,
+  ClusterPlan,
+  ClusterSpec,
+  InitialData,
+  NodePlan,
+  Role,
+  RuntimeKind,
+} from './model/plan/cluster-plan.js';
 export { supportedRequestFaultKinds } from './model/runtime/request-faults.js';
 export type { RequestFaultSpec, RequestFaultStatus } from './model/runtime/request-faults.js';
 export { createRequestFaultClient } from './client/request-fault-client.js';
@@ -33,41 +44,42 @@ export type { HealSelector } from './client/heal-selection.js';
 export type { FaultOptions } from './client/fault-shorthands.js';
 export type { Fleet, FleetWaitOptions } from './client/fleet/fleet.js';
 export type { FleetPlacement, FleetStatus, FleetUnit } from './client/fleet/units.js';
-export type { Progress } from './model/planner/up-options.js';
-export type { AddNodeOptions, UpOptions } from './model/planner/up-options.js';
-export type { DevOptions } from './client/rollouts.js';
+export type { AddNodeOptions, Progress, UpOptions } from './model/planner/up-options.js';
+export type { DevOptions, UpgradeOptions } from './client/rollouts.js';
 export type { CodeRolloutReport } from './daemon/dev/code-rollout.js';
 export type { RolloutNodeResult } from './daemon/rollout/rollout.js';
 export type { RolloutEvent } from './daemon/rollout/environment.js';
-export type { UpgradeOptions } from './client/rollouts.js';
 export type { UpgradeReport } from './daemon/upgrade/upgrade-nodes.js';
 export type { PlannedNode, UpgradePlan } from './daemon/upgrade/upgrade-plan.js';
 export { readCloudConfig } from './model/plan/cloud-config.js';
 export { ClusterError, exitCodes } from './model/errors.js';
 export type { ClusterErrorCode } from './model/errors.js';
 export type { ExportOptions } from './client/export/describe.js';
-export type {
-  ClusterPlan,
-  ClusterSpec,
-  CloudConfigFile,
-  CloudConfigTarget,
-  InitialData,
-  NodePlan,
-  Role,
-} from './model/plan/cluster-plan.js';
 export { describeData } from './model/plan/initial-data.js';
 export { clearStore } from './model/store-adapters/contents.js';
 export type { StoreContents } from './model/store-adapters/contents.js';
-export { urlsForClients } from './model/status/targets.js';
+export { expandWorkers, roleTargets, urlsForClients } from './model/status/targets.js';
 export {
+  currentRole,
   hasConnectedLeader,
+  hasProblem,
   hasQuorum,
+  isCentral,
   membersOf,
   servingMembers,
   votersOf,
   withExternalVoters,
 } from './model/status/status.js';
-export type { ClusterStatus, NodeStatus, OtherMember, StepTiming } from './model/status/status.js';
+export type {
+  Alarm,
+  ClusterStatus,
+  DiskProblem,
+  NodeDamage,
+  NodeProblem,
+  NodeStatus,
+  OtherMember,
+  StepTiming,
+} from './model/status/status.js';
 export type {
   ClusterEvent,
   ClusterUpdate,
@@ -89,16 +101,16 @@ export {
   outerEngineVariable,
 } from '@corral/images/docker-host';
 export {
-  formatAge,
+  addNodesCommand,
   countReachable,
   countVoters,
   explainAbsent,
   explainMissing,
+  formatAge,
   nameFlag,
 } from './model/status/missing-nodes.js';
 export type { MissingNode, QuorumView } from './model/status/missing-nodes.js';
 export { describeVerdict, listSlowNodes, describeTolerance } from './model/status/verdict.js';
-export type { NodeProblem } from './model/status/status.js';
 export type { UnitStatus } from './model/status/unit-status.js';
 export type {
   Stdio,
@@ -115,8 +127,7 @@ export type { LogLine } from './nodes/access/log-lines.js';
 export { UnitLogs } from './client/unit-logs.js';
 export type { UnitLogsOptions } from './client/unit-logs.js';
 export { createFileAccess } from './nodes/access/host-files.js';
-export { presetLayouts, constrainNodeCounts } from './model/plan/presets.js';
-export { presets } from './model/plan/presets.js';
+export { constrainNodeCounts, presetLayouts, presets } from './model/plan/presets.js';
 export type { Preset } from './model/plan/presets.js';
 export { hasKey } from './client/store-clients.js';
 export { checkServesV3, requireApi } from './model/store-adapters/require-api.js';
@@ -129,33 +140,75 @@ export {
 } from './model/store-settings/failover-setting.js';
 export { alarmAdvice, clearAlarmCommands, describeAlarms } from './model/status/alarms.js';
 export { describeWriteProblems, reportDisks } from './model/status/disks.js';
-export type { Alarm, DiskProblem, NodeDamage } from './model/status/status.js';
 export { enableV3Command, isV3Requested, servesV3 } from './model/store-settings/v3-setting.js';
 export { requestedSettings } from './model/store-settings/requested-settings.js';
-export { formatUpCommand } from './model/planner/up-command.js';
+export { formatUpCommand, listUpOptions } from './model/planner/up-command.js';
 export { Etcd3ApiError } from '@corral/etcd-client/v3';
 export type { Etcd3Client } from '@corral/etcd-client/v3';
 export type { ClientOptions, Etcd3ClientOptions } from './client/store-clients.js';
 export type {
   ApiName,
-  OperationCounts,
+  DirectedLink,
   Fault,
   FaultKind,
   FaultRecord,
   FaultSpec,
   KeyCount,
-  DirectedLink,
-  OperationMix,
+  OperationCounts,
   OperationKind,
-  Workload,
-  WorkloadOptions,
-} from '@corral/check';
-export type {
+  OperationMix,
   RegisterWorkload,
   RegisterWorkloadOptions,
   SetWorkload,
   SetWorkloadOptions,
-} from '@corral/check/internal';
-export type { Schedule } from '@corral/check/internal/check';
-export type { FaultReport } from '@corral/check/internal/service';
+  Workload,
+  WorkloadOptions,
+} from '@corral/check';
+export type { Schedule } from '@corral/check/check';
+export type { FaultReport } from '@corral/check/service';
 export type { RunFaultsOptions } from './client/services/run-faults.js';
+export {
+  findProxyVariable,
+  noProxyChanges,
+  noProxyWithoutNodes,
+  withNoProxy,
+} from './client/no-proxy.js';
+export { listPublishedVariables, publishedPortPrefix } from './client/published-variables.js';
+export type { Environment } from './model/runtime/provider.js';
+export {
+  findProject,
+  listComposeClusters,
+  listProjectClusters,
+  readProjectName,
+} from './model/cluster-file/project.js';
+export type { Project } from './model/cluster-file/project.js';
+export { relateToFile, withProjectIdentity } from './model/cluster-file/project-identity.js';
+export { measureRuntimeData } from './client/runtime-data.js';
+export { isWithin } from './model/mounts/path-overlap.js';
+export { describeProblems, reportProblems, summarizeProblems } from './model/status/problems.js';
+export type { ProblemReport } from './model/status/problems.js';
+export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
+export { UnresponsiveDaemonError, briefSilenceMsMax } from './daemon/rpc/daemon-wait.js';
+export { daemonLiveness } from './daemon/rpc/liveness.js';
+export { UnitProbe } from './client/services/unit-probe.js';
+export { saveTestLogs } from './testing/save-logs.js';
+export { exportLogs } from './client/log-export/export-logs.js';
+export { formatDiskSize } from './model/plan/disk-size.js';
+export { loadImages } from './client/load-images.js';
+export { buildPrograms } from './client/dev/cluster-code.js';
+export { runsOn, selectComponents } from './model/installation/components.js';
+export { isBuildCurrent, listOutdatedCode } from './client/dev/outdated-code.js';
+export { planMove } from './client/move-project.js';
+export { applyUp, planUp } from './client/up-changes.js';
+export type { UpChanges } from './client/up-changes.js';
+export { describeClientNetwork } from './client/client-network.js';
+export { listValues } from './model/cluster-file/cluster-file.js';
+export type { ClusterFile } from './model/cluster-file/cluster-file.js';
+export { explainSource, resolveSpec, withComposeProject } from './client/resolve-spec.js';
+export type { ComposeContainer } from './model/plan/compose-plan.js';
+export type { ResolvedSpec } from './client/resolve-spec.js';
+export { findClusterFile, readClusterFile } from './model/cluster-file/read.js';
+export { capabilitiesOf } from './model/runtime/capabilities.js';
+export { concurrentStartsMin } from './model/runtime/capacity.js';
+export { dockerBooleanFlags } from './nodes/docker/unit-faults/docker-command.js';
+export { hostEtcdError, markTemporaryServer, probeHostEtcd } from './nodes/host/host-etcd.js';

@@ -86,8 +86,8 @@ export {
   readFromLaggingFollower,
   runSequence,
   writeToIsolatedLeader,
-} from '@corral/check/internal/check';
-export type { Sequence, SequenceResult } from '@corral/check/internal/check';
+} from '@corral/check/check';
+export type { Sequence, SequenceResult } from '@corral/check/check';
 export type { Cluster } from './client/cluster.js';
 export type { ClusterMonitor } from './testing/cluster-monitor.js';
 export type { ClusterPool } from './testing/cluster-pool.js';

@@ -28,7 +28,7 @@ export type {
 export type { CommitLookup } from './checkers/search-problem.js';
 export { acknowledgedChanges, findLostWrites, findWriteGaps } from './history/writes.js';
 export type { WriteGap } from './history/writes.js';
-export { checkWatch } from './checkers/watch.js';
+export { checkWatch, eventHistorySize, isWatched } from './checkers/watch.js';
 export type { WatchOptions, WatchVerdict } from './checkers/watch.js';
 export { checkLocks } from './checkers/locks.js';
 export type { LockVerdict } from './checkers/locks.js';
@@ -41,4 +41,9 @@ export { jepsenRegister, readJepsen, writeJepsen } from './formats/jepsen.js';
 // HTML visualization
 export { escapeHtml } from './visualization/escape.js';
 export { htmlPage } from './visualization/html.js';
-export { renderHistory } from './visualization/page.js';
+export { renderHistory, renderProbes } from './visualization/page.js';
+export { describeAction, describeOutcome, writtenIndex } from './history/describe.js';
+export { checkDurability } from './checkers/durability.js';
+export { checkSet } from './checkers/set.js';
+export type { SetVerdict } from './checkers/set.js';
+export { findLargestLoss } from './history/losses.js';

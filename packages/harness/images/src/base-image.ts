@@ -1,7 +1,6 @@
 // Pulls and inspects a base image: an image with Node and apt on which Corral's images are built.
 import type Docker from 'dockerode';
-import { ClusterError, shellQuote } from '@corral/kit';
-import { advise } from '@corral/kit/internal';
+import { ClusterError, advise, shellQuote } from '@corral/kit';
 import { createContainer } from './engine/create.js';
 import type { Engine } from './engine/engine.js';
 import { engineErrorMessage, engineStatusCode } from './engine/engine.js';

@@ -371,3 +371,8 @@ async function runStep<T>(
   });
   return result;
 }
+export { isRootless, readEngineInfo, runsInVm } from './engine/engine-info.js';
+export type { EngineInfo } from './engine/engine-info.js';
+export { isLinuxHost, processRuntimeAdvice } from './engine/host-system.js';
+export { shortenImageReference } from './engine/image-reference.js';
+export { requestEngine } from './engine/request.js';

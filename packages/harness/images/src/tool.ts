@@ -2,8 +2,7 @@
 // its process group is killed if the build is aborted.
 import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import { systemClock } from '@corral/kit';
-import { normalizeSpawnError } from '@corral/kit/internal';
+import { normalizeSpawnError, systemClock } from '@corral/kit';
 import { hideProxyCredentials } from './proxy-variables.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

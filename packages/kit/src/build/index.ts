@@ -1,4 +1,4 @@
-// The entry point `@corral/kit/internal/build`: what the scripts in tools/build share with `corral dev`, and
+// The entry point `@corral/kit/build`: what the scripts in tools/build share with `corral dev`, and
 // with the commands that warn of outdated code.
 export { bundleSources } from './bundle-sources.js';
 export type { Bundle, BundleRequest } from './bundle-sources.js';

@@ -15,3 +15,4 @@ export { createTestAuthority } from './certificates.js';
 export type { TestAuthority, CertFiles, IssueOptions } from './certificates.js';
 export { startDns } from './dns-server.js';
 export type { DnsRecords } from './dns-server.js';
+export { allowsUserNamespaces } from './user-namespaces.js';

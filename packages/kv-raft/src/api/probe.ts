@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { MemberProbe } from '@corral/kit';
-import { closeOnChangeHeader } from '@corral/kit/internal';
+import { closeOnChangeHeader } from '@corral/kit';
 import type { Backend } from '../member/common/backend.js';
 import { sendText } from './v2/http/responses.js';
 import type { V3Routes } from './v2/http/v3-service.js';

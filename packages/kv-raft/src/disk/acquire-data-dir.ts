@@ -3,7 +3,7 @@
 // check.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeDirs } from '@corral/kit/internal';
+import { makeDirs } from '@corral/kit';
 import { acquireDirectoryLock, removeStaleMarker } from './directory-lock.js';
 import type { DirectoryLock } from './directory-lock.js';
 import { inspectDataDir, acquirePidLock, spacePollIntervalMs } from './data-dir.js';

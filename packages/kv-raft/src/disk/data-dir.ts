@@ -2,9 +2,8 @@
 // layout matches etcd's: member/wal and member/snap, with mode 0700.
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { systemErrorCode } from '@corral/kit';
+import { makeDirs, systemErrorCode } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
 import type { Entry, HardState } from '@corral/raft';
 import { catchUpBytesMax, catchUpEntries } from './storage.js';
 import type { Identity, RecoveredState, StorageMetrics } from './storage.js';

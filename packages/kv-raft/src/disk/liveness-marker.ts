@@ -15,8 +15,7 @@ import {
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { shortenSocketPath } from '@corral/kit';
-import { mayBeListening } from '@corral/kit/internal';
+import { mayBeListening, shortenSocketPath } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 
 /** Indicates that a process is alive, until `close` is called or the process exits. */

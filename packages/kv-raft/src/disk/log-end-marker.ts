@@ -2,8 +2,7 @@
 // that has lost its newest segment, or was replaced by an older copy, is valid in itself. Only this
 // marker shows that it was once longer.
 import { join } from 'node:path';
-import { systemErrorCode } from '@corral/kit';
-import { SerialQueue } from '@corral/kit/internal';
+import { SerialQueue, systemErrorCode } from '@corral/kit';
 import type { DiskFs, ReaderFs } from './disk-fs.js';
 
 export type LogEnd = {

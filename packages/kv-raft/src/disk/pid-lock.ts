@@ -12,8 +12,8 @@ import {
   isRunning,
   systemErrorCode,
   tryOrUndefined,
+  tryUnlessExhausted,
 } from '@corral/kit';
-import { tryUnlessExhausted } from '@corral/kit/internal';
 import { inUseError, isLinkUnsupported, isOutOfSpace } from './errors.js';
 import type { DiskError } from './errors.js';
 

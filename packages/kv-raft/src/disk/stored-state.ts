@@ -1,7 +1,7 @@
 // Reads a member's log and the snapshot that it continues from. Nothing is written, so the files of
 // a member that cannot start stay as they are.
 import { join } from 'node:path';
-import { errorFields } from '@corral/kit/internal';
+import { errorFields } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { listIfExists } from './disk-fs.js';
 import type { ReaderFs } from './disk-fs.js';

@@ -2,7 +2,7 @@
 // owns that directory, and may have renamed a real member to the same name.
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { removeTree } from '@corral/kit/internal';
+import { removeTree } from '@corral/kit';
 import { realDiskFs } from './disk-fs.js';
 import { DiskError } from './errors.js';
 import { replayLog } from './replay.js';

@@ -1,9 +1,8 @@
 // The write side of the WAL. Performs one durable write at a time, in the order requested. A write
 // that runs out of space is retried, and any other failure is permanent.
 import { join } from 'node:path';
-import { errorMessage } from '@corral/kit';
+import { SerialQueue, errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { SerialQueue } from '@corral/kit/internal';
 import type { HardState } from '@corral/raft';
 import type { Identity, SaveBatch, StorageStats, StorageMetrics } from './storage.js';
 import type { DiskFile, DiskFs } from './disk-fs.js';

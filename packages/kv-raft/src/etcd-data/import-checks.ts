@@ -2,8 +2,7 @@
 // instead.
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { systemErrorCode, listDirOrEmpty } from '@corral/kit';
-import { tryUnlessExhausted } from '@corral/kit/internal';
+import { listDirOrEmpty, systemErrorCode, tryUnlessExhausted } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { parseSegmentName } from '../disk/segment.js';
 import { parseSnapshotName } from '../disk/snapshot-file.js';

@@ -5,9 +5,8 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseReader } from '@corral/v3-protocol';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, makeDirs } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
 import type { V3Machine } from '../api/v3/machine/v3-machine.js';
 import { usersPath } from '../auth/auth-data.js';
 import { keysPrefix } from '../member/common/backend.js';

@@ -3,7 +3,7 @@
 // cluster. All members restore from the same source, so they start with the same state.
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { makeDirs, removeTree } from '@corral/kit/internal';
+import { makeDirs, removeTree } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { planNewCluster } from '../bootstrap/plan.js';
 import type { ServerConfig } from '../config/config.js';

@@ -2,8 +2,7 @@
 // after the response, because even a paused process accepts TCP connections.
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { serverIdentityOptions, systemErrorCode, unbracketHost } from '@corral/kit';
-import { connectTls } from '@corral/kit/internal';
+import { connectTls, serverIdentityOptions, systemErrorCode, unbracketHost } from '@corral/kit';
 import type { Clock, DialOptions } from '@corral/kit';
 import { decodeHelloResponse, encodeJson, frameType, decodeLevel } from './codec.js';
 import type { Hello, HelloResponse } from './codec.js';

@@ -2,8 +2,7 @@
 // the connection dialed by the lower ID is kept. If the peer closes the connection and the next
 // dial gets ECONNREFUSED, the peer's process is reported as exited.
 import type { Socket } from 'node:net';
-import { backoff, errorMessage } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { backoff, errorFields, errorMessage } from '@corral/kit';
 import type { Clock, DialOptions, Logger, Prng, Timer } from '@corral/kit';
 import type { NodeId } from '@corral/raft';
 import type { PeerAddress, PeerDownReason, PeerStats } from './transport.js';

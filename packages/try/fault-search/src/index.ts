@@ -14,7 +14,7 @@ export type {
   DefaultPort,
   Hold,
 } from './runs/test-environment.js';
-export { holdFileVariable } from './runners/runner.js';
+export { holdFileVariable, keptOutputLines } from './runners/runner.js';
 export type { Outcome } from './classifier/outcome.js';
 export { formatFaultId, parseFaultId } from './runs/fault-id.js';
 export type { Protocol } from './state/protocol.js';
@@ -27,3 +27,4 @@ export { renderFindings } from './report/text.js';
 export { toReportObject } from './report/json.js';
 export { writeJunit } from './report/junit.js';
 export { writeFindingsPage } from './report/page/page.js';
+export { OutputTail } from './runs/output-tail.js';

@@ -1,8 +1,7 @@
 // Records the object changes of each test in a process that runs many tests. Before each test, it restores the objects
 // that the suite's setup left behind, so that a test starts from the same state as in a process of its own.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { ClusterError } from '@corral/kit';
-import { notObserved, observed } from '@corral/kit/internal';
+import { ClusterError, notObserved, observed } from '@corral/kit';
 import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { Baseline } from './control-plane/baseline.js';
 import type { ChangeLog } from './changes/change-log.js';

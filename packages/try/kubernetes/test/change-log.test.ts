@@ -1,5 +1,5 @@
 // Tests that the changes of a run, or of one test in it, are either complete or missing with a reason.
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ChangeLog } from '../src/changes/change-log.js';

@@ -1,6 +1,6 @@
 // Tests which object changes are recorded during a test run, and the limits on the size of a recording.
 import type { WatchEvent } from '@corral/etcd-client/v3';
-import { notObserved, observed } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { crdKeyPrefix, mainServerPrefix } from '../src/changes/stored-objects.js';
 import { Recording, toCompleteChanges } from '../src/changes/recording.js';

@@ -13,8 +13,7 @@
 //
 // The child exits as soon as the channel closes.
 import { Cluster, dashboardTokenVariable } from '@corral/cluster';
-import { errorMessage, systemClock } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
+import { errorMessage, stackSuffix, systemClock } from '@corral/kit';
 import { serveParentConnections } from './server/parent-connections.js';
 import { createDashboardServer } from './server/server.js';
 

@@ -1,6 +1,5 @@
 // The entry point of the validator process, which runs as PID 1 of a container.
-import { errorMessage, hasErrorCode } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
+import { errorMessage, hasErrorCode, stackSuffix } from '@corral/kit';
 import { helpText, readConfig } from './config.js';
 import { startValidator } from './server.js';
 

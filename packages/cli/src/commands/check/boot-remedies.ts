@@ -1,12 +1,10 @@
 // Rewrites the advice of an error from the boot of a check's temporary cluster. That advice is worded for
 // `corral up`, which has many more flags than `corral check run`.
 import type { ClusterSpec } from '@corral/cluster';
-import { listUpOptions } from '@corral/cluster/internal';
-import { omitEqualOptions, optionList, toArguments } from '@corral/cluster/internal/options';
-import { ClusterError, uncheckedRemedy } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
-import { attachSuggestions } from '@corral/kit/internal';
-import type { BootCommand, Suggestion } from '@corral/kit/internal';
+import { listUpOptions } from '@corral/cluster';
+import { omitEqualOptions, optionList, toArguments } from '@corral/cluster/options';
+import { ClusterError, attachSuggestions, uncheckedRemedy } from '@corral/kit';
+import type { BootCommand, Remedy, Suggestion } from '@corral/kit';
 
 export type FailedBoot = {
   /** Undefined if the error came before the spec was complete. */

@@ -2,9 +2,8 @@
 // end shows the failure.
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { tryOrUndefined } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
-import type { Redactor } from '@corral/kit/internal';
+import { makeDirs, tryOrUndefined } from '@corral/kit';
+import type { Redactor } from '@corral/kit';
 
 const omissionMark = Buffer.from('\n[the middle of the log was omitted]\n');
 const lineBytesMax = 1024 ** 2;

@@ -2,31 +2,27 @@
 import { randomBytes } from 'node:crypto';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { Cluster } from '@corral/cluster';
+import { Cluster, resolveSpec } from '@corral/cluster';
 import type { ClusterStatus } from '@corral/cluster';
 import {
+  addClusterSecrets,
   checkBeforeBoot,
   defaultWorkloads,
-  planInitialFaults,
+  describeCrashes,
+  durationForAllKindsMs,
   identifyCodeUnderTest,
+  planInitialFaults,
   requireFreshBuild,
   runCheck,
-  durationForAllKindsMs,
-  writeLogs,
-} from '@corral/cluster/check';
-import {
-  addClusterSecrets,
-  describeCrashes,
   runDefaultCheck,
   withSmallSnapshots,
-} from '@corral/cluster/internal/check';
-import type { DefaultCheckOptions } from '@corral/cluster/internal/check';
-import { chooseSettings } from '@corral/check/internal/check';
-import type { CheckSettings, Schedule } from '@corral/check/internal/check';
-import { allCheckFaultKinds } from '@corral/check/internal/faults';
-import type { CheckFaultKind, CheckOptions } from '@corral/cluster/check';
-import { resolveSpec } from '@corral/cluster/internal';
-import { parseOptions, pickOptions, toArguments } from '@corral/cluster/internal/options';
+  writeLogs,
+} from '@corral/cluster/check';
+import type { CheckFaultKind, CheckOptions, DefaultCheckOptions } from '@corral/cluster/check';
+import { chooseSettings } from '@corral/check/check';
+import type { CheckSettings, Schedule } from '@corral/check/check';
+import { allCheckFaultKinds } from '@corral/check/faults';
+import { parseOptions, pickOptions, toArguments } from '@corral/cluster/options';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { version } from '../../context/version.js';

@@ -2,9 +2,8 @@
 import { join } from 'node:path';
 import { checkEndpoints } from '@corral/cluster/check';
 import type { ExternalCheckInfo } from '@corral/cluster/check';
-import { shellQuote } from '@corral/kit';
+import { shellQuote, withUserPath } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { withUserPath } from '@corral/kit/internal';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';

@@ -1,5 +1,5 @@
 // Explains why a check of a service cannot pass even if its history is correct, and what the user can change.
-import type { ServiceRun } from '@corral/check/internal/service';
+import type { ServiceRun } from '@corral/check/service';
 
 const remedies = {
   bypass:

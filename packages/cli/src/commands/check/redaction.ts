@@ -1,8 +1,7 @@
 // Masks the secrets in everything that a check prints or saves. The requests in a history, and the values that were
 // read, stay as they are, because the checkers compare them.
 import { existsSync, readFileSync } from 'node:fs';
-import { replaceFile, shellQuote } from '@corral/kit';
-import { Redactor, isSecretName } from '@corral/kit/internal';
+import { Redactor, isSecretName, replaceFile, shellQuote } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import type { CheckFlags, CheckOutcome } from './target.js';
 

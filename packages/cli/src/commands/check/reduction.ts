@@ -1,6 +1,6 @@
 // Searches for the smallest schedule of a failed check, if the command line allows that, and describes the result.
-import { describeRounds, findSmallestSchedule } from '@corral/check/internal/check';
-import type { ShrinkResult } from '@corral/check/internal/check';
+import { describeRounds, findSmallestSchedule } from '@corral/check/check';
+import type { ShrinkResult } from '@corral/check/check';
 import { errorMessage, pluralize } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';

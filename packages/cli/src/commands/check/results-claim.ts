@@ -1,8 +1,8 @@
 // Chooses and reserves the results directory of a check.
 import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { claimResultsDir, tryClaimResultsDir } from '@corral/check/internal/check';
-import type { DirClaim } from '@corral/kit/internal';
+import { claimResultsDir, tryClaimResultsDir } from '@corral/check/check';
+import type { DirClaim } from '@corral/kit';
 
 /** Without `out`, the directory gets a suffix if its name is taken. Throws ClusterError E_CONFIG. */
 export function claimOutput(cwd: string, out: string | undefined, seed: number): DirClaim {

@@ -2,10 +2,15 @@
 // If the check used a second API, its history is saved in a subdirectory that is named after the API.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { evaluateProbes } from '@corral/check/internal/check';
+import { evaluateProbes } from '@corral/check/check';
 import { apiNames } from '@corral/cluster';
-import { evaluateHistory, readResults, writeReport, writeResults } from '@corral/cluster/check';
-import { mergeResults } from '@corral/cluster/internal/check';
+import {
+  evaluateHistory,
+  mergeResults,
+  readResults,
+  writeReport,
+  writeResults,
+} from '@corral/cluster/check';
 import type { CheckResult } from '@corral/cluster/check';
 import { exitCodes, shellQuote } from '@corral/kit';
 import { readCommit, version } from '../../context/version.js';

@@ -2,22 +2,16 @@
 // that the check boots from a cluster file. Only a temporary cluster is ever replaced or removed.
 import { randomBytes } from 'node:crypto';
 import { relative, resolve } from 'node:path';
-import type { HttpProbe } from '@corral/check/internal/service';
-import { Cluster } from '@corral/cluster';
-import { explainSource, resolveSpec, withComposeProject } from '@corral/cluster/internal';
+import type { HttpProbe } from '@corral/check/service';
+import { Cluster, explainSource, resolveSpec, withComposeProject } from '@corral/cluster';
 import {
   addClusterSecrets,
   addSpecSecrets,
   requireComposeServices,
   requireFixedPortsUnused,
   withProbedPorts,
-} from '@corral/cluster/internal/check';
-import {
-  parseOptions,
-  pickOptions,
-  toArguments,
-  withoutHostPort,
-} from '@corral/cluster/internal/options';
+} from '@corral/cluster/check';
+import { parseOptions, pickOptions, toArguments, withoutHostPort } from '@corral/cluster/options';
 import { pluralize, shellQuote } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';

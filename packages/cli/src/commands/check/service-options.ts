@@ -1,11 +1,7 @@
 // Reads the options of `corral check run --client`, and formats them again for the command that replays it.
 import { validateCheckOptions } from '@corral/check/check';
-import {
-  parseProbe,
-  serviceFaultKinds,
-  serviceWorkloadNames,
-} from '@corral/check/internal/service';
-import type { HttpProbe, ServiceCheckOptions } from '@corral/check/internal/service';
+import { parseProbe, serviceFaultKinds, serviceWorkloadNames } from '@corral/check/service';
+import type { HttpProbe, ServiceCheckOptions } from '@corral/check/service';
 import { shellQuote } from '@corral/kit';
 import { readChoice, readDuration } from '../../options/options.js';
 import { UsageError } from '../../render/error.js';

@@ -1,7 +1,7 @@
 // Saves the results of `corral check run --client`.
-import { describeLastRound } from '@corral/check/internal/check';
-import { describeSuspectedRounds } from '@corral/check/internal/service';
-import type { ServiceRun } from '@corral/check/internal/service';
+import { describeLastRound } from '@corral/check/check';
+import { describeSuspectedRounds } from '@corral/check/service';
+import type { ServiceRun } from '@corral/check/service';
 import type { CheckMetadata } from '../../render/verdict.js';
 import { describeMissingEvidence } from './missing-evidence.js';
 import { describeFaultCounts } from './results.js';

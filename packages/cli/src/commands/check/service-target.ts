@@ -9,16 +9,16 @@ import {
   runProbeCheck,
   runServiceCheck,
   startClientTrial,
-} from '@corral/check/internal/service';
-import type { CheckedService, ClientCommand, ServiceRun } from '@corral/check/internal/service';
+} from '@corral/check/service';
+import type { CheckedService, ClientCommand, ServiceRun } from '@corral/check/service';
 import {
   openService,
   requireRecoveryScript,
   runRecoveryCommand,
   writeUnitLogs,
-} from '@corral/cluster/internal/check';
+} from '@corral/cluster/check';
 import { ClusterError, errorMessage } from '@corral/kit';
-import type { Redactor } from '@corral/kit/internal';
+import type { Redactor } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';

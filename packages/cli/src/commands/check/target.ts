@@ -1,9 +1,9 @@
 // The interface between `corral check run` and its targets: etcd on a Corral cluster, an external etcd, and the
 // user's service.
-import type { EtcdRun, EvaluatedRun, Rerun, Schedule } from '@corral/check/internal/check';
+import type { EtcdRun, EvaluatedRun, Rerun, Schedule } from '@corral/check/check';
 import type { ApiName } from '@corral/cluster';
 import type { CheckResult, CheckRun, WorkloadName } from '@corral/cluster/check';
-import type { Redactor } from '@corral/kit/internal';
+import type { Redactor } from '@corral/kit';
 import type { ProgressReporter } from '../../render/progress.js';
 import type { CheckMetadata } from '../../render/verdict.js';
 import type { CommonOptions } from '../../options/output-format.js';

@@ -1,19 +1,22 @@
 // Implements `corral cloud-config plan`, which lists the steps with which a node applies a cloud-config. It
 // also lists the parts that a node skips if it runs as a process instead of a container.
 import {
+  addPlanSecrets,
   checkUserData,
   explainPlanWithContent,
   planCloudConfig,
   substituteAddresses,
 } from '@corral/cloudinit';
 import type { ExplainedStep } from '@corral/cloudinit';
-import { addPlanSecrets } from '@corral/cloudinit/internal';
-import { dryRunRole, dryRunUnits } from '@corral/cluster/forecast';
-import { isCloudConfigTarget, targetRole } from '@corral/cluster/internal/forecast';
-import type { CloudConfigTarget } from '@corral/cluster/internal/forecast';
-import type { DryRunUnit, Role, RoleDryRun, RuntimeKind } from '@corral/cluster/forecast';
-import { escapeControls } from '@corral/kit';
-import { Redactor } from '@corral/kit/internal';
+import { dryRunRole, dryRunUnits, isCloudConfigTarget, targetRole } from '@corral/cluster/dry-run';
+import type {
+  CloudConfigTarget,
+  DryRunUnit,
+  Role,
+  RoleDryRun,
+  RuntimeKind,
+} from '@corral/cluster/dry-run';
+import { Redactor, escapeControls } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr, createColors } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';

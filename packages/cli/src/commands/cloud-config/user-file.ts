@@ -12,6 +12,7 @@ import {
 import type { Addresses, CloudConfig, DecodedUserData } from '@corral/cloudinit';
 import {
   ClusterError,
+  Redactor,
   collectLimited,
   errorMessage,
   escapeControls,
@@ -19,7 +20,6 @@ import {
   shellQuote,
   systemErrorCode,
 } from '@corral/kit';
-import { Redactor } from '@corral/kit/internal';
 import type { Context } from '../../context/context.js';
 import { consumeStdin } from '../../context/stdin.js';
 import { UsageError } from '../../render/error.js';

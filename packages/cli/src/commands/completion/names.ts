@@ -1,7 +1,6 @@
 // Lists the names of clusters and nodes for completion. It only reads the plans on disk, because a
 // status request may start a daemon or wait for Docker.
-import { Cluster } from '@corral/cluster';
-import { findProject, roleTargets } from '@corral/cluster/internal';
+import { Cluster, findProject, roleTargets } from '@corral/cluster';
 import { tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { chooseProjectCluster, selectFallbacks } from '../../options/project-cluster.js';

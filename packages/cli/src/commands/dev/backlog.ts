@@ -2,7 +2,7 @@
 // Does no I/O.
 import type { ClusterStatus, NodeStatus } from '@corral/cluster';
 import type { BuiltCode, Component } from '@corral/cluster/dev';
-import { runsOn } from '@corral/cluster/internal';
+import { runsOn } from '@corral/cluster';
 
 /**
  * How long a running node may take to start its units. A limit is needed, because a unit may never finish

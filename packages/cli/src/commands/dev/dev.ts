@@ -2,7 +2,7 @@
 // running nodes, once or after every change. `--reset` restores the installed code.
 import { realpathSync } from 'node:fs';
 import { TypeChecker, components, findComponent, findWorkingTree } from '@corral/cluster/dev';
-import { selectComponents } from '@corral/cluster/internal';
+import { selectComponents } from '@corral/cluster';
 import { shellQuote, tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';

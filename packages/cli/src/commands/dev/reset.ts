@@ -1,9 +1,8 @@
 // Implements `corral dev --reset`, which restores the installed code.
-import { requestedSettings } from '@corral/cluster';
+import { requestedSettings, selectComponents } from '@corral/cluster';
 import type { Cluster, CodeRolloutReport } from '@corral/cluster';
 import { components } from '@corral/cluster/dev';
 import type { Component } from '@corral/cluster/dev';
-import { selectComponents } from '@corral/cluster/internal';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';

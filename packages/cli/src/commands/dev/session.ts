@@ -2,7 +2,7 @@
 import type { Cluster, CodeRolloutReport, DevOptions } from '@corral/cluster';
 import { buildComponent } from '@corral/cluster/dev';
 import type { BuiltCode, Component, TypeChecker, TypeReport } from '@corral/cluster/dev';
-import { runsOn } from '@corral/cluster/internal';
+import { runsOn } from '@corral/cluster';
 import { hasErrorCode, systemClock } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printOut } from '../../context/context.js';

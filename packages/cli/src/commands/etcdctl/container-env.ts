@@ -1,7 +1,7 @@
 // Formats the output of `corral env --container`. Unquoted `NAME=VALUE` lines are the one format that
 // `docker run --env-file`, Compose and a shell all read.
 import type { Cluster, NodeStatus } from '@corral/cluster';
-import { describeClientNetwork } from '@corral/cluster/internal';
+import { describeClientNetwork } from '@corral/cluster';
 
 export function formatContainerEnv(
   cluster: Cluster,

@@ -1,14 +1,19 @@
 // Implements `corral etcdctl` and `corral env`, which point etcd clients on the host at the cluster.
 import {
   apiNames,
+  capabilitiesOf,
   checkServesV3,
   explainMissing,
+  listPublishedVariables,
   membersOf,
-  pointsToNodeEngine,
   nameFlag,
+  noProxyChanges,
+  noProxyWithoutNodes,
   nodeEngineVariable,
   outerDockerHost,
   outerEngineVariable,
+  pointsToNodeEngine,
+  publishedPortPrefix,
   requireApi,
   runOnHost,
   servesV3,
@@ -16,14 +21,10 @@ import {
 } from '@corral/cluster';
 import type { Cluster, NodeStatus } from '@corral/cluster';
 import {
-  capabilitiesOf,
-  listPublishedVariables,
-  publishedPortPrefix,
-  noProxyWithoutNodes,
-  noProxyChanges,
-} from '@corral/cluster/internal';
-import { etcdctlCommandVariable, unprotectedKeyWarnings } from '@corral/etcd-client/open-keys';
-import { selectApi, isOfflineCommand } from '@corral/etcd-client/which-api';
+  etcdctlCommandVariable,
+  unprotectedKeyWarnings,
+} from '@corral/etcd-client/unprotected-keys';
+import { selectApi, isOfflineCommand } from '@corral/etcd-client/select-api';
 import { ClusterError, shellQuote, withMarkerVariables } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';

@@ -1,9 +1,8 @@
 // Implements `corral logs --export`, which saves a cluster's logs, events and status in a directory.
 import { appendFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { exportLogs } from '@corral/cluster/internal';
-import { ClusterError, errorMessage } from '@corral/kit';
-import { claimDir, makeDirs } from '@corral/kit/internal';
+import { exportLogs } from '@corral/cluster';
+import { ClusterError, claimDir, errorMessage, makeDirs } from '@corral/kit';
 import { printOut } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
 import { extractClusterName, selectCluster } from '../../options/select-cluster.js';

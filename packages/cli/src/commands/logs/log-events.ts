@@ -1,5 +1,5 @@
 // Formats cluster events as lines that can be interleaved with log lines.
-import { describeDamage } from '@corral/check/internal/faults';
+import { describeDamage } from '@corral/check/faults';
 import type { Cluster, ClusterEvent, LogLine } from '@corral/cluster';
 import {
   describeInjection,
@@ -7,7 +7,7 @@ import {
   sortByTime,
   highestEventId,
   formatEventTitle,
-} from '@corral/cluster/words';
+} from '@corral/cluster/events';
 import { hasErrorCode, systemClock } from '@corral/kit';
 
 /**

@@ -1,6 +1,6 @@
 // Notices if the tests never reach the cluster. Faults prove nothing about such tests, so they must not pass.
 import { ClusterError, systemClock } from '@corral/kit';
-import type { ClusterUsage, RunHarness } from '@corral/test-environment/internal';
+import type { ClusterUsage, RunHarness } from '@corral/test-environment';
 import { printErr } from '../../context/context.js';
 import type { Context } from '../../context/context.js';
 

@@ -1,20 +1,20 @@
 // Implements `corral run`, which boots a temporary cluster, runs a command while injecting the
 // planned faults, and then removes the cluster.
 import { randomInt } from 'node:crypto';
-import { runWithStdio } from '@corral/cluster';
+import { listValues, readClusterFile, runWithStdio } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { listValues, readClusterFile } from '@corral/cluster/internal';
-import { eventEndTime, highestEventId } from '@corral/cluster/words';
+import { eventEndTime, highestEventId } from '@corral/cluster/events';
 import {
   ClusterError,
   RunProcesses,
+  escapeControls,
+  formatSeconds,
   seededPrng,
   shellQuote,
   systemClock,
-  escapeControls,
+  withUserPath,
 } from '@corral/kit';
 import type { ProcessEntry } from '@corral/kit';
-import { formatSeconds, withUserPath } from '@corral/kit/internal';
 import {
   ForeignServerGuard,
   loadProtocol,
@@ -24,8 +24,8 @@ import {
   requireProgram,
   buildCommandEnv,
   RecordedOutput,
-} from '@corral/test-environment/internal';
-import type { BootFlags, RunHarness } from '@corral/test-environment/internal';
+} from '@corral/test-environment';
+import type { BootFlags, RunHarness } from '@corral/test-environment';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';

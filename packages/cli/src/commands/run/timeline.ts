@@ -1,7 +1,7 @@
 // Renders the timeline of a failed run: the cluster's events, each with the command's output from
 // around that time.
 import type { ClusterEvent } from '@corral/cluster';
-import { eventEndTime, formatEventTitle } from '@corral/cluster/words';
+import { eventEndTime, formatEventTitle } from '@corral/cluster/events';
 import type { OutputLine } from '@corral/fault-search';
 
 export type RunRecord = {

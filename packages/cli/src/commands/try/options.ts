@@ -1,14 +1,13 @@
 // Parses and validates the flags of `corral try` before any cluster boots.
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, makeDirs } from '@corral/kit';
 import { readAccepted, parseFaultId } from '@corral/fault-search';
 import type { Shard } from '@corral/fault-search';
-import { selectProtocolName, checkBootFlags } from '@corral/test-environment/internal';
-import type { SearchFlags } from '@corral/test-environment/internal';
+import { selectProtocolName, checkBootFlags } from '@corral/test-environment';
+import type { SearchFlags } from '@corral/test-environment';
 import { requestFaultKinds } from '@corral/fault-proxy';
 import type { RequestFault, RequestFaultKind } from '@corral/fault-proxy';
-import { makeDirs } from '@corral/kit/internal';
 import type { Context } from '../../context/context.js';
 import { readOutputFormat } from '../../options/output-format.js';
 import type { CommonOptions, ResultFormat } from '../../options/output-format.js';

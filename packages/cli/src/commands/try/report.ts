@@ -11,7 +11,7 @@ import {
   writeJunit,
 } from '@corral/fault-search';
 import type { Findings, Verdict } from '@corral/fault-search';
-import { formatBootFlags } from '@corral/test-environment/internal';
+import { formatBootFlags } from '@corral/test-environment';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
 import { printObject } from '../../render/objects.js';

@@ -2,16 +2,11 @@
 // faults that the project does not survive.
 import { resolve } from 'node:path';
 import { chooseTempDir } from '@corral/cluster';
-import { exitCodes } from '@corral/kit';
+import { exitCodes, withUserPath } from '@corral/kit';
 import type { RunProcesses } from '@corral/kit';
-import { withUserPath } from '@corral/kit/internal';
 import { runSearch, templateRunner } from '@corral/fault-search';
-import {
-  ForeignServerGuard,
-  loadProtocol,
-  requireProgram,
-} from '@corral/test-environment/internal';
-import type { TestEnvironment } from '@corral/test-environment/internal';
+import { ForeignServerGuard, loadProtocol, requireProgram } from '@corral/test-environment';
+import type { TestEnvironment } from '@corral/test-environment';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { createHarnessContext } from '../../options/harness-context.js';

@@ -1,8 +1,7 @@
 // Selects the cluster for `corral up` without a name, so that each Compose project has its own.
 import { basename, dirname, resolve } from 'node:path';
-import { Cluster } from '@corral/cluster';
-import { listComposeClusters } from '@corral/cluster/internal';
-import type { Project } from '@corral/cluster/internal';
+import { Cluster, listComposeClusters } from '@corral/cluster';
+import type { Project } from '@corral/cluster';
 import { ClusterError, canonicalPath, shellQuote } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { chooseProjectCluster, findOwner } from '../../options/project-cluster.js';

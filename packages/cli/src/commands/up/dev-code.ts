@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findWorkingTree } from '@corral/cluster/dev';
-import { buildPrograms } from '@corral/cluster/internal';
+import { buildPrograms } from '@corral/cluster';
 import { ClusterError, tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { createProgress } from '../../options/options.js';

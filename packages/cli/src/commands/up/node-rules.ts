@@ -1,7 +1,6 @@
 // Formats the subnet, mounts, disks, images and ports of a cluster for the output of `corral up`.
-import type { ClusterPlan } from '@corral/cluster';
-import { formatDiskSize } from '@corral/cluster/internal';
-import type { UpChanges } from '@corral/cluster/internal';
+import type { ClusterPlan, UpChanges } from '@corral/cluster';
+import { formatDiskSize } from '@corral/cluster';
 import { escapeControls } from '@corral/kit';
 
 const targetLabels: Readonly<Record<string, string>> = {

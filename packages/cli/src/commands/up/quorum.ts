@@ -1,8 +1,13 @@
 // Makes sure that a cluster that has just booted still has a quorum. An overloaded one can commit the
 // boot's test write, and lose its leader right afterwards.
-import { hasConnectedLeader, listSlowNodes, nameFlag } from '@corral/cluster';
+import {
+  concurrentStartsMin,
+  hasConnectedLeader,
+  isCentral,
+  listSlowNodes,
+  nameFlag,
+} from '@corral/cluster';
 import type { Cluster, ClusterStatus } from '@corral/cluster';
-import { concurrentStartsMin, isCentral } from '@corral/cluster/internal';
 import { ClusterError } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 

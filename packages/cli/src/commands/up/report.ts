@@ -3,21 +3,22 @@ import { ClusterError, escapeControls } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import {
   describeData,
+  describeTolerance,
   describeWriteProblems,
-  hasConnectedLeader,
-  membersOf,
   enableV3Command,
+  findProxyVariable,
+  hasConnectedLeader,
+  listSlowNodes,
+  membersOf,
   nameFlag,
+  noProxyChanges,
   reportDisks,
   servesV3,
-  listSlowNodes,
-  describeTolerance,
+  summarizeProblems,
   urlsForClients,
 } from '@corral/cluster';
-import { summarizeProblems, noProxyChanges, findProxyVariable } from '@corral/cluster/internal';
-import { summarizeUnconfirmed } from '@corral/cluster/internal/status';
-import type { UpChanges } from '@corral/cluster/internal';
-import type { Cluster, ClusterStatus } from '@corral/cluster';
+import { summarizeUnconfirmed } from '@corral/cluster/status';
+import type { Cluster, ClusterStatus, UpChanges } from '@corral/cluster';
 import type { Context } from '../../context/context.js';
 import { printOut } from '../../context/context.js';
 import { isComposeCluster, summarizeServices } from '../../render/compose.js';

@@ -1,17 +1,18 @@
 // Selects the cluster file and the cluster that `corral up` applies to. A corral.yaml that is picked up from
 // the current directory, without `--config`, must not change a cluster that was not created from it.
 import { join } from 'node:path';
-import { Cluster, recoverClusters, waitForPendingShutdown } from '@corral/cluster';
-import type { ClusterPlan } from '@corral/cluster';
 import {
+  Cluster,
   findClusterFile,
   findProject,
   listProjectClusters,
   listValues,
   readClusterFile,
+  recoverClusters,
   relateToFile,
-} from '@corral/cluster/internal';
-import type { ClusterFile } from '@corral/cluster/internal';
+  waitForPendingShutdown,
+} from '@corral/cluster';
+import type { ClusterFile, ClusterPlan } from '@corral/cluster';
 import { ClusterError, canonicalPath, shellQuote, tryOrUndefined } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';

@@ -2,21 +2,29 @@
 // committed a test write.
 import { hasErrorCode, systemClock } from '@corral/kit';
 import type { Hint } from '@corral/kit';
-import { Cluster, chooseRuntime, formatUpCommand } from '@corral/cluster';
 import {
+  Cluster,
+  applyUp,
+  chooseRuntime,
   explainSource,
   findNamespaceLimits,
+  formatUpCommand,
   isBuildCurrent,
   listOutdatedCode,
-  resolveSpec,
-  applyUp,
-  planUp,
   planMove,
+  planUp,
+  resolveSpec,
   withComposeProject,
-} from '@corral/cluster/internal';
-import type { ResolvedSpec, UpChanges } from '@corral/cluster/internal';
-import type { ChosenRuntime, ClusterSpec, ClusterStatus, UpOptions } from '@corral/cluster';
-import { parseOptions, pickOptions } from '@corral/cluster/internal/options';
+} from '@corral/cluster';
+import type {
+  ChosenRuntime,
+  ClusterSpec,
+  ClusterStatus,
+  ResolvedSpec,
+  UpChanges,
+  UpOptions,
+} from '@corral/cluster';
+import { parseOptions, pickOptions } from '@corral/cluster/options';
 import type { Context } from '../../context/context.js';
 import { printOut, printErr } from '../../context/context.js';
 import { measureData } from '../../context/data-size.js';

@@ -1,7 +1,6 @@
 // The type of a finding (a problem at a position in the user-data), and functions that print
 // findings with an annotated source excerpt.
-import { escapeControls } from '@corral/kit';
-import { excerptLine, shortenMessage } from '@corral/kit/internal';
+import { escapeControls, excerptLine, shortenMessage } from '@corral/kit';
 import { splitLinesCached } from '../../read/text-lines.js';
 import type { Severity } from './rule.js';
 import type { RuleId } from './rules.js';

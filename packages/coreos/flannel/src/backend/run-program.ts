@@ -1,7 +1,11 @@
 // Runs the system programs that configure the machine's network.
 import { execFile } from 'node:child_process';
-import { errorMessage, systemErrorCode } from '@corral/kit';
-import { sharedNetworkReason, normalizeSpawnError } from '@corral/kit/internal';
+import {
+  errorMessage,
+  normalizeSpawnError,
+  sharedNetworkReason,
+  systemErrorCode,
+} from '@corral/kit';
 import { FlannelError } from '../errors.js';
 
 /**

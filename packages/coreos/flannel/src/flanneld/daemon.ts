@@ -1,10 +1,8 @@
 // Starts the flanneld daemon: waits for the network configuration, then maintains the lease, routes
 // and iptables rules. `main.ts` handles the process and its signals.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { errorMessage, readLimitedSync, replaceFile } from '@corral/kit';
-import { startEtcdProbe } from '@corral/kit/internal';
-import type { ProblemListener } from '@corral/kit/internal';
-import type { Clock, Logger, Prng } from '@corral/kit';
+import { errorMessage, readLimitedSync, replaceFile, startEtcdProbe } from '@corral/kit';
+import type { Clock, Logger, Prng, ProblemListener } from '@corral/kit';
 import type { Backend, ExternalInterface } from '../backend/backend.js';
 import { syncKernel } from '../backend/kernel.js';
 import { openBackend } from '../backend/open-backend.js';

@@ -1,17 +1,18 @@
 // The entry point of flanneld, which handles settings, signals and readiness notification.
 import { EtcdClient, parseEndpointList } from '@corral/etcd-client';
 import {
+  connectToOwner,
   dialVariable,
   errorMessage,
-  connectToOwner,
   jsonLogger,
-  streamLogWriter,
   localMachineId,
   randomPrng,
   readClientTls,
+  redirectEndpoints,
+  stackSuffix,
+  streamLogWriter,
   systemClock,
 } from '@corral/kit';
-import { stackSuffix, redirectEndpoints } from '@corral/kit/internal';
 import type { Logger } from '@corral/kit';
 import { rejectingRunner, runProgram } from '../backend/run-program.js';
 import { LeaseRegistry } from '../lease-registry.js';

@@ -1,8 +1,7 @@
 // Runs the user's --on-change command when subnet.env changes, because Docker and other programs
 // must then be restarted.
 import { spawn } from 'node:child_process';
-import { waitForExitCode } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { errorFields, waitForExitCode } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 
 /**

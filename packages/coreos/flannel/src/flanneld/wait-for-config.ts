@@ -1,7 +1,6 @@
 // Waits until etcd has a network configuration whose backend this node can use. Meanwhile, logs the
 // problem whenever it changes.
-import { errorMessage } from '@corral/kit';
-import { etcdProblemPrefix } from '@corral/kit/internal';
+import { errorMessage, etcdProblemPrefix } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Backend } from '../backend/backend.js';
 import { FlannelError } from '../errors.js';

@@ -6,9 +6,9 @@ import {
   errorMessage,
   readLimitedSync,
   replaceFile,
+  stackSuffix,
   systemErrorCode,
 } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
 import { formatDockerOptions } from '../docker-options.js';
 import { FlannelError } from '../errors.js';
 import { parseSubnetFile, subnetFileBytesMax } from '../subnet-file.js';

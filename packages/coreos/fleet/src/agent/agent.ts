@@ -3,8 +3,7 @@
 // to stop delays only the units that conflict with it.
 import { readFile } from 'node:fs/promises';
 import { PeriodicTask } from '@corral/kit';
-import type { ProblemListener } from '@corral/kit/internal';
-import type { Clock, Logger } from '@corral/kit';
+import type { Clock, Logger, ProblemListener } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import type { ClusterView } from '../registry/cluster-view.js';
 import { desiredUnitsOn } from '../engine/desired-units.js';

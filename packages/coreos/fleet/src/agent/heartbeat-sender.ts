@@ -1,10 +1,8 @@
 // Sends a machine's heartbeats, which renew its key in the registry. Engines do not reschedule the
 // machine's units while that key exists. So once the key may have expired, the units may be running
 // elsewhere.
-import { PeriodicTask } from '@corral/kit';
-import { EtcdProblemTracker } from '@corral/kit/internal';
-import type { ProblemListener } from '@corral/kit/internal';
-import type { Clock, Logger, Timer } from '@corral/kit';
+import { EtcdProblemTracker, PeriodicTask } from '@corral/kit';
+import type { Clock, Logger, ProblemListener, Timer } from '@corral/kit';
 import type { AgentRegistry } from '../registry/agent-registry.js';
 import type { Machine } from '../model/snapshot.js';
 

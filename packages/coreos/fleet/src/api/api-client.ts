@@ -3,8 +3,13 @@ import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingMessage, RequestOptions } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { errorMessage, serverIdentityOptions, systemErrorCode, unbracketHost } from '@corral/kit';
-import { createHttpsAgent } from '@corral/kit/internal';
+import {
+  createHttpsAgent,
+  errorMessage,
+  serverIdentityOptions,
+  systemErrorCode,
+  unbracketHost,
+} from '@corral/kit';
 import type { ClientTls, DialMap } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 

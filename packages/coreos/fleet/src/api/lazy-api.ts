@@ -2,7 +2,7 @@
 // a large part of their fleetd's startup time and memory.
 import type { RequestListener } from 'node:http';
 import type { Logger } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { errorFields } from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
 import type * as server from './server.js';
 

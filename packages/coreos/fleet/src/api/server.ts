@@ -2,8 +2,7 @@
 // the server listens, usually on a Unix socket.
 import type { ServerResponse } from 'node:http';
 import type { Clock, Logger } from '@corral/kit';
-import { describeLimit, errorMessage, noSchemaController } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { describeLimit, errorFields, errorMessage, noSchemaController } from '@corral/kit';
 import fastify from 'fastify';
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Registry } from '../registry/registry.js';

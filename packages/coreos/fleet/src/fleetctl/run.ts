@@ -1,6 +1,5 @@
 // Runs one fleetctl command against a cluster. Each command's module is loaded on demand.
-import { errorMessage } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
+import { errorMessage, stackSuffix } from '@corral/kit';
 import { FleetError } from '../model/errors.js';
 import { fleetVersion } from '../model/version.js';
 import { readCommandLine } from './cli/command-line.js';

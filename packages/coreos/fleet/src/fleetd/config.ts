@@ -5,9 +5,9 @@ import {
   parseGoBoolean,
   parseGoFlags,
   readPemFile,
+  redirectEndpoints,
   unbracketHost,
 } from '@corral/kit';
-import { redirectEndpoints } from '@corral/kit/internal';
 import { FleetError } from '../model/errors.js';
 import { fleetVersion } from '../model/version.js';
 import { readSettings } from './settings.js';

@@ -2,10 +2,8 @@
 import type { RequestListener } from 'node:http';
 import { EtcdClient, HttpTransport } from '@corral/etcd-client';
 import type { EtcdClientOptions, Transport } from '@corral/etcd-client';
-import { collectProcessMetrics, renderMetricFamily } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
-import type { ProblemListener } from '@corral/kit/internal';
-import type { Clock, Logger } from '@corral/kit';
+import { collectProcessMetrics, errorFields, renderMetricFamily } from '@corral/kit';
+import type { Clock, Logger, ProblemListener } from '@corral/kit';
 import type { UnitManager } from '@corral/units';
 import { Agent } from '../agent/agent.js';
 import type { FenceStorage } from '../agent/fence.js';

@@ -3,9 +3,8 @@
 // uptime, because the wall clock can jump.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, makeDirs } from '@corral/kit';
 import type { Logger } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
 import type { FenceStorage } from '../agent/fence.js';
 
 const digitsMax = 16;

@@ -2,18 +2,21 @@
 import type { Server } from 'node:http';
 import { setFlagsFromString } from 'node:v8';
 import {
+  SerialQueue,
+  connectToOwner,
+  createNodeDialMap,
   dialVariable,
+  errorFields,
   errorMessage,
+  jsonLogger,
   parseNodeAddress,
   resolveLocalHost,
-  connectToOwner,
-  jsonLogger,
+  stackSuffix,
   streamLogWriter,
   systemClock,
   trustedCertificates,
   uptimeMs,
 } from '@corral/kit';
-import { SerialQueue, errorFields, stackSuffix, createNodeDialMap } from '@corral/kit/internal';
 import { localUnitManager } from '@corral/units';
 import { readConfig } from './config.js';
 import type { FleetdConfig } from './config.js';

@@ -4,7 +4,7 @@
 import { isEtcdError } from '@corral/etcd-client';
 import type { EtcdClient, EtcdNode, KeyResponse } from '@corral/etcd-client';
 import type { Clock, Logger, Timer } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { errorFields } from '@corral/kit';
 import { RegistryKeys } from './keys.js';
 import type { ReadResult } from './keys.js';
 

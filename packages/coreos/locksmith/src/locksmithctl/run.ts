@@ -1,6 +1,5 @@
 // Runs one locksmithctl command. Messages and exit codes match locksmith 0.6.
-import { errorMessage } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
+import { errorMessage, stackSuffix } from '@corral/kit';
 import { connect, describeConnectionError } from '../connect.js';
 import { LocksmithError } from '../errors.js';
 import { RebootLock } from '../reboot-lock.js';

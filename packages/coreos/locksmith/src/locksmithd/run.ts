@@ -1,10 +1,8 @@
 // Starts locksmithd from its settings. Messages and exit codes match locksmith 0.6.
 import { dirname } from 'node:path';
 import type { EtcdClient } from '@corral/etcd-client';
-import { TlsFilesError, withoutPassword } from '@corral/kit';
-import { errorFields, startEtcdProbe } from '@corral/kit/internal';
-import type { ProblemListener } from '@corral/kit/internal';
-import type { Logger } from '@corral/kit';
+import { TlsFilesError, errorFields, startEtcdProbe, withoutPassword } from '@corral/kit';
+import type { Logger, ProblemListener } from '@corral/kit';
 import { connect, describeConnectionError } from '../connect.js';
 import type { ConnectDependencies } from '../connect.js';
 import { LocksmithError } from '../errors.js';

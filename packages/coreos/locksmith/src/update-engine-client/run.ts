@@ -1,7 +1,12 @@
 // Emulates CoreOS's update_engine_client on a node that has no update_engine, by reading and
 // writing the update status file.
-import { errorMessage, goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
+import {
+  errorMessage,
+  goFlagsMessage,
+  parseGoBoolean,
+  parseGoFlags,
+  stackSuffix,
+} from '@corral/kit';
 import { loadStatus, saveStatus } from '../status-file.js';
 import { idleUpdateStatus, formatUpdateStatus } from '../update-status.js';
 

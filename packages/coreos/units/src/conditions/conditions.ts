@@ -1,6 +1,6 @@
 // Evaluates a unit's Condition… and Assert… options against the node's root directory.
 // (systemd.unit(5), CONDITIONS AND ASSERTS)
-import { tryUnlessExhausted } from '@corral/kit/internal';
+import { tryUnlessExhausted } from '@corral/kit';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import { expandSpecifiers } from '../files/specifiers.js';
 import type { SpecifierValues } from '../files/specifiers.js';

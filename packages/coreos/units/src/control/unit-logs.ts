@@ -1,8 +1,8 @@
 // Reads the logs of a node's units, which are stored as NAME.log files in one directory.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { RotatedLog, readWriteTimes, sliceWriteTimes } from '@corral/kit/internal';
-import type { WriteTime } from '@corral/kit/internal';
+import { RotatedLog, readWriteTimes, sliceWriteTimes } from '@corral/kit';
+import type { WriteTime } from '@corral/kit';
 import { checkUnitName, isUnitName } from '../files/unit-name.js';
 
 export interface UnitLogs {

@@ -1,6 +1,6 @@
 // Matches glob patterns against the paths under a root directory. (glob(7))
 import { readdirSync } from 'node:fs';
-import { tryUnlessExhausted } from '@corral/kit/internal';
+import { tryUnlessExhausted } from '@corral/kit';
 import { pathExists, resolveInRoot } from './root-paths.js';
 import type { BindMount } from './root-paths.js';
 

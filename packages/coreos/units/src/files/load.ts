@@ -2,8 +2,7 @@
 // (systemd.unit(5))
 import { lstatSync, mkdirSync, readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
-import { TextEncodingError, decodeText, errorMessage } from '@corral/kit';
-import { isOutOfDescriptors } from '@corral/kit/internal';
+import { TextEncodingError, decodeText, errorMessage, isOutOfDescriptors } from '@corral/kit';
 import { readFileWithLimit } from './size-limit.js';
 import { isFileName, pathExists, readLinkTarget, resolveInRoot } from './root-paths.js';
 import { Unit, UnitError, parseUnitFile } from './unit-file.js';

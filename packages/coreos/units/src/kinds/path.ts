@@ -2,8 +2,7 @@
 // (systemd.path(5))
 import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
-import { listDirOrEmpty, tryOrUndefined } from '@corral/kit';
-import { tryUnlessExhausted, makeDirs } from '@corral/kit/internal';
+import { listDirOrEmpty, makeDirs, tryOrUndefined, tryUnlessExhausted } from '@corral/kit';
 import { resolveWithHostFallback } from '../conditions/conditions.js';
 import { globMatchesInRoot } from '../files/glob.js';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';

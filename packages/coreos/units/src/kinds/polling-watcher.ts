@@ -1,6 +1,6 @@
 // Polls for an event on behalf of an active unit, and starts the triggered unit when the event
 // occurs. Polling is suspended while the triggered unit runs.
-import { isOutOfDescriptors } from '@corral/kit/internal';
+import { isOutOfDescriptors } from '@corral/kit';
 import type { Timer } from '@corral/kit';
 import type { InheritedSocket } from '../services/command-builder.js';
 import type { TriggerWatcher, TriggerWatcherContext } from './passive-unit.js';

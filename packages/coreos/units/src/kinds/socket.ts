@@ -2,8 +2,7 @@
 // them. While the service is down, clients wait in the kernel's queue. (systemd.socket(5))
 import { chmodSync, chownSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { errorMessage } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
+import { errorMessage, makeDirs } from '@corral/kit';
 import { resolveInRoot } from '../files/root-paths.js';
 import { UnitError } from '../files/unit-file.js';
 import type { Assignment } from '../files/unit-file.js';

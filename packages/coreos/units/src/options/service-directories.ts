@@ -2,8 +2,7 @@
 // StateDirectory=. They are created before its first command runs and are owned by its user.
 // Environment variables give their paths. (systemd.exec(5), SANDBOXING)
 import { chmodSync, chownSync, mkdirSync } from 'node:fs';
-import { errorMessage } from '@corral/kit';
-import { removeTree } from '@corral/kit/internal';
+import { errorMessage, removeTree } from '@corral/kit';
 import { pathExists, resolveInRoot } from '../files/root-paths.js';
 import type { Unit } from '../files/unit-file.js';
 import type { Account } from '../processes/accounts.js';

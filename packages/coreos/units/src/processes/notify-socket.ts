@@ -4,7 +4,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { requireSpawned } from '@corral/kit/internal';
+import { requireSpawned } from '@corral/kit';
 
 export type NotifySocket = { close(): void };
 

@@ -1,8 +1,13 @@
 // Reads the host's process table from /proc. This finds a unit's processes even after they have
 // left its process group, and gives their IDs inside the unit's PID namespace. (proc(5))
 import { readlinkSync, statSync } from 'node:fs';
-import { listPids, readProcFile, readProcStat, tryOrUndefined } from '@corral/kit';
-import { tryUnlessExhausted } from '@corral/kit/internal';
+import {
+  listPids,
+  readProcFile,
+  readProcStat,
+  tryOrUndefined,
+  tryUnlessExhausted,
+} from '@corral/kit';
 import type { ProcStat } from '@corral/kit';
 
 /** The two IDs of a running program: `pid` on the host, and `inside` in the program's PID namespace. */

@@ -3,8 +3,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
-import { errorMessage, listPids, isAlive } from '@corral/kit';
-import { hasFreeDescriptors, requireSpawned } from '@corral/kit/internal';
+import { errorMessage, hasFreeDescriptors, isAlive, listPids, requireSpawned } from '@corral/kit';
 import type { Account } from './accounts.js';
 import { ExecError } from './exec-error.js';
 import { openNotifySocket } from './notify-socket.js';

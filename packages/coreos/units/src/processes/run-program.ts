@@ -1,6 +1,6 @@
 // Runs a program on this machine to completion.
 import { execFile } from 'node:child_process';
-import { normalizeSpawnError } from '@corral/kit/internal';
+import { normalizeSpawnError } from '@corral/kit';
 
 export type ProgramResult = {
   /** 127 if the program does not exist. */

@@ -1,7 +1,7 @@
 // Parses a unit's log into journal entries, and formats them. The log mixes lines from the unit's
 // programs and from the supervisor. A line without a timestamp gets the time at which it was written.
-import { estimateLineTimes } from '@corral/kit/internal';
-import type { WriteTime } from '@corral/kit/internal';
+import { estimateLineTimes } from '@corral/kit';
+import type { WriteTime } from '@corral/kit';
 import { isSupervisorLine } from '../services/unit-journal.js';
 
 export type JournalEntry = {

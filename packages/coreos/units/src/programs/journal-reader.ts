@@ -1,7 +1,6 @@
 // Reads a unit's log in chunks. Only one chunk and one incomplete line are held in memory, however
 // long the log is. Each byte is read once, even if a line grows slowly.
-import { LineSplitter } from '@corral/kit';
-import { formatDropNotice } from '@corral/kit/internal';
+import { LineSplitter, formatDropNotice } from '@corral/kit';
 import type { NodeControl } from '../control/node-control.js';
 import { parseEntries } from './journal-entries.js';
 import type { JournalEntry, RawLine } from './journal-entries.js';

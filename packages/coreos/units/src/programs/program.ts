@@ -2,8 +2,7 @@
 // programs.
 import { hostname } from 'node:os';
 import { parseArgs } from 'node:util';
-import { parseArgsErrorMessage, errorMessage, systemClock } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
+import { errorMessage, parseArgsErrorMessage, stackSuffix, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { NodeControl } from '../control/node-control.js';
 import { findControlSocket, createControlClient } from '../control/open-control.js';

@@ -1,6 +1,6 @@
 // Tracks, signals and terminates all processes of one service, including those that have left its
 // process groups. (systemd.kill(5))
-import { isOutOfDescriptors } from '@corral/kit/internal';
+import { isOutOfDescriptors } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { Service } from '../options/service.js';
 import type { ProcessInfo, NamespacedPid } from '../processes/process-table.js';

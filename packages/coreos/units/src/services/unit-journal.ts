@@ -3,9 +3,8 @@
 // is left unchanged.
 import { appendFileSync } from 'node:fs';
 import { constants } from 'node:os';
-import { jsonLogger } from '@corral/kit';
+import { RotatedLog, jsonLogger } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { RotatedLog } from '@corral/kit/internal';
 import { exitStatusNames } from '../options/exit-statuses.js';
 import type { ProcessExit } from '../processes/processes.js';
 import { exitToResult } from './restart-policy.js';

@@ -1,8 +1,7 @@
 // Starts a set of units and their dependencies. Each unit's job waits for its predecessors,
 // inspects the unit again, and then either starts or rejects it. (systemd.unit(5))
 import { join } from 'node:path';
-import { errorMessage } from '@corral/kit';
-import { isOutOfDescriptors } from '@corral/kit/internal';
+import { errorMessage, isOutOfDescriptors } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { PassiveUnit } from '../kinds/passive-unit.js';
 import type { PassiveUnitConfig, TriggeredUnit, TriggerWatcher } from '../kinds/passive-unit.js';

@@ -2,8 +2,7 @@
 // systemd.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { tryOrUndefined } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { errorFields, tryOrUndefined } from '@corral/kit';
 import { disableUnit, enableUnit } from '../files/enable.js';
 import { resolveAlias } from '../files/load.js';
 import { resolveInRoot } from '../files/root-paths.js';

@@ -1,9 +1,8 @@
 // The output and exit codes of a node's systemctl and journalctl.
 import { appendFileSync, mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { systemClock } from '@corral/kit';
+import { formatDropNotice, recordWriteTime, rotateLog, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { formatDropNotice, recordWriteTime, rotateLog } from '@corral/kit/internal';
 import { managerContractTests } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
 import { systemctlUnitManager } from '../../src/manager/systemctl.js';

@@ -1,6 +1,6 @@
 // The supervisor's own messages in a unit's log, which record its starts and exits.
 import { join } from 'node:path';
-import { rotateLog } from '@corral/kit/internal';
+import { rotateLog } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { createTestNode, serviceNode, flushPromises } from '../test-node.js';
 

@@ -3,13 +3,13 @@ import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
 import {
+  encodeRawText,
   errorMessage,
   hasRawBytes,
+  normalizeSpawnError,
   readRawArgs,
-  encodeRawText,
   toSpawnableArgs,
 } from '@corral/kit';
-import { normalizeSpawnError } from '@corral/kit/internal';
 import type { Io, ProgramOptions } from './io.js';
 import { resolveProgram } from './etcd2-executable.js';
 

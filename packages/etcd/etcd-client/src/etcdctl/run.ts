@@ -1,6 +1,5 @@
 // Runs one v2 etcdctl command against a cluster. Messages and exit codes match the original.
-import { errorMessage, systemClock } from '@corral/kit';
-import { stackSuffix, redirectEndpoints } from '@corral/kit/internal';
+import { errorMessage, redirectEndpoints, stackSuffix, systemClock } from '@corral/kit';
 import { splitUserPassword } from '../command-line/connection.js';
 import type { Io } from '../command-line/io.js';
 import { formatStartError, etcd2Program } from '../command-line/etcd2-executable.js';

@@ -1,7 +1,6 @@
 // Runs one v3 etcdctl command (ETCDCTL_API=3) against a cluster. Messages and exit codes match the
 // original.
-import { isSetByCorral, nearestName } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
+import { isSetByCorral, nearestName, stackSuffix } from '@corral/kit';
 import { failures } from '@corral/v3-protocol';
 import { DualApiAccounts } from '../both-apis/dual-api-accounts.js';
 import { Etcd3Caller } from '../v3/caller.js';

@@ -3,8 +3,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashHistory, summarizeDatabase } from '@corral/v3-protocol';
-import { errorMessage, nearestName } from '@corral/kit';
-import { stackSuffix } from '@corral/kit/internal';
+import { errorMessage, nearestName, stackSuffix } from '@corral/kit';
 import type { Io } from '../command-line/io.js';
 import { createPrinter, fieldLine, tableRenderers } from '../etcdctl3/cli/printer.js';
 import type { Printer } from '../etcdctl3/cli/printer.js';

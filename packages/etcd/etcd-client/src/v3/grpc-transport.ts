@@ -15,8 +15,13 @@ import {
 } from '@corral/v3-protocol';
 import type { Failure, Rpc } from '@corral/v3-protocol';
 import { MessageSplitter, frameMessage } from '@corral/grpc/messages';
-import { serverIdentityOptions, systemClock, unbracketHost } from '@corral/kit';
-import { connectTls, runAfterIo } from '@corral/kit/internal';
+import {
+  connectTls,
+  runAfterIo,
+  serverIdentityOptions,
+  systemClock,
+  unbracketHost,
+} from '@corral/kit';
 import { HttpTransport, toTlsOptions } from '../http-transport.js';
 import type {
   ConnectionOptions,

@@ -1,7 +1,6 @@
 // The audited clients of the v2 API that write, read and refresh keys, and their assembly with the watchers.
-import { systemClock } from '@corral/kit';
+import { choose, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { choose } from '@corral/kit/internal';
 import { hold } from '../engine/waits.js';
 import type { StoreAddress } from '../workload/options.js';
 import { groupCount, longTimeoutMs, retryDelayMs, writeTimeoutMs } from './context.js';

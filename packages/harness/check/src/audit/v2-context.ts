@@ -1,8 +1,7 @@
 // What the audited v2 clients share, and how they send and verify a request. They use plain HTTP, because the
 // client library would hide a malformed response, and has no streaming watches.
-import { HttpTransport } from '@corral/etcd-client';
+import { HttpTransport, parseJson } from '@corral/etcd-client';
 import type { HttpRequest } from '@corral/etcd-client';
-import { parseJson } from '@corral/etcd-client/internal';
 import { systemClock } from '@corral/kit';
 import type { StoreAddress } from '../workload/options.js';
 import { AuditContext } from './context.js';

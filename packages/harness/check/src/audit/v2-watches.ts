@@ -1,9 +1,8 @@
 // An audited v2 client with one watch at a time, which is a stream or a series of long polls.
-import { parseJson } from '@corral/etcd-client/internal';
-import { eventHistorySize } from '@corral/history-checker/internal';
-import { systemClock } from '@corral/kit';
+import { parseJson } from '@corral/etcd-client';
+import { eventHistorySize } from '@corral/history-checker';
+import { choose, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { choose } from '@corral/kit/internal';
 import { hold } from '../engine/waits.js';
 import type { StoreAddress } from '../workload/options.js';
 import { groupCount, retryDelayMs } from './context.js';

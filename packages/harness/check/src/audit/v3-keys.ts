@@ -1,7 +1,7 @@
 // The audited v3 clients that write, read and compact. Writers move between the nodes. Readers stay with one node
 // and have no timeout, so that every member has reads waiting when an election ends.
 import type { Prng } from '@corral/kit';
-import { choose } from '@corral/kit/internal';
+import { choose } from '@corral/kit';
 import { failures } from '@corral/v3-protocol';
 import type { StoreAddress } from '../workload/options.js';
 import { groupCount, keysPerGroup, longTimeoutMs } from './context.js';

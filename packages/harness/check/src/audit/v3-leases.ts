@@ -1,8 +1,7 @@
 // An audited v3 client that holds several leases. It renews them together, through whichever node responds, moves
 // keys between them, and in the end revokes or abandons each.
-import { systemClock } from '@corral/kit';
+import { choose, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { choose } from '@corral/kit/internal';
 import { failures } from '@corral/v3-protocol';
 import { hold } from '../engine/waits.js';
 import type { AuditClient } from './context.js';

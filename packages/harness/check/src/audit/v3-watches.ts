@@ -1,8 +1,7 @@
 // An audited v3 client that multiplexes several watches on one gRPC stream. It adds and cancels watches, requests
 // progress notifications, stops reading for a while, and resumes each watch from where it was.
-import { systemClock } from '@corral/kit';
+import { choose, systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { choose } from '@corral/kit/internal';
 import { hold } from '../engine/waits.js';
 import type { StoreAddress } from '../workload/options.js';
 import { longTimeoutMs } from './context.js';

@@ -1,6 +1,5 @@
 // The table of a project's report, which has a row for each service and fault.
-import { tryOrUndefined } from '@corral/kit';
-import { formatSeconds } from '@corral/kit/internal';
+import { formatSeconds, tryOrUndefined } from '@corral/kit';
 
 export type FaultRow = {
   /** Null if the fault was not injected. `note` then has the reason. */

@@ -1,8 +1,7 @@
 // Checks three of Raft's guarantees on what the members report (Raft thesis, figure 3.2). A cluster that breaks
 // them may stop serving its clients, so that no history could show the violation.
-import { memberProbePath, parseMemberProbe } from '@corral/kit';
+import { fetchDirectly, memberProbePath, parseMemberProbe } from '@corral/kit';
 import type { MemberProbe } from '@corral/kit';
-import { fetchDirectly } from '@corral/kit/internal';
 import { hold } from '../engine/waits.js';
 import type { StoreAddress } from '../workload/options.js';
 import { LeadersByTerm } from './leaders-by-term.js';

@@ -1,6 +1,5 @@
 // The released functions that take a `PlannedFault`. Corral's checks do not use them.
-import { seededPrng, systemClock } from '@corral/kit';
-import { formatSeconds } from '@corral/kit/internal';
+import { formatSeconds, seededPrng, systemClock } from '@corral/kit';
 import { isCentral } from '../cluster-view.js';
 import { resolveRoles, toFaultSpecs } from '../engine/layout.js';
 import { autoHealMarginMs } from '../engine/round.js';

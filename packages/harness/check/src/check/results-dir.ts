@@ -6,13 +6,12 @@ import {
   HistoryFormatError,
   HistoryReader,
   renderHistory,
+  renderProbes,
   writeHistory,
 } from '@corral/history-checker';
 import type { History, HistoryFile, HistoryMetadata } from '@corral/history-checker';
-import { renderProbes } from '@corral/history-checker/internal';
-import { ClusterError, errorMessage } from '@corral/kit';
-import { claimDir, makeDirs } from '@corral/kit/internal';
-import type { DirClaim } from '@corral/kit/internal';
+import { ClusterError, claimDir, errorMessage, makeDirs } from '@corral/kit';
+import type { DirClaim } from '@corral/kit';
 import { formatFaultTable, parseFaultTable } from './fault-table.js';
 import { readLines } from './lines.js';
 import { getCheckStatuses } from './verdict.js';

@@ -2,27 +2,25 @@
 // result.
 import {
   acknowledgedChanges,
+  checkDurability,
   checkHistory,
   checkLocks,
+  checkSet,
   checkWatch,
   findWriteGaps,
+  isWatched,
+  writtenIndex,
 } from '@corral/history-checker';
 import type {
   History,
   LockVerdict,
   Operation,
+  SetVerdict,
   Verdict,
-  Watcher,
   WatchVerdict,
+  Watcher,
   WriteGap,
 } from '@corral/history-checker';
-import {
-  checkDurability,
-  checkSet,
-  isWatched,
-  writtenIndex,
-} from '@corral/history-checker/internal';
-import type { SetVerdict } from '@corral/history-checker/internal';
 
 export type CheckName = 'set' | 'linearizability' | 'durability' | 'watches' | 'locks';
 

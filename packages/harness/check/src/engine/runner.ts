@@ -1,8 +1,7 @@
 // Runs rounds of faults against a target. Each round starts on a target that is ready, is aimed by role, and is
 // verified once the target has recovered.
-import { ClusterError, errorMessage, systemClock } from '@corral/kit';
+import { ClusterError, errorMessage, formatSeconds, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
-import { formatSeconds } from '@corral/kit/internal';
 import { narrowLayout, resolveRoles, usesRoles } from './layout.js';
 import { startStep } from './progress.js';
 import { RoundExecution, writeGapMsMax } from './round.js';

@@ -1,7 +1,6 @@
 // Chooses the settings of a check from its seed, as the simulator does. Small limits make rare code paths common,
 // but any fixed value would hide some of them.
-import { seededPrng } from '@corral/kit';
-import { choose } from '@corral/kit/internal';
+import { choose, seededPrng } from '@corral/kit';
 import type { CheckSettings } from './schedule.js';
 
 export type MemberSettings = Pick<CheckSettings, 'snapshotCount' | 'retainedEntries'> &

@@ -1,21 +1,35 @@
 // The public API of @corral/check/check: runs workloads on a cluster under seeded faults, and
 // evaluates the history. It can also check external clusters.
-export { validateCheckOptions } from '../check/options.js';
-export { assertEmptyDir, readResults, writeResults, writeReport } from '../check/results-dir.js';
+export { commonCheckKeys, validateCheckOptions } from '../check/options.js';
+export {
+  assertEmptyDir,
+  claimResultsDir,
+  readResults,
+  tryClaimResultsDir,
+  writeReport,
+  writeResults,
+} from '../check/results-dir.js';
 export { createNemesisPlan, runCheck, runFaultCycle } from '../check/released-plans.js';
 export type { CheckOptions } from '../check/options.js';
-export type { CheckRun } from '../check/run.js';
+export type { CheckRun, EtcdRun } from '../check/run.js';
 export type { FaultOutcome } from '../check/released-plans.js';
 export {
+  checkFaultKinds,
+  checkLinkFaultKinds,
+  durationForAllKindsMs,
   generateRandomFaults,
   planInitialFaults,
-  checkLinkFaultKinds,
-  checkFaultKinds,
-  durationForAllKindsMs,
+  planSeededFaults,
 } from '../check/fault-schedule.js';
 export type { PlannedFault, CheckFaultKind } from '../check/fault-schedule.js';
-export { evaluateHistory, explainFailure } from '../check/verdict.js';
-export type { CheckResult } from '../check/verdict.js';
+export {
+  evaluateHistory,
+  evaluateProbes,
+  explainFailure,
+  getCheckStatuses,
+  mergeResults,
+} from '../check/verdict.js';
+export type { CheckResult, CheckStatus } from '../check/verdict.js';
 export { defaultWorkloads, v3Workloads, workloadNames } from '../check/workloads.js';
 export type { WorkloadName } from '../check/workloads.js';
 // External clusters
@@ -28,3 +42,30 @@ export type {
 export type { CommandOptions } from '../external/command.js';
 export { parseEndpoints } from '../external/endpoints.js';
 export type { ExternalClusterOptions } from '../external/external-cluster.js';
+export { runDefaultCheck } from '../check/default-check.js';
+export type { DefaultCheckRun } from '../check/default-check.js';
+export { chooseSettings, fixedMemberSettings, longLogMember } from '../engine/settings.js';
+export type { MemberSettings } from '../engine/settings.js';
+export { shiftToZero } from '../check/histories.js';
+export { listEvidence } from '../check/evidence.js';
+export { readFromDeposedLeader } from '../check/sequences/deposed-leader.js';
+export { writeToIsolatedLeader } from '../check/sequences/isolated-leader.js';
+export { readFromLaggingFollower } from '../check/sequences/lagging-follower.js';
+export { loseResponseToWorker } from '../check/sequences/lost-response.js';
+export { runSequence } from '../check/sequences/sequence.js';
+export type { Sequence, SequenceResult } from '../check/sequences/sequence.js';
+export { createEtcdTarget, toEtcdLayout } from '../check/etcd-target.js';
+export { LeadersByTerm } from '../check/leaders-by-term.js';
+export { runWorkloads } from '../check/run.js';
+export { readSchedule, requireMatchingLayout } from '../engine/parse-schedule.js';
+export { findSmallestSchedule } from '../engine/reruns.js';
+export type { EvaluatedRun, Rerun } from '../engine/reruns.js';
+export { describeLastRound, planReplay, tooShortReason } from '../engine/runner.js';
+export type { RoundsRun } from '../engine/runner.js';
+export { describeRounds } from '../engine/schedule.js';
+export type { CheckSettings, Schedule } from '../engine/schedule.js';
+export type { ShrinkResult } from '../engine/shrink.js';
+export { compactHistory } from '../check/sequences/compaction.js';
+export { installSnapshotUnderWatch } from '../check/sequences/snapshot-install.js';
+export { compareMemberState, writeLongLivedState } from '../check/member-state.js';
+export { formatFaultTable, parseFaultTable } from '../check/fault-table.js';

@@ -6,10 +6,11 @@ import {
   ClusterError,
   errorMessage,
   escapeControls,
+  makeDirs,
   systemClock,
   systemErrorCode,
+  truncateAtWord,
 } from '@corral/kit';
-import { makeDirs, truncateAtWord } from '@corral/kit/internal';
 
 export type Action = 'start' | 'stop';
 

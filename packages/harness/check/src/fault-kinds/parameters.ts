@@ -1,5 +1,5 @@
 // The types of fault parameters, and their syntax on the command line.
-import { parseDuration } from '@corral/kit/internal/duration';
+import { parseDuration } from '@corral/kit/duration';
 
 export type FaultParameter = {
   /** The name of the command-line flag, without the leading dashes. */

@@ -1,7 +1,12 @@
 // One process of the user's client program. It reads a JSON request per line, and responds with one line.
 import type { ChildProcess } from 'node:child_process';
-import { LineSplitter, errorMessage, spawnGuarded, tryOrUndefined } from '@corral/kit';
-import { truncateAtWord } from '@corral/kit/internal';
+import {
+  LineSplitter,
+  errorMessage,
+  spawnGuarded,
+  truncateAtWord,
+  tryOrUndefined,
+} from '@corral/kit';
 import { ContractError } from '../workload/service-calls.js';
 import { createClientPipes } from './client-pipes.js';
 import { summarizeError } from './error-summary.js';

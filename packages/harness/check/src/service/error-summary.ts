@@ -1,6 +1,6 @@
 // Shortens a program's error output to one line. Python prints its message after the stack trace, whereas Java,
 // Node and Go print it first, so neither end of the output is enough.
-import { truncateAtWord } from '@corral/kit/internal';
+import { truncateAtWord } from '@corral/kit';
 
 const partLengthMax = 400;
 const framePattern = /^\s+(at |from |File "|\.\.\. \d+ )/;

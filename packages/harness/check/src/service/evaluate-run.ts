@@ -1,6 +1,5 @@
 // Evaluates the history of a check of the user's service, and finds what its report says besides the verdict.
-import type { History, Operation } from '@corral/history-checker';
-import type { SetVerdict } from '@corral/history-checker/internal';
+import type { History, Operation, SetVerdict } from '@corral/history-checker';
 import { hasErrorCode } from '@corral/kit';
 import type { ClusterError } from '@corral/kit';
 import { shiftToZero } from '../check/histories.js';

@@ -1,7 +1,6 @@
 // Sends the GET requests of a probe to the published address of a node.
 import { request } from 'node:http';
-import { ClusterError, errorMessage, escapeControls } from '@corral/kit';
-import { truncateAtWord } from '@corral/kit/internal';
+import { ClusterError, errorMessage, escapeControls, truncateAtWord } from '@corral/kit';
 
 export type HttpProbe = {
   readonly url: URL;

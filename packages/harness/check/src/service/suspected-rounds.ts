@@ -1,6 +1,6 @@
 // Infers from the times of the affected requests which rounds caused an anomaly. This is needed if no read
 // followed each round, or if the anomaly showed only in a later round.
-import { findLargestLoss } from '@corral/history-checker/internal';
+import { findLargestLoss } from '@corral/history-checker';
 import { describeLastRound } from '../engine/runner.js';
 import type { ServiceRun } from './service-check.js';
 

@@ -1,8 +1,14 @@
 // The boundary between a workload and the user's code: validates its results,
 // limits the duration of its calls, and describes its errors.
 import { inspect } from 'node:util';
-import { ClusterError, backoff, errorMessage, systemClock, systemErrorCode } from '@corral/kit';
-import { truncateAtWord } from '@corral/kit/internal';
+import {
+  ClusterError,
+  backoff,
+  errorMessage,
+  systemClock,
+  systemErrorCode,
+  truncateAtWord,
+} from '@corral/kit';
 
 const errorLengthMax = 1_000;
 const retryBackoff = { firstMs: 5, maxMs: 100 };

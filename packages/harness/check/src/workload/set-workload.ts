@@ -1,7 +1,7 @@
 // Runs Jepsen's set test against the user's own service: clients add unique IDs, and a final read
 // returns the IDs that the service kept.
 import type { History } from '@corral/history-checker';
-import { checkSet } from '@corral/history-checker/internal';
+import { checkSet } from '@corral/history-checker';
 import { ClusterError } from '@corral/kit';
 import { readFinalSet, readSetOnce } from './final-set.js';
 import type { IdSequence } from './id-sequence.js';

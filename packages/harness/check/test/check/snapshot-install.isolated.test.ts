@@ -1,13 +1,13 @@
 // Tests the verdicts of the snapshot sequence on a fake v2 cluster, whose follower may lose events or TTLs.
 import { EventEmitter, on } from 'node:events';
-import { fetchDirectly } from '@corral/kit/internal';
+import { fetchDirectly } from '@corral/kit';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { SequenceResult } from '../../src/check/sequences/sequence.js';
 import { installSnapshotUnderWatch } from '../../src/check/sequences/snapshot-install.js';
 import { storeApis } from '../../src/store/store-apis.js';
 import { installFakeClock } from '../support/fake-clock.js';
 
-vi.mock(import('@corral/kit/internal'), async (importOriginal) => ({
+vi.mock(import('@corral/kit'), async (importOriginal) => ({
   ...(await importOriginal()),
   fetchDirectly: vi.fn(),
 }));

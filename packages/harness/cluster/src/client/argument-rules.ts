@@ -1,10 +1,8 @@
 // Lists the arguments and options that each method of the library accepts, so that the method can reject
 // anything that would have no effect.
-import { isLinkKind, isNodeKind } from '@corral/check/faults';
-import type { WorkloadOptions } from '@corral/check';
-import { isClusterKind, listParameters } from '@corral/check/internal/faults';
-import { isForService } from '@corral/check/internal';
-import type { MethodRules, OptionKeys, WaitOptions } from '@corral/check/internal';
+import { isClusterKind, isLinkKind, isNodeKind, listParameters } from '@corral/check/faults';
+import type { MethodRules, OptionKeys, WaitOptions, WorkloadOptions } from '@corral/check';
+import { isForService } from '@corral/check';
 import type { ClusterSpec } from '../model/plan/cluster-plan.js';
 import type { UpOptions } from '../model/planner/up-options.js';
 import type { InspectOptions } from '../model/runtime/runtime.js';

@@ -1,10 +1,8 @@
 // Collects the secrets that Corral passes to a cluster's nodes, so that they can be masked in its logs.
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { parseUserData, planCloudConfig } from '@corral/cloudinit';
-import { addPlanSecrets } from '@corral/cloudinit/internal';
-import { readLimitedSync, shellQuote, tryOrUndefined } from '@corral/kit';
-import { Redactor } from '@corral/kit/internal';
+import { addPlanSecrets, parseUserData, planCloudConfig } from '@corral/cloudinit';
+import { Redactor, readLimitedSync, shellQuote, tryOrUndefined } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, MountRule } from '../model/plan/cluster-plan.js';
 import type { ComposeContainer } from '../model/plan/compose-plan.js';
 import { parseMountRule } from '../model/plan/rule-syntax.js';

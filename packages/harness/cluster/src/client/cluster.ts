@@ -1,34 +1,37 @@
 // The library's main class, with one instance for each cluster. It holds no cluster state itself
 // and sends every query to the cluster's daemon, so nothing is lost if the calling process crashes.
-import { getUnit } from '@corral/check/internal/faults';
+import { clientEndpoint, getUnit } from '@corral/check/faults';
 import { resolve } from 'node:path';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { Timeline, Workload, parseFault } from '@corral/check';
-import { clientEndpoint } from '@corral/check/faults';
-import type { ApiName, FaultRecord, FaultSpec, WorkloadOptions } from '@corral/check';
-import { ClusterError, backoff, hasErrorCode, systemClock } from '@corral/kit';
-import { checkNodeVersion } from '@corral/kit/needed-node';
-import type { ExportedCluster } from '@corral/export';
-import { checkRemovable } from '@corral/kit/internal';
 import {
   IdSequence,
   RecordingClient,
   RegisterWorkload,
   SetWorkload,
+  Timeline,
+  Workload,
   checkMethodArguments,
   isForService,
+  parseFault,
   toNodeName,
   toNodeNames,
-} from '@corral/check/internal';
+} from '@corral/check';
 import type {
+  ApiName,
+  FaultRecord,
+  FaultSpec,
   NodeRef,
   NodeRefs,
   RegisterWorkloadOptions,
   ServiceWorkload,
   SetWorkloadOptions,
-} from '@corral/check/internal';
-import type { FaultReport } from '@corral/check/internal/service';
+  WorkloadOptions,
+} from '@corral/check';
+import { ClusterError, backoff, checkRemovable, hasErrorCode, systemClock } from '@corral/kit';
+import { checkNodeVersion } from '@corral/kit/needed-node';
+import type { ExportedCluster } from '@corral/export';
+import type { FaultReport } from '@corral/check/service';
 import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import type { Stdio, NodeAccess } from '../nodes/access/access.js';
 import { seedEtcdDataDirs, requireOriginalMembers } from './data-import.js';

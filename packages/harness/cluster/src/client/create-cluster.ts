@@ -1,7 +1,6 @@
 // Validates the spec of a new cluster, creates its state directory, and boots it.
 import { realpathSync } from 'node:fs';
-import { ClusterError, identifyProcess, tryOrUndefined } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
+import { ClusterError, identifyProcess, makeDirs, tryOrUndefined } from '@corral/kit';
 import { startDaemon } from '../daemon/start-daemon.js';
 import type { ClusterSpec, PlanWarning } from '../model/plan/cluster-plan.js';
 import { parsePublishRule } from '../model/plan/rule-syntax.js';

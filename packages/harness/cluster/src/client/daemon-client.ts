@@ -3,14 +3,14 @@
 import {
   ClusterError,
   hasErrorCode,
-  poll,
-  systemClock,
   identifyProcess,
   isRunning,
+  poll,
+  processWaits,
   signalProcesses,
+  systemClock,
 } from '@corral/kit';
-import { processWaits } from '@corral/kit/internal';
-import type { Wait } from '@corral/kit/internal';
+import type { Wait } from '@corral/kit';
 import type { Progress } from '../model/planner/up-options.js';
 import { shutdownTimeoutMs } from '../model/runtime/stop-node.js';
 import type { ClusterProvider } from '../model/runtime/provider.js';

@@ -1,12 +1,9 @@
 // Convenience methods for tests, one for each kind of fault. They all call `inject`. A fault can hit
 // several nodes together, given as a list or as `all`.
-import { linksBetween } from '@corral/check';
-import type { FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
-import type { LinkFault } from '@corral/check/faults';
-import { toNodeNames } from '@corral/check/internal';
-import type { NodeRef, NodeRefs } from '@corral/check/internal';
-import { listWarnings } from '@corral/check/internal/faults';
-import type { DamageMode, FaultReach, OneShotResult } from '@corral/check/internal/faults';
+import { linksBetween, toNodeNames } from '@corral/check';
+import type { DirectedLink, FaultRecord, FaultSpec, NodeRef, NodeRefs } from '@corral/check';
+import type { DamageMode, FaultReach, LinkFault, OneShotResult } from '@corral/check/faults';
+import { listWarnings } from '@corral/check/faults';
 import { escapeControls } from '@corral/kit';
 import type { ClusterStatus } from '../model/status/status.js';
 import type { InspectOptions } from '../model/runtime/runtime.js';

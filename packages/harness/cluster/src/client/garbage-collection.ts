@@ -7,8 +7,16 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { findEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
-import { errorMessage, isAlive, isRunning, RunProcesses, tryOrUndefined } from '@corral/kit';
-import { listMountsWithin, removeTree, WaitInterruptedError } from '@corral/kit/internal';
+import {
+  RunProcesses,
+  WaitInterruptedError,
+  errorMessage,
+  isAlive,
+  isRunning,
+  listMountsWithin,
+  removeTree,
+  tryOrUndefined,
+} from '@corral/kit';
 import type { ProcessIdentity } from '@corral/kit';
 import { listAbandonedTempDirs, removeTempDir } from '@corral/kit/temporary';
 import { clusterFilter, toClusterKey } from '../nodes/docker/engine/labels.js';

@@ -1,9 +1,8 @@
 // Reads the argument of `Cluster.heal`. An argument that names nothing is an error, because healing
 // everything instead would let a test pass without the faults that it meant to keep.
-import type { FaultRecord } from '@corral/check';
+import type { FaultRecord, NodeRef, NodeRefs } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
-import { formatArgument, isNodeRef, toNodeName, toNodeNames } from '@corral/check/internal';
-import type { NodeRef, NodeRefs } from '@corral/check/internal';
+import { formatArgument, isNodeRef, toNodeName, toNodeNames } from '@corral/check';
 import { ClusterError } from '@corral/kit';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import type { HealTarget } from '../model/runtime/runtime.js';

@@ -1,8 +1,6 @@
 // Lets faults and the functions that browser pages share with the library take nodes as objects.
-import { linksBetween as linksBetweenNames } from '@corral/check';
-import type { DirectedLink, FaultSpec } from '@corral/check';
-import { toNodeName, toNodeNames } from '@corral/check/internal';
-import type { NodeRef, NodeRefs } from '@corral/check/internal';
+import { linksBetween as linksBetweenNames, toNodeName, toNodeNames } from '@corral/check';
+import type { DirectedLink, FaultSpec, NodeRef, NodeRefs } from '@corral/check';
 import { isSettled as isSettledWithoutName } from '../model/status/status.js';
 
 /** A `FaultSpec` whose nodes may also be objects. */

@@ -1,8 +1,7 @@
 // Stops an outdated daemon, so that a new one can take its place. A daemon is outdated if it is of an older
 // release, or if its Node binary or its installation has been removed.
 import { join } from 'node:path';
-import { daemonLock, tryOrUndefined } from '@corral/kit';
-import { mayBeListening } from '@corral/kit/internal';
+import { daemonLock, mayBeListening, tryOrUndefined } from '@corral/kit';
 import { callDaemon } from '../daemon/rpc/call-daemon.js';
 import { findRemovedDaemonPath } from '../daemon/rpc/daemon-paths.js';
 import { rethrowAbandonedWait } from '../daemon/rpc/daemon-wait.js';

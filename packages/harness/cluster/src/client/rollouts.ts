@@ -4,8 +4,8 @@
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { toNodeNames } from '@corral/check/internal';
-import type { NodeRef } from '@corral/check/internal';
+import { toNodeNames } from '@corral/check';
+import type { NodeRef } from '@corral/check';
 import { ClusterError } from '@corral/kit';
 import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import { findWorkingTree } from './dev/build.js';

@@ -1,8 +1,7 @@
 // Creates etcd clients for a cluster, configured with the endpoints of its running nodes.
 import { Etcd3Client } from '@corral/etcd-client/v3';
-import { storeApis } from '@corral/check';
-import { toNodeName } from '@corral/check/internal';
-import type { NodeRef } from '@corral/check/internal';
+import { storeApis, toNodeName } from '@corral/check';
+import type { NodeRef } from '@corral/check';
 import type { ClusterPlan, Role } from '../model/plan/cluster-plan.js';
 import type { ClusterStatus } from '../model/status/status.js';
 import { urlsForClients } from '../model/status/targets.js';

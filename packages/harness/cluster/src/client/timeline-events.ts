@@ -1,8 +1,12 @@
 // Converts the daemon's events to those of a workload's timeline. Does no I/O.
 import { describeFault } from '@corral/check';
 import type { Fault, TimelineEvent } from '@corral/check';
-import { clientEndpoint, getAffectedNodes, getPartitionSides } from '@corral/check/faults';
-import { takesDown } from '@corral/check/internal/faults';
+import {
+  clientEndpoint,
+  getAffectedNodes,
+  getPartitionSides,
+  takesDown,
+} from '@corral/check/faults';
 import { eventEndTime } from '../model/events/event-times.js';
 import type { NodeHealing } from '../model/events/event-times.js';
 import type { ClusterEvent } from '../model/events/events.js';

@@ -1,6 +1,6 @@
 // Merges the logs of one unit on several nodes into a single stream, ordered by time.
-import { toNodeNames } from '@corral/check/internal';
-import type { NodeRef } from '@corral/check/internal';
+import { toNodeNames } from '@corral/check';
+import type { NodeRef } from '@corral/check';
 import type { Cluster } from './cluster.js';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';

@@ -2,8 +2,7 @@
 // is written synchronously and needs no free file descriptor.
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
-import { errorMessage, tryOrUndefined } from '@corral/kit';
-import { isOutOfDescriptors, toLogFiles } from '@corral/kit/internal';
+import { errorMessage, isOutOfDescriptors, toLogFiles, tryOrUndefined } from '@corral/kit';
 import type { Logger } from '@corral/kit';
 import { lastLines } from '../model/logs/last-lines.js';
 import type { ClusterState } from '../model/state/cluster-state.js';

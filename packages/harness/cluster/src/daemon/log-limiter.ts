@@ -6,15 +6,17 @@ import { lstatSync, readlinkSync, rmSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { errorMessage, listPids, tryOrUndefined } from '@corral/kit';
-import type { Clock, Logger, Timer } from '@corral/kit';
 import {
   RotatedLog,
+  errorMessage,
+  listPids,
   recordUnknownWriteTime,
   recordWriteTime,
   rotateLog,
   toLogFiles,
-} from '@corral/kit/internal';
+  tryOrUndefined,
+} from '@corral/kit';
+import type { Clock, Logger, Timer } from '@corral/kit';
 import type { ClusterState } from '../model/state/cluster-state.js';
 import { listEntries } from '../model/state/state-files.js';
 import { DirChanges } from './dir-changes.js';

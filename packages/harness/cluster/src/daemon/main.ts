@@ -7,17 +7,18 @@ import { basename, dirname } from 'node:path';
 import {
   ClusterError,
   RunProcesses,
+  errorFields,
   errorMessage,
   isAlive,
+  isOutOfDescriptors,
   isRunning,
   jsonLogger,
-  streamLogWriter,
   prependToSearchPath,
   randomPrng,
+  streamLogWriter,
   systemClock,
   tryOrUndefined,
 } from '@corral/kit';
-import { errorFields, isOutOfDescriptors } from '@corral/kit/internal';
 import type { Call, CallContext, ProcessIdentity } from '@corral/kit';
 import { capabilitiesOf } from '../model/runtime/capabilities.js';
 import { Controller } from './controller/controller.js';

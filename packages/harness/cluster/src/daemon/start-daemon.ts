@@ -2,9 +2,8 @@
 // hangups do not reach it.
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, writeFileSync } from 'node:fs';
-import { ClusterError, poll, systemClock, tryOrUndefined } from '@corral/kit';
-import { processWaits } from '@corral/kit/internal';
-import type { Wait } from '@corral/kit/internal';
+import { ClusterError, poll, processWaits, systemClock, tryOrUndefined } from '@corral/kit';
+import type { Wait } from '@corral/kit';
 import { findInstallation, requirePrograms } from '../model/installation/installation.js';
 import { findWorkingTreeDir, readRecordsText } from '../model/installation/store-code.js';
 import { capabilitiesOf } from '../model/runtime/capabilities.js';

@@ -10,17 +10,15 @@ export type {
   OperationCounts,
   OperationKind,
   OperationMix,
-  Workload,
-  WorkloadOptions,
-} from '@corral/check';
-export type {
   RegisterWorkload,
   RegisterWorkloadOptions,
   SetWorkload,
   SetWorkloadOptions,
-} from '@corral/check/internal';
-export type { Schedule } from '@corral/check/internal/check';
-export type { FaultReport } from '@corral/check/internal/service';
+  Workload,
+  WorkloadOptions,
+} from '@corral/check';
+export type { Schedule } from '@corral/check/check';
+export type { FaultReport } from '@corral/check/service';
 export { Etcd3ApiError } from '@corral/etcd-client/v3';
 export type { Etcd3Client } from '@corral/etcd-client/v3';
 export { Cluster } from '../client/cluster.js';

@@ -3,13 +3,16 @@
 // recorded is consistent, no acknowledged write is lost, and the members end with the same data.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorMessage, systemClock } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
-import type { ApiName, Workload, WorkloadOptions } from '@corral/check';
-import { toNodeNames } from '@corral/check/internal';
-import type { NodeRef, RecordingClient } from '@corral/check/internal';
-import { listEvidence, shiftToZero } from '@corral/check/internal/check';
-import { evaluateHistory, explainFailure, writeResults } from '@corral/check/check';
+import { errorMessage, makeDirs, systemClock } from '@corral/kit';
+import type { ApiName, NodeRef, RecordingClient, Workload, WorkloadOptions } from '@corral/check';
+import { toNodeNames } from '@corral/check';
+import {
+  evaluateHistory,
+  explainFailure,
+  listEvidence,
+  shiftToZero,
+  writeResults,
+} from '@corral/check/check';
 import type { Cluster } from '../client/cluster.js';
 import { createClusterRedactor } from '../client/cluster-secrets.js';
 import { findCrashes, readMemberLogs } from '../client/member-logs.js';

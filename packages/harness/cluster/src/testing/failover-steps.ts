@@ -1,6 +1,6 @@
 // Helpers with which failover tests put a cluster into the state that they want to test.
-import { toNodeName, toNodeNames } from '@corral/check/internal';
-import type { NodeRef } from '@corral/check/internal';
+import { toNodeName, toNodeNames } from '@corral/check';
+import type { NodeRef } from '@corral/check';
 import { ClusterError } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
 import type { ClusterMonitor } from './cluster-monitor.js';

@@ -5,11 +5,11 @@ import type { ApiName, WorkloadOptions } from '@corral/check';
 import {
   appendToError,
   openTestResults,
+  test as base,
   toHeadline,
   trackWorkloads,
-} from '@corral/check/internal/vitest';
-import type { TestWorkloads } from '@corral/check/internal/vitest';
-import { test as base } from '@corral/check/vitest';
+} from '@corral/check/vitest';
+import type { TestWorkloads } from '@corral/check/vitest';
 import type { TestContext } from 'vitest';
 import type { StoreKind } from '../model/plan/cluster-plan.js';
 import type { Environment } from '../model/runtime/provider.js';

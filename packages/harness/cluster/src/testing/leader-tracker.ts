@@ -1,5 +1,5 @@
 // Counts leader changes and detects two leaders in one term, from a cluster's status and its members' logs.
-import { LeadersByTerm } from '@corral/check/internal/check';
+import { LeadersByTerm } from '@corral/check/check';
 import { systemClock } from '@corral/kit';
 import { parseElectionLog } from '../daemon/monitor/elections.js';
 import type { ClusterStatus } from '../model/status/status.js';

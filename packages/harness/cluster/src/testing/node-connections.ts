@@ -1,7 +1,7 @@
 // Connects a test to one node. Unlike the clients for applications, these connections never retry or
 // fail over, so they cannot hide what the node did.
-import { toNodeName } from '@corral/check/internal';
-import type { NodeRef } from '@corral/check/internal';
+import { toNodeName } from '@corral/check';
+import type { NodeRef } from '@corral/check';
 import { V3Client } from '@corral/etcd-client/testing';
 import { ClusterError } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';

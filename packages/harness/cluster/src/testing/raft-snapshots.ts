@@ -1,8 +1,8 @@
 // Makes members save and install Raft snapshots, and confirms that they did. The cluster needs a
 // `snapshot-count` of at most 100. Snapshots are triggered by filling the log with entries that change no key,
 // v3 revision or v2 index.
-import { toNodeName, toNodeNames } from '@corral/check/internal';
-import type { NodeRef } from '@corral/check/internal';
+import { toNodeName, toNodeNames } from '@corral/check';
+import type { NodeRef } from '@corral/check';
 import { ClusterError, PollTimeoutError, poll, systemClock } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
 import { readMemberLogs } from '../client/member-logs.js';

@@ -1,11 +1,10 @@
 // One watch stream at one node, with everything that it has received. It never reconnects and filters
 // nothing, so a test sees the gaps and duplicates that a client library would hide.
 import { createInterface } from 'node:readline';
-import { toNodeName } from '@corral/check/internal';
-import type { NodeRef } from '@corral/check/internal';
+import { toNodeName } from '@corral/check';
+import type { ApiName, NodeRef } from '@corral/check';
 import { openRawRequest, readResponse } from '@corral/etcd-client/testing';
 import { ClusterError, PollTimeoutError, errorMessage, poll, systemClock } from '@corral/kit';
-import type { ApiName } from '@corral/check';
 import type { Cluster } from '../client/cluster.js';
 import { connectGrpc, getClientUrl } from './node-connections.js';
 

@@ -1,8 +1,7 @@
 // Saves the cluster's logs after a failed test, as `corral logs --export` does.
 import { appendFileSync, existsSync, mkdtempSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { errorMessage } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
+import { errorMessage, makeDirs } from '@corral/kit';
 import type { Cluster } from '../client/cluster.js';
 import { exportLogs } from '../client/log-export/export-logs.js';
 import type { Environment } from '../model/runtime/provider.js';

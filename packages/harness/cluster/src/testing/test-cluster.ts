@@ -1,7 +1,7 @@
 // Boots the cluster of a test, with the runtime that the environment selects.
 import { randomBytes } from 'node:crypto';
-import { unusedArgumentError } from '@corral/check/internal';
-import { appendToError } from '@corral/check/internal/vitest';
+import { unusedArgumentError } from '@corral/check';
+import { appendToError } from '@corral/check/vitest';
 import { Cluster } from '../client/cluster.js';
 import { removeAbandonedClusters } from '../client/garbage-collection.js';
 import type { Environment } from '../model/runtime/provider.js';

@@ -1,5 +1,5 @@
 // Adds evidence to the error of a failed vitest test.
-import { appendToError, locateTestResults, trackWorkloads } from '@corral/check/internal/vitest';
+import { appendToError, locateTestResults, trackWorkloads } from '@corral/check/vitest';
 import type { TestContext } from 'vitest';
 import type { Cluster } from '../client/cluster.js';
 import type { Environment } from '../model/runtime/provider.js';

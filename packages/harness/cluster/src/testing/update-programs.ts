@@ -1,7 +1,7 @@
 // Makes a test in a clone run the code in the editor, whatever its vitest configuration. An installed package
 // builds nothing.
 import { ClusterError } from '@corral/kit';
-import { findChangedFile, readRecord } from '@corral/kit/internal/build';
+import { findChangedFile, readRecord } from '@corral/kit/build';
 import { findInstallation } from '../model/installation/installation.js';
 import { findWorkingTreeDir } from '../model/installation/store-code.js';
 
@@ -21,7 +21,7 @@ async function runBuild(): Promise<void> {
   if (tree === undefined || process.env['CORRAL_BUILT_TREE'] === tree) return;
   const { inputs = {} } = readRecord(tree, 'library') ?? {};
   const changedFile = import.meta.url.endsWith('.ts') ? undefined : findChangedFile(tree, inputs);
-  const { updateOutputs } = await import('@corral/images/internal/programs');
+  const { updateOutputs } = await import('@corral/images/programs');
   await updateOutputs(['cluster', 'library'], { installDir: tree });
   if (changedFile === undefined) return;
   throw new ClusterError(

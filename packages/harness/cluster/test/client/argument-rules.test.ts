@@ -1,7 +1,6 @@
 // Tests that the library rejects the options and arguments that would have no effect, and no others.
-import { checkEndpoints } from '@corral/check/check';
+import { checkEndpoints, runSequence } from '@corral/check/check';
 import { linksBetween } from '@corral/check';
-import { runSequence } from '@corral/check/internal/check';
 import { errorMessage } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { runCheck } from '../../src/client/check/run.js';

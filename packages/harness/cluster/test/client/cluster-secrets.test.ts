@@ -1,7 +1,7 @@
 // Tests that every way in which a secret reaches a node makes it known to the redactor.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Redactor } from '@corral/kit/internal';
+import { Redactor } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { addSpecSecrets } from '../../src/client/cluster-secrets.js';
 import { translateProject } from '../../src/client/compose/translate.js';

@@ -2,7 +2,7 @@
 // tree, and reports the hash of the code that it tested.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { startRecord } from '@corral/kit/internal/build';
+import { startRecord } from '@corral/kit/build';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
   identifyCodeUnderTest,

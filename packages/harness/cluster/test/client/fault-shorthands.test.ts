@@ -1,6 +1,6 @@
 // Tests how the library reports what a fault missed.
 import type { FaultSpec } from '@corral/check';
-import type { FaultReach } from '@corral/check/internal/faults';
+import type { FaultReach } from '@corral/check/faults';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { FaultShorthands } from '../../src/client/fault-shorthands.js';
 import type { FaultOptions } from '../../src/client/fault-shorthands.js';

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { formatDropNotice, toLogFiles } from '@corral/kit/internal';
+import { formatDropNotice, toLogFiles } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { LogLimiter } from '../../src/daemon/log-limiter.js';

@@ -2,7 +2,7 @@
 import { appendFileSync, mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { rotateLog } from '@corral/kit/internal';
+import { rotateLog } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { LogLimiter } from '../../src/daemon/log-limiter.js';

@@ -1,9 +1,9 @@
 // Tests that a fixture builds the programs of a clone, unless the clone's vitest configuration has done so.
-import { updateOutputs } from '@corral/images/internal/programs';
+import { updateOutputs } from '@corral/images/programs';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { findWorkingTreeDir } from '../../src/model/installation/store-code.js';
 
-vi.mock('@corral/images/internal/programs', () => ({ updateOutputs: vi.fn() }));
+vi.mock('@corral/images/programs', () => ({ updateOutputs: vi.fn() }));
 vi.mock('../../src/model/installation/store-code.js', () => ({ findWorkingTreeDir: vi.fn() }));
 
 beforeEach(() => {

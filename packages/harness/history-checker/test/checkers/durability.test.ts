@@ -1,7 +1,7 @@
 // Tests which writes count as lost or unread, at the boundaries of time and without indexes.
 import { expect, it } from 'vitest';
 import type { Action, Operation, Outcome } from '../../src/index.js';
-import { checkDurability } from '../../src/internal.js';
+import { checkDurability } from '../../src/index.js';
 
 type Times = readonly [invokedAt: number, returnedAt: number];
 

@@ -5,8 +5,10 @@ import { randomPrng, seededPrng, type Prng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import {
   acknowledgedChanges,
+  checkDurability,
   checkHistory,
   checkLocks,
+  checkSet,
   checkWatch,
   renderHistory,
 } from '../../src/index.js';
@@ -18,7 +20,6 @@ import type {
   Outcome,
   KeyVersion,
 } from '../../src/index.js';
-import { checkDurability, checkSet } from '../../src/internal.js';
 import { makeHistory, withoutIndexes } from '../support/make-history.js';
 import { makeLockAttempts, makeSetHistory } from '../support/make-workload-histories.js';
 

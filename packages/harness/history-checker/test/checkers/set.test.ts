@@ -1,7 +1,7 @@
 // Tests the reasons that the set checker gives, and the histories on which it cannot decide.
 import { describe, expect, it } from 'vitest';
 import type { NodeCopy, Operation, Outcome, TimelineEvent } from '../../src/index.js';
-import { checkSet } from '../../src/internal.js';
+import { checkSet } from '../../src/index.js';
 
 const acknowledged: Outcome = { kind: 'ok', node: undefined, previous: undefined };
 

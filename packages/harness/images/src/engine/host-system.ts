@@ -1,7 +1,7 @@
 // Facts and advice that depend only on the host's operating system. See engine-info.ts for the facts that
 // depend on the Docker daemon.
 import type { Remedy } from '@corral/kit';
-import { advise } from '@corral/kit/internal';
+import { advise } from '@corral/kit';
 
 export function isLinuxHost(): boolean {
   return process.platform === 'linux';

@@ -1,8 +1,7 @@
 // Routes HTTP requests to handlers by method and path. The path is decoded once. As in Go's
 // ServeMux, a request with a non-canonical path is redirected, not executed.
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { pathForLog } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { errorFields, pathForLog } from '@corral/kit';
 import type { Clock, Logger, FastPathRequest } from '@corral/kit';
 import { AuthManager } from './auth/auth-changes.js';
 import { Authorizer, combineRootAuthorizers } from '../../auth/authorizer.js';

@@ -2,8 +2,7 @@
 // v3compactor). Every member samples the revisions, so that a new leader continues where the
 // previous one stopped.
 import { compactionRequest } from '@corral/v3-protocol';
-import { errorMessage } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { errorFields, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import { commandType } from './machine/commands.js';
 import { etcdError } from './calls/errors.js';

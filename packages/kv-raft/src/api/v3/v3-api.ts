@@ -7,12 +7,11 @@ import type {
   HttpResponse,
   HttpRequest,
 } from '@corral/grpc';
-import { createMemoryConnection } from '@corral/kit';
+import { createMemoryConnection, errorFields } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { errorFields } from '@corral/kit/internal';
 import type { PasswordHasher } from '../../auth/hasher.js';
 import { PasswordVerifier } from '../../auth/passwords.js';
 import type { Backend } from '../../member/common/backend.js';

@@ -7,7 +7,7 @@ import type { SourceMapPayload } from 'node:module';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
-import { bundleSources } from '@corral/kit/internal/build';
+import { bundleSources } from '@corral/kit/build';
 import { rolldown } from 'rolldown';
 import type { FunctionSample } from './recorder.js';
 

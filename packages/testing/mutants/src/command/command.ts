@@ -1,7 +1,7 @@
 // Runs the selected planted bugs, and prints one line for each and a summary.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatSeconds } from '@corral/kit/internal';
+import { formatSeconds } from '@corral/kit';
 import { mutants } from '../catalog/index.js';
 import type { Bug } from '../catalog/mutant.js';
 import { PlantError, assertPlantable, repoRoot } from '../trial/plant.js';

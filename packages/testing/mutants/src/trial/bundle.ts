@@ -2,7 +2,7 @@
 // the sources directly, so it needs no build and cannot be out of date.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { bundleSources } from '@corral/kit/internal/build';
+import { bundleSources } from '@corral/kit/build';
 import { rolldown } from 'rolldown';
 import type { Edit } from '../catalog/mutant.js';
 import { applyEdits, repoRoot } from './plant.js';

@@ -2,7 +2,7 @@
 // another run to decide, it requests that run in its result. It is called again once the run has been made.
 import type { RecordedRequest, RequestFault } from '@corral/fault-proxy';
 import type { Pause } from '@corral/fault-proxy/kubernetes';
-import type { MissingObservation } from '@corral/kit/internal';
+import type { MissingObservation } from '@corral/kit';
 import type { Hold } from '../runs/test-environment.js';
 import type { TestRun } from '../runs/test-run.js';
 import type { Category, Difference, Proof, SkippedCheck } from './outcome.js';

@@ -1,7 +1,7 @@
 // Describes what an application did before etcd had started. The trace does not record rejected connections, so the
 // description is inferred from the time of the first request and from how the run ended.
 import { outageMs } from '@corral/fault-proxy';
-import { formatSeconds } from '@corral/kit/internal';
+import { formatSeconds } from '@corral/kit';
 import type { TraceEvent } from '../runs/protocol-wording.js';
 import type { TestRun } from '../runs/test-run.js';
 

@@ -1,7 +1,7 @@
 // Supervises the runs of a search until the first request reaches Corral's cluster. Until then, it is possible that
 // the tests connect to another address, where the user's own server may be listening.
 import { ClusterError, systemClock } from '@corral/kit';
-import type { Suggestion } from '@corral/kit/internal';
+import type { Suggestion } from '@corral/kit';
 import { findSkipMessage } from '../runners/output.js';
 import type { RunOptions, RunResult, TestEnvironment } from '../runs/test-environment.js';
 import { getOutputLines } from '../runs/test-run.js';

@@ -1,6 +1,5 @@
 // The phrases that the reports and the progress lines share.
-import { pluralize } from '@corral/kit';
-import { formatSeconds } from '@corral/kit/internal';
+import { formatSeconds, pluralize } from '@corral/kit';
 import type {
   ProtocolName,
   RecordedRequest,

@@ -2,8 +2,8 @@
 // forces them to handle a run whose final contents are unknown.
 import { singleKeyRange } from '@corral/fault-proxy';
 import type { KeyRange } from '@corral/fault-proxy';
-import { notObserved, observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
+import type { Observation } from '@corral/kit';
 import type { FinalState, StoredKey } from './test-run.js';
 
 /**

@@ -2,7 +2,7 @@
 import { haveCommonKeys } from '@corral/fault-proxy';
 import type { KeyRange, RequestFault, ProtocolName, RecordedRequest } from '@corral/fault-proxy';
 import type { ObjectChange, Pause } from '@corral/fault-proxy/kubernetes';
-import type { Observation } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit';
 import type { TestResult } from '../runners/runner.js';
 
 /** One line of a run's output, without color codes. `at` is its wall-clock time in milliseconds. */

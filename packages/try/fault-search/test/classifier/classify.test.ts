@@ -1,4 +1,4 @@
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { classify } from '../../src/classifier/classify.js';
 import type { Assessment } from '../../src/classifier/classify.js';

@@ -22,7 +22,7 @@ import type {
   RequestFaultKind,
   RequestType,
 } from '@corral/fault-proxy';
-import { observed } from '@corral/kit/internal';
+import { observed } from '@corral/kit';
 import type { TestFailure } from '../../src/runners/runner.js';
 import type { StoredKey, TestRun } from '../../src/runs/test-run.js';
 

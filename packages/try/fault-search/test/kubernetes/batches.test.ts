@@ -1,5 +1,5 @@
 // Tests whole searches in which the tests share a process.
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { formatFaultId } from '../../src/runs/fault-id.js';
 import { runOrderTest } from './order-test.js';

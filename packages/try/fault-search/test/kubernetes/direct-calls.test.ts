@@ -1,5 +1,5 @@
 // Tests searches of suites that call `Reconcile` directly, and the advice for suites without an operator.
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { renderFindings } from '../../src/index.js';
 import { kubernetesProtocol } from '../../src/kubernetes/protocol.js';

@@ -1,5 +1,5 @@
 // Tests which differences of a passed test count as lasting, and which run is requested to confirm them.
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { Diagnosis, Evidence } from '../../src/classifier/rule.js';
 import { changedState } from '../../src/kubernetes/rules/changed-state.js';

@@ -2,7 +2,7 @@
 // can react to the injected fault and to a pause of the test.
 import { applyVocabulary } from '@corral/fault-proxy';
 import type { KubernetesRequestRecord, ObjectChange } from '@corral/fault-proxy/kubernetes';
-import { observed } from '@corral/kit/internal';
+import { observed } from '@corral/kit';
 import type { Phase, TestFailure, TestResult } from '../../src/runners/runner.js';
 import type { RunOptions } from '../../src/runs/test-environment.js';
 import type { TestRun } from '../../src/runs/test-run.js';

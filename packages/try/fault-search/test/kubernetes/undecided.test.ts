@@ -1,5 +1,5 @@
 // Tests that a passed run only counts as survived if its objects were compared with those of the baseline runs.
-import { notObserved, observed } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { ClassifiedOutcome } from '../../src/classifier/outcome.js';
 import { applyRules } from '../../src/classifier/rule.js';

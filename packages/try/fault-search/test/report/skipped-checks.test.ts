@@ -1,5 +1,5 @@
 // Tests that a check whose evidence is missing reaches every report of a search, and never counts as survived.
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { Category, ClassifiedOutcome } from '../../src/classifier/outcome.js';
 import { skipCheck } from '../../src/classifier/rule.js';

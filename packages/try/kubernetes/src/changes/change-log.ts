@@ -1,9 +1,8 @@
 // Watches the store that backs all API servers, and feeds its events to the current run's recording.
 import { EventEmitter, once } from 'node:events';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, notObserved } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { notObserved } from '@corral/kit/internal';
 import { Recording } from './recording.js';
 import type { ObservedChanges } from './recording.js';
 

@@ -2,8 +2,8 @@
 // kept.
 import type { WatchEvent } from '@corral/etcd-client/v3';
 import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
-import { notObserved, observed } from '@corral/kit/internal';
-import type { MissingObservation, Observation } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
+import type { MissingObservation, Observation } from '@corral/kit';
 import {
   crdKeyPrefix,
   isAutoRegistered,

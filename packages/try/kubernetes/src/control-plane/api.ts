@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import { request } from 'node:https';
 import type { Agent } from 'node:https';
 import type { IncomingMessage } from 'node:http';
-import { LineSplitter, systemClock } from '@corral/kit';
-import { createHttpsAgent } from '@corral/kit/internal';
+import { LineSplitter, createHttpsAgent, systemClock } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
 
 export type KubernetesObject = {

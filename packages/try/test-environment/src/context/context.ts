@@ -1,7 +1,6 @@
 // Defines what this package needs from the CLI command that calls it: the environment, functions for output,
 // and services of the user interfaces.
-import type { Progress, RequestFaultClient, RequestFaultSpec } from '@corral/cluster';
-import type { Environment } from '@corral/cluster/internal';
+import type { Environment, Progress, RequestFaultClient, RequestFaultSpec } from '@corral/cluster';
 import type { ClusterError, Hint } from '@corral/kit';
 
 export type Context = {

@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '@corral/cluster/internal';
+import type { Environment } from '@corral/cluster';
 import {
   findTool,
   isExecutable,

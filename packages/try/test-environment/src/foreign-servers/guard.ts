@@ -1,9 +1,8 @@
 // Keeps Corral from repeating tests that connect to one of the user's own Kubernetes clusters, whose data they
 // may delete. It cannot prevent the first connection, but no run starts after it.
-import type { Environment } from '@corral/cluster/internal';
-import { ClusterError, errorMessage, systemClock } from '@corral/kit';
+import type { Environment } from '@corral/cluster';
+import { ClusterError, errorMessage, systemClock, withUserPath } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { withUserPath } from '@corral/kit/internal';
 import type { Context } from '../context/context.js';
 import { ConnectTracer } from './connect-tracer.js';
 import { ConnectionScanner } from './connection-scanner.js';

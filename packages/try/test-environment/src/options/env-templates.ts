@@ -1,7 +1,6 @@
 // Parses `--env NAME=TEMPLATE`, which passes etcd's address in a variable that the user's project
 // already reads.
-import { shellQuote } from '@corral/kit';
-import { UsageError } from '@corral/kit/internal';
+import { UsageError, shellQuote } from '@corral/kit';
 
 export type EnvTemplate = { readonly name: string; readonly template: string };
 

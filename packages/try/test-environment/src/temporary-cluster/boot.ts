@@ -1,12 +1,24 @@
 // Boots the temporary cluster of `corral run` and `corral try`, which exists only while the command
 // runs.
 import { randomBytes } from 'node:crypto';
-import { Cluster, homeAllowsPrograms } from '@corral/cluster';
-import { explainSource, isCentral, resolveSpec } from '@corral/cluster/internal';
-import { ClusterError, checkSearchPathEntry, findTool, shellQuote } from '@corral/kit';
-import { UsageError, readPorts, withUserPath } from '@corral/kit/internal';
-import type { ClusterFile } from '@corral/cluster/internal';
-import { parseOptions, pickOptions, toArguments } from '@corral/cluster/internal/options';
+import {
+  Cluster,
+  explainSource,
+  homeAllowsPrograms,
+  isCentral,
+  resolveSpec,
+} from '@corral/cluster';
+import {
+  ClusterError,
+  UsageError,
+  checkSearchPathEntry,
+  findTool,
+  readPorts,
+  shellQuote,
+  withUserPath,
+} from '@corral/kit';
+import type { ClusterFile } from '@corral/cluster';
+import { parseOptions, pickOptions, toArguments } from '@corral/cluster/options';
 import type { Context } from '../context/context.js';
 import { readEnvTemplates } from '../options/env-templates.js';
 

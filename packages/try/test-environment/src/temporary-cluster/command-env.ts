@@ -1,8 +1,7 @@
 // Builds the environment variables through which the test command finds its temporary cluster.
 import { join } from 'node:path';
-import type { Cluster } from '@corral/cluster';
-import { listPublishedVariables, withNoProxy } from '@corral/cluster/internal';
-import type { Environment } from '@corral/cluster/internal';
+import type { Cluster, Environment } from '@corral/cluster';
+import { listPublishedVariables, withNoProxy } from '@corral/cluster';
 import { withMarkerVariables } from '@corral/kit';
 import { installEtcdctlWrapper } from './etcdctl-wrapper.js';
 import { uncachedGoFlags } from './go-flags.js';

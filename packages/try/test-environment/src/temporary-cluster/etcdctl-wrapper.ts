@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { Environment } from '@corral/cluster/internal';
+import type { Environment } from '@corral/cluster';
 import { findTool, prependToSearchPath, shellQuote } from '@corral/kit';
 
 const conflictingFlags = ['endpoints', 'cacert', 'cert', 'key'];

@@ -1,7 +1,7 @@
 // Adds `-count=1` to GOFLAGS. Without it, `go test` prints a cached result as long as the
 // environment variables are unchanged.
 import { join } from 'node:path';
-import type { Environment } from '@corral/cluster/internal';
+import type { Environment } from '@corral/cluster';
 import { readLimitedSync } from '@corral/kit';
 
 const fileBytesMax = 1024 * 1024;

@@ -3,8 +3,8 @@
 // the user's files.
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment } from '@corral/cluster/internal';
-import { makeDirs } from '@corral/kit/internal';
+import type { Environment } from '@corral/cluster';
+import { makeDirs } from '@corral/kit';
 
 const coverageDirVariables = ['GOCOVERDIR', 'NODE_V8_COVERAGE'];
 const snapshotVariables = ['UPDATE_SNAPSHOT', 'UPDATE_SNAPSHOTS', 'UPDATE_SNAPS', 'UPDATE_EXPECT'];

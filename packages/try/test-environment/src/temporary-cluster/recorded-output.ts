@@ -4,7 +4,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { stripVTControlCharacters } from 'node:util';
 import type { Stdio } from '@corral/cluster';
 import { systemClock } from '@corral/kit';
-import { OutputTail, keptOutputLines } from '@corral/fault-search/internal';
+import { OutputTail, keptOutputLines } from '@corral/fault-search';
 import type { OutputLine } from '@corral/fault-search';
 
 /** The length at which recorded lines are truncated, so that output without newlines cannot exhaust memory. */

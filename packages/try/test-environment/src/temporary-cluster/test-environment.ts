@@ -1,11 +1,9 @@
 // Code shared by the etcd and Kubernetes test environments of `corral try`. A test environment owns
 // one cluster and runs the test command against it.
 import { delimiter, join, resolve } from 'node:path';
-import type { Cluster } from '@corral/cluster';
-import type { Environment } from '@corral/cluster/internal';
-import { systemClock } from '@corral/kit';
+import type { Cluster, Environment } from '@corral/cluster';
+import { systemClock, withUserPath } from '@corral/kit';
 import type { RunProcesses } from '@corral/kit';
-import { withUserPath } from '@corral/kit/internal';
 import type {
   CommandResult,
   Invocation,

@@ -1,7 +1,7 @@
 // Tests how the final contents of etcd follow from a run's recorded requests, if they cannot be read.
 import { singleKeyRange } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, KeyRange, KeyWrite } from '@corral/fault-proxy';
-import { notObserved, observed } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { determineFinalState } from '../../src/protocols/etcd/final-state/final-state.js';
 import type { Recording } from '../../src/protocols/etcd/final-state/final-state.js';

@@ -1,8 +1,7 @@
 // Tests the store contents that `EtcdTestEnvironment` reports, and how it holds a test after a fault.
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { poll, systemClock } from '@corral/kit';
-import { notObserved } from '@corral/kit/internal';
+import { notObserved, poll, systemClock } from '@corral/kit';
 import { holdFileVariable } from '@corral/fault-search';
 import type { Hold, StoredKey, TestRun } from '@corral/fault-search';
 import { digestValue, findFreePort } from '@corral/fault-proxy';

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { digestValue, singleKeyRange } from '@corral/fault-proxy';
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
-import { notObserved, observed } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   deleteHiddenPaths,

@@ -3,7 +3,7 @@
 import type { HealTarget, NodeAction } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
 import { parseFault } from '@corral/check';
-import type { FaultReach, OneShotResult } from '@corral/check/internal/faults';
+import type { FaultReach, OneShotResult } from '@corral/check/faults';
 import type { FastifyInstance } from 'fastify';
 import type { FaultRequest } from './api-types.js';
 import { readStatus } from './status.js';

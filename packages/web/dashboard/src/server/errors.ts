@@ -1,6 +1,5 @@
 // Converts errors to HTTP responses with a matching status and a human-readable body.
-import { ClusterError, describeLimit, errorMessage } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { ClusterError, describeLimit, errorFields, errorMessage } from '@corral/kit';
 import type { ClusterErrorCode, Remedy } from '@corral/kit';
 import type { FastifyError, FastifyReply } from 'fastify';
 import type { ErrorResponse } from './api-types.js';

@@ -1,7 +1,7 @@
 // Proxies v2 and v3 key requests to a member. Request and response bodies pass through unchanged.
 import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
-import { isCentral } from '@corral/cluster/internal/status';
+import { isCentral } from '@corral/cluster/status';
 import { ClusterError, errorMessage, systemErrorCode } from '@corral/kit';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { ClusterSource } from './cluster-source.js';

@@ -1,9 +1,13 @@
 // The Prometheus endpoint. It merges the metrics of all nodes and adds two cluster-wide metrics.
 // See "Exposition formats" in the Prometheus documentation, text format 0.0.4.
 import type { NodeStatus } from '@corral/cluster';
-import { highestEventId } from '@corral/cluster/words';
-import { DurationHistogram, exponentialBuckets, renderMetricFamily } from '@corral/kit';
-import { fetchDirectly } from '@corral/kit/internal';
+import { highestEventId } from '@corral/cluster/events';
+import {
+  DurationHistogram,
+  exponentialBuckets,
+  fetchDirectly,
+  renderMetricFamily,
+} from '@corral/kit';
 import type { FastifyInstance } from 'fastify';
 import type { ClusterSource } from './cluster-source.js';
 

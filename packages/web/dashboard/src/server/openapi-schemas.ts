@@ -2,12 +2,14 @@
 // which later versions may add.
 import { supportedRequestFaultKinds } from '@corral/cluster';
 import {
-  linkFaultKinds,
-  nodeFaults,
-  nodeFaultKinds,
   clusterFaultKinds,
+  linkFaultKinds,
+  listParameters,
+  missCauses,
+  nodeFaultKinds,
+  nodeFaults,
+  toParameterSchema,
 } from '@corral/check/faults';
-import { listParameters, missCauses, toParameterSchema } from '@corral/check/internal/faults';
 import type { LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
 
 type Schema = Readonly<Record<string, unknown>>;

@@ -1,9 +1,8 @@
 // Routes for state that is kept in etcd: fleet units, reboot locks, and the registrations of the
 // discovery token.
 import { ClientError, EtcdApiError } from '@corral/etcd-client';
-import { ClusterError, errorMessage, randomPrng } from '@corral/kit';
+import { ClusterError, errorMessage, fetchDirectly, randomPrng } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { fetchDirectly } from '@corral/kit/internal';
 import { LocksmithError, RebootLock, listLockGroups } from '@corral/locksmith';
 import type { FastifyInstance } from 'fastify';
 import type { Discovery, Locks } from './api-types.js';

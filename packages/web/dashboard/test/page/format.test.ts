@@ -4,7 +4,7 @@ import { linksBetween } from '@corral/check';
 import type { Fault, FaultRecord } from '@corral/check';
 import { describe, expect, it } from 'vitest';
 import { buildHeadline } from '../../src/page/format/condition.js';
-import { formatFaultLabel, formatEventTitle } from '@corral/cluster/words';
+import { formatFaultLabel, formatEventTitle } from '@corral/cluster/events';
 import { describeElection } from '../../src/page/format/election.js';
 import { createStatus } from './support/status.js';
 

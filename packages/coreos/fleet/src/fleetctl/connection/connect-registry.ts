@@ -1,7 +1,6 @@
 // Connects directly to the registry in etcd, for --driver=etcd.
 import { EtcdClient, defaultEndpoints } from '@corral/etcd-client';
-import { jsonLogger } from '@corral/kit';
-import { redirectEndpoints } from '@corral/kit/internal';
+import { jsonLogger, redirectEndpoints } from '@corral/kit';
 import type { ClientTls } from '@corral/kit';
 import { Registry } from '../../registry/registry.js';
 import type { Flags } from '../cli/command-line.js';

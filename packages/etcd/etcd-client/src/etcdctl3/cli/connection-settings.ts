@@ -1,8 +1,7 @@
 // Builds the connection settings of a v3 command (endpoints, TLS and credentials) from flags and
 // environment variables.
-import { errorMessage, readLazyClientTls } from '@corral/kit';
-import { redirectEndpoints } from '@corral/kit/internal';
-import type { Redirection } from '@corral/kit/internal';
+import { errorMessage, readLazyClientTls, redirectEndpoints } from '@corral/kit';
+import type { Redirection } from '@corral/kit';
 import { discoverEndpoints, splitUserPassword } from '../../command-line/connection.js';
 import type { EtcdClientOptions } from '../../sender.js';
 import { ExitError, badArguments } from './exit-error.js';

@@ -3,8 +3,7 @@
 import { checkWatch } from '@corral/history-checker';
 import type { Change } from '@corral/history-checker';
 import { ClientError } from '@corral/etcd-client';
-import { errorMessage } from '@corral/kit';
-import { fetchDirectly } from '@corral/kit/internal';
+import { errorMessage, fetchDirectly } from '@corral/kit';
 import { linksBetween } from '../../faults.js';
 import { createChangeSource } from '../../store/change-source.js';
 import type { ChangeSource } from '../../store/change-source.js';

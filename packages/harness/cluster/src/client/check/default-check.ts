@@ -2,12 +2,13 @@
 // this cluster, and reports all others as not covered.
 import { apiNames, storeApis } from '@corral/check';
 import type { ApiName } from '@corral/check';
-import {
-  runDefaultCheck as runGenericDefaultCheck,
-  toEtcdLayout,
-} from '@corral/check/internal/check';
-import type { CheckSettings, DefaultCheckRun } from '@corral/check/internal/check';
-import type { CheckFaultKind, CheckOptions } from '@corral/check/check';
+import { runDefaultCheck as runGenericDefaultCheck, toEtcdLayout } from '@corral/check/check';
+import type {
+  CheckFaultKind,
+  CheckOptions,
+  CheckSettings,
+  DefaultCheckRun,
+} from '@corral/check/check';
 import type { Cluster } from '../cluster.js';
 import { isCentral, votersOf } from '../../model/status/status.js';
 import type { ClusterStatus } from '../../model/status/status.js';

@@ -1,36 +1,49 @@
 // The public API for checking a live cluster.
 export { identifyCodeUnderTest, requireFreshBuild } from './code-under-test.js';
-export { checkBeforeBoot, runCheck, writeLogs } from './run.js';
+export { checkBeforeBoot, describeCrashes, runCheck, writeLogs, writeUnitLogs } from './run.js';
 export {
   assertEmptyDir,
   checkEndpoints,
-  defaultWorkloads,
-  generateRandomFaults,
-  planInitialFaults,
-  externalClusterRate,
-  evaluateHistory,
-  parseEndpoints,
-  readResults,
-  explainFailure,
   checkFaultKinds,
-  runFaultCycle,
+  defaultWorkloads,
   durationForAllKindsMs,
+  evaluateHistory,
+  explainFailure,
+  externalClusterRate,
+  generateRandomFaults,
+  getCheckStatuses,
+  mergeResults,
+  parseEndpoints,
+  planInitialFaults,
+  readResults,
+  runFaultCycle,
   v3Workloads,
   workloadNames,
-  writeResults,
   writeReport,
+  writeResults,
 } from '@corral/check/check';
 export type {
-  CheckOptions,
-  CheckRun,
-  CommandOptions,
-  ExternalClusterOptions,
-  ExternalCheckOptions,
-  ExternalCheckInfo,
-  ExternalCheckRun,
-  CheckResult,
-  PlannedFault,
   CheckFaultKind,
+  CheckOptions,
+  CheckResult,
+  CheckRun,
+  CheckStatus,
+  CommandOptions,
+  DefaultCheckRun,
+  ExternalCheckInfo,
+  ExternalCheckOptions,
+  ExternalCheckRun,
+  ExternalClusterOptions,
   FaultOutcome,
+  PlannedFault,
   WorkloadName,
 } from '@corral/check/check';
+export { runDefaultCheck } from './default-check.js';
+export type { DefaultCheckOptions } from './default-check.js';
+export { addClusterSecrets, addSpecSecrets } from '../cluster-secrets.js';
+export { requireFixedPortsUnused } from '../services/fixed-ports.js';
+export { openService } from '../services/checked-service.js';
+export { requireComposeServices } from '../services/compose-targets.js';
+export { withProbedPorts } from '../services/probe-ports.js';
+export { requireRecoveryScript, runRecoveryCommand } from '../services/recovery-command.js';
+export { withSmallSnapshots } from './small-snapshots.js';

@@ -2,15 +2,8 @@
 // explanation that `corral status` would give.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { validateCheckOptions, checkLinkFaultKinds } from '@corral/check/check';
-import type { CheckOptions, CheckFaultKind } from '@corral/check/check';
-import { parseFault } from '@corral/check';
-import { isLinkKind, isNodeKind, linkFaults, nodeFaults } from '@corral/check/faults';
-import { ClusterError, systemClock } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
-import type { Redactor } from '@corral/kit/internal';
-import { withArgumentCheck } from '@corral/check/internal';
 import {
+  checkLinkFaultKinds,
   commonCheckKeys,
   createEtcdTarget,
   planReplay,
@@ -18,9 +11,20 @@ import {
   requireMatchingLayout,
   runWorkloads,
   toEtcdLayout,
-} from '@corral/check/internal/check';
-import type { EtcdRun } from '@corral/check/internal/check';
-import { allCheckFaultKinds, needsMachineControl } from '@corral/check/internal/faults';
+  validateCheckOptions,
+} from '@corral/check/check';
+import type { CheckFaultKind, CheckOptions, EtcdRun } from '@corral/check/check';
+import { parseFault, withArgumentCheck } from '@corral/check';
+import {
+  allCheckFaultKinds,
+  isLinkKind,
+  isNodeKind,
+  linkFaults,
+  needsMachineControl,
+  nodeFaults,
+} from '@corral/check/faults';
+import { ClusterError, systemClock } from '@corral/kit';
+import type { Redactor, Remedy } from '@corral/kit';
 import type { Cluster } from '../cluster.js';
 import { createClusterRedactor } from '../cluster-secrets.js';
 import { findCrashes, readMemberLogs } from '../member-logs.js';

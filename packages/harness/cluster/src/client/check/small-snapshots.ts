@@ -1,7 +1,7 @@
 // Makes the members of a temporary cluster take snapshots often, as etcd's robustness tests do. With the
 // default settings, no member would restart from a snapshot or install one during a check.
-import { fixedMemberSettings, longLogMember } from '@corral/check/internal/check';
-import type { MemberSettings } from '@corral/check/internal/check';
+import { fixedMemberSettings, longLogMember } from '@corral/check/check';
+import type { MemberSettings } from '@corral/check/check';
 import type { ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { toFlagEntries } from '../../model/store-settings/requested-settings.js';
 

@@ -2,7 +2,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { connectEngine } from '@corral/images/engine';
-import { isRootless, readEngineInfo } from '@corral/images/internal';
+import { isRootless, readEngineInfo } from '@corral/images';
 import { ClusterError, escapeControls, tryOrUndefined } from '@corral/kit';
 import { isDaemonListening } from '../../daemon/rpc/control-socket.js';
 import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js';

@@ -5,15 +5,14 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { createRequire } from 'node:module';
-import { ClusterError, errorMessage, shellQuote, tryOrUndefined } from '@corral/kit';
-import { findPackages } from '@corral/kit/internal';
+import { ClusterError, errorMessage, findPackages, shellQuote, tryOrUndefined } from '@corral/kit';
 import {
   bundleSources,
   hashWorkspace,
   isCurrent,
   readRecord,
   startRecord,
-} from '@corral/kit/internal/build';
+} from '@corral/kit/build';
 import type * as Rolldown from 'rolldown';
 import { addHashAndSourceMap } from '../../model/installation/code-files.js';
 import { findInstallation, identifyBundle } from '../../model/installation/installation.js';

@@ -3,11 +3,10 @@
 import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { tryOrUndefined } from '@corral/kit';
+import { findPackages, findPackagesWithDependencies, tryOrUndefined } from '@corral/kit';
 import type { Hint } from '@corral/kit';
-import { findPackages, findPackagesWithDependencies } from '@corral/kit/internal';
-import { findChangedFile, isReplacedModule, readRecord } from '@corral/kit/internal/build';
-import type { BuildRecord } from '@corral/kit/internal/build';
+import { findChangedFile, isReplacedModule, readRecord } from '@corral/kit/build';
+import type { BuildRecord } from '@corral/kit/build';
 import { components, findComponent, runsOn } from '../../model/installation/components.js';
 import type { Component } from '../../model/installation/components.js';
 import {

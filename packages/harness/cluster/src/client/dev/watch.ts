@@ -3,9 +3,8 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { watch } from 'chokidar';
-import { tryOrUndefined } from '@corral/kit';
+import { findPackages, tryOrUndefined } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
-import { findPackages } from '@corral/kit/internal';
 
 type Watcher = { readonly ready: Promise<void>; readonly close: () => void };
 

@@ -3,8 +3,14 @@
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { InitialData, Omission } from '@corral/export';
-import { ClusterError, errorMessage, randomPrng, silentLogger, systemClock } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
+import {
+  ClusterError,
+  errorMessage,
+  makeDirs,
+  randomPrng,
+  silentLogger,
+  systemClock,
+} from '@corral/kit';
 import type { EtcdFiles } from '@corral/kv-raft/data';
 import { bootKeys } from '../../model/store-adapters/contents.js';
 import type { StoreKind } from '../../model/plan/cluster-plan.js';

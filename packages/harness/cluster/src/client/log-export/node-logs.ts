@@ -1,7 +1,6 @@
 // Reads all logs of a node, whether or not it runs.
 import { join } from 'node:path';
-import { ClusterError } from '@corral/kit';
-import { formatDropNotice } from '@corral/kit/internal';
+import { ClusterError, formatDropNotice } from '@corral/kit';
 import type { NodeAccess } from '../../nodes/access/access.js';
 import { DockerAccess } from '../../nodes/docker/access.js';
 import { openLogFile } from '../../nodes/process/log-file.js';

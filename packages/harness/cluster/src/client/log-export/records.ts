@@ -1,8 +1,7 @@
 // Formats the status, the events and the daemon's log for an export, without the fields that may quote a cloud-config.
 // Does no I/O.
-import { tryOrUndefined } from '@corral/kit';
-import { isSecretName, redactedText } from '@corral/kit/internal';
-import type { Redactor } from '@corral/kit/internal';
+import { isSecretName, redactedText, tryOrUndefined } from '@corral/kit';
+import type { Redactor } from '@corral/kit';
 
 /**
  * The fields of the status and of the daemon's log that are hidden entirely. They may quote any part of a

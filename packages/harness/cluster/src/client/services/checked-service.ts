@@ -1,7 +1,7 @@
 // Wraps the user's units as a `CheckedService`, which is the target of a fault schedule.
 import { isDeepStrictEqual } from 'node:util';
-import { describeSlowness, recoveryTimeoutMs } from '@corral/check/internal/service';
-import type { CheckedService, ServiceLayout, UnitFailure } from '@corral/check/internal/service';
+import { describeSlowness, recoveryTimeoutMs } from '@corral/check/service';
+import type { CheckedService, ServiceLayout, UnitFailure } from '@corral/check/service';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { Environment } from '../../model/runtime/provider.js';

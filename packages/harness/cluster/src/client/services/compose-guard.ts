@@ -1,6 +1,6 @@
 // Keeps the translation of a Compose project from making a verdict untrue, and adds what only its containers can show.
-import { listNodes } from '@corral/check/internal/service';
-import type { CheckedService } from '@corral/check/internal/service';
+import { listNodes } from '@corral/check/service';
+import type { CheckedService } from '@corral/check/service';
 import { noVolumeReason } from '../../model/reach/reach.js';
 import type { ComposeStates } from './compose-states.js';
 import type { HostCluster } from './service-cluster.js';

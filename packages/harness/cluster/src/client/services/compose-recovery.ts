@@ -1,8 +1,8 @@
 // Injects and heals the faults of a check on a Compose project. It starts only the containers that the current round
 // has stopped, in the order of `depends_on`. Any other container is left to its restart policy.
 import type { FaultRecord } from '@corral/check';
-import { ServiceDownError, eventually, listStoppedNodes } from '@corral/check/internal/service';
-import type { CheckedService } from '@corral/check/internal/service';
+import { ServiceDownError, eventually, listStoppedNodes } from '@corral/check/service';
+import type { CheckedService } from '@corral/check/service';
 import { hasErrorCode, systemClock } from '@corral/kit';
 import type { ComposeContainer } from '../../model/plan/compose-plan.js';
 import type { ComposeStates } from './compose-states.js';

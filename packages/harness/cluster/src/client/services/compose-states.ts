@@ -1,6 +1,6 @@
 // Observes the containers of a Compose project during a check: their states, the jobs among them, and their data.
-import { listFamilies, listNodes } from '@corral/check/internal/service';
-import type { ServiceLayout } from '@corral/check/internal/service';
+import { listFamilies, listNodes } from '@corral/check/service';
+import type { ServiceLayout } from '@corral/check/service';
 import { ClusterError } from '@corral/kit';
 import type { ComposeContainer } from '../../model/plan/compose-plan.js';
 import { composeDiskMarker } from '../../model/plan/compose-plan.js';

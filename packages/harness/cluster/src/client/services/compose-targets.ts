@@ -1,6 +1,6 @@
 // Chooses the services of a Compose project that a check injects its faults into, and the nodes that its
 // client gets. Does no I/O.
-import type { Service } from '@corral/check/internal/service';
+import type { Service } from '@corral/check/service';
 import { ClusterError } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, NodePlan } from '../../model/plan/cluster-plan.js';
 import type { ComposeContainer } from '../../model/plan/compose-plan.js';

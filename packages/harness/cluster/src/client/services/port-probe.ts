@@ -2,8 +2,7 @@
 // connection, and close it if nothing listens behind them. A connection therefore only counts once it
 // has delivered data, or has stayed open for a while. Nothing is sent, so any protocol works.
 import { connect } from 'node:net';
-import { errorMessage, systemClock } from '@corral/kit';
-import { runAfterIo } from '@corral/kit/internal';
+import { errorMessage, runAfterIo, systemClock } from '@corral/kit';
 import { capabilitiesOf } from '../../model/runtime/capabilities.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';

@@ -1,6 +1,6 @@
 // Checks the hosts of a check's probes before its cluster boots, and publishes their ports. Does no I/O.
-import { toUnknownHostError } from '@corral/check/internal/service';
-import type { HttpProbe } from '@corral/check/internal/service';
+import { toUnknownHostError } from '@corral/check/service';
+import type { HttpProbe } from '@corral/check/service';
 import type { ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { slotName } from '../../model/plan/node-slots.js';
 import { withoutHostPort } from '../../model/plan/rule-syntax.js';

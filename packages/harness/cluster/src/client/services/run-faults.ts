@@ -1,9 +1,9 @@
 // Implements `Cluster.runFaults`.
 import { randomInt } from 'node:crypto';
-import { describeLastRound, readSchedule } from '@corral/check/internal/check';
-import type { Schedule } from '@corral/check/internal/check';
-import { describeSlowness, prepareFaults, recoveryTimeoutMs } from '@corral/check/internal/service';
-import type { FaultReport, FaultRunOptions, RunningWorkload } from '@corral/check/internal/service';
+import { describeLastRound, readSchedule } from '@corral/check/check';
+import type { Schedule } from '@corral/check/check';
+import { describeSlowness, prepareFaults, recoveryTimeoutMs } from '@corral/check/service';
+import type { FaultReport, FaultRunOptions, RunningWorkload } from '@corral/check/service';
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';

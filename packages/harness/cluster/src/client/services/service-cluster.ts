@@ -1,7 +1,6 @@
 // The subset of `Cluster` that is needed to run commands on nodes, and to wait for their units and ports.
-import type { Timeline } from '@corral/check';
-import type { WaitOptions } from '@corral/check/internal';
-import type { CheckedService } from '@corral/check/internal/service';
+import type { Timeline, WaitOptions } from '@corral/check';
+import type { CheckedService } from '@corral/check/service';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';

@@ -1,5 +1,5 @@
 // Finds the units that make up the user's service, and the nodes that run them.
-import type { CheckedService, Service, ServiceLayout } from '@corral/check/internal/service';
+import type { CheckedService, Service, ServiceLayout } from '@corral/check/service';
 import { withUnitType } from '@corral/fleet/client';
 import { ClusterError } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';

@@ -1,8 +1,7 @@
 // Quotes the logs of the user's services, to show which of them has broken, and why.
-import { summarizeError } from '@corral/check/internal/service';
-import type { ServiceLayout } from '@corral/check/internal/service';
-import { escapeControls, systemClock } from '@corral/kit';
-import { truncateAtWord } from '@corral/kit/internal';
+import { summarizeError } from '@corral/check/service';
+import type { ServiceLayout } from '@corral/check/service';
+import { escapeControls, systemClock, truncateAtWord } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { HostCluster } from './service-cluster.js';
 

@@ -1,7 +1,6 @@
 // Implements `Cluster.waitFor`. It extends `ClusterWaiter` with methods that wait for units and ports.
-import { ClusterWaiter } from '@corral/check';
-import { toNodeName, toNodeNames } from '@corral/check/internal';
-import type { NodeRef, NodeRefs, WaitOptions } from '@corral/check/internal';
+import { ClusterWaiter, toNodeName, toNodeNames } from '@corral/check';
+import type { NodeRef, NodeRefs, WaitOptions } from '@corral/check';
 import { withUnitType } from '@corral/fleet/client';
 import {
   ClusterError,

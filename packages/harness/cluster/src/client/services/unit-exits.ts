@@ -1,8 +1,8 @@
 // Finds the exits of the service's units that no fault caused. It reads their logs, because systemd's count of
 // restarts is lost in a reboot, and misses a unit that has no restart policy.
 import type { FaultSpec } from '@corral/check';
-import { listStoppedNodes, listWatchedUnits } from '@corral/check/internal/service';
-import type { ServiceLayout, UnitExit } from '@corral/check/internal/service';
+import { listStoppedNodes, listWatchedUnits } from '@corral/check/service';
+import type { ServiceLayout, UnitExit } from '@corral/check/service';
 import { systemClock } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { HostCluster } from './service-cluster.js';

@@ -1,6 +1,6 @@
 // Explains why a service does not start. It describes all of the user's units that are not up, because a unit
 // that fails or hangs may only be waiting for another one.
-import type { UnitFailure } from '@corral/check/internal/service';
+import type { UnitFailure } from '@corral/check/service';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus, UserUnit } from '../../model/status/status.js';

@@ -1,8 +1,8 @@
 // Reads a unit's state from each node's systemd. The cluster's status is not enough to wait for a unit: it is
 // cached, omits units that were started by hand, and has no substates.
-import { formatNodeLabel } from '@corral/check/internal/fault-labels';
+import { formatNodeLabel } from '@corral/check/fault-labels';
 import { errorMessage } from '@corral/kit';
-import { parseUnitProperties } from '@corral/units/internal';
+import { parseUnitProperties } from '@corral/units';
 import { getUserData } from '../../model/plan/cloud-config.js';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { NodeStatus } from '../../model/status/status.js';

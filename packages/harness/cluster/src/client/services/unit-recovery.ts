@@ -1,7 +1,7 @@
 // Injects and heals the faults of a check, and brings the service's units back afterward.
 import type { FaultRecord } from '@corral/check';
-import { listStoppedNodes, listUnitsOn, unlessAborted } from '@corral/check/internal/service';
-import type { CheckedService, ServiceLayout } from '@corral/check/internal/service';
+import { listStoppedNodes, listUnitsOn, unlessAborted } from '@corral/check/service';
+import type { CheckedService, ServiceLayout } from '@corral/check/service';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 import type { HostCluster } from './service-cluster.js';

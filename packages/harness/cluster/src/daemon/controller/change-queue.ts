@@ -1,10 +1,9 @@
 // Serializes the changes to a cluster's nodes, their code and their system.
-import { SerialQueue, errorFields } from '@corral/kit/internal';
+import { SerialQueue, errorFields } from '@corral/kit';
 import type { InspectorRelays } from '../dev/inspector-relays.js';
 import { listInspectorTargets } from '../dev/inspector-targets.js';
 import type { Warn } from '../../model/runtime/stop-node.js';
-import type { NodeSet } from './node-set.js';
-import type { NodeSetOptions } from './node-set.js';
+import type { NodeSet, NodeSetOptions } from './node-set.js';
 
 export class ChangeQueue {
   readonly #options: NodeSetOptions;

@@ -1,11 +1,10 @@
 // Boots, resets and shuts down a cluster, and injects and heals its faults. It creates the parts
 // that do the daemon's other jobs, which daemon/main.ts calls directly. All of them reach nodes
 // only through the `NodeRuntime` interface.
-import { errorFields } from '@corral/kit/internal';
+import { errorFields } from '@corral/kit';
 import type { FaultRecord, FaultSpec } from '@corral/check';
-import { getAffectedNodes } from '@corral/check/faults';
-import { takesDown } from '@corral/check/internal/faults';
-import type { OneShotResult } from '@corral/check/internal/faults';
+import { getAffectedNodes, takesDown } from '@corral/check/faults';
+import type { OneShotResult } from '@corral/check/faults';
 import { bootCluster, createStepRunner, joinNames, startServices } from './boot.js';
 import { BootTracker } from './boot-tracker.js';
 import { resumeService } from './compose-start.js';

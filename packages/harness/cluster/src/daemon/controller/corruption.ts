@@ -2,9 +2,8 @@
 // damaged, the error explains why.
 import { ClusterError, errorMessage, seededPrng, shellQuote } from '@corral/kit';
 import type { Fault } from '@corral/check';
-import { getAffectedNodes } from '@corral/check/faults';
-import { describeDamage } from '@corral/check/internal/faults';
-import type { FileDamage } from '@corral/check/internal/faults';
+import { describeDamage, getAffectedNodes } from '@corral/check/faults';
+import type { FileDamage } from '@corral/check/faults';
 import { formatList } from '../../model/events/describe-fault.js';
 import type { ReachFacts } from '../../model/reach/reach.js';
 import type { CorruptionObstacle } from '../../model/runtime/machine-faults.js';

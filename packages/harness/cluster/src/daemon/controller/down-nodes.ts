@@ -1,6 +1,6 @@
 // Selects the nodes that `up` and `start` bring back in a running cluster.
 import type { FaultRecord } from '@corral/check';
-import { takesDown } from '@corral/check/internal/faults';
+import { takesDown } from '@corral/check/faults';
 import { canFormQuorum } from '../../model/status/damage.js';
 import { votersOf } from '../../model/status/status.js';
 import type { ClusterStatus, NodeStatus } from '../../model/status/status.js';

@@ -2,12 +2,12 @@
 import { ClusterError } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { Fault } from '@corral/check';
-import { getUnsupportedReason } from '@corral/check/faults';
 import {
   getMachineEffect,
+  getUnsupportedReason,
   listClientPeers,
   needsMachineControl,
-} from '@corral/check/internal/faults';
+} from '@corral/check/faults';
 import { formatList } from '../../model/events/describe-fault.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';

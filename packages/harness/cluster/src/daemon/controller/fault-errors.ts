@@ -1,6 +1,5 @@
 // Collects and reports the errors of injecting and healing faults, so that one failure hides no other.
-import { ClusterError, errorMessage } from '@corral/kit';
-import { attachSuggestions } from '@corral/kit/internal';
+import { ClusterError, attachSuggestions, errorMessage } from '@corral/kit';
 
 export async function listErrors(tasks: readonly Promise<unknown>[]): Promise<readonly unknown[]> {
   const results = await Promise.allSettled(tasks);

@@ -1,8 +1,7 @@
 // Tracks the active faults. Each fault has an ID and may heal automatically after a duration.
 // Healing undoes only that fault's own effect, so two faults on one link or node do not heal each
 // other.
-import { ClusterError } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { ClusterError, errorFields } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
 import { parseFault } from '@corral/check';
 import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
@@ -10,19 +9,17 @@ import {
   blockedLinks,
   clientEndpoint,
   getAffectedNodes,
-  linkFaults,
-  nodeFaults,
-} from '@corral/check/faults';
-import { formatLinkLabel, formatNodeLabel } from '@corral/check/internal/fault-labels';
-import {
   getLinkEffect,
   getMachineEffect,
   getParameterValues,
-  listClientPeers,
-  takesDown,
   getUnit,
-} from '@corral/check/internal/faults';
-import type { NodeFault, OneShotResult, UnsyncedData } from '@corral/check/internal/faults';
+  linkFaults,
+  listClientPeers,
+  nodeFaults,
+  takesDown,
+} from '@corral/check/faults';
+import { formatLinkLabel, formatNodeLabel } from '@corral/check/fault-labels';
+import type { NodeFault, OneShotResult, UnsyncedData } from '@corral/check/faults';
 import type { RecordEvent } from '../../model/events/events.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { decideReach } from '../../model/reach/reach.js';

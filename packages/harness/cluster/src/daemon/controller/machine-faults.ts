@@ -1,12 +1,9 @@
 // Applies disk, power and clock faults through each node's `MachineFaultControl`, and brings a member
 // back when its disk is healed.
-import { seededPrng } from '@corral/kit';
-import { KeyedSerialQueue, errorFields } from '@corral/kit/internal';
+import { KeyedSerialQueue, errorFields, seededPrng } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
-import { getAffectedNodes } from '@corral/check/faults';
-import { getMachineEffect } from '@corral/check/internal/faults';
-import type { UnsyncedData } from '@corral/check/internal/faults';
-import type { Fault, FaultRecord } from '@corral/check/faults';
+import { getAffectedNodes, getMachineEffect } from '@corral/check/faults';
+import type { Fault, FaultRecord, UnsyncedData } from '@corral/check/faults';
 import { healthyMachineRule } from '../../model/runtime/machine-faults.js';
 import type { MachineRule } from '../../model/runtime/machine-faults.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';

@@ -1,7 +1,6 @@
 // Starts, stops and reboots single nodes.
-import { ClusterError } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
-import { takesDown } from '@corral/check/internal/faults';
+import { ClusterError, errorFields } from '@corral/kit';
+import { takesDown } from '@corral/check/faults';
 import { explainTimeout, removedNodeError } from '../../model/status/boot-errors.js';
 import type { BootContext } from './boot.js';
 import type { InspectorRelays } from '../dev/inspector-relays.js';

@@ -1,6 +1,5 @@
 // Holds a cluster's current plan and the handles of its nodes, and reports their status.
-import { ClusterError } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { ClusterError, errorFields } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import { hasLoggedRemoval } from '../../model/status/boot-errors.js';
 import { joinNames } from './boot.js';

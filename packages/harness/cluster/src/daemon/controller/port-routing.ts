@@ -1,6 +1,6 @@
 // Chooses the member that a connection to a `--port` is forwarded to. Does no I/O.
 import type { FaultRecord } from '@corral/check';
-import { impairsNode } from '@corral/check/internal/faults';
+import { impairsNode } from '@corral/check/faults';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import { urlsForClients } from '../../model/status/targets.js';
 import { isCentral } from '../../model/status/status.js';

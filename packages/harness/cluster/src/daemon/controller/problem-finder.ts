@@ -1,9 +1,8 @@
 // Finds problems on running nodes: broken CoreOS services, stale mounts, a worker's proxy that does not
 // forward, and members that are stalled or lead another cluster. The temporary effects of a boot, a fault or
 // a lost quorum are not reported.
-import { notObserved, observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
-import type { Clock } from '@corral/kit';
+import { notObserved, observed } from '@corral/kit';
+import type { Clock, Observation } from '@corral/kit';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import type { NodeHandle, NodeInfo } from '../../model/runtime/runtime.js';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';

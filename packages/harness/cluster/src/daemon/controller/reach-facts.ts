@@ -1,9 +1,8 @@
 // Collects the facts about a node that `decideReach` needs to report which programs and ports a fault does
 // not affect.
 import type { Clock } from '@corral/kit';
-import { linkFaults } from '@corral/check/faults';
+import { linkFaults, needsMachineControl } from '@corral/check/faults';
 import type { Fault } from '@corral/check/faults';
-import { needsMachineControl } from '@corral/check/internal/faults';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { composeScriptPath } from '../../model/plan/compose-plan.js';
 import { listFaultedPorts } from '../../model/plan/control-ports.js';

@@ -1,7 +1,7 @@
 // Finds the CoreOS services of a node that do not work, such as fleet or flannel, from the states of their
 // units. The user's own units are not checked. Does no I/O.
-import { describeMissingV2 } from '@corral/etcd-client/internal';
-import { etcdProblemPrefix, isProblemStatus, sharedNetworkReason } from '@corral/kit/internal';
+import { describeMissingV2 } from '@corral/etcd-client';
+import { etcdProblemPrefix, isProblemStatus, sharedNetworkReason } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { getUserData } from '../../model/plan/cloud-config.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';

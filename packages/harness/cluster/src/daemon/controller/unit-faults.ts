@@ -1,10 +1,8 @@
 // Finds the unit that a fault names, and notices when a unit's pause ends without being healed.
-import { ClusterError } from '@corral/kit';
+import { ClusterError, KeyedSerialQueue, errorFields } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
-import { KeyedSerialQueue, errorFields } from '@corral/kit/internal';
-import { getAffectedNodes } from '@corral/check/faults';
+import { getAffectedNodes, getUnit } from '@corral/check/faults';
 import type { FaultRecord } from '@corral/check/faults';
-import { getUnit } from '@corral/check/internal/faults';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 import type { UnitTarget } from '../../model/runtime/unit-faults.js';
 

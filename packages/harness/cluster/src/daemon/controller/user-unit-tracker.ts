@@ -1,9 +1,8 @@
 // Adds the user's units to the nodes' status, and finds those that have failed, keep restarting, or
 // still run on a worker that is cut off.
 import { readFileSync } from 'node:fs';
-import { formatNodeLabel } from '@corral/check/internal/fault-labels';
-import { tryOrUndefined } from '@corral/kit';
-import { etcdProblemPrefix } from '@corral/kit/internal';
+import { formatNodeLabel } from '@corral/check/fault-labels';
+import { etcdProblemPrefix, tryOrUndefined } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
 import { isUserService } from '../../model/reach/user-programs.js';
 import type { NodeUnitInfo } from '../../model/runtime/runtime.js';

@@ -1,6 +1,5 @@
 // Restarts the discovery service, which runs on no node, with new code or options.
-import { ClusterError, errorMessage } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { ClusterError, errorFields, errorMessage } from '@corral/kit';
 import type { DiscoveryHandle } from '../../model/runtime/runtime.js';
 import type { RolloutEnvironment } from '../rollout/environment.js';
 import type { NodeChange } from '../rollout/node-change.js';

@@ -1,6 +1,5 @@
 // Reconstructs elections from the members' logs, in Corral's format and in that of etcd 3.4. Does no I/O.
-import { blockedLinks } from '@corral/check/faults';
-import { takesDown } from '@corral/check/internal/faults';
+import { blockedLinks, takesDown } from '@corral/check/faults';
 import { eventEndTime } from '../../model/events/event-times.js';
 import type { ClusterEvent, ElectionStep, ClusterEventData } from '../../model/events/events.js';
 

@@ -1,10 +1,9 @@
 // Polls a cluster for its status, its elections and its write rate, as long as anyone is watching.
 // The daemon reports faults and node actions to it as they happen.
-import { errorMessage } from '@corral/kit';
-import { errorFields, notObserved } from '@corral/kit/internal';
+import { errorFields, errorMessage, notObserved } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { FaultRecord } from '@corral/check';
-import { takesDown } from '@corral/check/internal/faults';
+import { takesDown } from '@corral/check/faults';
 import type { InspectOptions } from '../../model/runtime/runtime.js';
 import { SharedQuery } from '../../model/runtime/shared-query.js';
 import { uncheckedProblem } from '../../model/status/problems.js';

@@ -1,9 +1,8 @@
 // Forwards the connections to one port of localhost, and applies link rules to them as a client proxy does.
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { localhostAddresses, resetConnection } from '@corral/kit';
+import { isAddressMissing, localhostAddresses, resetConnection } from '@corral/kit';
 import type { Clock, Prng } from '@corral/kit';
-import { isAddressMissing } from '@corral/kit/internal';
 import { healthyLinkRule } from '../../model/runtime/runtime.js';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 import { bindPublishedPort, publishedPortError } from '../../nodes/host/local-port.js';

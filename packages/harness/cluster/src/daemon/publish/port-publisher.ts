@@ -3,9 +3,8 @@
 // kernel refuses connections while it is down.
 import { connect } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, SerialQueue, errorMessage } from '@corral/kit';
 import type { Clock, Logger, Prng, Timer } from '@corral/kit';
-import { SerialQueue } from '@corral/kit/internal';
 import type { DirectedLink } from '@corral/check';
 import type { ClusterPlan, PublishedPort } from '../../model/plan/cluster-plan.js';
 import { toEntryPort } from '../../model/plan/control-ports.js';

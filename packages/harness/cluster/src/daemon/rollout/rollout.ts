@@ -1,8 +1,7 @@
 // Rolls out a change to the running nodes, one at a time. After each node, it waits until that node
 // and the cluster are as healthy as before. If a step makes them less healthy, it is rolled back
 // and the rollout stops.
-import { ClusterError, errorMessage } from '@corral/kit';
-import { errorFields } from '@corral/kit/internal';
+import { ClusterError, errorFields, errorMessage } from '@corral/kit';
 import { crashSearchLineCount, findCrash } from '../../model/logs/crash.js';
 import { viewLogsRemedy } from '../../model/status/boot-errors.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';

@@ -1,5 +1,5 @@
 // The client side of the daemon's RPC calls, with typed parameters and results.
-import { processWaits } from '@corral/kit/internal';
+import { processWaits } from '@corral/kit';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import type { CallName, DaemonCalls } from './calls.js';
 import { sendControlCall } from './control-socket.js';

@@ -4,7 +4,7 @@ import { CallParams, ClusterError, componentNames } from '@corral/kit';
 import type { CallContext } from '@corral/kit';
 import { parseFault } from '@corral/check';
 import type { FaultRecord, FaultSpec } from '@corral/check';
-import type { OneShotResult } from '@corral/check/internal/faults';
+import type { OneShotResult } from '@corral/check/faults';
 import { supportedRequestFaultKinds } from '../../model/runtime/request-faults.js';
 import type { RequestFaultSpec, RequestFaultStatus } from '../../model/runtime/request-faults.js';
 import type { HealTarget, NodeAction } from '../../model/runtime/runtime.js';

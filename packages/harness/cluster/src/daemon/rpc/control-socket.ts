@@ -6,10 +6,13 @@ import {
   CallError,
   ClusterError,
   UnprovenError,
+  attachSuggestions,
   callLengthMax,
   daemonLock,
   describeLimit,
   errorMessage,
+  isOutOfDescriptors,
+  mayBeListening,
   readProcessArgs,
   sendCall,
   serveCalls,
@@ -17,7 +20,6 @@ import {
   systemErrorCode,
   tryOrUndefined,
 } from '@corral/kit';
-import { isOutOfDescriptors, mayBeListening, attachSuggestions } from '@corral/kit/internal';
 import type { Call, CallHandler, CallServer, ClusterErrorCode } from '@corral/kit';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import { probeDaemon } from './liveness.js';

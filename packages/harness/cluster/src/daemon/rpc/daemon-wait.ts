@@ -1,9 +1,7 @@
 // Decides when a wait for the daemon is reported, and when it fails. A call may take any time, as
 // long as the daemon still reacts to probes.
-import { ClusterError, tryOrUndefined } from '@corral/kit';
-import type { Hint } from '@corral/kit';
-import type { Stall, Wait } from '@corral/kit/internal';
-import { WaitInterruptedError } from '@corral/kit/internal';
+import { ClusterError, WaitInterruptedError, tryOrUndefined } from '@corral/kit';
+import type { Hint, Stall, Wait } from '@corral/kit';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import { daemonLiveness, findDaemonPid } from './liveness.js';
 

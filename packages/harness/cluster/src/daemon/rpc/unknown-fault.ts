@@ -1,6 +1,6 @@
 // Explains the error with which an older daemon rejects a kind of fault that this release knows.
 import { ClusterError, errorMessage } from '@corral/kit';
-import { faultKinds } from '@corral/check/internal/faults';
+import { faultKinds } from '@corral/check/faults';
 
 /**
  * Converts an older daemon's "invalid fault" error to E_FAULT_UNAVAILABLE, with a remedy. Returns any other

@@ -1,5 +1,5 @@
 // Describes cluster events as text. Does no I/O.
-import { describeDamage } from '@corral/check/internal/faults';
+import { describeDamage } from '@corral/check/faults';
 import type { ClusterEvent } from './events.js';
 import { describeInjection, describeHealing } from './describe-fault.js';
 

@@ -1,16 +1,14 @@
 // Describes faults as text, either as a label or as a sentence about what happened. Does no I/O.
 import {
+  describeEffect,
+  formatNodeTarget,
   getAffectedNodes,
+  getClusterFaultTexts,
+  getParameterValues,
+  getPartitionSides,
   linkFaults,
   nodeFaults,
-  getPartitionSides,
-  getClusterFaultTexts,
 } from '@corral/check/faults';
-import {
-  describeEffect,
-  getParameterValues,
-  formatNodeTarget,
-} from '@corral/check/internal/faults';
 import type { Fault, LinkFault } from '@corral/check/faults';
 
 /** Joins names as in "n1, n2 and n3". A list of more than `max` names is shortened, as in "n1, n2 and 5 others". */

@@ -1,7 +1,7 @@
 // The types of the update stream that the daemon sends to watchers. It carries the status whenever
 // that changes, and events. Each event has an ID from which a watcher can resume.
 import type { Fault, FaultRecord } from '@corral/check';
-import type { FileDamage } from '@corral/check/internal/faults';
+import type { FileDamage } from '@corral/check/faults';
 import type { NodeAction } from '../runtime/runtime.js';
 import type { Role } from '../plan/cluster-plan.js';
 import type { ClusterStatus, NodeStatus } from '../status/status.js';

@@ -8,10 +8,11 @@ export {
   describeHealing,
   formatList,
 } from './describe-fault.js';
-export { getAffectedNodes, getPartitionSides } from '@corral/check/faults';
 export {
   describeEffect as describeLinkEffect,
   formatPercent,
+  getAffectedNodes,
+  getPartitionSides,
   listAmounts as describeSlowLink,
-} from '@corral/check/internal/faults';
+} from '@corral/check/faults';
 export type { PartitionSides } from '@corral/check/faults';

@@ -1,6 +1,5 @@
 // Converts the times in a node's log to the host's clock, by undoing clock faults. Does no I/O.
-import { getAffectedNodes } from '@corral/check/faults';
-import { getMachineEffect } from '@corral/check/internal/faults';
+import { getAffectedNodes, getMachineEffect } from '@corral/check/faults';
 import type { ClusterEvent } from './events.js';
 
 /** A time during which the node's clock had one offset. It lasts until the next period. */

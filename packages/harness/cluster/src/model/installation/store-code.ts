@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { builtinPrograms, tryOrUndefined } from '@corral/kit';
-import { findChangedFile, hashContent, readRecord, toRecordPath } from '@corral/kit/internal/build';
+import { findChangedFile, hashContent, readRecord, toRecordPath } from '@corral/kit/build';
 import { toBundlePath } from './installation.js';
 import type { Installation } from './installation.js';
 

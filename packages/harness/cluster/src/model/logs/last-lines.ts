@@ -1,6 +1,5 @@
 // Reads the last lines of a log file, at a cost that does not depend on the file's size.
-import { LineSplitter, tryOrUndefined } from '@corral/kit';
-import { RotatedLog } from '@corral/kit/internal';
+import { LineSplitter, RotatedLog, tryOrUndefined } from '@corral/kit';
 
 /** How much of the file's end is read first. The amount is quadrupled until it contains enough lines. */
 export const initialTailBytes = 64 * 1024;

@@ -1,8 +1,7 @@
 // Checks that the mounts of `--mount` can work, and that Corral will not change their sources.
 import { realpathSync, statSync } from 'node:fs';
 import type { Stats } from 'node:fs';
-import { errorMessage, systemErrorCode } from '@corral/kit';
-import { listMountsWithin } from '@corral/kit/internal';
+import { errorMessage, listMountsWithin, systemErrorCode } from '@corral/kit';
 import type { ClusterPlan, MountRule, PlanWarning } from '../plan/cluster-plan.js';
 import { selectRules } from '../plan/node-rules.js';
 import { canonicalPath } from '../state/cluster-state.js';

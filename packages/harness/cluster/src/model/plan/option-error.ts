@@ -1,7 +1,6 @@
 // The error for an invalid value of a cluster option.
 import { ClusterError } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
-import type { Suggestion } from '@corral/kit/internal';
+import type { Remedy, Suggestion } from '@corral/kit';
 import { clusterOptions } from './options.js';
 import type { OptionField } from './options.js';
 

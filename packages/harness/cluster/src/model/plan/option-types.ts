@@ -1,5 +1,5 @@
 // The kinds of value that a cluster option can have, with their parsing and formatting.
-import { UsageError, readChoice, readInteger, readPorts } from '@corral/kit/internal';
+import { UsageError, readChoice, readInteger, readPorts } from '@corral/kit';
 import type { ClusterSpec } from './cluster-plan.js';
 
 /**

@@ -1,6 +1,6 @@
 // Parses and validates the value of `--subnet`. Does no I/O.
-import { contains, formatSubnet, overlap, parseSubnet } from '@corral/flannel/internal/subnet';
-import type { Subnet } from '@corral/flannel/internal/subnet';
+import { contains, formatSubnet, overlap, parseSubnet } from '@corral/flannel/subnet';
+import type { Subnet } from '@corral/flannel/subnet';
 import { optionError } from './option-error.js';
 
 export const clusterPrefixLength = 23;

@@ -1,11 +1,11 @@
 // The functions from Corral's programs with which the planner validates cloud-configs and options. A node with
 // development code has its own validators, because that code may accept input that the installed code rejects.
 import { allFindings, parseUserData, rules } from '@corral/cloudinit';
-import * as discoveryOptions from '@corral/discovery-service/internal/options';
-import * as flannelOptions from '@corral/flannel/internal/options';
-import * as fleetOptions from '@corral/fleet/internal/options';
+import * as discoveryOptions from '@corral/discovery-service/options';
+import * as flannelOptions from '@corral/flannel/options';
+import * as fleetOptions from '@corral/fleet/options';
 import { checkSetting, findContradiction, needsV3 } from '@corral/kv-raft/settings';
-import * as locksmithOptions from '@corral/locksmith/internal/options';
+import * as locksmithOptions from '@corral/locksmith/options';
 
 export type ServiceProgram = 'fleetd' | 'locksmithd' | 'flanneld' | 'discovery-service';
 

@@ -1,7 +1,7 @@
 // Builds the `corral up` command line for a spec, for errors that suggest booting the cluster
 // differently.
 import { shellQuote, ClusterError, uncheckedRemedy } from '@corral/kit';
-import type { BootCommand, Suggestion } from '@corral/kit/internal';
+import type { BootCommand, Suggestion } from '@corral/kit';
 import { presetLayouts, builtInName, presets } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
 import { defaultComposeDisk } from '../plan/compose-plan.js';

@@ -1,9 +1,14 @@
 // Works out a fault's reach: what the fault affects, and which of the user's programs it misses. Does no I/O.
 import type { Remedy } from '@corral/kit';
-import { clientEndpoint, getAffectedNodes, linkFaults } from '@corral/check/faults';
-import type { Fault, LinkFault } from '@corral/check/faults';
-import { getMachineEffect, listClientPeers, getUnit } from '@corral/check/internal/faults';
-import type { FaultMiss, FaultReach } from '@corral/check/internal/faults';
+import {
+  clientEndpoint,
+  getAffectedNodes,
+  getMachineEffect,
+  getUnit,
+  linkFaults,
+  listClientPeers,
+} from '@corral/check/faults';
+import type { Fault, FaultMiss, FaultReach, LinkFault } from '@corral/check/faults';
 import { formatList } from '../events/describe-fault.js';
 import { isWithin } from '../mounts/path-overlap.js';
 import type { ClusterPlan } from '../plan/cluster-plan.js';

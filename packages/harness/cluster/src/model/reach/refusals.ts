@@ -2,9 +2,8 @@
 // having been put to the test. Does no I/O.
 import { uncheckedRemedy } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import type { Fault, LinkFault } from '@corral/check/faults';
-import { listClientPeers } from '@corral/check/internal/faults';
-import type { FaultMiss, FaultReach } from '@corral/check/internal/faults';
+import type { Fault, FaultMiss, FaultReach, LinkFault } from '@corral/check/faults';
+import { listClientPeers } from '@corral/check/faults';
 import { formatList } from '../events/describe-fault.js';
 import { formatDiskRemedy } from './disk-remedy.js';
 import { containerNodesRemedy, decideReach, isWrittenBack, noVolumeReason } from './reach.js';

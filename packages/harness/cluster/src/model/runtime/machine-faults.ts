@@ -1,7 +1,7 @@
 // The interface through which the daemon breaks a node's disk, power and wall clock. These faults
 // apply to Corral's own programs on the node, and to the disks from `--disk`.
-import type { DamageMode, FileDamage } from '@corral/check/internal/faults';
-import type { Observation } from '@corral/kit/internal';
+import type { DamageMode, FileDamage } from '@corral/check/faults';
+import type { Observation } from '@corral/kit';
 
 /** The combined effect of a node's active disk and clock faults. */
 export type MachineRule = {

@@ -2,7 +2,7 @@
 // daemon's `Controller` and `FaultManager` use only these interfaces. Every implementation passes
 // test/nodes/runtime.contract.ts.
 import type { Duplex, Readable, Writable } from 'node:stream';
-import type { MissingObservation, Observation } from '@corral/kit/internal';
+import type { MissingObservation, Observation } from '@corral/kit';
 import type { DirectedLink } from '@corral/check';
 import type { MachineFaultControl } from './machine-faults.js';
 import type { RequestFaultInjector } from './request-faults.js';

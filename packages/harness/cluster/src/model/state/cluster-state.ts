@@ -19,12 +19,15 @@ import { basename, dirname, join } from 'node:path';
 import {
   ClusterError,
   canonicalPath,
+  checkRemovable,
   daemonLock,
   errorMessage,
+  isOutOfDescriptors,
+  makeDirs,
+  removeTree,
   systemErrorCode,
   tryOrUndefined,
 } from '@corral/kit';
-import { checkRemovable, removeTree, isOutOfDescriptors, makeDirs } from '@corral/kit/internal';
 import type { ProcessIdentity } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
 import { lastLines } from '../logs/last-lines.js';

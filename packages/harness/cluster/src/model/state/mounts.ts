@@ -1,7 +1,7 @@
 // Formats mounts as lines for `mount --all --fstab`, so that a single process can create them all.
 // See fstab(5) and mount(8).
-import { parseMountTable, readMountTable } from '@corral/kit/internal';
-import type { MountEntry } from '@corral/kit/internal';
+import { parseMountTable, readMountTable } from '@corral/kit';
+import type { MountEntry } from '@corral/kit';
 
 export type Mount =
   /** A bind mount. With `deep`, it includes all mounts below `from`. */

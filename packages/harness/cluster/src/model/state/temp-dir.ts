@@ -2,8 +2,7 @@
 import { accessSync, constants, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { ClusterError, errorMessage } from '@corral/kit';
-import { makeDirs } from '@corral/kit/internal';
+import { ClusterError, errorMessage, makeDirs } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
 import { checkHome } from './directory-errors.js';
 

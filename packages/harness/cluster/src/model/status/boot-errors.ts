@@ -1,8 +1,7 @@
 // Builds the errors for a node that fails to come up. They name the node and the reason, and
 // include the end of its log.
 import { ClusterError, uncheckedRemedy } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
-import type { Suggestion } from '@corral/kit/internal';
+import type { Remedy, Suggestion } from '@corral/kit';
 import { nameFlag, replaceNodeCommand } from './missing-nodes.js';
 import type { NodeHandle, NodeState } from '../runtime/runtime.js';
 import { isResponding } from '../store-adapters/http-probe.js';

@@ -1,8 +1,7 @@
 // Tracks etcd's member list, and queries the members that do not run on a node of the cluster. The last known
 // list is used as long as no member can provide a newer one.
-import { notObserved } from '@corral/kit/internal';
-import type { MissingObservation } from '@corral/kit/internal';
-import type { Clock } from '@corral/kit';
+import { notObserved } from '@corral/kit';
+import type { Clock, MissingObservation } from '@corral/kit';
 import type { NodePlan } from '../plan/cluster-plan.js';
 import type { Member, RaftStatus, StoreAdapter } from '../store-adapters/store-adapter.js';
 import { readMembership, writeMembership } from './membership-file.js';

@@ -3,8 +3,7 @@
 // browser.
 import { joinRemedies, shellQuote } from '@corral/kit/page';
 import type { NameFlag, Remedy } from '@corral/kit/page';
-import { blockedLinks } from '@corral/check/faults';
-import { takesDown } from '@corral/check/internal/faults';
+import { blockedLinks, takesDown } from '@corral/check/faults';
 import type { FaultRecord } from '@corral/check/faults';
 import type { NodePlan, Role } from '../plan/cluster-plan.js';
 import { explainDamage } from './damage.js';

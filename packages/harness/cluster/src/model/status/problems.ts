@@ -1,7 +1,7 @@
 // Describes the problems of the nodes' services, and the members that Corral cannot query. Pure, so
 // it also runs in a browser.
 import type { Remedy } from '@corral/kit/page';
-import type { MissingObservation } from '@corral/kit/internal';
+import type { MissingObservation } from '@corral/kit';
 import type { ClusterStatus, NodeProblem, NodeStatus } from './status.js';
 import { formatNodeList } from './node-names.js';
 

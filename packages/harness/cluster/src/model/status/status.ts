@@ -1,13 +1,8 @@
 // A cluster's status, as `corral status -o json` prints it. Its shape is a public contract.
 import type { PreservedDir } from '../runtime/application.js';
 import type { Remedy } from '@corral/kit/page';
-import { membersOf, votersOf } from '@corral/check/cluster-view';
-import { currentRole, isCentral } from '@corral/check/internal/cluster-view';
-import {
-  formatLinkLabel,
-  hasBlockingLabel,
-  parseLinkLabel,
-} from '@corral/check/internal/fault-labels';
+import { currentRole, isCentral, membersOf, votersOf } from '@corral/check/cluster-view';
+import { formatLinkLabel, hasBlockingLabel, parseLinkLabel } from '@corral/check/fault-labels';
 import type {
   ClusterPlan,
   InitialData,

@@ -1,7 +1,6 @@
 // Suggests another fault in place of one that cannot be injected.
-import { shellQuote, uncheckedRemedy } from '@corral/kit';
-import { advise } from '@corral/kit/internal';
-import type { Suggestion } from '@corral/kit/internal';
+import { advise, shellQuote, uncheckedRemedy } from '@corral/kit';
+import type { Suggestion } from '@corral/kit';
 import { nameFlag } from './missing-nodes.js';
 
 export function suggestFault(cluster: string, fault: string, comment: string): Suggestion {

@@ -2,8 +2,7 @@
 // that a paused node can cause.
 import { Agent, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { systemClock } from '@corral/kit';
-import { createHttpsAgent, runAfterIo } from '@corral/kit/internal';
+import { createHttpsAgent, runAfterIo, systemClock } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 
 export type HttpResponse = {

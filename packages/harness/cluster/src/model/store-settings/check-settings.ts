@@ -1,10 +1,8 @@
 // Validates `--set` options with the code that will read them, and warns about settings that have
 // no effect, also in cloud-configs. Does no I/O.
-import { ClusterError, nearestName } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
+import { ClusterError, advise, nearestName } from '@corral/kit';
+import type { Remedy, Suggestion } from '@corral/kit';
 import { resolveSettingName, flagToEnvVar } from '@corral/kv-raft/settings';
-import { advise } from '@corral/kit/internal';
-import type { Suggestion } from '@corral/kit/internal';
 import { getUserData, locateSetting } from '../plan/cloud-config.js';
 import type { ClusterPlan, ClusterSpec, NodePlan, PlanWarning } from '../plan/cluster-plan.js';
 import { installedValidators, selectValidators } from '../plan/validators.js';

@@ -1,7 +1,7 @@
 // The settings that a real etcd needs in addition to its cloud-config. Unlike Corral's etcd, it
 // cannot route its peer traffic through the link relays by itself. It is therefore given hostnames
 // such as `n2.corral`, which each node's hosts file resolves to the right relay. Does no I/O.
-import { isCentral } from '@corral/check/internal/cluster-view';
+import { isCentral } from '@corral/check/cluster-view';
 import { linkAddress, linkHost, linkHostname } from '../plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { mapLocalHosts, nodeUrls, checkStoreUrls } from './store-urls.js';

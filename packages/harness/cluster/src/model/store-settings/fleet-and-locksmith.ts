@@ -2,7 +2,7 @@
 // that. Does no I/O.
 import type { CloudConfig } from '@corral/cloudinit';
 import { parseEndpointList } from '@corral/etcd-client';
-import { replaceOutsideUrls } from '@corral/kit/internal';
+import { replaceOutsideUrls } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../plan/cluster-plan.js';
 import { findLocalEtcd } from './outside-etcd.js';
 import { nodeUrls } from './store-urls.js';

@@ -3,7 +3,7 @@
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { withMarkerVariables } from '@corral/kit';
-import { currentRole, isCentral } from '@corral/check/internal/cluster-view';
+import { currentRole, isCentral } from '@corral/check/cluster-view';
 import type { NodePlan, NodeUrls, Role } from '../plan/cluster-plan.js';
 import { storeVariables } from './store-settings.js';
 import type { Variables } from './store-settings.js';

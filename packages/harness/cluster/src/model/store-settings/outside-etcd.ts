@@ -1,15 +1,14 @@
 // Decides which etcd addresses are a cluster's own, and warns about the others. The programs on a
 // node do the redirection themselves: see kit's local-etcd.ts. Does no I/O.
 import {
+  ClusterError,
   findOutsideAddresses,
   keepOutsideEtcdOption,
   toHostEntry,
   toLocalEtcdVariables,
-} from '@corral/kit/internal';
-import type { LocalEtcd } from '@corral/kit/internal';
-import { isCentral } from '@corral/check/internal/cluster-view';
-import { ClusterError } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
+} from '@corral/kit';
+import type { LocalEtcd, Remedy } from '@corral/kit';
+import { isCentral } from '@corral/check/cluster-view';
 import { clusterNetwork, linkHostname } from '../plan/addresses.js';
 import { publicPortUrl } from '../plan/client-proxy-addresses.js';
 import { locateSetting } from '../plan/cloud-config.js';

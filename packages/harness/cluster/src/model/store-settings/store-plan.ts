@@ -2,7 +2,7 @@
 // cloud-config. These settings supply missing values and replace unusable ones, such as an unfilled
 // discovery token. They go into etcd's environment, so the file is never modified. Mistakes in the
 // user's file produce warnings. Does no I/O.
-import { keepOutsideEtcdOption } from '@corral/kit/internal';
+import { keepOutsideEtcdOption } from '@corral/kit';
 import { locateSetting } from '../plan/cloud-config.js';
 import { findExternalHost } from '../plan/discovery-url.js';
 import { planEtcd } from './etcd-plan.js';

@@ -5,8 +5,14 @@ import type { ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
 import { PassThrough, pipeline } from 'node:stream';
 import type { Readable, Writable } from 'node:stream';
-import { ClusterError, toSpawnableArgs, systemClock, systemErrorCode } from '@corral/kit';
-import { runAfterIo, normalizeSpawnError } from '@corral/kit/internal';
+import {
+  ClusterError,
+  normalizeSpawnError,
+  runAfterIo,
+  systemClock,
+  systemErrorCode,
+  toSpawnableArgs,
+} from '@corral/kit';
 import type { Stdio } from './access.js';
 import { hostEnvironment } from '../../model/installation/installation.js';
 import type { Environment } from '../../model/runtime/provider.js';

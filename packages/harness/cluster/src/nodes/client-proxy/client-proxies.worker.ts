@@ -2,8 +2,14 @@
 // client traffic cannot delay the links between nodes, which run on the daemon's main thread.
 import { isDeepStrictEqual } from 'node:util';
 import { parentPort } from 'node:worker_threads';
-import { errorMessage, fileLogWriter, jsonLogger, randomPrng, systemClock } from '@corral/kit';
-import { KeyedSerialQueue } from '@corral/kit/internal';
+import {
+  KeyedSerialQueue,
+  errorMessage,
+  fileLogWriter,
+  jsonLogger,
+  randomPrng,
+  systemClock,
+} from '@corral/kit';
 import { DescriptorReserve } from '../relay/descriptor-reserve.js';
 import { ClientProxy } from './client-proxy.js';
 import type { ClientProxyPlan } from './client-proxy.js';

@@ -1,8 +1,8 @@
 // Stops the user's units and containers on a container node, empties its disks, and starts them again.
 import { posix } from 'node:path';
 import { ClusterError } from '@corral/kit';
-import { parseShowOutput } from '@corral/units/internal';
-import type { UnitProperties } from '@corral/units/internal';
+import { parseShowOutput } from '@corral/units';
+import type { UnitProperties } from '@corral/units';
 import type { NodePlan } from '../../model/plan/cluster-plan.js';
 import { composeScriptPath } from '../../model/plan/compose-plan.js';
 import { isUserService, stackServicePattern } from '../../model/reach/user-programs.js';

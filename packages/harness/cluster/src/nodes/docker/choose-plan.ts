@@ -1,7 +1,7 @@
 // Chooses the network and the ports of a new container cluster, and runs its preflight checks.
 import { statfsSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { isRootless, readEngineInfo, runsInVm } from '@corral/images/internal';
+import { isRootless, readEngineInfo, runsInVm } from '@corral/images';
 import { ClusterError } from '@corral/kit';
 import type { Engine } from '@corral/images/engine';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';

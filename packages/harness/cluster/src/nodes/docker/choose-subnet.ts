@@ -1,7 +1,7 @@
 // Chooses the number and the subnet of a new container cluster, so that its network hides no
 // address that the host or the nodes need. Does no I/O.
-import { contains, formatSubnet, overlap, subnetSize } from '@corral/flannel/internal/subnet';
-import type { Subnet } from '@corral/flannel/internal/subnet';
+import { contains, formatSubnet, overlap, subnetSize } from '@corral/flannel/subnet';
+import type { Subnet } from '@corral/flannel/subnet';
 import { ClusterError } from '@corral/kit';
 import { clusterNetwork } from '../../model/plan/addresses.js';
 import type { ClusterPlan, ClusterSpec, PlanWarning } from '../../model/plan/cluster-plan.js';

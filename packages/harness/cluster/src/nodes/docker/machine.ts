@@ -1,7 +1,7 @@
 // The disk, power and clock faults of a container node. Files are copied in and out with the Docker
 // API, which works on every engine and in every state of the container.
 import type Docker from 'dockerode';
-import { SerialQueue, observed } from '@corral/kit/internal';
+import { SerialQueue, observed } from '@corral/kit';
 import type {
   CorruptionObstacle,
   CorruptionRequest,

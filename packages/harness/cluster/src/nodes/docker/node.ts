@@ -1,11 +1,10 @@
 // A node that runs as a container with systemd as PID 1. The node's state is always read from
 // Docker, so that a new Corral daemon can take over from a previous one.
-import { observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
-import { ClusterError } from '@corral/kit';
+import { ClusterError, observed } from '@corral/kit';
+import type { Observation } from '@corral/kit';
 import type Docker from 'dockerode';
 import { engineStatusCode } from '@corral/images/engine';
-import { shortenImageReference, processRuntimeAdvice } from '@corral/images/internal';
+import { shortenImageReference, processRuntimeAdvice } from '@corral/images';
 import {
   viewLogsRemedy,
   startNodeRemedy,

@@ -7,7 +7,7 @@ import {
   readEngineInfo,
   shortenImageReference,
   processRuntimeAdvice,
-} from '@corral/images/internal';
+} from '@corral/images';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';

@@ -6,6 +6,7 @@ import {
   ClusterError,
   RunProcesses,
   describeProcess,
+  ensurePrivateDirectory,
   escapeControls,
   findTcpSocketOwner,
   identifyProcess,
@@ -13,7 +14,6 @@ import {
   listTcpSockets,
 } from '@corral/kit';
 import type { Remedy, SocketAddress, TcpSocket } from '@corral/kit';
-import { ensurePrivateDirectory } from '@corral/kit/internal';
 import { bindLocalPort } from './local-port.js';
 
 type HostEtcd = SocketAddress & {

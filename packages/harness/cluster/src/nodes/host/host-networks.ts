@@ -4,8 +4,8 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { endianness, networkInterfaces } from 'node:os';
 import { promisify } from 'node:util';
-import { parseAddress, parseSubnet } from '@corral/flannel/internal/subnet';
-import type { Subnet } from '@corral/flannel/internal/subnet';
+import { parseAddress, parseSubnet } from '@corral/flannel/subnet';
+import type { Subnet } from '@corral/flannel/subnet';
 
 export type HostNetwork = {
   readonly range: Subnet;

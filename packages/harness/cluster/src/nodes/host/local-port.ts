@@ -3,14 +3,16 @@
 import {
   ClusterError,
   Listener,
+  advise,
   errorMessage,
+  findWildcardConflict,
+  isAddressInUse,
   localhostAddresses,
+  retryWhileAddressInUse,
   systemClock,
   systemErrorCode,
-  findWildcardConflict,
 } from '@corral/kit';
-import { advise, isAddressInUse, retryWhileAddressInUse } from '@corral/kit/internal';
-import type { Suggestion } from '@corral/kit/internal';
+import type { Suggestion } from '@corral/kit';
 import { findListenerOwner, hasListener } from './socket-owner.js';
 import type { SocketOwner } from './socket-owner.js';
 

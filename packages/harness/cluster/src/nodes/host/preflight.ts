@@ -6,12 +6,14 @@ import { statfsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import {
   ClusterError,
+  advise,
+  findWildcardConflict,
+  isOutOfDescriptors,
+  retryWhileAddressInUse,
   systemClock,
   systemErrorCode,
   unbracketHost,
-  findWildcardConflict,
 } from '@corral/kit';
-import { isOutOfDescriptors, advise, retryWhileAddressInUse } from '@corral/kit/internal';
 import { checkCentralNodes } from '../../model/planner/check-central-nodes.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { nodeUrls } from '../../model/store-settings/store-urls.js';

@@ -4,9 +4,8 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { basename } from 'node:path';
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, SerialQueue, errorMessage } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { SerialQueue } from '@corral/kit/internal';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import { healthyMachineRule } from '../../model/runtime/machine-faults.js';
 import type {

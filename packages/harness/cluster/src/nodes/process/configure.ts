@@ -1,7 +1,7 @@
 // Prepares a process node's root directory at the start of a boot. It writes the operating system's
 // files and the cluster's settings, and then applies the user's cloud-config.
 import { join } from 'node:path';
-import { removeTree } from '@corral/kit/internal';
+import { removeTree } from '@corral/kit';
 import * as installedCloudinit from '@corral/cloudinit';
 import type { Supervisor, UnitCommand } from '@corral/units';
 import { loadCode } from '../../model/installation/code-files.js';

@@ -1,7 +1,6 @@
 // Opens a log for reading in a process other than the daemon, which may rotate the log at any time.
-import { systemClock } from '@corral/kit';
-import { RotatedLog, readWriteTimes } from '@corral/kit/internal';
-import type { WriteTime } from '@corral/kit/internal';
+import { RotatedLog, readWriteTimes, systemClock } from '@corral/kit';
+import type { WriteTime } from '@corral/kit';
 
 export interface LogFile extends Pick<RotatedLog, 'start' | 'currentStart' | 'end' | 'inode'> {
   /**

@@ -1,9 +1,8 @@
 // Finds the offset at which to start reading a log file, when only its last lines or the lines
 // since a given time are wanted. Earlier lines are not read, so the cost barely depends on the
 // file's size.
-import { LineSplitter } from '@corral/kit';
+import { LineSplitter, findWriteTime } from '@corral/kit';
 import type { SplitLine } from '@corral/kit';
-import { findWriteTime } from '@corral/kit/internal';
 import { initialTailBytes, chunkBytes } from '../../model/logs/last-lines.js';
 import type { LogQuery } from '../access/access.js';
 import { parseLogTime } from '../access/log-lines.js';

@@ -1,8 +1,7 @@
 // Reads a log file incrementally as lines, even if the file appears later, or is rotated, truncated
 // or replaced. Only one chunk and one partial line are kept in memory.
-import { LineSplitter } from '@corral/kit';
-import { estimateLineTimes, formatDropNotice } from '@corral/kit/internal';
-import type { WriteTime } from '@corral/kit/internal';
+import { LineSplitter, estimateLineTimes, formatDropNotice } from '@corral/kit';
+import type { WriteTime } from '@corral/kit';
 import { chunkBytes } from '../../model/logs/last-lines.js';
 import type { LogQuery, LogSource } from '../access/access.js';
 import { readAllLines, parseLogTime } from '../access/log-lines.js';

@@ -1,10 +1,8 @@
 // A node that runs as host processes. A directory serves as its root file system, its cloud-config
 // is applied there, and a supervisor runs its units.
 import { basename, dirname, join } from 'node:path';
-import { observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
-import { errorMessage } from '@corral/kit';
-import type { CallServer } from '@corral/kit';
+import { errorMessage, observed } from '@corral/kit';
+import type { CallServer, Observation } from '@corral/kit';
 import {
   Supervisor,
   defaultControlSocketPath,

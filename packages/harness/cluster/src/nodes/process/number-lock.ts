@@ -4,7 +4,7 @@
 // network namespace, and it disappears when its process exits.
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
-import { mayBeListening } from '@corral/kit/internal';
+import { mayBeListening } from '@corral/kit';
 
 /**
  * Who holds the lock. `maker` is the command that creates the cluster, and holds the number until

@@ -1,8 +1,7 @@
 // The runtime that runs nodes as host processes, inside the daemon. It provides their directories,
 // loopback addresses and supervisors, a relay on every link, and an in-process discovery service.
 import { mkdirSync } from 'node:fs';
-import { errorMessage } from '@corral/kit';
-import { removeTree } from '@corral/kit/internal';
+import { errorMessage, removeTree } from '@corral/kit';
 import type { Clock, Logger, Prng } from '@corral/kit';
 import type { DirectedLink } from '@corral/check';
 import type { RequestFaultInjector } from '../../model/runtime/request-faults.js';

@@ -1,7 +1,6 @@
 // Kills and pauses single units of a process node.
-import { ClusterError, errorMessage, poll, readProcStat } from '@corral/kit';
+import { ClusterError, errorMessage, poll, readProcStat, tryUnlessExhausted } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import { tryUnlessExhausted } from '@corral/kit/internal';
 import type { Supervisor } from '@corral/units';
 import type { UnitFaultControl, UnitTarget } from '../../model/runtime/unit-faults.js';
 

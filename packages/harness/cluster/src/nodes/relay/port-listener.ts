@@ -1,5 +1,5 @@
 // Makes a port of the host accept connection attempts, let them hang or refuse them, as link rules require.
-import { SerialQueue, isOutOfDescriptors, retryWhileAddressInUse } from '@corral/kit/internal';
+import { SerialQueue, isOutOfDescriptors, retryWhileAddressInUse } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import type { LinkRule } from '../../model/runtime/runtime.js';
 import { listenRetryMs } from './connect-target.js';

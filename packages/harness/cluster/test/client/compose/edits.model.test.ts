@@ -2,8 +2,7 @@
 // compares each translation with a model of what has changed. CORRAL_SEEDS sets the number of sequences.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { seededPrng } from '@corral/kit';
-import { choose } from '@corral/kit/internal';
+import { choose, seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import type { Service } from '../../../src/client/compose/config.js';
 import type { ServiceImage } from '../../../src/client/compose/images.js';

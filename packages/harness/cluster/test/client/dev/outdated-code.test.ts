@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { startRecord } from '@corral/kit/internal/build';
+import { startRecord } from '@corral/kit/build';
 import { describe, expect, it } from 'vitest';
 import { isBuildCurrent, listOutdatedCode } from '../../../src/client/dev/outdated-code.js';
 import { addHashAndSourceMap, writeCode } from '../../../src/model/installation/code-files.js';

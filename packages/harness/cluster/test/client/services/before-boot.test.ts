@@ -1,7 +1,7 @@
 // Tests what a check finds out about its probes and its recovery command before the cluster boots.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseProbe } from '@corral/check/internal/service';
+import { parseProbe } from '@corral/check/service';
 import { describe, expect, it } from 'vitest';
 import { withProbedPorts } from '../../../src/client/services/probe-ports.js';
 import { requireRecoveryScript } from '../../../src/client/services/recovery-command.js';

@@ -1,6 +1,5 @@
 // Tests disk, power and clock faults through the controller, on the in-memory runtime.
-import { seededPrng, systemClock } from '@corral/kit';
-import { notObserved, observed } from '@corral/kit/internal';
+import { notObserved, observed, seededPrng, systemClock } from '@corral/kit';
 import { RecordingLog } from '@corral/kit/testing';
 import type { Fault } from '@corral/check';
 import { describe, expect, it, vi } from 'vitest';

@@ -1,6 +1,5 @@
 // Tests that a check without a result never leaves a cluster healthy, and that a single timeout does.
-import { systemClock } from '@corral/kit';
-import { notObserved, observed } from '@corral/kit/internal';
+import { notObserved, observed, systemClock } from '@corral/kit';
 import { expect, it, vi } from 'vitest';
 import { DamageTracker } from '../../../src/daemon/controller/node-damage.js';
 import { StatusCollector } from '../../../src/daemon/controller/status-collector.js';

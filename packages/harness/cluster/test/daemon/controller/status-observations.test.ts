@@ -1,5 +1,5 @@
 // Tests that the status reports what the nodes and members respond, also if they change between two queries.
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, vi } from 'vitest';
 import { DamageTracker } from '../../../src/daemon/controller/node-damage.js';

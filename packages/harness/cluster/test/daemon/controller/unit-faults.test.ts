@@ -1,6 +1,6 @@
 // Tests how `FaultManager` tracks the faults on single units.
 import { parseFault } from '@corral/check';
-import { impairsNode, takesDown } from '@corral/check/internal/faults';
+import { impairsNode, takesDown } from '@corral/check/faults';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it, vi } from 'vitest';
 import { FaultManager } from '../../../src/daemon/controller/faults.js';

@@ -3,8 +3,7 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { seededPrng } from '@corral/kit';
-import { removeTree } from '@corral/kit/internal';
+import { removeTree, seededPrng } from '@corral/kit';
 import { addHashAndSourceMap, writeCode } from '../../../src/model/installation/code-files.js';
 import {
   previousCodeDir,

@@ -2,7 +2,7 @@
 import { truncateSync, writeFileSync, appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { rotateLog } from '@corral/kit/internal';
+import { rotateLog } from '@corral/kit';
 import { lastLines } from '../../../src/model/logs/last-lines.js';
 import type { LastLinesOptions } from '../../../src/model/logs/last-lines.js';
 import { createTempDir } from '../../support/temp-dir.js';

@@ -1,6 +1,6 @@
 // Tests what each kind of fault reports as reached and missed.
 import type { Fault } from '@corral/check';
-import { formatMiss, listWarnings } from '@corral/check/internal/faults';
+import { formatMiss, listWarnings } from '@corral/check/faults';
 import { describe, expect, it } from 'vitest';
 import { decideReach } from '../../../src/model/reach/reach.js';
 import type { NodeFacts } from '../../../src/model/reach/reach.js';

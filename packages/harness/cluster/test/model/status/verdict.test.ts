@@ -1,7 +1,7 @@
 // Tests the headline of a cluster's status, above all for faults on workers and for failed checks.
 import type { Fault } from '@corral/check';
 import { getAffectedNodes, linksBetween } from '@corral/check/faults';
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { expect, it } from 'vitest';
 import {
   reportProblems,

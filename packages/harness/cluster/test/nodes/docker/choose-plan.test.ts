@@ -1,7 +1,7 @@
 // Tests how the plan of a container cluster depends on the Docker daemon, using a fake one.
 import { release } from 'node:os';
 import type { Engine } from '@corral/images/engine';
-import type { EngineInfo } from '@corral/images/internal';
+import type { EngineInfo } from '@corral/images';
 import { silentLogger, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { ClusterPlan } from '../../../src/model/plan/cluster-plan.js';

@@ -1,7 +1,7 @@
 // Tests how a container cluster gets its subnet, from the option and the networks around it.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseAddress } from '@corral/flannel/internal/subnet';
+import { parseAddress } from '@corral/flannel/subnet';
 import { describe, expect, it } from 'vitest';
 import { resolveSpec } from '../../../src/client/resolve-spec.js';
 import { findClusterFile, readClusterFile } from '../../../src/model/cluster-file/read.js';

@@ -1,6 +1,6 @@
 // Reads the kernel's real routing tables, in a network namespace that imitates a host with a VPN.
 import { execFileSync, spawnSync } from 'node:child_process';
-import { formatSubnet } from '@corral/flannel/internal/subnet';
+import { formatSubnet } from '@corral/flannel/subnet';
 import { expect, it } from 'vitest';
 import type { HostNetwork } from '../../../src/nodes/host/host-networks.js';
 

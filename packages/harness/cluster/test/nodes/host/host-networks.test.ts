@@ -1,5 +1,5 @@
 // Tests the parsers of routing tables, which must omit the default route and its substitutes.
-import { formatSubnet } from '@corral/flannel/internal/subnet';
+import { formatSubnet } from '@corral/flannel/subnet';
 import { expect, it } from 'vitest';
 import {
   parseIpRoutes,

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { allowsUserNamespaces } from '@corral/kit/internal/testing';
+import { allowsUserNamespaces } from '@corral/kit/testing';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { openAccess } from '../../../src/nodes/choose-runtime.js';
 import { ClusterState } from '../../../src/model/state/cluster-state.js';

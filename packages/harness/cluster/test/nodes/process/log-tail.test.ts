@@ -1,7 +1,7 @@
 import { appendFileSync, renameSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { formatDropNotice, rotateLog, toLogFiles } from '@corral/kit/internal';
+import { formatDropNotice, rotateLog, toLogFiles } from '@corral/kit';
 import type { LogLine } from '../../../src/nodes/access/log-lines.js';
 import { openLogFile } from '../../../src/nodes/process/log-file.js';
 import { LogTail } from '../../../src/nodes/process/log-tail.js';

@@ -6,7 +6,7 @@ import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { request } from 'node:https';
 import type { Agent, RequestOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { createHttpsAgent } from '@corral/kit/internal';
+import { createHttpsAgent } from '@corral/kit';
 import type { Certificate } from '@corral/kit';
 import type { Headers } from './headers.js';
 

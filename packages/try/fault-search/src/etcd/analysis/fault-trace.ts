@@ -2,7 +2,7 @@
 // of the run.
 import { haveCommonKeys, outageMs } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, KeyRange, RequestFaultKind } from '@corral/fault-proxy';
-import type { Observation } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit';
 import { observeKeys } from '../../runs/final-state.js';
 import { getCallSite } from '../../runs/request-shapes.js';
 import { findFaultedRequest, findRetry } from '../../runs/test-run.js';

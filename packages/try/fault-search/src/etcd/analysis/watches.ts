@@ -1,7 +1,7 @@
 // Analyzes a watch that a fault has closed. Finds the watch that replaced it, and the changes that it missed.
 import { singleKeyRange } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, KeyRange } from '@corral/fault-proxy';
-import type { MissingObservation } from '@corral/kit/internal';
+import type { MissingObservation } from '@corral/kit';
 import { observeKeys } from '../../runs/final-state.js';
 import { countRequestsByName, coversKey, findInBaseline } from './fault-trace.js';
 import type { FaultTrace } from './fault-trace.js';

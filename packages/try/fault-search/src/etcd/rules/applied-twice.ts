@@ -2,8 +2,8 @@
 // idempotent.
 import { haveCommonKeys, singleKeyRange } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, KeyRange } from '@corral/fault-proxy';
-import { notObserved, observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
+import type { Observation } from '@corral/kit';
 import { skipCheck } from '../../classifier/rule.js';
 import type { Evidence, Rule } from '../../classifier/rule.js';
 import { observeKeys } from '../../runs/final-state.js';

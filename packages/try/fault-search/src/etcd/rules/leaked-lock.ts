@@ -1,7 +1,7 @@
 // Detects a leaked lock: an application call acquired a lock, failed, and did not try to release the lock. Either a
 // later request failed, or the response to the acquisition was lost.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { skipCheck } from '../../classifier/rule.js';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { summarizeFailure } from '../../runs/failure-summary.js';

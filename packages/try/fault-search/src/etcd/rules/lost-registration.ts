@@ -1,7 +1,7 @@
 // Detects a lost registration: the application kept a key alive with a lease, lost the lease, and never wrote
 // the key again.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
-import type { MissingObservation } from '@corral/kit/internal';
+import type { MissingObservation } from '@corral/kit';
 import { skipCheck } from '../../classifier/rule.js';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { getCallSite } from '../../runs/request-shapes.js';

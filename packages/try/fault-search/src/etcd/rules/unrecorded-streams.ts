@@ -1,5 +1,5 @@
 // Skips the checks on watches and lease renewals if the fault may have hit a stream that the proxy did not record.
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { skipCheck } from '../../classifier/rule.js';
 import type { Rule } from '../../classifier/rule.js';
 import { readTrace } from '../analysis/fault-trace.js';

@@ -1,7 +1,7 @@
 // Compares the objects of a faulted run with those of its baseline runs. Anything that also differs
 // between the baseline runs is ignored.
-import { notObserved, observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
+import type { Observation } from '@corral/kit';
 import type { Difference } from '../../classifier/outcome.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { isMinorChange, createHistoryFieldMatcher } from './minor-changes.js';

@@ -1,6 +1,6 @@
 // The analysis that the rules for a failed test share. An operator reaches the desired state only eventually, so a
 // failed check does not prove a bug. The test may just not have waited long enough.
-import type { Observation } from '@corral/kit/internal';
+import type { Observation } from '@corral/kit';
 import type { Diagnosis, Evidence, FollowUp, Rule } from '../../classifier/rule.js';
 import { formatLocation, summarizeFailure } from '../../runs/failure-summary.js';
 import type { TestRun } from '../../runs/test-run.js';

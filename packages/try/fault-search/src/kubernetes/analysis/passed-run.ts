@@ -1,8 +1,8 @@
 // The analysis that the rules for a passed test share. A passed test does not prove the operator
 // correct: the objects may have ended up in a wrong state that no assertion checks.
 import { settledMs } from '@corral/fault-proxy/kubernetes';
-import { notObserved, observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
+import type { Observation } from '@corral/kit';
 import type { Diagnosis, Evidence, FollowUp, Rule } from '../../classifier/rule.js';
 import { findFaultedRequest } from '../../runs/test-run.js';
 import type { TestRun } from '../../runs/test-run.js';

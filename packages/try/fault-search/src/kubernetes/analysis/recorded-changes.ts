@@ -1,7 +1,7 @@
 // Reads the object changes that the test environment has recorded for a run.
 import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
-import { notObserved, observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
+import type { Observation } from '@corral/kit';
 
 /**
  * The fields of a `TestRun` that hold its object changes. A test environment that was written for an earlier

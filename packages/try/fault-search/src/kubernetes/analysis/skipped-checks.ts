@@ -1,5 +1,5 @@
 // Names the checks that cannot be made when a run's objects cannot be compared.
-import type { MissingObservation } from '@corral/kit/internal';
+import type { MissingObservation } from '@corral/kit';
 import type { SkippedCheck } from '../../classifier/outcome.js';
 import type { Evidence } from '../../classifier/rule.js';
 import { findOmissionReason } from './recorded-changes.js';

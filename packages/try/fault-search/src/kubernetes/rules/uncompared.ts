@@ -1,5 +1,5 @@
 // The last rule for a passed test. A run only counts as survived if its objects were compared.
-import type { MissingObservation } from '@corral/kit/internal';
+import type { MissingObservation } from '@corral/kit';
 import type { Diagnosis, Evidence, Rule } from '../../classifier/rule.js';
 import { analyzePassedRun, needsBaseline } from '../analysis/passed-run.js';
 import { listSkippedChecks } from '../analysis/skipped-checks.js';

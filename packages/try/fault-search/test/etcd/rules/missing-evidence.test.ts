@@ -1,6 +1,6 @@
 // Tests that each etcd rule skips its check if evidence is missing that could change its result, and only then.
 import { singleKeyRange } from '@corral/fault-proxy';
-import { notObserved, observed } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { TestRun } from '../../../src/runs/test-run.js';
 import { classifyRun, wrongValue } from './scenario.js';

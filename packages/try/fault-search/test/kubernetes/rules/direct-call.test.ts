@@ -1,5 +1,5 @@
 // Tests the rules for faults in a test's direct call of `Reconcile`, one condition at a time.
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { Evidence } from '../../../src/classifier/rule.js';
 import {

@@ -1,6 +1,6 @@
 // Tests what the list of rules adds to the single rules: strict mode, and marking the test's requests in baseline runs.
 import { inferRoles } from '@corral/fault-proxy/kubernetes';
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { applyRules } from '../../../src/classifier/rule.js';
 import type { Evidence, RuleMatch } from '../../../src/classifier/rule.js';

@@ -1,5 +1,5 @@
 import { inferRoles } from '@corral/fault-proxy/kubernetes';
-import { notObserved } from '@corral/kit/internal';
+import { notObserved } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { Evidence, FollowUp, Rule } from '../../../src/classifier/rule.js';
 import {

@@ -1,6 +1,6 @@
 // Determines from `--port` and `--env` the addresses at which the test command expects etcd.
-import type { Environment } from '@corral/cluster/internal';
-import { readPorts, UsageError } from '@corral/kit/internal';
+import type { Environment } from '@corral/cluster';
+import { readPorts, UsageError } from '@corral/kit';
 import { findFreePort } from '@corral/fault-proxy';
 import {
   fillTemplates,

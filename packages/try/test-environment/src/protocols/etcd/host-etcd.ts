@@ -1,6 +1,6 @@
 // Keeps the test command from starting while it could reach the user's own etcd on localhost.
-import { hostEtcdError, probeHostEtcd } from '@corral/cluster/internal';
-import { readPorts } from '@corral/kit/internal';
+import { hostEtcdError, probeHostEtcd } from '@corral/cluster';
+import { readPorts } from '@corral/kit';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 /** Throws ClusterError E_PORT_TAKEN. Call this before the boot, and again before every run. */

@@ -1,8 +1,7 @@
 // Holds localhost ports in this process and forwards them through the fault proxy to a live member.
-import { localPortError, bindLocalPort } from '@corral/cluster';
-import { markTemporaryServer } from '@corral/cluster/internal';
+import { bindLocalPort, localPortError, markTemporaryServer } from '@corral/cluster';
 import type { Listener } from '@corral/kit';
-import { SerialQueue } from '@corral/kit/internal';
+import { SerialQueue } from '@corral/kit';
 import type { FaultProxy } from '@corral/fault-proxy';
 
 export class LocalPorts {

@@ -1,5 +1,5 @@
 // Implements the etcd protocol for `corral run` and `corral try`.
-import { readInteger, UsageError } from '@corral/kit/internal';
+import { readInteger, UsageError } from '@corral/kit';
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
 import { requireNoHostEtcd } from './host-etcd.js';

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { clearStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
-import { systemClock } from '@corral/kit';
+import { fetchDirectly, systemClock } from '@corral/kit';
 import type {
   CommandResult,
   StoredKey,
@@ -13,7 +13,6 @@ import type {
 } from '@corral/fault-search';
 import { PassThroughProxy, FaultProxy } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, ProxyTlsOptions } from '@corral/fault-proxy';
-import { fetchDirectly } from '@corral/kit/internal';
 import { hasAddress } from '../../options/env-templates.js';
 import { directMemberUrls, etcdClientPort } from '../../temporary-cluster/boot.js';
 import type { BootFlags } from '../../temporary-cluster/boot.js';

@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { resolve } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import {
+  UsageError,
   certificateBlocks,
   checkKeyPair,
   errorMessage,
@@ -11,7 +12,6 @@ import {
   readPemFile,
   systemClock,
 } from '@corral/kit';
-import { UsageError } from '@corral/kit/internal';
 import type { ProxyTlsOptions } from '@corral/fault-proxy';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { findInstallation } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import type { ClusterError } from '@corral/kit';
-import { withUserPath } from '@corral/kit/internal';
+import { withUserPath } from '@corral/kit';
 import { Testbed, findBinaries, mayDownloadAssets } from '@corral/kubernetes';
 import type { KubernetesBinaries } from '@corral/kubernetes';
 import type { Context } from '../../context/context.js';

@@ -1,9 +1,14 @@
 // The panel that injects and heals faults. It acts on the node or link that is selected in the
 // diagram, or on the leader if nothing is selected.
 import type { NodeAction, NodeStatus } from '@corral/cluster';
-import { formatFaultLabel } from '@corral/cluster/words';
-import { clientEndpoint, nodeFaultKinds, getAffectedNodes } from '@corral/check/faults';
-import { describeDataReport, formatMiss } from '@corral/check/internal/faults';
+import { formatFaultLabel } from '@corral/cluster/events';
+import {
+  clientEndpoint,
+  describeDataReport,
+  formatMiss,
+  getAffectedNodes,
+  nodeFaultKinds,
+} from '@corral/check/faults';
 import { select, selection } from '../diagram/selection.js';
 import { Button, CopyableCommand, ErrorMessage } from '../common/components.js';
 import { now, clusterState } from '../common/state.js';

@@ -1,15 +1,15 @@
 // Formats the `corral` command that is equivalent to an action on the dashboard. Does no I/O.
 import { nameFlag } from '@corral/cluster/status';
 import { shellQuote } from '@corral/kit/page';
-import { getPartitionSides, clusterFaults } from '@corral/check/faults';
 import {
+  clusterFaults,
   getParameterValues,
+  getPartitionSides,
   isTextType,
   listParameters,
   parameterTypes,
-} from '@corral/check/internal/faults';
-import type { NodeFault } from '@corral/check/internal/faults';
-import type { Fault, LinkFault } from '@corral/check/faults';
+} from '@corral/check/faults';
+import type { Fault, LinkFault, NodeFault } from '@corral/check/faults';
 import type { UserAction } from './user-action.js';
 
 /** If the action takes several commands, they are joined with `&&`. */

@@ -1,8 +1,14 @@
 // The buttons that inject node and link faults, with inputs for their parameters. The descriptors
 // of the fault kinds define them.
-import { getDescriptor } from '@corral/check/internal/faults';
-import type { FaultParameter, ParameterValues } from '@corral/check/internal/faults';
-import type { Fault, LinkFault, LinkFaultKind, NodeFaultKind } from '@corral/check/faults';
+import { getDescriptor } from '@corral/check/faults';
+import type {
+  Fault,
+  FaultParameter,
+  LinkFault,
+  LinkFaultKind,
+  NodeFaultKind,
+  ParameterValues,
+} from '@corral/check/faults';
 import { useSignal } from '@preact/signals';
 import { Button } from '../common/components.js';
 import { faultDurationMs } from './duration-select.js';

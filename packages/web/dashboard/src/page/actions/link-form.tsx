@@ -1,6 +1,5 @@
 // The form that injects faults on the link between two nodes, in one or both directions.
-import { linkFaultKinds, linksBetween } from '@corral/check/faults';
-import { listClientPeers } from '@corral/check/internal/faults';
+import { linkFaultKinds, linksBetween, listClientPeers } from '@corral/check/faults';
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { select } from '../diagram/selection.js';

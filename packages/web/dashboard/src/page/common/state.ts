@@ -1,7 +1,7 @@
 // The web app's shared state, held in signals. Updates from the event stream write them, and
 // components read them.
 import type { ClusterEvent, ClusterUpdate, WriteRates } from '@corral/cluster';
-import { sortByTime } from '@corral/cluster/words';
+import { sortByTime } from '@corral/cluster/events';
 import { batch, signal } from '@preact/signals';
 import type { StatusResponse } from '../../server/api-types.js';
 

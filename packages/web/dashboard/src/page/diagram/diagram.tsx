@@ -1,8 +1,7 @@
 // The cluster diagram. Clicking selects a node, and dragging from one node to another selects their
 // link.
 import type { NodeStatus } from '@corral/cluster';
-import { currentRole, isCentral } from '@corral/cluster/internal/status';
-import { commitIndexOf } from '@corral/cluster/status';
+import { commitIndexOf, currentRole, isCentral } from '@corral/cluster/status';
 import { useSignal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useMemo, useRef } from 'preact/hooks';

@@ -1,6 +1,5 @@
 // Converts the active faults into the faulty links that the diagram draws. Does no I/O.
-import { linksAmong } from '@corral/check/faults';
-import { describeEffect, getLinkEffect, listAmounts } from '@corral/check/internal/faults';
+import { describeEffect, getLinkEffect, linksAmong, listAmounts } from '@corral/check/faults';
 import type { Fault, FaultRecord } from '@corral/check/faults';
 
 export type FaultyLink = {

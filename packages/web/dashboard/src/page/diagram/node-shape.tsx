@@ -1,7 +1,7 @@
 // Draws one node of the cluster diagram. The shape shows the node's role, and an icon and label
 // show any problem.
 import type { NodeStatus } from '@corral/cluster';
-import { isCentral } from '@corral/cluster/internal/status';
+import { isCentral } from '@corral/cluster/status';
 import { describeRole } from '../format/condition.js';
 import type { Condition } from '../format/condition.js';
 import type { Point } from './layout.js';

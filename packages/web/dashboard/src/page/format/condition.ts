@@ -1,9 +1,15 @@
 // Describes each node's condition in a word or two, and the cluster's health as a headline. Does no I/O.
-import { isCentral, hasProblem, isUnchecked } from '@corral/cluster/internal/status';
-import { alarmNames, describeVerdict, explainAbsent } from '@corral/cluster/status';
+import {
+  alarmNames,
+  describeVerdict,
+  explainAbsent,
+  hasProblem,
+  isCentral,
+  isUnchecked,
+} from '@corral/cluster/status';
 import type { ClusterStatus, DiskProblem, NodeStatus } from '@corral/cluster';
 import type { StatusResponse } from '../../server/api-types.js';
-import { formatFaultLabel, formatList } from '@corral/cluster/words';
+import { formatFaultLabel, formatList } from '@corral/cluster/events';
 
 export type Condition =
   | 'well'

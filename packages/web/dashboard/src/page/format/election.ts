@@ -7,9 +7,8 @@ import {
   describeAction,
   toSentenceCase,
   formatEventTitle,
-} from '@corral/cluster/words';
-import { impairsNode } from '@corral/check/internal/faults';
-import { getAffectedNodes } from '@corral/check/faults';
+} from '@corral/cluster/events';
+import { getAffectedNodes, impairsNode } from '@corral/check/faults';
 import { formatDuration } from './time.js';
 
 export type Election = Extract<ClusterEvent, { readonly kind: 'election' }>;

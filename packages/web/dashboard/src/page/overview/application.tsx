@@ -1,5 +1,5 @@
 // The user's units and the published ports, with or without fleet.
-import { foldUserUnits, formatUserUnitState } from '@corral/cluster/internal/status';
+import { foldUserUnits, formatUserUnitState } from '@corral/cluster/status';
 import { clusterState } from '../common/state.js';
 
 export function Application() {

@@ -1,8 +1,12 @@
 // Generates a vitest test that replays the user's recorded actions while a workload writes. The
 // test refers to nodes by role instead of by name, since the leader may differ between runs. Does no I/O.
 import type { ClusterStatus } from '@corral/cluster';
-import { getAffectedNodes, getPartitionSides } from '@corral/check/faults';
-import { getMachineEffect, getParameterValues } from '@corral/check/internal/faults';
+import {
+  getAffectedNodes,
+  getMachineEffect,
+  getParameterValues,
+  getPartitionSides,
+} from '@corral/check/faults';
 import type { Fault } from '@corral/check/faults';
 import type { UserAction } from '../actions/user-action.js';
 import { NodeVariables } from './node-variables.js';

@@ -1,7 +1,7 @@
 // Lists the events in the timeline's visible range as text, newest first. Each failover comes with
 // an explanation.
 import type { ClusterEvent } from '@corral/cluster';
-import { formatEventTitle } from '@corral/cluster/words';
+import { formatEventTitle } from '@corral/cluster/events';
 import { computed, signal } from '@preact/signals';
 import { Button, EmptyState } from '../common/components.js';
 import { events, gaps, now } from '../common/state.js';

@@ -1,7 +1,7 @@
 // Converts events into the lanes of the timeline chart: leaders, faults with their durations, and
 // other changes. Does no I/O.
 import type { ClusterEvent, ElectionStep } from '@corral/cluster';
-import { eventEndTime, formatFaultLabel, formatEventTitle } from '@corral/cluster/words';
+import { eventEndTime, formatFaultLabel, formatEventTitle } from '@corral/cluster/events';
 import { formatDuration } from '../format/time.js';
 import type { TimeRange } from './time-range.js';
 

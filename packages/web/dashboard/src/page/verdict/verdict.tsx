@@ -1,7 +1,12 @@
 // The banner above every view. It shows the cluster's health, its leader, and a button that heals
 // all faults.
-import { reportProblems, summarizeUserUnits } from '@corral/cluster/internal/status';
-import { alarmAdvice, clearAlarmCommands, reportDisks } from '@corral/cluster/status';
+import {
+  alarmAdvice,
+  clearAlarmCommands,
+  reportDisks,
+  reportProblems,
+  summarizeUserUnits,
+} from '@corral/cluster/status';
 import { computed } from '@preact/signals';
 import { performAction } from '../actions/perform-action.js';
 import { Button, ErrorMessage } from '../common/components.js';

@@ -3,7 +3,7 @@
 // daemon sees only some of the host's directories, and may see a change late.
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeDirs } from '@corral/kit/internal';
+import { makeDirs } from '@corral/kit';
 import type Docker from 'dockerode';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { replaceDirectory } from '../archive/upload.js';

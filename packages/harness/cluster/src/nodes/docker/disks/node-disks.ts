@@ -2,9 +2,8 @@
 // node's kills and pauses, so that they never overlap.
 import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
-import { ClusterError, errorMessage } from '@corral/kit';
+import { ClusterError, SerialQueue, errorMessage, notObserved, observed } from '@corral/kit';
 import type { Clock, Remedy } from '@corral/kit';
-import { SerialQueue, notObserved, observed } from '@corral/kit/internal';
 import type {
   CorruptionObstacle,
   CorruptionRequest,

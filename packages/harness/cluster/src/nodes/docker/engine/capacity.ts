@@ -1,5 +1,5 @@
 // Reads the cores, the memory and the kernel limits of the machine on which Docker runs containers.
-import { readEngineInfo, runsInVm } from '@corral/images/internal';
+import { readEngineInfo, runsInVm } from '@corral/images';
 import type { Engine } from '@corral/images/engine';
 import { containerSysctls } from '../../../model/runtime/capacity.js';
 import type { Capacity } from '../../../model/runtime/capacity.js';

@@ -1,8 +1,8 @@
 // Checks that a container engine provides cgroups, which nodes need. A rootless engine has them
 // only if systemd delegates them.
-import type { EngineInfo } from '@corral/images/internal';
+import type { EngineInfo } from '@corral/images';
 import { ClusterError } from '@corral/kit';
-import { processRuntimeAdvice } from '@corral/images/internal';
+import { processRuntimeAdvice } from '@corral/images';
 
 /**
  * Throws ClusterError E_UNSUPPORTED_SYSTEM if the engine has no cgroup driver, because systemd

@@ -1,6 +1,6 @@
 // Creates and removes a cluster's private Docker network. Corral chooses the subnet itself, and
 // finds the network again by its labels.
-import type { Subnet } from '@corral/flannel/internal/subnet';
+import type { Subnet } from '@corral/flannel/subnet';
 import { ClusterError, shellQuote, tryOrUndefined } from '@corral/kit';
 import type Docker from 'dockerode';
 import { createNetwork, engineErrorMessage, engineStatusCode } from '@corral/images/engine';

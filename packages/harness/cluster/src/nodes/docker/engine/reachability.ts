@@ -3,10 +3,9 @@
 // Corral cannot reach.
 import { readFileSync } from 'node:fs';
 import type { Engine } from '@corral/images/engine';
-import { isRootless, readEngineInfo, runsInVm } from '@corral/images/internal';
+import { isRootless, readEngineInfo, runsInVm } from '@corral/images';
 import { ClusterError, tryOrUndefined } from '@corral/kit';
-import type { Remedy } from '@corral/kit';
-import type { Suggestion } from '@corral/kit/internal';
+import type { Remedy, Suggestion } from '@corral/kit';
 import { listEngineNetworks } from './network.js';
 
 /** Reads a file in /proc/self. Returns undefined if the file is missing, as on systems other than Linux. */

@@ -1,7 +1,7 @@
 // Checks whether the Docker daemon can run container nodes.
 import { findEngine } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
-import { readEngineInfo } from '@corral/images/internal';
+import { readEngineInfo } from '@corral/images';
 import type { Environment } from '../../../model/runtime/provider.js';
 
 /** Returns the Docker daemon if it can run nodes once it has their image, and otherwise a short reason. */

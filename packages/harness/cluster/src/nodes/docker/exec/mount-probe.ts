@@ -2,10 +2,8 @@
 // itself is queried, so the result is also correct after the node has rebooted by itself, or after a new
 // daemon has adopted the node.
 import type { BigIntStats } from 'node:fs';
-import { errorMessage } from '@corral/kit';
-import { notObserved, observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
-import type { Clock } from '@corral/kit';
+import { errorMessage, notObserved, observed } from '@corral/kit';
+import type { Clock, Observation } from '@corral/kit';
 import { isReplaced, isReplacedInVm, tryStat } from '../../../model/mounts/mount-identity.js';
 import type { MountRule } from '../../../model/plan/cluster-plan.js';
 import type { ExecResult } from './exec.js';

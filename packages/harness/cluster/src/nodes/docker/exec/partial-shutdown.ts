@@ -1,7 +1,7 @@
 // Runs the part of a container node's shutdown that can precede the stop of one unit. The script is not in
 // the node image, because it must run on the nodes of older releases.
-import { parseShowOutput } from '@corral/units/internal';
-import type { UnitProperties } from '@corral/units/internal';
+import { parseShowOutput } from '@corral/units';
+import type { UnitProperties } from '@corral/units';
 import type { NodeStopResult } from '../../../model/runtime/runtime.js';
 import { shutdownTimeoutMs } from '../../../model/runtime/stop-node.js';
 import type { ExecResult } from './exec.js';

@@ -1,8 +1,6 @@
 // Parses and caches the output of `/usr/lib/corral/units`, which lists the state of a node's units.
-import { errorMessage } from '@corral/kit';
-import { notObserved } from '@corral/kit/internal';
-import type { MissingObservation } from '@corral/kit/internal';
-import type { Clock } from '@corral/kit';
+import { errorMessage, notObserved } from '@corral/kit';
+import type { Clock, MissingObservation } from '@corral/kit';
 import type { ContainerHealth, NodeUnitInfo } from '../../../model/runtime/runtime.js';
 import { isGlobalValue } from '../../../model/status/user-units.js';
 import type { ExecResult } from './exec.js';

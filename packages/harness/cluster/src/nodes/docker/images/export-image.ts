@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import { engineErrorMessage } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
-import { requestEngine } from '@corral/images/internal';
+import { requestEngine } from '@corral/images';
 import { ClusterError } from '@corral/kit';
 import type { HostImage } from '../layer-program/protocol.js';
 import { oldEngineError } from './host-images.js';

@@ -2,7 +2,7 @@
 import type Docker from 'dockerode';
 import { engineErrorMessage, engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
-import { requestEngine } from '@corral/images/internal';
+import { requestEngine } from '@corral/images';
 import { ClusterError } from '@corral/kit';
 import type { ImageRule, PlanWarning } from '../../../model/plan/cluster-plan.js';
 import type { HostImage } from '../layer-program/protocol.js';

@@ -1,9 +1,8 @@
 // Lists and removes the images in the layer store. A lease protects an image for as long as its cluster has
 // a network or a node in Docker, so a cluster that is killed or deleted by hand releases its images too.
-import { imageLabel } from '@corral/images';
+import { imageLabel, requestEngine } from '@corral/images';
 import { engineStatusCode } from '@corral/images/engine';
 import type { Engine } from '@corral/images/engine';
-import { requestEngine } from '@corral/images/internal';
 import { clusterLabel, leaseHolderLabel } from '../engine/labels.js';
 import { layerVolume } from '../engine/layer-volume.js';
 import { findHostImage } from './host-images.js';

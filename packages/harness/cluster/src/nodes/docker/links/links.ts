@@ -1,12 +1,11 @@
 // Injects faults into the links between containers, with packet rules in each node's network
 // namespace. The rules are lost when a node stops, so they are reapplied when it starts again.
 import { isDeepStrictEqual } from 'node:util';
-import { isLinuxHost } from '@corral/images/internal';
-import { ClusterError, listTcpSockets } from '@corral/kit';
+import { isLinuxHost } from '@corral/images';
+import { ClusterError, KeyedSerialQueue, advise, listTcpSockets } from '@corral/kit';
 import type { DirectedLink } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
-import { KeyedSerialQueue, advise } from '@corral/kit/internal';
-import type { Suggestion } from '@corral/kit/internal';
+import type { Suggestion } from '@corral/kit';
 import { clusterNetwork, macAddress } from '../../../model/plan/addresses.js';
 import { listFaultedPorts } from '../../../model/plan/control-ports.js';
 import { suggestFault } from '../../../model/status/suggest-fault.js';

@@ -1,6 +1,6 @@
 // Finds the running services of a container node, and the containers that each one runs. Does no I/O.
-import { parseShowOutput } from '@corral/units/internal';
-import type { UnitProperties } from '@corral/units/internal';
+import { parseShowOutput } from '@corral/units';
+import type { UnitProperties } from '@corral/units';
 import { findDockerHost, findDockerStarts } from './docker-command.js';
 import type { DockerStart } from './docker-command.js';
 

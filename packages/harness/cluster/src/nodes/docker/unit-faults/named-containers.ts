@@ -1,5 +1,5 @@
 // Finds the containers that a unit's `ExecStart` creates with `docker run --name`. Does no I/O.
-import { parseShowOutput } from '@corral/units/internal';
+import { parseShowOutput } from '@corral/units';
 import { findDockerHost, findDockerStarts } from './docker-command.js';
 import type { DockerStart } from './docker-command.js';
 import { printUnitRecords, readUnitRecord } from './inventory.js';

@@ -1,7 +1,6 @@
 // Kills and pauses single units of a container node, together with their containers.
-import { ClusterError, shellQuote } from '@corral/kit';
-import { SerialQueue } from '@corral/kit/internal';
-import { parseUnitProperties } from '@corral/units/internal';
+import { ClusterError, SerialQueue, shellQuote } from '@corral/kit';
+import { parseUnitProperties } from '@corral/units';
 import type { NodeHandle } from '../../../model/runtime/runtime.js';
 import type { UnitFaultControl, UnitTarget } from '../../../model/runtime/unit-faults.js';
 import type { NodeDisks } from '../disks/node-disks.js';

@@ -4,7 +4,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { isMainThread } from 'node:worker_threads';
-import { seededPrng } from '@corral/kit/internal/prng';
+import { seededPrng } from '@corral/kit/prng';
 import type { PowerLossResult } from '../../../model/runtime/machine-faults.js';
 import { hookFileSystem } from './fs-hooks.js';
 import { NodeDisk } from './node-disk.js';

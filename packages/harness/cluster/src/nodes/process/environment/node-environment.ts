@@ -2,8 +2,7 @@
 import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { dialVariable, withMarkerVariables } from '@corral/kit';
-import { defaultControlSocketPath } from '@corral/units';
-import { notifyUnavailableReason } from '@corral/units/internal';
+import { defaultControlSocketPath, notifyUnavailableReason } from '@corral/units';
 import { locksmithVariables } from '../../../model/store-settings/fleet-and-locksmith.js';
 import { nodeUrls } from '../../../model/store-settings/store-urls.js';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';

@@ -4,8 +4,13 @@
 // nothing, so the stream is intact after healing.
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
-import { resetConnection, setPauseAwareTimer, systemErrorCode } from '@corral/kit';
-import { isAddressInUse, isOutOfDescriptors } from '@corral/kit/internal';
+import {
+  isAddressInUse,
+  isOutOfDescriptors,
+  resetConnection,
+  setPauseAwareTimer,
+  systemErrorCode,
+} from '@corral/kit';
 import type { Clock, Prng, Timer } from '@corral/kit';
 import { healthyLinkRule } from '../../../model/runtime/runtime.js';
 import type { LinkProbe, LinkRule } from '../../../model/runtime/runtime.js';

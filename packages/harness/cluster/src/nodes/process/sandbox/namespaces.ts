@@ -7,12 +7,13 @@ import { readFileSync, writeFileSync, existsSync } from 'node:fs';
 import { delimiter } from 'node:path';
 import {
   ClusterError,
-  errorMessage,
-  systemErrorCode,
   describeProcess,
+  errorMessage,
+  isOutOfDescriptors,
   listPids,
+  requireSpawned,
+  systemErrorCode,
 } from '@corral/kit';
-import { isOutOfDescriptors, requireSpawned } from '@corral/kit/internal';
 import type { Hint } from '@corral/kit';
 import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
 import { planToSpec, suggestCorralStore } from '../../../model/planner/up-command.js';

@@ -2,8 +2,7 @@
 // needs it, and destroyed when the node stops.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorMessage, tryOrUndefined } from '@corral/kit';
-import { readMountTable } from '@corral/kit/internal';
+import { errorMessage, readMountTable, tryOrUndefined } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
 import { isReplaced, tryStat } from '../../../model/mounts/mount-identity.js';
 import type { MountRule } from '../../../model/plan/cluster-plan.js';

@@ -2,8 +2,7 @@
 // user's home, working directory and PATH entries stay visible.
 import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import { tryOrUndefined } from '@corral/kit';
-import { readMountTable } from '@corral/kit/internal';
+import { readMountTable, tryOrUndefined } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
 import type { Environment } from '../../../model/runtime/provider.js';
 import { isReplacedDevice, sessionDeviceMounts } from './devices.js';

@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import type { Writable } from 'node:stream';
 import type { Engine } from '@corral/images/engine';
-import { notObserved, observed } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import type Docker from 'dockerode';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 // Tests when a container is queried about its mounts, and how its response is interpreted.
 import { statSync } from 'node:fs';
-import { notObserved, observed } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { isReplacedInVm } from '../../../../src/model/mounts/mount-identity.js';

@@ -28,7 +28,7 @@ vi.mock('@corral/images/engine', async (importOriginal) => ({
   connectEngine: () => Promise.resolve(engine),
   findEngine: () => Promise.resolve({ engine }),
 }));
-vi.mock('@corral/images/internal', async (importOriginal) => ({
+vi.mock('@corral/images', async (importOriginal) => ({
   ...(await importOriginal<object>()),
   readEngineInfo: () => Promise.resolve({ CgroupDriver: 'systemd' }),
 }));

@@ -1,6 +1,6 @@
 // Runs the unit manager contract tests against real systemd in a container node.
 import { fileURLToPath } from 'node:url';
-import { bundleSources } from '@corral/kit/internal/build';
+import { bundleSources } from '@corral/kit/build';
 import { systemctlUnitManager } from '@corral/units';
 import type { ProgramRunner } from '@corral/units';
 import { managerContractTests } from '@corral/units/testing';

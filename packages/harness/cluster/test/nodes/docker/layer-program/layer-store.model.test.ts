@@ -1,9 +1,8 @@
 // Runs seeded sequences of builds, rollbacks, boots and removals on the layer store, and compares the store and the
 // images of every node with a model. CORRAL_SEEDS sets the number of sequences.
 import { join } from 'node:path';
-import { seededPrng } from '@corral/kit';
+import { choose, seededPrng } from '@corral/kit';
 import type { Prng } from '@corral/kit';
-import { choose } from '@corral/kit/internal';
 import { expect, it } from 'vitest';
 import { planRemoval } from '../../../../src/nodes/docker/images/removal-plan.js';
 import { DataRoot, digest } from '../../../../src/nodes/docker/layer-program/data-root.js';

@@ -1,8 +1,8 @@
 // Determines the contents of etcd at the end of a run, from a read of the cluster or from the recorded writes.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
 import type { StoredKey, TestRun } from '@corral/fault-search';
-import { notObserved, observed } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
+import { notObserved, observed } from '@corral/kit';
+import type { Observation } from '@corral/kit';
 import { rangeBelow, replayWrites } from './replay.js';
 import type { FinalState } from './replay.js';
 

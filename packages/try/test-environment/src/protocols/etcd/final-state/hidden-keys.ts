@@ -1,7 +1,7 @@
 // The v2 API does not list keys and directories whose name starts with an underscore. This file finds them through
 // the requests that name them.
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
-import { fetchDirectly } from '@corral/kit/internal';
+import { fetchDirectly } from '@corral/kit';
 
 /** The cluster's own programs keep their data in these directories. */
 const systemPaths = new Set(['/v2/keys/_coreos.com', '/v2/keys/_etcd']);

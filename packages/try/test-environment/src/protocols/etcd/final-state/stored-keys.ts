@@ -3,10 +3,15 @@
 import type { StoredKey } from '@corral/fault-search';
 import { digestValue } from '@corral/fault-proxy';
 import type { EtcdRequestRecord } from '@corral/fault-proxy';
-import { errorMessage, systemClock, tryOrUndefined } from '@corral/kit';
-import { fetchDirectly, notObserved, observed } from '@corral/kit/internal';
-import type { DirectFetchOptions } from '@corral/kit/internal';
-import type { Observation } from '@corral/kit/internal';
+import {
+  errorMessage,
+  fetchDirectly,
+  notObserved,
+  observed,
+  systemClock,
+  tryOrUndefined,
+} from '@corral/kit';
+import type { DirectFetchOptions, Observation } from '@corral/kit';
 import { listHiddenPaths } from './hidden-keys.js';
 
 const keysMax = 10_000;

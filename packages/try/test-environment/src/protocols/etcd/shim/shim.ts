@@ -8,19 +8,18 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { findInstallation } from '@corral/cluster';
-import type { Cluster } from '@corral/cluster';
-import { markTemporaryServer } from '@corral/cluster/internal';
-import type { Environment } from '@corral/cluster/internal';
+import { findInstallation, markTemporaryServer } from '@corral/cluster';
+import type { Cluster, Environment } from '@corral/cluster';
 import {
   Listener,
+  SerialQueue,
   errorMessage,
   etcdShimDirectory,
   findTool,
   prependToSearchPath,
   systemClock,
+  withUserPath,
 } from '@corral/kit';
-import { SerialQueue, withUserPath } from '@corral/kit/internal';
 import { findFreePort } from '@corral/fault-proxy';
 import type { FaultProxy } from '@corral/fault-proxy';
 import type { Context } from '../../../context/context.js';

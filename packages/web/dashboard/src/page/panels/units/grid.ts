@@ -1,7 +1,7 @@
 // Builds the table of fleet units by machine, and compares each unit's desired state with its
 // actual state. Does no I/O.
 import type { FleetStatus, FleetUnit } from '@corral/cluster';
-import { formatNodeRanges } from '@corral/cluster/internal/status';
+import { formatNodeRanges } from '@corral/cluster/status';
 
 /**
  * A unit's health, which is also its CSS class. `good` is running as desired, `off` is not meant to

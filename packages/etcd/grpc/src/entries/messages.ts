@@ -1,2 +1,0 @@
-// The entry point `@corral/grpc/messages`.
-export { MessageSplitter, frameMessage } from '../messages.js';

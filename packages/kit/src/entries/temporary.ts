@@ -1,2 +1,0 @@
-// The entry point `@corral/kit/temporary`.
-export { listAbandonedTempDirs, makeTempDir, removeTempDir } from '../files/temporary.js';
