@@ -1,4 +1,3 @@
 // The public API of the discovery-service package.
 export { startDiscoveryService } from './server.js';
 export type { DiscoveryServiceOptions, RunningDiscoveryService } from './server.js';
-export { DiscoveryServiceError } from './errors.js';

@@ -11,7 +11,7 @@ export type { CodedErrorOptions } from './errors/errors.js';
 export { ClusterError, exitCodes, hasErrorCode } from './errors/cluster-error.js';
 export type { ClusterErrorCode } from './errors/cluster-error.js';
 export { uncheckedRemedy, joinRemedies } from './errors/remedies.js';
-export type { CommandTemplate, Hint, NameFlag, Remedy } from './errors/remedies.js';
+export type { CommandTemplate, Hint, Remedy } from './errors/remedies.js';
 export { tryOrUndefined } from './errors/try-or-undefined.js';
 // text
 export { TextEncodingError, decodeText } from './text/decode-text.js';
@@ -97,13 +97,9 @@ export {
 } from './processes/process-table.js';
 export type {
   ConnectionSnapshot,
-  DaemonLock,
   ProcessEntry,
   ProcessIdentity,
-  ProcessSummary,
-  SocketPath,
   TcpSocket,
-  TcpSocketFilter,
 } from './system/operating-system.js';
 export { hasProcFs, listPids, readProcFile, readProcStat } from './system/procfs.js';
 export type { ProcStat } from './system/procfs.js';
@@ -125,9 +121,8 @@ export { canonicalPath } from './system/canonical-path.js';
 export { RunProcesses, terminationGraceMs } from './processes/run-processes.js';
 export { readRawEnv, readRawArgs, toSpawnableArgs } from './machine/raw-args.js';
 export { isSetByCorral, withMarkerVariables } from './machine/etcdctl-variables.js';
-export { HeldPipeError, ownerPipeVariable, connectToOwner } from './machine/held-pipe.js';
+export { ownerPipeVariable, connectToOwner } from './machine/held-pipe.js';
 export { spawnGuarded } from './machine/spawn-guarded.js';
-export type { ReadinessReporter } from './machine/held-pipe.js';
 export {
   Counter,
   DurationHistogram,
@@ -136,7 +131,6 @@ export {
   collectProcessMetrics,
   renderMetricFamily,
 } from './machine/metrics.js';
-export type { Labels } from './machine/metrics.js';
 // listening and dialing
 export { waitForDrain } from './net/wait-for-drain.js';
 export {
@@ -170,7 +164,6 @@ export {
 export type { ListenAddress } from './net/listener.js';
 export { resetConnection } from './net/reset.js';
 export { checkHostAndOrigin } from './net/origin-check.js';
-export type { OriginHeaders } from './net/origin-check.js';
 export { ConnectionTracker, reservedDescriptors } from './net/connection-tracker.js';
 export { closeOnChangeHeader, memberProbePath, parseMemberProbe } from './net/member-probe.js';
 export type { MemberProbe } from './net/member-probe.js';
@@ -202,20 +195,13 @@ export type {
 export { issueCertificates } from './tls/issue-certificates.js';
 export type { Certificate } from './tls/issue-certificates.js';
 export { trustedCertificates } from './tls/trust.js';
-export {
-  certificateBlocks,
-  hasSha1Signature,
-  legacyCipherOptions,
-  checkKeyPair,
-  readPemFile,
-} from './tls/pem.js';
+export { certificateBlocks, legacyCipherOptions, checkKeyPair, readPemFile } from './tls/pem.js';
 export { readClientTls, readLazyClientTls } from './tls/client-tls.js';
 export type { ClientTls, LazyClientTls } from './tls/client-tls.js';
 export { TlsFiles, TlsFilesError, tlsReloadMs } from './tls/tls-files.js';
-export type { TlsFileNames, TlsProtocolOptions, TlsFilesOptions } from './tls/tls-files.js';
+export type { TlsFileNames, TlsProtocolOptions } from './tls/tls-files.js';
 // flags and value formats that are compatible with Go programs
 export { goFlagsMessage, parseGoBoolean, parseGoFlags } from './go/flags.js';
-export type { GoFlags, GoFlagsProblem } from './go/flags.js';
 export {
   formatGoDuration,
   stringifyGoJson,
@@ -232,7 +218,6 @@ export {
 } from './programs/builtin-programs.js';
 export type { BuiltinProgram, ReloadStrategy } from './programs/builtin-programs.js';
 export {
-  findPackageDir,
   findPackages,
   findPackagesWithDependencies,
   packageNames,

@@ -7,4 +7,3 @@ export { importData } from './etcd-data/import-data.js';
 export type { ImportedData, ImportSummary } from './etcd-data/import-data.js';
 export { EtcdDataError } from './etcd-data/errors.js';
 export type { EtcdDataErrorCode } from './etcd-data/errors.js';
-export type { NewEtcdMember } from './etcd-data/write-member.js';

@@ -4,19 +4,11 @@
 
 // The member
 export { MemberLifecycle } from './member-lifecycle.js';
-export type { MemberLifecycleOptions } from './member-lifecycle.js';
 export { EtcdServer } from './member/etcd-server.js';
-export type { EtcdServerOptions } from './member/etcd-server-options.js';
 export { peerSilenceTimeoutMs } from './member/requests/failover.js';
 export { findPublisher } from './member/membership/known-peers.js';
 export { encodeChangeContext } from './member/state/members.js';
-export type {
-  Backend,
-  Member,
-  MemberOutcome,
-  RequestFailure,
-  WriteOutcome,
-} from './member/common/backend.js';
+export type { Backend, Member, MemberOutcome, WriteOutcome } from './member/common/backend.js';
 export { createApp } from './api/v2/app.js';
 export type { App } from './api/v2/app.js';
 export { createV3Components } from './api/v3/v3-api.js';
@@ -29,7 +21,7 @@ export { createMember, openMember } from './disk/data-dir.js';
 export type { DataDirOptions, NewMember } from './disk/data-dir.js';
 export { toFileContent } from './disk/disk-fs.js';
 export type { DiskFile, DiskFs } from './disk/disk-fs.js';
-export { DiskError, StorageFailure } from './disk/errors.js';
+export { DiskError } from './disk/errors.js';
 export type { RecoveredState, SaveBatch, SnapshotWriter, Storage } from './disk/storage.js';
 
 // The peer protocol

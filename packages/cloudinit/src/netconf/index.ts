@@ -7,7 +7,7 @@ import type { NetworkdConfig } from './interfaces.js';
 import { convertPacket } from './packet.js';
 import { convertVmware } from './vmware.js';
 
-export type { NetworkFile, NetworkdConfig } from './interfaces.js';
+export type { NetworkdConfig } from './interfaces.js';
 
 /** The valid values of -convert-netconf. */
 export const netconfFormats = ['debian', 'digitalocean', 'packet', 'vmware'] as const;

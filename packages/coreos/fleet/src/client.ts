@@ -1,7 +1,7 @@
 // The API for programs that control a fleet from outside. Importing it does not load the daemon.
 export { readCommandLine } from './fleetctl/cli/command-line.js';
 export { runFleetctl, helpOrVersionText } from './fleetctl/run.js';
-export type { Io, MachineRunner } from './fleetctl/cli/context.js';
+export type { MachineRunner } from './fleetctl/cli/context.js';
 export { Registry, defaultKeyPrefix } from './registry/registry.js';
 export { explainUnit } from './engine/explain.js';
 export { FleetError } from './model/errors.js';

@@ -1,17 +1,9 @@
 // The package's public API.
 export { Supervisor } from './supervisor/supervisor.js';
-export type { SupervisorOptions } from './supervisor/supervisor.js';
-export type { BootOptions, UnitCommand } from './supervisor/boot.js';
+export type { UnitCommand } from './supervisor/boot.js';
 export { dryRunBoot } from './supervisor/dry-run.js';
 export type { DryRunUnit } from './supervisor/dry-run.js';
-export type {
-  ActiveState,
-  JobResult,
-  LoadState,
-  UnitManager,
-  UnitSetup,
-  UnitStatus,
-} from './manager/unit-manager.js';
+export type { UnitManager, UnitSetup, UnitStatus } from './manager/unit-manager.js';
 export { systemctlUnitManager } from './manager/systemctl.js';
 export {
   defaultControlSocketPath,
@@ -24,7 +16,7 @@ export { serveControl } from './control/serve-control.js';
 export { lastLine, runProgram } from './processes/run-program.js';
 export type { ProgramResult, ProgramRunner } from './processes/run-program.js';
 export type { UnitState } from './services/service-state.js';
-export type { ChrootMapping, HostMapping } from './services/command-builder.js';
+export type { ChrootMapping } from './services/command-builder.js';
 export type { ExecLine } from './options/command-line.js';
 export type { Account } from './processes/accounts.js';
 export { findInSameNamespace } from './processes/process-table.js';
@@ -37,23 +29,16 @@ export type {
   ProcessManager,
   StartedProcess,
 } from './processes/processes.js';
-export { Unit, UnitError, parseBoolean, parseTimeSpan, parseUnitFile } from './files/unit-file.js';
-export type { Assignment, UnitErrorCode } from './files/unit-file.js';
-export { loadUnit, writeVendorUnit } from './files/load.js';
+export { Unit, UnitError, parseUnitFile } from './files/unit-file.js';
+export { writeVendorUnit } from './files/load.js';
 export { enableUnit } from './files/enable.js';
-export type { EnableResult } from './files/enable.js';
 export { isFileName, pathExists, resolveInRoot } from './files/root-paths.js';
-export type { LoadedUnit } from './files/load.js';
 export { isSupervisorLine } from './services/unit-journal.js';
 export { checkUnitText } from './options/check-text.js';
 export type { UnitProblem } from './options/check-text.js';
-export { readService } from './options/service.js';
-export type { Service } from './options/service.js';
 export {
-  expandVariables,
   parseEnvironment,
   parseEnvironmentFile,
-  parseExecLine,
   splitQuotedWords,
 } from './options/command-line.js';
 export { parseShowOutput, parseUnitProperties } from './manager/show-output.js';

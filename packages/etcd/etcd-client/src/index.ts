@@ -4,11 +4,8 @@ export { EtcdClient } from './etcd-client.js';
 export type { CallOptions, EtcdClientOptions } from './sender.js';
 export type { EtcdNode, KeyResponse } from './responses.js';
 export type { DeleteOptions, GetOptions, SetOptions } from './keys.js';
-export type { WatchOptions } from './watch.js';
 export type { MemberInfo } from './members.js';
-export type { Permissions, RoleInfo, UserInfo } from './auth.js';
 export { ClientError, EtcdApiError, isEtcdError, isUnmetCondition } from './errors.js';
-export type { ClientErrorCode } from './errors.js';
 export { defaultEndpoints, parseEndpointList } from './endpoints.js';
 export { HttpTransport } from './http-transport.js';
 export type {
@@ -20,6 +17,6 @@ export type {
 } from './http-transport.js';
 export { describeMissingV2, explainMissingV2, isUnknownPath } from './api-rules.js';
 // Reads and formats the member list that etcd serves on its peer port.
-export { fetchCluster, parseMembers, renderMembers } from './peer-info.js';
-export type { RemoteCluster, RemoteMember } from './peer-info.js';
+export { fetchCluster, renderMembers } from './peer-info.js';
+export type { RemoteCluster } from './peer-info.js';
 export { parseJson } from './responses.js';

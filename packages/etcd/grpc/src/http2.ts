@@ -1,6 +1,5 @@
 // Exports the HTTP/2 frame and header utilities for use by proxies.
 export { FrameReader, clientPreface } from './framing/frame-reader.js';
-export type { FrameHandler } from './framing/frame-reader.js';
 export {
   frameFlag,
   frameHeadBytes,
@@ -10,7 +9,6 @@ export {
   uint32Frame,
   settingId,
   stripPadding,
-  writeFrameHead,
   writeStreamId,
 } from './framing/frames.js';
 export { errorTrailersFrame, headerFrames, trailersOnlyFrame } from './framing/response-frames.js';

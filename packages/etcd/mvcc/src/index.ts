@@ -2,28 +2,14 @@
 
 // Requests and responses, as defined by etcd's protocol
 export type {
-  AlarmMember,
-  AlarmRequest,
-  AlarmResponse,
-  Bytes,
-  CompactionRequest,
   Compare,
   DeleteRangeRequest,
   DeleteRangeResponse,
   Event,
-  HashKvRequest,
-  HashKvResponse,
-  Header,
   HeaderResponse,
   KeyValue,
   LeaseGrantRequest,
   LeaseGrantResponse,
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponse,
-  LeaseLeasesResponse,
-  LeaseRevokeRequest,
-  LeaseTimeToLiveRequest,
-  LeaseTimeToLiveResponse,
   PutRequest,
   PutResponse,
   RangeRequest,
@@ -32,33 +18,22 @@ export type {
   ResponseOp,
   TxnRequest,
   TxnResponse,
-  WatchCreateRequest,
-  WatchRequest,
-  WatchResponse,
 } from './requests/requests.js';
 
 // Users and roles
 export { PermissionChecker } from './auth/permission-checker.js';
 export { AuthStore, rootName } from './auth/auth-store.js';
 export { anonymous } from './auth/records.js';
-export type {
-  Requester,
-  AuthData,
-  AuthError,
-  Permission,
-  AccessType,
-  Role,
-  User,
-} from './auth/records.js';
+export type { Requester, AuthData, AuthError, Permission, Role, User } from './auth/records.js';
 
 // The state machine
 export { MvccStore } from './mvcc-store.js';
 export type { SnapshotInProgress } from './mvcc-store.js';
 export type { Lease } from './keyspace/lease-table.js';
 export type { WatchOptions } from './watch/watch-filter.js';
-export type { WatchListener, WatchReadResult, Watcher } from './watch/watch-hub.js';
+export type { WatchReadResult, Watcher } from './watch/watch-hub.js';
 export { MvccSnapshotError, errorResult } from './requests/errors.js';
-export type { MvccError, ErrorResult, Result } from './requests/errors.js';
+export type { MvccError, Result } from './requests/errors.js';
 
 // Request validation that does not depend on the store
 export {
@@ -68,6 +43,5 @@ export {
   checkRange,
   checkTxn,
   checkWatch,
-  leaseTtlMax,
 } from './checks.js';
 export { isReadOnly, isSerializable } from './keyspace/transaction.js';

@@ -35,4 +35,4 @@ export {
   parseUrls,
   formatListenUrl,
 } from './urls.js';
-export type { ListenAddress, BaseUrl } from './urls.js';
+export type { ListenAddress } from './urls.js';

@@ -2,16 +2,7 @@
 
 // The state machine
 export { Store } from './store.js';
-export type {
-  GetOptions,
-  ListResult,
-  SnapshotInProgress,
-  StoreOptions,
-  WatchOptions,
-  WatchRejected,
-  WatchResult,
-  Watcher,
-} from './store.js';
+export type { SnapshotInProgress, Watcher } from './store.js';
 export type { Listing, ListingPart } from './tree/listing.js';
 export type { StoreStats } from './store-stats.js';
 export type { PlainContent, PlainNode } from './plain-content.js';
@@ -19,11 +10,11 @@ export type { PlainContent, PlainNode } from './plain-content.js';
 // Commands and their results
 export type { Command, CommandResult } from './commands/commands.js';
 export type { WriteCommand } from './commands/writes.js';
-export type { Action, Event, NodeView } from './tree/event.js';
+export type { Event, NodeView } from './tree/event.js';
 
 // Errors
 export { StoreSnapshotError, storeErrorMessages } from './commands/errors.js';
-export type { StoreError, StoreErrorCode, StoreSnapshotErrorCode } from './commands/errors.js';
+export type { StoreError } from './commands/errors.js';
 
 // Path normalization
 export { cleanPath } from './tree/path.js';

@@ -17,12 +17,7 @@ export { describeDamage };
 export type { DamageMode, FileDamage } from './fault-kinds/file-damage.js';
 export type { UnsyncedData } from './power-loss-report.js';
 
-export {
-  formatPercent,
-  isTextType,
-  parameterTypes,
-  toParameterSchema,
-} from './fault-kinds/parameters.js';
+export { isTextType, parameterTypes, toParameterSchema } from './fault-kinds/parameters.js';
 export type { FaultParameter, ParameterValues };
 
 /**

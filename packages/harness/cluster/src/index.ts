@@ -25,12 +25,9 @@ export { removeTempDir } from '@corral/kit/temporary';
 export { requireRelayedLinks } from './model/plan/bare-limits.js';
 export type {
   CloudConfigFile,
-  CloudConfigTarget,
   ClusterPlan,
   ClusterSpec,
-  InitialData,
   NodePlan,
-  Role,
   RuntimeKind,
 } from './model/plan/cluster-plan.js';
 export { supportedRequestFaultKinds } from './model/runtime/request-faults.js';
@@ -39,47 +36,29 @@ export { createRequestFaultClient } from './client/request-fault-client.js';
 export { localPortError, requireLocalPorts, bindLocalPort } from './nodes/host/local-port.js';
 export { findInstallation } from './model/installation/installation.js';
 export type { RequestFaultClient } from './client/request-fault-client.js';
-export type { PendingRequestFault, RequestFaultKind } from './client/fault-proxy.js';
-export type { HealSelector } from './client/heal-selection.js';
 export type { FaultOptions } from './client/fault-shorthands.js';
-export type { Fleet, FleetWaitOptions } from './client/fleet/fleet.js';
+export type { Fleet } from './client/fleet/fleet.js';
 export type { FleetPlacement, FleetStatus, FleetUnit } from './client/fleet/units.js';
-export type { AddNodeOptions, Progress, UpOptions } from './model/planner/up-options.js';
-export type { DevOptions, UpgradeOptions } from './client/rollouts.js';
+export type { Progress, UpOptions } from './model/planner/up-options.js';
+export type { DevOptions } from './client/rollouts.js';
 export type { CodeRolloutReport } from './daemon/dev/code-rollout.js';
-export type { RolloutNodeResult } from './daemon/rollout/rollout.js';
-export type { RolloutEvent } from './daemon/rollout/environment.js';
 export type { UpgradeReport } from './daemon/upgrade/upgrade-nodes.js';
 export type { PlannedNode, UpgradePlan } from './daemon/upgrade/upgrade-plan.js';
 export { readCloudConfig } from './model/plan/cloud-config.js';
 export { ClusterError, exitCodes } from './model/errors.js';
-export type { ClusterErrorCode } from './model/errors.js';
-export type { ExportOptions } from './client/export/describe.js';
 export { describeData } from './model/plan/initial-data.js';
 export { clearStore } from './model/store-adapters/contents.js';
-export type { StoreContents } from './model/store-adapters/contents.js';
 export { expandWorkers, roleTargets, urlsForClients } from './model/status/targets.js';
 export {
   currentRole,
   hasConnectedLeader,
   hasProblem,
-  hasQuorum,
   isCentral,
   membersOf,
-  servingMembers,
   votersOf,
   withExternalVoters,
 } from './model/status/status.js';
-export type {
-  Alarm,
-  ClusterStatus,
-  DiskProblem,
-  NodeDamage,
-  NodeProblem,
-  NodeStatus,
-  OtherMember,
-  StepTiming,
-} from './model/status/status.js';
+export type { ClusterStatus, DiskProblem, NodeStatus } from './model/status/status.js';
 export type {
   ClusterEvent,
   ClusterUpdate,
@@ -102,71 +81,41 @@ export {
 } from '@corral/images/docker-host';
 export {
   addNodesCommand,
-  countReachable,
-  countVoters,
   explainAbsent,
   explainMissing,
   formatAge,
   nameFlag,
 } from './model/status/missing-nodes.js';
-export type { MissingNode, QuorumView } from './model/status/missing-nodes.js';
+export type { QuorumView } from './model/status/missing-nodes.js';
 export { describeVerdict, listSlowNodes, describeTolerance } from './model/status/verdict.js';
-export type { UnitStatus } from './model/status/unit-status.js';
-export type {
-  Stdio,
-  FileAccess,
-  TailOptions,
-  LogSource,
-  NodeAccess,
-  RunOptions,
-  SshTarget,
-} from './nodes/access/access.js';
+export type { Stdio, TailOptions, NodeAccess } from './nodes/access/access.js';
 export { copyFiles, packFiles, unpackFiles } from './nodes/access/copy.js';
 export { mergeByTime } from './nodes/access/log-lines.js';
 export type { LogLine } from './nodes/access/log-lines.js';
 export { UnitLogs } from './client/unit-logs.js';
 export type { UnitLogsOptions } from './client/unit-logs.js';
 export { createFileAccess } from './nodes/access/host-files.js';
-export { constrainNodeCounts, presetLayouts, presets } from './model/plan/presets.js';
-export type { Preset } from './model/plan/presets.js';
 export { hasKey } from './client/store-clients.js';
 export { checkServesV3, requireApi } from './model/store-adapters/require-api.js';
 export { storeUnit } from './model/store-settings/store-unit.js';
-export {
-  requestedFailover,
-  canUseQuickFailover,
-  effectiveFailover,
-  failoverModes,
-} from './model/store-settings/failover-setting.js';
-export { alarmAdvice, clearAlarmCommands, describeAlarms } from './model/status/alarms.js';
+export { canUseQuickFailover } from './model/store-settings/failover-setting.js';
+export { alarmAdvice, clearAlarmCommands } from './model/status/alarms.js';
 export { describeWriteProblems, reportDisks } from './model/status/disks.js';
-export { enableV3Command, isV3Requested, servesV3 } from './model/store-settings/v3-setting.js';
+export { enableV3Command, servesV3 } from './model/store-settings/v3-setting.js';
 export { requestedSettings } from './model/store-settings/requested-settings.js';
 export { formatUpCommand, listUpOptions } from './model/planner/up-command.js';
-export { Etcd3ApiError } from '@corral/etcd-client/v3';
-export type { Etcd3Client } from '@corral/etcd-client/v3';
-export type { ClientOptions, Etcd3ClientOptions } from './client/store-clients.js';
+export type { ClientOptions } from './client/store-clients.js';
 export type {
   ApiName,
   DirectedLink,
   Fault,
   FaultKind,
   FaultRecord,
-  FaultSpec,
-  KeyCount,
   OperationCounts,
-  OperationKind,
-  OperationMix,
-  RegisterWorkload,
-  RegisterWorkloadOptions,
-  SetWorkload,
-  SetWorkloadOptions,
   Workload,
   WorkloadOptions,
 } from '@corral/check';
 export type { Schedule } from '@corral/check/check';
-export type { FaultReport } from '@corral/check/service';
-export type { RunFaultsOptions } from './client/services/run-faults.js';
 export {
   findProxyVariable,
   noProxyChanges,
@@ -186,7 +135,6 @@ export { relateToFile, withProjectIdentity } from './model/cluster-file/project-
 export { measureRuntimeData } from './client/runtime-data.js';
 export { isWithin } from './model/mounts/path-overlap.js';
 export { describeProblems, reportProblems, summarizeProblems } from './model/status/problems.js';
-export type { ProblemReport } from './model/status/problems.js';
 export { findNamespaceLimits } from './nodes/process/sandbox/namespaces.js';
 export { UnresponsiveDaemonError, briefSilenceMsMax } from './daemon/rpc/daemon-wait.js';
 export { daemonLiveness } from './daemon/rpc/liveness.js';

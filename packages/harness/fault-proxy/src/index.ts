@@ -8,7 +8,6 @@ export type { ProxyTlsOptions } from './etcd/connections/member-proxy.js';
 export { PassThroughProxy } from './etcd/pass-through-proxy.js';
 export { findFreePort } from './host/ports.js';
 export { learnVocabulary, applyVocabulary } from './requests/vocabulary.js';
-export type { PendingFault } from './injection/pending-faults.js';
 export { outageMs } from './injection/run.js';
 export type { KeyVocabulary } from './requests/vocabulary.js';
 export { haveCommonKeys, singleKeyRange } from './requests/key-ranges.js';

@@ -11,25 +11,17 @@ export type {
   TimelineEvent,
   Operation,
   Outcome,
-  Precondition,
   KeyVersion,
   Watcher,
 } from './history/history.js';
 
 // Checkers
 export { checkHistory } from './checkers/check.js';
-export type {
-  CheckOptions,
-  Linearizable,
-  Undecided,
-  Verdict,
-  Violation,
-} from './checkers/check.js';
-export type { CommitLookup } from './checkers/search-problem.js';
+export type { CheckOptions, Verdict, Violation } from './checkers/check.js';
 export { acknowledgedChanges, findLostWrites, findWriteGaps } from './history/writes.js';
 export type { WriteGap } from './history/writes.js';
 export { checkWatch, eventHistorySize, isWatched } from './checkers/watch.js';
-export type { WatchOptions, WatchVerdict } from './checkers/watch.js';
+export type { WatchVerdict } from './checkers/watch.js';
 export { checkLocks } from './checkers/locks.js';
 export type { LockVerdict } from './checkers/locks.js';
 

@@ -61,7 +61,7 @@ export type { Engine } from './engine/engine.js';
 export { imageLabel, imageTargets } from './names.js';
 export type { ImageTarget } from './names.js';
 export { listImages, loadImage, removeImages } from './local-images.js';
-export type { LoadedImage, RemovedImage, StoredImage } from './local-images.js';
+export type { RemovedImage, StoredImage } from './local-images.js';
 
 export type BuildStep = Step;
 

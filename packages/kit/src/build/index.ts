@@ -1,7 +1,7 @@
 // The entry point `@corral/kit/build`: what the scripts in tools/build share with `corral dev`, and
 // with the commands that warn of outdated code.
 export { bundleSources } from './bundle-sources.js';
-export type { Bundle, BundleRequest } from './bundle-sources.js';
+export type { BundleRequest } from './bundle-sources.js';
 export { editCode, isImportMeta } from './edit-code.js';
 export {
   findChangedFile,

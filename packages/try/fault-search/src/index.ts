@@ -15,11 +15,10 @@ export type {
   Hold,
 } from './runs/test-environment.js';
 export { holdFileVariable, keptOutputLines } from './runners/runner.js';
-export type { Outcome } from './classifier/outcome.js';
 export { formatFaultId, parseFaultId } from './runs/fault-id.js';
 export type { Protocol } from './state/protocol.js';
 export { etcdProtocol } from './etcd/protocol.js';
-export type { Finding, Findings } from './findings/findings.js';
+export type { Findings } from './findings/findings.js';
 export { getVerdict } from './findings/verdict.js';
 export type { Verdict } from './findings/verdict.js';
 export { readAccepted, withAccepted, writeAccepted } from './findings/accepted.js';

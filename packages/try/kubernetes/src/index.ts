@@ -8,4 +8,4 @@ export { Testbed } from './testbed.js';
 // The exports for running a control plane on its own.
 export { ControlPlane } from './control-plane/control-plane.js';
 export { KubernetesApiError } from './control-plane/api.js';
-export type { ApiWatchEvent, KubernetesApi, KubernetesObject } from './control-plane/api.js';
+export type { KubernetesApi, KubernetesObject } from './control-plane/api.js';

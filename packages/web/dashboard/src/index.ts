@@ -1,11 +1,5 @@
 // The package's public API.
 export { startDashboard } from './server/server.js';
-export type { DashboardOptions, RunningDashboard } from './server/server.js';
+export type { RunningDashboard } from './server/server.js';
 export type { ClusterSource } from './server/cluster-source.js';
-export type {
-  Discovery,
-  FaultRequest,
-  Locks,
-  ErrorResponse,
-  StatusResponse,
-} from './server/api-types.js';
+export type { Discovery, StatusResponse } from './server/api-types.js';

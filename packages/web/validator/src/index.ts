@@ -1,9 +1,6 @@
 // The public API of this package.
 export { readPort } from './config.js';
-export { startValidator, defaultPort } from './server.js';
+export { startValidator } from './server.js';
 export type { RunningValidator, ValidatorOptions } from './server.js';
 export { validatorRoutes } from './routes.js';
-export type { ValidatorRoutesOptions } from './routes.js';
 export { securityHeaders, buildContentSecurityPolicy } from './page-headers.js';
-export { checkHostAndOrigin } from '@corral/kit';
-export type { OriginHeaders } from '@corral/kit';

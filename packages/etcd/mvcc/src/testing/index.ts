@@ -1,3 +1,3 @@
 // A reference model and instrumentation for tests and simulations. Servers do not use them.
-export { NaiveStore, isKeyInRange } from './naive-store.js';
+export { NaiveStore } from './naive-store.js';
 export { countVisits } from './visits.js';

@@ -2,19 +2,16 @@
 // evaluates the history. It can also check external clusters.
 export { commonCheckKeys, validateCheckOptions } from '../check/options.js';
 export {
-  assertEmptyDir,
   claimResultsDir,
   readResults,
   tryClaimResultsDir,
   writeReport,
   writeResults,
 } from '../check/results-dir.js';
-export { createNemesisPlan, runCheck, runFaultCycle } from '../check/released-plans.js';
+export { runFaultCycle } from '../check/released-plans.js';
 export type { CheckOptions } from '../check/options.js';
 export type { CheckRun, EtcdRun } from '../check/run.js';
-export type { FaultOutcome } from '../check/released-plans.js';
 export {
-  checkFaultKinds,
   checkLinkFaultKinds,
   durationForAllKindsMs,
   generateRandomFaults,
@@ -33,13 +30,12 @@ export type { CheckResult, CheckStatus } from '../check/verdict.js';
 export { defaultWorkloads, v3Workloads, workloadNames } from '../check/workloads.js';
 export type { WorkloadName } from '../check/workloads.js';
 // External clusters
-export { checkEndpoints, externalClusterRate } from '../external/check-endpoints.js';
+export { checkEndpoints } from '../external/check-endpoints.js';
 export type {
   ExternalCheckOptions,
   ExternalCheckInfo,
   ExternalCheckRun,
 } from '../external/check-endpoints.js';
-export type { CommandOptions } from '../external/command.js';
 export { parseEndpoints } from '../external/endpoints.js';
 export type { ExternalClusterOptions } from '../external/external-cluster.js';
 export { runDefaultCheck } from '../check/default-check.js';
@@ -61,7 +57,6 @@ export { readSchedule, requireMatchingLayout } from '../engine/parse-schedule.js
 export { findSmallestSchedule } from '../engine/reruns.js';
 export type { EvaluatedRun, Rerun } from '../engine/reruns.js';
 export { describeLastRound, planReplay, tooShortReason } from '../engine/runner.js';
-export type { RoundsRun } from '../engine/runner.js';
 export { describeRounds } from '../engine/schedule.js';
 export type { CheckSettings, Schedule } from '../engine/schedule.js';
 export type { ShrinkResult } from '../engine/shrink.js';

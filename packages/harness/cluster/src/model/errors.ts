@@ -2,7 +2,7 @@
 import { ClusterError as KitClusterError } from '@corral/kit';
 import type { ClusterErrorCode, CodedErrorOptions } from '@corral/kit';
 
-export { exitCodes, hasErrorCode } from '@corral/kit';
+export { exitCodes } from '@corral/kit';
 export type { ClusterErrorCode } from '@corral/kit';
 
 export interface ClusterError

@@ -2,21 +2,10 @@
 export {
   buildImages,
   connectEngine,
-  findNodeImage,
-  imageReference,
   imageTargets,
   listImages,
   loadImage,
   nodeImageReference,
   removeImages,
 } from '@corral/images';
-export type {
-  BuildOptions,
-  BuildStep,
-  BuiltImage,
-  Engine,
-  ImageTarget,
-  LoadedImage,
-  RemovedImage,
-  StoredImage,
-} from '@corral/images';
+export type { BuiltImage, Engine, ImageTarget, RemovedImage, StoredImage } from '@corral/images';

@@ -1,11 +1,8 @@
 // The fault proxy for Kubernetes API servers. It has a separate entry point, so that etcd users do
 // not load it.
 export { KubernetesFaultProxy } from './fault-proxy.js';
-export type { OpenProxyPort } from './fault-proxy.js';
 export { bypassHelp } from './bypass-help.js';
 export { frontProxyFlags } from './connections/api-server-client.js';
-export type { ApiServerAddress } from './connections/api-server-client.js';
-export { unavailableStatus } from './connections/statuses.js';
 export { selectFaults, isSenderAmbiguous } from './requests/select-faults.js';
 export { isTestRequest, inferRoles } from './requests/roles.js';
 export type { Roles } from './requests/roles.js';

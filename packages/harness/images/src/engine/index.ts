@@ -3,4 +3,3 @@
 export { createContainer, createNetwork } from './create.js';
 export { connectEngine, engineErrorMessage, findEngine, engineStatusCode } from './engine.js';
 export type { Engine } from './engine.js';
-export { processRuntimeRemedy } from './host-system.js';

@@ -2,14 +2,11 @@
 export { identifyCodeUnderTest, requireFreshBuild } from './code-under-test.js';
 export { checkBeforeBoot, describeCrashes, runCheck, writeLogs, writeUnitLogs } from './run.js';
 export {
-  assertEmptyDir,
   checkEndpoints,
-  checkFaultKinds,
   defaultWorkloads,
   durationForAllKindsMs,
   evaluateHistory,
   explainFailure,
-  externalClusterRate,
   generateRandomFaults,
   getCheckStatuses,
   mergeResults,
@@ -28,13 +25,8 @@ export type {
   CheckResult,
   CheckRun,
   CheckStatus,
-  CommandOptions,
-  DefaultCheckRun,
   ExternalCheckInfo,
-  ExternalCheckOptions,
-  ExternalCheckRun,
   ExternalClusterOptions,
-  FaultOutcome,
   PlannedFault,
   WorkloadName,
 } from '@corral/check/check';

@@ -8,11 +8,3 @@ export {
   describeHealing,
   formatList,
 } from './describe-fault.js';
-export {
-  describeEffect as describeLinkEffect,
-  formatPercent,
-  getAffectedNodes,
-  getPartitionSides,
-  listAmounts as describeSlowLink,
-} from '@corral/check/faults';
-export type { PartitionSides } from '@corral/check/faults';
