@@ -84,7 +84,10 @@ export class SmallTree {
       'packages/kv-raft/src/main.ts',
       `import { words } from '@corral/raft';\nconsole.log(Object.values(words).join(' '));\n`,
     );
-    tree.write('packages/harness/cluster/src/index.ts', `export { words } from '@corral/raft';\n`);
+    tree.write(
+      'packages/harness/cluster/src/public/index.ts',
+      `export { words } from '@corral/raft';\n`,
+    );
     return tree;
   }
 

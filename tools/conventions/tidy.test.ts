@@ -376,34 +376,15 @@ describe('the source code', () => {
     ).toEqual([]);
   });
 
-  it('uses `export *` only for deprecated aliases, and no enums', () => {
-    const pattern = /^export \*(?! from '.*\bdeprecated\.js')|^(export )?(declare )?(const )?enum /;
-    expect(grep(sourceFiles, pattern)).toEqual([]);
+  it('uses neither `export *` nor enums', () => {
+    expect(grep(sourceFiles, /^export \*|^(export )?(declare )?(const )?enum /)).toEqual([]);
   });
 
-  it('keeps the deprecated aliases of each entry point in one file beside it', () => {
-    const aliasFiles = productionFiles.filter((path) => /[/.]deprecated\.ts$/.test(path));
-    const otherFiles = productionFiles.filter((path) => !aliasFiles.includes(path));
-    // A deprecated field has to stay in its type.
-    const aliasPattern = /@deprecated\b(?:(?!\*\/)[^])*\*\/\n(?! +readonly )/;
-    expect(otherFiles.filter((path) => aliasPattern.test(read(path)))).toEqual([]);
-
-    const imports = [...buildImportGraph(productionFiles, read)];
-    for (const path of aliasFiles) {
-      const entry = path.replace('/deprecated.ts', '/index.ts').replace('.deprecated.ts', '.ts');
-      const [, packageDir, source] = /^(.*?)\/(src\/.*)/.exec(entry) ?? [];
-      expect(read(`${packageDir}/package.json`), path).toContain(`"./${source}"`);
-      const importers = imports.filter(([, targets]) => targets.has(path)).map(([file]) => file);
-      expect(importers, path).toEqual([entry]);
-      // An export of the entry point would silently replace an alias with the same name.
-      const aliases = read(path).match(/(?<= as )\w+(?=,$)/gm) ?? [];
-      const code = read(entry).replace(/\/\/.*|\/\*[^]*?\*\//g, '');
-      const names: readonly string[] = code.match(/\w+(?=,| \})/g) ?? [];
-      expect(
-        aliases.filter((alias) => names.includes(alias)),
-        path,
-      ).toEqual([]);
-    }
+  it('says that a README needs a clone if it imports a private package', () => {
+    const readmes = trackedFiles.filter((path) => /^(packages|docs)\/.*\.md$/.test(path));
+    const lacksNote = (text: string): boolean =>
+      text.includes("from '@corral/") && !text.includes('needs [a clone]');
+    expect(readmes.filter((path) => lacksNote(read(path)))).toEqual([]);
   });
 
   it('never spreads an inline object or array literal', () => {

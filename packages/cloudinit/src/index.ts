@@ -1,4 +1,4 @@
-// The public API of this package.
+// The exports for Corral's other packages.
 export { parseUserData } from './check/parse.js';
 export { emptyConfig } from './config/decode.js';
 export type { ParseOptions, UserData } from './check/parse.js';

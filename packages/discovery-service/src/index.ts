@@ -1,3 +1,3 @@
-// The public API of the discovery-service package.
+// The exports for Corral's other packages.
 export { startDiscoveryService } from './server.js';
 export type { DiscoveryServiceOptions, RunningDiscoveryService } from './server.js';

@@ -1,4 +1,4 @@
-// The public API of the kit package.
+// The exports for Corral's other packages.
 
 // errors
 export {

@@ -1,4 +1,4 @@
-// The package's public API.
+// The exports for Corral's other packages.
 export { startEmbeddedStore } from './embedded.js';
 export { startMember } from './server.js';
 export type { RunningMember } from './server.js';

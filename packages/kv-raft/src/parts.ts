@@ -1,6 +1,5 @@
 // A second entry point, which exports a member's components for programs that supply their own
-// clock, network and disk (@corral/sim). To run a complete server, use index.ts. This entry was
-// formerly named "@corral/kv-raft/host".
+// clock, network and disk (@corral/sim). To run a complete server, use index.ts.
 
 // The member
 export { MemberLifecycle } from './member-lifecycle.js';

@@ -1,4 +1,4 @@
-// The public API of the proxy package.
+// The exports for Corral's other packages.
 export { startProxy } from './proxy.js';
 export { findPeers, runProxy } from './run-proxy.js';
 export { etcdProxyProgram } from './config.js';

@@ -9,14 +9,8 @@ import {
   listImages,
   loadImage,
   removeImages,
-} from '@corral/cluster/images';
-import type {
-  BuiltImage,
-  Engine,
-  ImageTarget,
-  RemovedImage,
-  StoredImage,
-} from '@corral/cluster/images';
+} from '@corral/images';
+import type { BuiltImage, Engine, ImageTarget, RemovedImage, StoredImage } from '@corral/images';
 import { listSharedLayers, removeSharedLayers } from '@corral/cluster/layers';
 import type { SharedImage, SharedLayers } from '@corral/cluster/layers';
 import { formatAge } from '@corral/cluster';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { writeFileSync } from 'node:fs';
-import { imageTargets } from '@corral/cluster/images';
+import { imageTargets } from '@corral/images';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { runInProcess, createTempHome } from '../run-cli.js';
 import type { RunResult } from '../run-cli.js';

@@ -5,7 +5,7 @@ import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@corral/cluster';
-import { nodeImageReference } from '@corral/cluster/images';
+import { nodeImageReference } from '@corral/images';
 import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { afterAll, describe, expect, it } from 'vitest';
 import { createTempHome, runInProcess } from '../run-cli.js';

@@ -1,6 +1,6 @@
 // Runs the commands that errors suggest for container nodes, and checks that each one fixes its
 // error or prints the expected output.
-import { nodeImageReference } from '@corral/cluster/images';
+import { nodeImageReference } from '@corral/images';
 import { hasDocker, useNodeImage } from '@corral/cluster/testing';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { createTempHome } from '../run-cli.js';

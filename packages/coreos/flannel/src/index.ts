@@ -1,4 +1,4 @@
-// The package's public exports.
+// The exports for Corral's other packages.
 
 // Networks
 export { parseNetworkConfig } from './network-config.js';

@@ -1,4 +1,4 @@
-// The package's public API.
+// The exports for Corral's other packages.
 
 // Units
 export { parseUnitText, unitFile } from './model/unit-text.js';

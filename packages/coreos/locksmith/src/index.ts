@@ -1,4 +1,4 @@
-// The public API of the locksmith package.
+// The exports for Corral's other packages.
 export { listLockGroups } from './lock-groups.js';
 export { RebootLock } from './reboot-lock.js';
 export type { LockStatus, LockResult, RebootLockOptions } from './reboot-lock.js';

@@ -1,4 +1,4 @@
-// The package's public API.
+// The exports for Corral's other packages.
 export { Supervisor } from './supervisor/supervisor.js';
 export type { UnitCommand } from './supervisor/boot.js';
 export { dryRunBoot } from './supervisor/dry-run.js';

@@ -1,4 +1,4 @@
-// The package's public exports.
+// The exports for Corral's other packages.
 
 export { EtcdClient } from './etcd-client.js';
 export type { CallOptions, EtcdClientOptions } from './sender.js';

@@ -45,3 +45,4 @@ export {
   checkWatch,
 } from './checks.js';
 export { isReadOnly, isSerializable } from './keyspace/transaction.js';
+export type { HashKvResponse } from './requests/requests.js';

@@ -1,4 +1,4 @@
-// The public API for hosts of the Raft core.
+// The exports for hosts of the Raft core.
 
 // The node
 export { RaftNode } from './node.js';

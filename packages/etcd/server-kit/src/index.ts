@@ -1,4 +1,4 @@
-// The public API of server-kit. The discovery and DNS clients have their own entry points, so that
+// The exports of server-kit. The discovery and DNS clients have their own entry points, so that
 // they can be loaded lazily.
 export { readBody } from './body.js';
 export { BootstrapError } from './bootstrap-error.js';

@@ -1,4 +1,4 @@
-// The public API of the v2 store.
+// The exports of the v2 store.
 
 // The state machine
 export { Store } from './store.js';

@@ -1,4 +1,4 @@
-// The package's public API.
+// The exports for Corral's other packages.
 
 // Client workloads
 export { Workload } from './workload/workload.js';

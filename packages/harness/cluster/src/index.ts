@@ -1,4 +1,4 @@
-// The public API of this package.
+// The exports for Corral's other packages.
 export { Cluster } from './client/cluster.js';
 export {
   closeOutputsWhenDrained,

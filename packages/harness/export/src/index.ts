@@ -1,4 +1,4 @@
-// The public API of the package.
+// The exports for Corral's other packages.
 export { requireMountablePath } from './mount-path.js';
 export { writers } from './writers.js';
 export { describeOmission } from './header.js';

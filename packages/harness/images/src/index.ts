@@ -1,4 +1,4 @@
-// The public API of the package: finds the images that match the current source tree, and builds
+// The exports of the package: finds the images that match the current source tree, and builds
 // those that are missing. Each image is tagged with a hash of its content.
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';

@@ -17,3 +17,4 @@ export {
 } from './records.js';
 export type { BuildRecord, FileStates } from './records.js';
 export { isReplacedModule } from './replaced-modules.js';
+export type { Bundle } from './bundle-sources.js';

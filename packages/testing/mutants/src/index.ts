@@ -1,3 +1,3 @@
-// The package's public API.
+// The exports for Corral's other packages.
 export { mutants } from './catalog/index.js';
 export type { Mutant } from './catalog/mutant.js';

@@ -1,2 +1,2 @@
-// The package's public API.
+// The exports for Corral's other packages.
 export { runSeed } from './runs/run.js';

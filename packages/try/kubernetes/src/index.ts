@@ -1,4 +1,4 @@
-// The package's public API.
+// The exports for Corral's other packages.
 
 // The exports for testing operators.
 export { findBinaries } from './control-plane/binaries.js';

@@ -1,5 +1,4 @@
-// Runs a user's test command against a temporary cluster. These exports are for the CLI, and may
-// change in any release.
+// Runs a user's test command against a temporary cluster.
 export type { Context as HarnessContext } from './context/context.js';
 export { ForeignServerGuard } from './foreign-servers/guard.js';
 export { loadProtocol, selectProtocolName } from './protocols/load-protocol.js';

@@ -1,4 +1,4 @@
-// The package's public API.
+// The exports for Corral's other packages.
 export { startDashboard } from './server/server.js';
 export type { RunningDashboard } from './server/server.js';
 export type { ClusterSource } from './server/cluster-source.js';

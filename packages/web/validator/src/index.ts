@@ -1,4 +1,4 @@
-// The public API of this package.
+// The exports for Corral's other packages.
 export { readPort } from './config.js';
 export { startValidator } from './server.js';
 export type { RunningValidator, ValidatorOptions } from './server.js';

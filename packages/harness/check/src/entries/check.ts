@@ -1,4 +1,4 @@
-// The public API of @corral/check/check: runs workloads on a cluster under seeded faults, and
+// The exports of @corral/check/check: runs workloads on a cluster under seeded faults, and
 // evaluates the history. It can also check external clusters.
 export { commonCheckKeys, validateCheckOptions } from '../check/options.js';
 export {

@@ -1,4 +1,4 @@
-// Fault schedules and checks for the user's service, for Corral's other packages. They may change in any release.
+// Fault schedules and checks for the user's service, for Corral's other packages.
 export { listUnitsOn } from '../engine/layout.js';
 export { eventually, unlessAborted } from '../engine/waits.js';
 export type { UnitExit } from '../service/unexpected-exits.js';

@@ -1,4 +1,4 @@
-// The entry point `@corral/check/vitest`.
+// The matchers for vitest, and the support for failed tests.
 export { expect, test } from '../check/vitest.js';
 export { locateTestResults } from '../check/test-location.js';
 export { openTestResults, toHeadline } from '../check/test-results.js';

@@ -1,4 +1,4 @@
-// The table of cluster options, without the rest of the package. It may change in any release.
+// The table of cluster options, without the rest of the package.
 export {
   omitEqualOptions,
   parseOptions,

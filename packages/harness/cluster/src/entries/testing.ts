@@ -1,4 +1,4 @@
-// Helpers for Corral's own tests. They may change in any release.
+// Helpers for Corral's own tests.
 export {
   findContainerSkipReason,
   hasDocker,

@@ -1,4 +1,4 @@
-// The public API for checking a live cluster.
+// The exports for checking a live cluster.
 export { identifyCodeUnderTest, requireFreshBuild } from './code-under-test.js';
 export { checkBeforeBoot, describeCrashes, runCheck, writeLogs, writeUnitLogs } from './run.js';
 export {
