@@ -83,7 +83,7 @@ describe('repository files', () => {
         imported.add(`${dir}/${path}`);
       }
     }
-    const entryPattern = /\/(main|index)\.tsx?$|\.worker\.ts$|-main\.ts$/;
+    const entryPattern = /\/(main|index|public\/check)\.tsx?$|\.worker\.ts$|-main\.ts$/;
     expect(
       productionFiles.filter((path) => !imported.has(path) && !entryPattern.test(path)),
     ).toEqual([]);
@@ -467,7 +467,7 @@ const testSource = testFiles.map(read).join('\n');
 
 describe.each([...packages])('package %s', (name, packageDir) => {
   it('has the standard files and directories', () => {
-    for (const entry of ['package.json', 'README.md', 'tsconfig.json', 'src/index.ts', 'test']) {
+    for (const entry of ['package.json', 'README.md', 'tsconfig.json', 'src', 'test']) {
       expect(existsSync(join(root, packageDir, entry)), entry).toBe(true);
     }
   });

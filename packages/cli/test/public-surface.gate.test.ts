@@ -21,7 +21,9 @@ it(
     const home = createTempHome(onTestFinished);
     const corral = async (...args: readonly string[]): Promise<string> =>
       (await runInProcess(args, { home, terminal: { width: 1_000 } })).stdout;
-    onTestFinished(async () => void (await corral('down', '--all')));
+    onTestFinished(async () => {
+      await corral('down', '--all');
+    });
     await corral('up', '--runtime=process', '--central=1', '--workers=1');
     await corral('wait', 'ready');
     const status: unknown = JSON.parse(await corral('status', '-o', 'json'));
@@ -52,7 +54,9 @@ async function listCommands(
       ?.join()
       .match(/(?<![\w-])--?[a-z][\w-]*/g) ?? [];
   const sections = help.match(/^Commands\b.*:\n( .*\n)*/gm)?.join('') ?? '';
-  const lines = [`${['corral', ...path].join(' ')}: ${flags.sort().join(' ')}`];
+  const lines = [
+    `${['corral', ...path].join(' ')}: ${[...new Set(flags)].sort().join(' ')}`.trim(),
+  ];
   for (const name of sections.match(/(?<=^ {2})[a-z][\w-]*/gm)?.sort() ?? [])
     if (name !== 'help') lines.push(...(await listCommands(corral, [...path, name])));
   return lines;

@@ -218,7 +218,7 @@ async function removeStaleLayers(dryRun: boolean, context: Context): Promise<num
   const { environment, signal } = context;
   const { engine } = await findEngine(environment);
   if (engine === undefined) return 0;
-  return (await removeSharedLayers(engine, 'stale', { dryRun, signal }))?.freedBytes ?? 0;
+  return (await removeSharedLayers(engine, 'stale', { dryRun, signal })).freedBytes;
 }
 
 export function describeGarbage(garbage: Garbage, dryRun: boolean): string {

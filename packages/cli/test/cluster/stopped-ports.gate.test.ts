@@ -28,7 +28,9 @@ it('does not publish on the port of a stopped cluster', { timeout: 120_000 }, as
 it('does not start while another program has a fixed host port', { timeout: 120_000 }, async () => {
   const home = createTempHome(onTestFinished);
   const corral = (...args: readonly string[]) => runInProcess(args, { home });
-  onTestFinished(async () => void (await corral('down', '--all')));
+  onTestFinished(async () => {
+    await corral('down', '--all');
+  });
   await using server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;

@@ -1,6 +1,5 @@
 // Tests that `corral dev --watch` does not continue once it may miss a change.
 import { expect, it, vi } from 'vitest';
-import type { DevSession } from '../../src/commands/dev/session.js';
 import { watchUntilInterrupted } from '../../src/commands/dev/watch.js';
 import type { Context } from '../../src/context/context.js';
 
@@ -16,10 +15,11 @@ vi.mock(import('@corral/cluster/dev'), async (importOriginal) => ({
 
 it('fails if the file system cannot be watched', async () => {
   const context = { signal: new AbortController().signal } as Context;
+  const session = { deploy: () => expect.unreachable(), catchUp: () => expect.unreachable() };
 
-  await expect(
-    watchUntilInterrupted({} as DevSession, '/tree', { quiet: true }, context),
-  ).rejects.toThrow('cannot watch /tree: ENOSPC');
+  await expect(watchUntilInterrupted(session, '/tree', { quiet: true }, context)).rejects.toThrow(
+    'cannot watch /tree: ENOSPC',
+  );
 
   expect(close).toHaveBeenCalledOnce();
 });

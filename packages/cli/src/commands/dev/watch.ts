@@ -14,7 +14,7 @@ const debounceMs = 20;
 const catchUpIntervalMs = 1_000;
 
 export async function watchUntilInterrupted(
-  session: DevSession,
+  session: Pick<DevSession, 'deploy' | 'catchUp'>,
   tree: string,
   flags: DevFlags,
   context: Context,
