@@ -78,9 +78,9 @@ describe('--bugs', () => {
 
   it.each([
     ['raft/src/quorum.ts', 'etcd/raft/src/quorum.ts'],
-    ['store/src/index.ts', 'etcd/v2-store/src/index.ts'],
+    ['v2-store/src/index.ts', 'etcd/v2-store/src/index.ts'],
     ['kv-raft/src/main.ts', 'kv-raft/src/main.ts'],
-  ])('resolves the released path %s', (file, resolved) => {
+  ])('resolves the path %s', (file, resolved) => {
     const path = writeBugFile([{ name: 'a', ...edit, file }]);
 
     expect(parseLive('--against', 'check', '--bugs', path).bugs).toMatchObject([

@@ -18,6 +18,7 @@ vi.mock('../../../src/daemon/rpc/control-socket.js', () => ({
   isDaemonListening: ({ name }: ClusterState) => name !== 'stopped',
 }));
 vi.mock('../../../src/nodes/host/local-port.js', () => ({
+  findLocalListener: () => Promise.resolve(undefined),
   requirePublishedPorts: ([port = 0]: number[]) =>
     port < 1024
       ? Promise.reject(new Error('', { cause: Object.assign(new Error(), { code: 'EACCES' }) }))

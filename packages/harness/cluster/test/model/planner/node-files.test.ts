@@ -109,9 +109,9 @@ describe('a new cluster', () => {
   });
 
   it('gives all members the same defaults', () => {
-    const { nodes } = boot({ n2: member('b') }).plan;
+    const members = boot({ n2: member('b') }).plan.nodes.slice(0, 3);
 
-    expect(nodes.map((node) => storeVariables(node)?.get('ETCD_DEFAULTS'))).toEqual(
+    expect(members.map((node) => storeVariables(node)?.get('ETCD_DEFAULTS'))).toEqual(
       Array(3).fill('3.6'),
     );
   });

@@ -112,6 +112,7 @@ describe('the start of a node', () => {
       node: plan.nodes[0],
       shareImage,
       pinnedImage: 'node',
+      isNew: () => true,
       imageRules: () => plan.loadImage,
     };
     const images = new NodeImages(options as unknown as DockerNodeOptions);
