@@ -1,7 +1,7 @@
 // Implements `corral export`, which writes a cluster as deployment files for other machines. The
 // file goes to stdout, so that it can be redirected. Features that the export omits are listed on
 // stderr.
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, fchmodSync, fstatSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { describeOmission, requireMountablePath, writers } from '@corral/export';
@@ -71,7 +71,8 @@ export async function runExport(
             context,
           }),
         );
-  if (dir !== undefined) writeFiles(dir, files);
+  if (dir === undefined) protectStdout(context);
+  else writeFiles(dir, files);
   if (format === 'json' || format === 'yaml') {
     await printObject(context, format, {
       schema: 1,
@@ -85,6 +86,12 @@ export async function runExport(
   if (dir === undefined) context.streams.stdout(files[0].text);
   else for (const file of files) printOut(context, `${join(dir, file.name)}\n`);
   if (flags.quiet !== true) printOmissions(omissions, context);
+}
+
+/** Makes the file private to which the shell redirects stdout, because the export has the cluster's secrets. */
+function protectStdout({ ends: { stdout } }: Context): void {
+  if ('fd' in stdout && typeof stdout.fd === 'number' && fstatSync(stdout.fd).isFile())
+    fchmodSync(stdout.fd, 0o600);
 }
 
 async function exportDataOnly(flags: ExportFlags, context: Context): Promise<void> {

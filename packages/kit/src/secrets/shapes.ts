@@ -19,6 +19,7 @@ const separatorPattern = /(\\?["'])?[ \t]*(=>|:=|=(?!=)|:(?!:))[ \t]*|[ \t]+(?:i
 /** An unquoted value ends before the next setting of a query or a connection string. */
 const valuePattern =
   /\\"((?:(?!\\").)*)|"(?![,}])((?:[^"\\\n]|\\.)*)|'([^'\n]*)|((?:(?![;&,][\w.-]+(?: I[Dd])?=|\\["n]|[,;&)}\]]+(?:[\s"']|$))[^\s"']){1,4096})/dy;
+const wordPattern = /(\S{1,4096})/dy;
 
 export function findSecretShapes(text: string, options: ShapeOptions): readonly Span[] {
   patterns ??= compilePatterns();
@@ -35,7 +36,7 @@ function compilePatterns(): readonly RegExp[] {
 
   return [
     // The password of a URL, or of a data source name in Go.
-    /:\\?\/\\?\/[^\s/:@"[]{0,200}:(?:([^\s/"]{1,500})|(?!\d*[/?#])([^\s@"]{1,500}))@/,
+    /:\\?\/\\?\/[^\s/:@"[]{0,200}:(?!\d+\?)(?:([^\s/"]{1,500})|(?!\d*[/?#])([^\s@"]{1,500}))@/,
     /:([^\s:@"]{1,200})@(?:tcp|unix)\(/,
     // A token in place of a URL's user.
     /:\/\/([\w-]{20,200})@/,
@@ -45,7 +46,7 @@ function compilePatterns(): readonly RegExp[] {
     // The tokens of GitHub, GitLab, Slack, Stripe and AWS, and JSON Web Tokens.
     /\b((?:gh[pousr]_|github_pat_|glpat-|xox[abps]-|sk_live_)[\w-]{16,}|AKIA[A-Z\d]{16})/,
     /(?<![\w-])(eyJ[\w-]{8,}\.eyJ[\w-]{8,}\.[\w-]+)/,
-    String.raw`\b(?:login|sshpass(?= -p)|mongo(?:sh|dump|restore)?)${sameCommand}(?<!(?:docker|podman) (?:run|create) .{0,300})-p[ =]?${argument}`,
+    String.raw`\b(?:(?:docker|podman|buildah|skopeo|nerdctl|oras|registry|az|cf|oc) login|sshpass(?= -p)|mongo(?:sh|dump|restore)?)${sameCommand}(?<!(?:docker|podman) (?:run|create) .{0,300})-p[ =]?${argument}`,
     String.raw`\b(?:mysql|mariadb)(?:admin|dump)?${sameCommand}-p${argument}`,
     String.raw`\b(?:redis|valkey)-cli${sameCommand}-a +${argument}`,
     String.raw`\b(?:curl|etcdctl)${sameCommand}(?:-u|--user(?:name)?)[ =]?["']?[^\s:"']*:([^\s"']+)`,
@@ -88,19 +89,30 @@ function findValue(text: string, [start, end]: Span, options: ShapeOptions): Spa
   if (!separator || !match) return undefined;
   const [, closingQuote, operator] = separator;
   const isQuoted = match[4] === undefined;
-  const span = locateGroup(match);
+  const before = text.slice(Math.max(0, start - 200), start);
+  // In a file of variables, a quote or a semicolon inside the value belongs to it.
+  const isVariable =
+    options.isConfig && operator === '=' && /(^|\n)[ \t]*(Environment=)?$/.test(before);
+  const span = locateGroup(
+    (isVariable && !isQuoted && matchAt(wordPattern, text, match.index)) || match,
+  );
   const value = text.slice(...span);
   if (options.isKnown(value)) return span;
-  if (!isSecretSetting(name, value) || (!isQuoted && /^([{[]|[|>]-?$)/.test(value)))
-    return undefined;
-  const isRandom = /^(?=.*\d)(?=.*[a-z]).{8}|^[a-z]{16}/i.test(value);
   const isPassword = classifyName(name) === 'password';
+  const isStructure =
+    !isQuoted && !(isPassword && operator === '=') && /^([{[]|[|>]-?$)/.test(value);
+  if (!isSecretSetting(name, value) || isStructure) return undefined;
+  const isRandom = /^(?=.*\d)(?=.*[a-z]).{8}|^[a-z]{16}/i.test(value);
+  // This flag usually names a method.
+  if (name === '--auth' && /^[a-z]+$/i.test(value) && !isRandom) return undefined;
   if (name.startsWith('-')) return operator === undefined && value[0] === '-' ? undefined : span;
   if (!options.isConfig) {
     if (operator === undefined) return isQuoted && /^password$/i.test(name) ? span : undefined;
-    return operator !== ':' || isQuoted || isRandom ? span : undefined;
+    if (operator !== ':' || isQuoted) return span;
+    // Test runners print "PASS: " before the name of a test.
+    const endsLine = /^[\r\n]?$/.test(text.charAt(span[1]));
+    return name !== 'PASS' && (isRandom || (isPassword && endsLine)) ? span : undefined;
   }
-  const before = text.slice(Math.max(0, start - 200), start);
   const startsLine = /(^|\n)[ \t]*$/.test(before);
   if (operator === undefined)
     return isRandom || (isPassword && (isQuoted || startsLine || /login \S+ $/.test(before)))

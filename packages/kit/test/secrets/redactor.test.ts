@@ -11,6 +11,9 @@ describe('without known values', () => {
   it.each([
     'PGPASSWORD=«a» SECRET_KEY=«b» MYSQL_PWD=«c» APP_KEY=«d» DB_PASS=«1234» psql',
     'Environment=DB_PASSWORD=«a&b;c» A=b',
+    'DB_PASSWORD=«{a9Xk2mQ» PGPASSWORD=«[a9Xk2mQ»',
+    'DBPASS=«a» ROOTPW=«b» DB_PASS_ADMIN=«c» API_KEY_PROD=«d» STRIPE_TOKEN_LIVE=«e»',
+    'password: «hunter2»',
     'cannot reach postgres://app:«p@ss»@db/app, redis://:«a/b»@cache or app:«x»@tcp(db)/app',
     String.raw`{"url":"amqp:\/\/me:«pw»@mq","password":"«a \"b\"»","apiKey":"«c»","n":1}`,
     String.raw`{"msg":"{\"password\":\"«a»\"}"}`,
@@ -38,6 +41,11 @@ describe('without known values', () => {
     'POSTGRES_PASSWORD_FILE=/run/secrets/db TLS_KEY=/certs/a.pem PWD=/app AUTH_URL=auth',
     'PGPASSWORD=$DB_PASSWORD psql postgres://me:${PW}@db --password "$(cat file)"',
     'GET http://web:8080/users/me@example.com',
+    'GET http://web:8080?email=me@example.com',
+    '--- PASS: TestLeaderElectionWorks',
+    'POST /login failed, run mkdir -p /data',
+    'CACHE_BYPASS=always JWT_TOKEN_ISSUER=accounts',
+    'client --auth basic --skip-auth orders --no-password orders',
     'docker run --name login -p 80:80 -u app:app mysql -p 3306',
   ])('leaves the log line %s', (text) => {
     expect(new Redactor().redact(text)).toBe(text);
@@ -45,6 +53,7 @@ describe('without known values', () => {
 
   it.each([
     'requirepass «abc»',
+    "DB_PASSWORD=«ab'cd9»\nEnvironment=PGPASSWORD=«Xk2;ab=9Zq» A=b",
     'machine db login me password «abc»',
     '  password: «two words» # comment',
     'Environment="DB_PASSWORD=«two words»" A=b',

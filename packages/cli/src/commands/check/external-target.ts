@@ -1,15 +1,16 @@
 // Checks an external cluster. Only the user's `--nemesis` command injects faults.
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkEndpoints } from '@corral/cluster/check';
 import type { ExternalCheckInfo } from '@corral/cluster/check';
 import { shellQuote, withUserPath } from '@corral/kit';
+import { makeTempDir, removeTempDir } from '@corral/kit/temporary';
 import type { Remedy } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import { printErr } from '../../context/context.js';
 import { UsageError } from '../../render/error.js';
 import { pluralize } from '../../render/table.js';
 import { readConnectionOptions } from './connection-options.js';
-import { redactFile } from './redaction.js';
 import { evaluateEtcdOutcome } from './results.js';
 import { describeUncomparedMembers, joinWithAnd, formatSharedOptions } from './target.js';
 import type { CheckParams, CheckFlags, CheckOutput, CheckTarget } from './target.js';
@@ -43,11 +44,13 @@ export async function createExternalTarget(
   const connectionOptions = { ...(await readConnectionOptions(flags, context)), api };
   redactor.addSecret(connectionOptions.password ?? '');
   const { signal, environment } = context;
-  const log = join(dir, 'nemesis.log');
   const nemesis = flags.nemesis;
   return {
     async run() {
       let clusterInfo: ExternalCheckInfo | undefined;
+      // The nemesis writes outside the results, so that a killed check leaves no secrets there.
+      const logDir = makeTempDir();
+      const log = join(logDir, 'nemesis.log');
       const options = {
         ...checkParams,
         signal,
@@ -70,7 +73,11 @@ export async function createExternalTarget(
           hint: `to clean up manually: ${healCommand}${cleanupCommand(info)}`,
         });
         if (flags.quiet !== true) printErr(context, describeCheck(info, params, nemesis));
-      }).finally(() => redactFile(log, redactor));
+      }).finally(() => {
+        if (existsSync(log))
+          appendFileSync(join(dir, 'nemesis.log'), redactor.redactBytes(readFileSync(log)));
+        removeTempDir(logDir);
+      });
       if (run.left !== undefined && clusterInfo !== undefined) {
         printErr(context, `${run.left.message}\n    fix     ${cleanupCommand(clusterInfo)}\n`);
       }

@@ -97,6 +97,7 @@ async function prepareBoot(
     environment,
     signal: context.signal,
     onProgress,
+    redactor,
   }).catch(rejectBoot);
   requireComposeServices(fullSpec, flags.unit);
   addSpecSecrets(redactor, fullSpec);

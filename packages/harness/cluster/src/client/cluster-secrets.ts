@@ -1,6 +1,6 @@
 // Collects the secrets that Corral passes to a cluster's nodes, so that they can be masked in its logs.
-import { statSync } from 'node:fs';
-import { basename } from 'node:path';
+import { readdirSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { addPlanSecrets, parseUserData, planCloudConfig } from '@corral/cloudinit';
 import { Redactor, readLimitedSync, shellQuote, tryOrUndefined } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, MountRule } from '../model/plan/cluster-plan.js';
@@ -24,6 +24,12 @@ type ContainerDefinition = {
 
 /** A larger file is data, and not a configuration. */
 const fileBytesMax = 256 * 1024;
+const filesPerDirMax = 100;
+/** Selects files in a mounted directory. In source code, an assignment to `token` would be taken for a secret. */
+const configFilePattern = /^[^.]*$|\.env\b|\.(txt|key|conf|cnf|ini|properties|ya?ml|toml)$/;
+
+/** `name` is relative to the mount, and empty if the mount is the file itself. */
+type MountedFile = { readonly name: string; readonly text: string };
 
 /** Returns a redactor for the logs of a cluster whose clients run with `environment`. */
 export function createClusterRedactor(plan: ClusterPlan, environment: Environment): Redactor {
@@ -67,20 +73,21 @@ function addNodeSecrets(
       planCloudConfig(data.config, addresses, { onFailure: () => undefined }),
     );
   }
-  const textsByNodePath = new Map<string, string[]>();
+  const filesByNodePath = new Map<string, MountedFile[]>();
   for (const { source, path } of mounts) {
-    const text = readSmallFile(source);
-    redactor.addFile(basename(source), text).addFile(path, text);
-    textsByNodePath.set(path, [...(textsByNodePath.get(path) ?? []), text]);
+    const files = readMountedFiles(source);
+    for (const { name, text } of files)
+      redactor.addFile(join(basename(source), name), text).addFile(join(path, name), text);
+    filesByNodePath.set(path, [...(filesByNodePath.get(path) ?? []), ...files]);
   }
-  for (const container of containers) addContainerSecrets(redactor, container, textsByNodePath);
+  for (const container of containers) addContainerSecrets(redactor, container, filesByNodePath);
   return redactor;
 }
 
 function addContainerSecrets(
   redactor: Redactor,
   container: ComposeContainer,
-  textsByNodePath: ReadonlyMap<string, readonly string[]>,
+  filesByNodePath: ReadonlyMap<string, readonly MountedFile[]>,
 ): void {
   redactor.addPublicWord(container.service);
   const definition = container.files.find(({ path }) => path.endsWith('.json'));
@@ -96,10 +103,18 @@ function addContainerSecrets(
     redactor.addConfig((words ?? []).map(shellQuote).join(' '));
   }
   for (const { Source: source = '', Target: target } of request.HostConfig?.Mounts ?? []) {
-    const texts = files.filter(({ path }) => path === source).map(({ text }) => text);
-    for (const text of [...texts, ...(textsByNodePath.get(source) ?? [])])
-      redactor.addFile(target, text);
+    for (const { path, text } of files) if (path === source) redactor.addFile(target, text);
+    for (const { name, text } of filesByNodePath.get(source) ?? [])
+      redactor.addFile(join(target, name), text);
   }
+}
+
+/** Reads a file, or the configuration files that are directly in a directory. */
+function readMountedFiles(source: string): readonly MountedFile[] {
+  return (tryOrUndefined(() => readdirSync(source)) ?? [''])
+    .filter((name) => configFilePattern.test(name))
+    .slice(0, filesPerDirMax)
+    .map((name) => ({ name, text: readSmallFile(join(source, name)) }));
 }
 
 /** Returns an empty string for anything else. Reading a pipe would block, or take its data. */

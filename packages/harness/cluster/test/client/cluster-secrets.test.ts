@@ -60,3 +60,14 @@ it('knows the settings, units and encoded files of a cloud-config', () => {
     ['mode-1'],
   );
 });
+
+it('knows the secrets in a mounted directory, and takes none from source code', () => {
+  const dir = createTempDir();
+  writeFileSync(join(dir, 'db_password'), 'made-up-1\n');
+  writeFileSync(join(dir, 'app.env'), 'DBPASS=made-up-2\n');
+  writeFileSync(join(dir, 'app.py'), 'password = request.form\n');
+
+  expect(listVisible({ mount: [`${dir}:/etc/app`] }, 'made-up-1 made-up-2 request.form')).toEqual([
+    'request.form',
+  ]);
+});

@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { connectEngine } from '@corral/images/engine';
 import { isRootless, readEngineInfo } from '@corral/images';
 import { ClusterError, escapeControls, tryOrUndefined } from '@corral/kit';
+import type { Redactor } from '@corral/kit';
 import { isDaemonListening } from '../../daemon/rpc/control-socket.js';
 import type { ClusterPlan, ClusterSpec } from '../../model/plan/cluster-plan.js';
 import { composeDiskPath, defaultComposeDisk } from '../../model/plan/compose-plan.js';
@@ -29,6 +30,8 @@ export type ComposeOptions = CliOptions &
     readonly home?: string | undefined;
     /** Whether that cluster is about to be replaced. */
     readonly recreate?: boolean | undefined;
+    /** Gets the services' variables and build arguments before the build, whose output may quote them. */
+    readonly redactor?: Redactor | undefined;
   };
 
 /** Returns `spec` with the translation of its Compose files. Throws ClusterError. */
@@ -42,6 +45,10 @@ export async function loadComposeProject(
   if (root !== undefined) requireConfinedSources(files, root);
   const cli = await ComposeCli.find(files, options);
   const { config, warnings: readWarnings } = await cli.readConfig();
+  for (const [, { environment, build }] of listServices(config)) {
+    for (const [name, value] of Object.entries({ ...environment, ...build?.args }))
+      options.redactor?.addVariables({ [name]: value ?? undefined });
+  }
   const { home = '', recreate = false } = options;
   const plans = home === '' ? [] : readPlans(home);
   const stored = plans.find(({ name }) => name === spec.name);
