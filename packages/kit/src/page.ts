@@ -2,4 +2,4 @@
 export { joinRemedies } from './errors/remedies.js';
 export type { NameFlag, Remedy } from './errors/remedies.js';
 export { splitLogLine } from './text/log-line.js';
-export { escapeControls, shellQuote } from './text/format.js';
+export { escapeControls, pluralize, shellQuote } from './text/format.js';

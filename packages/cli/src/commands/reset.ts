@@ -15,7 +15,6 @@ import type { ConfirmFlags } from '../options/confirm.js';
 import { openCluster } from '../options/select-cluster.js';
 import { readRootCredentials } from '../options/credentials.js';
 import type { UserFlags } from '../options/credentials.js';
-import { requireStarted } from './require-started.js';
 
 const deletion: Deletion = {
   action: 'Reset it, and delete its keys',
@@ -35,7 +34,6 @@ export async function runReset(
   const startedAt = performance.now();
   const progress = createProgress(flags, context, `corral reset ${cluster.name}`);
   const status = await progress.during('resetting', cluster.reset({ user }));
-  requireStarted(cluster.plan, status);
   for (const { name: node, unreachable } of status.nodes) {
     if (unreachable !== undefined)
       printErr(context, `  warning  ${node} was not verified: it ${unreachable}\n`);

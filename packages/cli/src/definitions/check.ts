@@ -8,6 +8,7 @@ import type { Context } from '../context/context.js';
 import {
   addNameOption,
   addOutputOption,
+  addPromptOptions,
   addVerbosityOptions,
   addSpecOptions,
   choiceOption,
@@ -122,7 +123,7 @@ function addCommonOptions(run: Command): Command {
       '--repeat <number>',
       'run up to this many times, and stop at the first run that does not pass',
     );
-  return addOutputOption(addVerbosityOptions(run)).helpOption('-h, --help');
+  return addOutputOption(addVerbosityOptions(addPromptOptions(run))).helpOption('-h, --help');
 }
 
 function addCorralClusterOptions(run: Command): Command {

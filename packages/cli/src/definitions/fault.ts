@@ -17,6 +17,7 @@ import {
   addListOutputOption,
   addClusterOptions,
   addOutputOption,
+  addPromptOptions,
 } from './options.js';
 
 const load = () => import('../commands/fault.js');
@@ -71,6 +72,7 @@ function addNodeFaults(fault: Command, context: Context): void {
     const command = fault.command(kind).description(nodeFaults[kind].help).argument('<targets...>');
     const { unitHelp } = nodeFaults[kind];
     if (unitHelp !== undefined) command.option('--unit <name>', unitHelp);
+    if (['power-loss', 'corrupt', 'disk'].includes(kind)) addPromptOptions(command);
     addTimedFaultOptions(addParameterOptions(command, kind)).action(
       async (targets: readonly string[], flags: FaultFlags) =>
         (await load()).injectNodeFault(kind, targets.join(','), flags, context),

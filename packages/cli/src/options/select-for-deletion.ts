@@ -38,11 +38,7 @@ export async function selectForDeletion(
   context: Context,
 ): Promise<Cluster> {
   if ((argument ?? flags.name) !== undefined) return selectCluster(argument, flags, context);
-  await rejectEnvConflict(context, deletion.formatCommand);
-  await rejectAmbiguity(deletion, context);
-  const cluster = await selectCluster(undefined, flags, context);
-  await requireOwnCluster(deletion, cluster, flags, context);
-  return cluster;
+  return requireDeletable(deletion, () => selectCluster(undefined, flags, context), flags, context);
 }
 
 /**
@@ -58,16 +54,18 @@ export async function withDeletionTarget(
   return { ...flags, name, quiet: true };
 }
 
-/** The rule of `selectForDeletion` for `corral up`, which has found its cluster without a name or a file of that cluster. */
+/** Applies the rule to the cluster that `select` finds, for a command that names none. */
 export async function requireDeletable(
   deletion: Deletion,
-  cluster: Cluster,
+  select: () => Promise<Cluster> | Cluster,
   flags: DeletionFlags,
   context: Context,
-): Promise<void> {
+): Promise<Cluster> {
   await rejectEnvConflict(context, deletion.formatCommand);
   await rejectAmbiguity(deletion, context);
+  const cluster = await select();
   await requireOwnCluster(deletion, cluster, flags, context);
+  return cluster;
 }
 
 /** Throws if there are several clusters, and neither CORRAL_NAME nor the current project tells which is meant. */

@@ -4,7 +4,7 @@ import { UnresponsiveDaemonError, isCentral, reportDisks, storeUnit } from '@cor
 import type { Cluster, NodeStatus } from '@corral/cluster';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
-import { formatServiceState, summarizeServices } from '../render/compose.js';
+import { formatServiceState, summarizeServices } from '@corral/cluster/status';
 import type { Context } from '../context/context.js';
 import { readDuration } from './options.js';
 

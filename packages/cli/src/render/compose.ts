@@ -1,16 +1,7 @@
 // Renders a cluster from a Compose file by its services, without the etcd node that Corral adds.
-import type {
-  ClusterSpec,
-  ClusterStatus,
-  ComposeContainer,
-  NodeStatus,
-  UpChanges,
-} from '@corral/cluster';
-import { formatNodeList, formatUserUnitState } from '@corral/cluster/status';
+import type { ClusterSpec, ClusterStatus, ComposeContainer, UpChanges } from '@corral/cluster';
+import { findServiceUnit, formatServiceState } from '@corral/cluster/status';
 import { escapeControls } from '@corral/kit';
-import { pluralize } from './table.js';
-
-type ServiceSummary = { readonly isUp: boolean; readonly text: string };
 
 type TranslatedNode = Pick<
   ComposeContainer,
@@ -27,30 +18,12 @@ export function isComposeCluster({ nodes }: ClusterStatus): boolean {
   return nodes.some(({ service }) => service !== undefined);
 }
 
-/** The text is such as "3 containers: 2 running, 1 completed", and names the nodes in any other state. */
-export function summarizeServices({ nodes }: Pick<ClusterStatus, 'nodes'>): ServiceSummary {
-  const names = new Map<string, string[]>();
-  const workers = nodes.filter(({ service }) => service !== undefined);
-  for (const node of workers) {
-    const state = formatServiceState(node);
-    names.set(state, [...(names.get(state) ?? []), node.name]);
-  }
-  const isUp = (state: string): boolean => ['running', 'healthy', 'completed'].includes(state);
-  const texts = [...names].map(
-    ([state, list]) => `${isUp(state) ? list.length : formatNodeList(list)} ${state}`,
-  );
-  return {
-    isUp: [...names.keys()].every(isUp),
-    text: `${pluralize(workers.length, 'container')}: ${texts.join(', ')}`,
-  };
-}
-
 export function listServiceRows({ nodes }: ClusterStatus): readonly (readonly string[])[] {
   return [
     ['NODE', 'SERVICE', 'STATUS', 'RESTARTS', 'ADDRESS', 'FAULTS'],
     ...nodes.flatMap((node) => {
       const { name, service, address, faults } = node;
-      const restarts = String(findUnit(node)?.restarts ?? '-');
+      const restarts = String(findServiceUnit(node)?.restarts ?? '-');
       return service === undefined
         ? []
         : [
@@ -120,14 +93,4 @@ export function listReplicaGroups({ composeProject }: ClusterSpec): readonly (re
   return [...new Set(workers.map(({ container }) => container.group))].map((group) =>
     workers.filter(({ container }) => container.group === group).map(({ name }) => name),
   );
-}
-
-export function formatServiceState(node: NodeStatus): string {
-  if (node.state !== 'running') return node.state;
-  const unit = findUnit(node);
-  return unit === undefined ? 'not started' : formatUserUnitState(unit);
-}
-
-function findUnit({ service, userUnits }: NodeStatus) {
-  return userUnits?.find(({ name }) => name === service?.unit);
 }

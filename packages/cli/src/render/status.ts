@@ -24,6 +24,7 @@ import {
   groupUserUnits,
   isUnchecked,
   labelInstances,
+  summarizeServices,
   summarizeUserUnits,
   unfoldedRowsMax,
 } from '@corral/cluster/status';
@@ -38,7 +39,7 @@ import type {
 import { getClusterFaultTexts, listAmounts } from '@corral/check/faults';
 import type { Context } from '../context/context.js';
 import { createColors } from '../context/context.js';
-import { isComposeCluster, listServiceRows, summarizeServices } from './compose.js';
+import { isComposeCluster, listServiceRows } from './compose.js';
 import { truncate, dropColumnsToFit, formatTable, tableWidth } from './table.js';
 import { formatServiceProblems, formatUnitProblems } from './unit-problems.js';
 

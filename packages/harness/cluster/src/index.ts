@@ -1,5 +1,7 @@
 // The exports for Corral's other packages.
 export { Cluster } from './client/cluster.js';
+export { requireStarted } from './client/require-started.js';
+export { hasUserPrograms } from './model/planner/unit-programs.js';
 export {
   closeOutputsWhenDrained,
   toSpawnError,

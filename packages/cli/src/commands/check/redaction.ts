@@ -1,7 +1,6 @@
 // Masks the secrets in everything that a check prints or saves. The requests in a history, and the values that were
 // read, stay as they are, because the checkers compare them.
-import { existsSync, readFileSync } from 'node:fs';
-import { Redactor, isSecretName, replaceFile, shellQuote } from '@corral/kit';
+import { Redactor, isSecretName, shellQuote } from '@corral/kit';
 import type { Context } from '../../context/context.js';
 import type { CheckFlags, CheckOutcome } from './target.js';
 
@@ -44,11 +43,6 @@ export function redactOutcome(
     },
     replayCommand: redactCommand(outcome.replayCommand, redactor, environment),
   };
-}
-
-/** Masks a log that another program has written. Whatever still has the old file open can no longer add to it. */
-export function redactFile(path: string, redactor: Redactor): void {
-  if (existsSync(path)) replaceFile(path, redactor.redactBytes(readFileSync(path)));
 }
 
 function redactResult(result: CheckOutcome['result'], redactor: Redactor): CheckOutcome['result'] {

@@ -45,7 +45,7 @@ export const explanations: Readonly<Record<ErrorId, Explanation>> = {
     meaning: 'No cluster with that name exists in the state directory.',
     causes: [
       'The name is misspelled, the cluster was removed, or it was created with a different CORRAL_HOME.',
-      'You did not name a cluster. Corral then uses the first of these that applies: CORRAL_NAME, the cluster of the nearest corral.yaml, the only cluster, the only running cluster, "default". It never selects the temporary cluster of another command by itself.',
+      'You did not name a cluster. Corral then uses the first of these that applies: CORRAL_NAME, the cluster of the nearest corral.yaml or Compose file, the only cluster, the only running cluster, "default". It never selects the temporary cluster of another command by itself.',
       'You are beside or below a corral.yaml or Compose file from which no cluster was created. Corral does not fall back on the cluster of another file.',
       'The command deletes data, and the cluster belongs to another project, or was booted outside this one. Name the cluster.',
     ],

@@ -1,7 +1,7 @@
 // Implements `corral run`, which boots a temporary cluster, runs a command while injecting the
 // planned faults, and then removes the cluster.
 import { randomInt } from 'node:crypto';
-import { listValues, readClusterFile, runWithStdio } from '@corral/cluster';
+import { hasUserPrograms, listValues, readClusterFile, runWithStdio } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { eventEndTime, highestEventId } from '@corral/cluster/events';
 import {
@@ -130,9 +130,7 @@ async function bootAndRun(
     }
     harness = await createHarness(cluster);
     // Tests may use only the services of a cluster file, whose traffic Corral does not see.
-    const hasServices = ['compose', 'cloud-config', 'publish'].some(
-      (key) => flags.file?.values[key] !== undefined,
-    );
+    const hasServices = hasUserPrograms(cluster.plan);
     const checkUsage = faults.length > 0 && !hasServices ? harness.checkUsage : undefined;
     const monitor = checkUsage && new RequestMonitor(checkUsage, context);
     const session = { cluster, command, flags, context, runCli, harness, guard, monitor };

@@ -17,11 +17,11 @@ import {
   summarizeProblems,
   urlsForClients,
 } from '@corral/cluster';
-import { summarizeUnconfirmed } from '@corral/cluster/status';
+import { summarizeServices, summarizeUnconfirmed } from '@corral/cluster/status';
 import type { Cluster, ClusterStatus, UpChanges } from '@corral/cluster';
 import type { Context } from '../../context/context.js';
 import { printOut } from '../../context/context.js';
-import { isComposeCluster, summarizeServices } from '../../render/compose.js';
+import { isComposeCluster } from '../../render/compose.js';
 import { pluralize } from '../../render/table.js';
 import { formatServiceProblems, formatUnitProblems } from '../../render/unit-problems.js';
 import type { CommonOptions } from '../../options/output-format.js';

@@ -87,7 +87,7 @@ export async function selectUpTarget(
   }
   const isRecreated = flags.recreate === true && existing !== undefined;
   if (isRecreated && explicitName === undefined && !isCreatedFrom(file, flags, name, context))
-    await requireDeletable({ action: 'Recreate it' }, existing, flags, context);
+    await requireDeletable({ action: 'Recreate it' }, () => existing, flags, context);
   if (explicitName === 'default') await warnOfMissingNameFlag(flags, context);
   return { name, file, existing };
 }
@@ -151,8 +151,13 @@ async function selectWithoutFile(
 ): Promise<string | undefined> {
   const [composeFile] = compose ?? [];
   const isNamed = isClusterNamed(undefined, {}, context);
-  if (composeFile !== undefined)
-    return isNamed ? undefined : chooseComposeCluster(composeFile, context);
+  if (composeFile !== undefined) {
+    // The name from `corral env` may be left over from another project.
+    const envName = readEnvName(context);
+    const isMeant =
+      envName === undefined ? isNamed : listClustersBeside(composeFile, context).includes(envName);
+    return isMeant ? undefined : chooseComposeCluster(composeFile, context);
+  }
   const project = await findProject(context.home, context.folder);
   if (project === undefined || project.isDoubtful === true) return undefined;
   if (project.isCompose === true)

@@ -13,6 +13,7 @@ import {
   listOutdatedCode,
   planMove,
   planUp,
+  requireStarted,
   resolveSpec,
   withComposeProject,
 } from '@corral/cluster';
@@ -43,7 +44,6 @@ import { createProgress } from '../../options/options.js';
 import { confirm } from '../../options/confirm.js';
 import { attachIfExists, openCluster } from '../../options/select-cluster.js';
 import { loadStatusView } from '../../status-view/report.js';
-import { requireStarted } from '../require-started.js';
 import { buildDevCode } from './dev-code.js';
 import { formatPlannedResources } from './node-rules.js';
 import { lacksQuorum, readStatusAfterBoot, waitForQuorum } from './quorum.js';
@@ -266,7 +266,6 @@ export async function runStart(
   const status = await (wasRunning
     ? cluster.status()
     : confirmQuorum(cluster, progress, timeout, startedAt));
-  requireStarted(cluster.plan, status);
   const view = await loadStatusView(cluster, status);
   if (format !== 'table') return printObject(context, format, view.status);
   printOut(

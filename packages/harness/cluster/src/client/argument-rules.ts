@@ -131,6 +131,7 @@ export const clusterRules = {
   checkSame: [spec],
   pageFile: [],
   start: [callback, true],
+  startAvailable: [callback, true],
   replaceOutdatedDaemon: [callback],
   stop: [callback],
   down: [],

@@ -51,6 +51,7 @@ import { createLazyAccess } from '../nodes/access/lazy-access.js';
 import { runOnHost } from '../nodes/access/run-on-host.js';
 import { requireLocalPorts, requireStoredPorts } from '../nodes/host/local-port.js';
 import { requireNoHostEtcd } from '../nodes/host/host-etcd-units.js';
+import { requireRestartable, requireStarted } from './require-started.js';
 import { requireEtcd } from '../nodes/host/real-etcd.js';
 import { getStoreAdapter } from '../model/store-adapters/adapters.js';
 import { readStoreContents } from '../model/store-adapters/contents.js';
@@ -212,6 +213,7 @@ export class Cluster extends FaultShorthands {
     const cluster = new Cluster(options.home, options.spec.name, options.environment);
     const upOptions = { ...options, spec: await withComposeProject(options.spec, options) };
     const { was } = await applyUp(cluster, upOptions, await planUp(cluster, upOptions));
+    if (was !== 'absent') requireStarted(cluster.plan, await cluster.status());
     return { cluster, was };
   }
 
@@ -301,9 +303,15 @@ export class Cluster extends FaultShorthands {
 
   /**
    * Starts a stopped cluster with the same nodes, IDs, addresses and data. If `signal` aborts, the
-   * cluster is stopped again. Throws ClusterError E_FAILED if a reset was interrupted while it deleted the data.
+   * cluster is stopped again. Throws ClusterError if a reset was interrupted, or if a node or a service stays down.
    */
-  async start(
+  async start(onProgress?: (progress: Progress) => void, signal?: AbortSignal): Promise<void> {
+    await this.startAvailable(onProgress, signal);
+    requireStarted(this.plan, await this.status());
+  }
+
+  /** Like `start`, but accepts that a node or a service stays down, because a later step of `up` may repair it. */
+  async startAvailable(
     onProgress: (progress: Progress) => void = () => undefined,
     signal?: AbortSignal,
   ): Promise<void> {
@@ -346,8 +354,7 @@ export class Cluster extends FaultShorthands {
       prepare: () => {
         if (!outlivesDaemon()) {
           requirePrograms();
-          requireMounts(this.plan);
-          requireNoHostEtcd(this.plan);
+          requireRestartable(this.plan);
         }
         requireEtcd(this.plan);
         const removedPath = findRemovedDaemonPath(this.#state);
@@ -599,6 +606,7 @@ export class Cluster extends FaultShorthands {
       : this.#resetToInitialData());
     await this.#faultProxy.ready();
     await this.#eventReader.syncTimeline(false);
+    requireStarted(this.plan, status);
     return status;
   }
 
@@ -610,8 +618,8 @@ export class Cluster extends FaultShorthands {
   /** Deletes the nodes' state and restarts them, so that the members load the imported data again. */
   async #resetToInitialData(): Promise<ClusterStatus> {
     requireOriginalMembers(this.plan);
-    requireNoHostEtcd(this.plan);
-    requireMounts(this.plan);
+    rejectKeptAddresses(this.plan);
+    requireRestartable(this.plan);
     const containers = await listJoinedContainers(this.plan);
     await this.#daemon.callIfRunning('shutdown', { remove: false, orderly: false });
     await this.#daemon.waitForExit();
@@ -620,7 +628,7 @@ export class Cluster extends FaultShorthands {
     this.#state.removeNodes();
     seedEtcdDataDirs(this.#state);
     this.#state.hasUnfinishedReset = false;
-    await this.start();
+    await this.startAvailable();
     await rejoinContainers(this.plan, containers);
     return this.status();
   }

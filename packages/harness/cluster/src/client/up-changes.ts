@@ -43,7 +43,7 @@ type TargetCluster = Parameters<typeof repairMounts>[0] & {
   faults(): Promise<readonly FaultRecord[]>;
   isRunning(): Promise<boolean>;
   stop(onProgress: Observer['onProgress']): Promise<void>;
-  start(onProgress: Observer['onProgress'], signal: Observer['signal']): Promise<void>;
+  startAvailable(onProgress: Observer['onProgress'], signal: Observer['signal']): Promise<void>;
 };
 
 type Step = {
@@ -217,7 +217,7 @@ function planStart(
     apply({ onProgress, signal }) {
       // Read the plan again. If the project has just moved, the daemon may have written the plan before it stopped.
       state.writePlan(withCloudConfigs(cluster.plan, spec).plan);
-      return cluster.start(onProgress, signal);
+      return cluster.startAvailable(onProgress, signal);
     },
   };
   return { was: 'stopped', steps: [start], resources: newPlan, warnings };
@@ -247,10 +247,9 @@ async function planRollout(
         ...(hasOutdatedDaemon(state) && !state.isTemporary ? ['replace the outdated daemon'] : []),
         ...downNodes.map(({ name }) => `start ${name}`),
       ],
-      // Run this step even without changes, because `start` also waits for a boot in progress and reports
-      // damaged nodes.
+      // Run this step even without changes, because it also waits for a boot in progress and resumes services.
       isNeeded: true,
-      apply: (observer) => cluster.start(observer.onProgress, observer.signal),
+      apply: (observer) => cluster.startAvailable(observer.onProgress, observer.signal),
     },
     {
       changes: listAddedRules(plan, spec),

@@ -1,7 +1,9 @@
 // Tests that nodes do not start with a configuration that is invalid, or that reaches an outside etcd.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { DaemonClient } from '../../src/client/daemon-client.js';
+import { requireRestartable } from '../../src/client/require-started.js';
 import { readCloudConfig } from '../../src/model/plan/cloud-config.js';
 import { ClusterState } from '../../src/model/state/cluster-state.js';
 import { createMemoryCluster } from '../support/memory-cluster.js';
@@ -54,4 +56,22 @@ it("does not start an older release's cluster, or add a node to it, while it nam
 
   await expect(cluster.start()).rejects.toMatchObject(error);
   await expect(cluster.addNode('worker')).rejects.toMatchObject(error);
+});
+
+it('fails a start in the library that leaves a node down', async () => {
+  const { cluster, node } = await createMemoryCluster();
+  vi.spyOn(DaemonClient.prototype, 'boot').mockResolvedValue();
+  vi.spyOn(DaemonClient.prototype, 'isRunningOrAdopt').mockResolvedValue(true);
+  vi.spyOn(cluster, 'replaceOutdatedDaemon').mockResolvedValue();
+  await cluster.start();
+  node('w1').state = 'stopped';
+
+  await expect(cluster.start()).rejects.toThrow('not all its nodes are:\n  w1');
+});
+
+it('finds an invalid edit before a reset or a new daemon stops the nodes', () => {
+  const { path, plan } = planWithWorker('');
+  writeFileSync(path, '#cloud-config\nhostnam: a\n');
+
+  expect(() => requireRestartable(plan)).toThrow('hostnam');
 });

@@ -16,7 +16,7 @@ import type { InjectionOptions } from './faults.js';
 import { HealingLog } from './healing-log.js';
 import { killAsLeader } from './kill-as-leader.js';
 import { listMemberLinks, requireNoExternalVoters } from './member-links.js';
-import { isStartFailure, listDamageWarnings, requirePossibleQuorum } from './node-damage.js';
+import { isStartFailure, requirePossibleQuorum } from './node-damage.js';
 import { hasWorkingDisk } from './node-disks.js';
 import { RequestFaultTracker } from './request-faults.js';
 import { withoutRemovedNodes } from '../../model/status/membership.js';
@@ -96,7 +96,7 @@ export class Controller implements ControllerParts {
     this.nodes.timings = { total, steps };
     await this.changes.updateInspectors();
     this.nodes.collector.startRecoveryPeriod();
-    if (this.options.hasBooted === true) await this.#reportDamage(emit);
+    if (this.options.hasBooted === true) await this.#requirePossibleQuorum();
     // Ignore errors here, because the next upgrade also releases the locks.
     const rolloutEnv = createRolloutEnvironment(this, { emit, signal });
     await this.upgrades.releaseLocks(this.nodes.plan, rolloutEnv).catch(() => undefined);
@@ -131,11 +131,9 @@ export class Controller implements ControllerParts {
     });
   }
 
-  /** Warns about each damaged node. Throws ClusterError E_NO_QUORUM if there are too many. */
-  async #reportDamage(emit: (event: unknown) => void): Promise<void> {
-    const status = await this.nodes.status({ units: false });
-    requirePossibleQuorum(status);
-    for (const text of listDamageWarnings(status)) emit({ kind: 'warning', text });
+  /** Throws ClusterError E_NO_QUORUM if too many nodes are damaged. */
+  async #requirePossibleQuorum(): Promise<void> {
+    requirePossibleQuorum(await this.nodes.status({ units: false }));
   }
 
   /** Restores the state that the cluster had after its boot. See `resetCluster`. Throws ClusterError. */
@@ -196,7 +194,7 @@ export class Controller implements ControllerParts {
     const services = await this.#resumeServices();
     if (services.length > 0)
       await startServices({ clock, signal, hasBooted: true, emit }, services, runStep);
-    await this.#reportDamage(emit);
+    await this.#requirePossibleQuorum();
   }
 
   /** Resumes the Compose services that are not up, and returns their nodes. */

@@ -139,14 +139,6 @@ export function needsRepair(error: unknown): error is ClusterError {
   return error instanceof ClusterError && ['E_NO_QUORUM', 'E_TIMEOUT'].includes(error.code);
 }
 
-/** Returns one warning for each damaged node, with its remedy. */
-export function listDamageWarnings(status: ClusterStatus): readonly string[] {
-  return status.nodes.flatMap((node) => {
-    const damage = explainDamage(node, status, nameFlag(status.name));
-    return damage === undefined ? [] : [`${node.name} ${damage.why}; to fix it: ${damage.remedy}`];
-  });
-}
-
 /** Throws ClusterError E_NO_QUORUM if no leader can be elected before a member has been repaired. */
 export function requirePossibleQuorum(status: ClusterStatus): void {
   if (canFormQuorum(status)) return;

@@ -15,7 +15,7 @@ import {
   parsePrograms,
 } from '../../model/reach/user-programs.js';
 import { capabilitiesOf } from '../../model/runtime/capabilities.js';
-import type { NodeHandle } from '../../model/runtime/runtime.js';
+import type { NodeHandle, NodeUnitInfo } from '../../model/runtime/runtime.js';
 import { isCentral } from '../../model/status/status.js';
 import { currentClientPorts, currentDataDirs } from '../../model/store-settings/observed-store.js';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
@@ -53,6 +53,10 @@ export async function collectNodeFacts(
     wasDown = state !== 'running' && state !== 'paused';
     if (wasDown) return;
     programs = await selectRunning(handle, units.map(({ name }) => name).filter(isUserService));
+    if (isLinkFault)
+      programs = [
+        ...new Set([...programs.map(({ name }) => name), ...listPendingServices(units)]),
+      ].map((name) => ({ name }));
     if (state === 'paused' || handle.run === undefined) return;
     const disks = usesDisks ? selectRules(plan.disk, node).map(({ path }) => path) : [];
     programs = parsePrograms((await handle.run(createProgramsScript(disks))).stdout) ?? programs;
@@ -85,6 +89,16 @@ export async function collectNodeFacts(
       compose: { unit: node.compose.unit, sharedPaths: node.compose.sharedPaths ?? [], layerFile },
     }),
   };
+}
+
+/** Lists the user's services that may start during a fault: those that are restarting, or that wait for a trigger. */
+function listPendingServices(units: readonly NodeUnitInfo[]): readonly string[] {
+  return units
+    .flatMap(({ name, state }) => {
+      const service = name.replace(/\.(timer|socket|path)$/, '.service');
+      return state === (service === name ? 'activating' : 'active') ? service : [];
+    })
+    .filter((service) => isUserService(service) && units.some(({ name }) => name === service));
 }
 
 /**

@@ -58,11 +58,10 @@ export async function resetCluster(context: ResetContext): Promise<readonly Pres
   const urls = listMemberUrls(status.nodes.filter(isExpected));
   if (urls.length === 0) throw unreachableError('cannot delete the keys', status);
   const clearKeys = (): Promise<void> => clearStore(urls, context.user);
-  const spared = await recordDeletion(context, () =>
+  const spared =
     plan.disk === undefined
-      ? clearKeys().then(() => [])
-      : resetApplication(context, status, clearKeys),
-  );
+      ? await recordDeletion(context, () => clearKeys().then(() => []))
+      : await resetApplication(context, status, clearKeys);
   const verifiedNodes = new BootTracker(context);
   await verifiedNodes.refresh();
   await verifyCluster(context, verifiedNodes);
@@ -71,12 +70,13 @@ export async function resetCluster(context: ResetContext): Promise<readonly Pres
 }
 
 /**
- * Runs `deletion`, and leaves a record if the daemon dies during it. A deletion that fails restores the earlier
- * record, because it reports its own error, and has started the units again.
+ * Runs `deletion` and then `restart`, and leaves a record if the daemon dies meanwhile, or if `restart` fails. A
+ * deletion that fails restores the earlier record, because it reports its own error, and the units run again.
  */
 async function recordDeletion<T>(
   { resetRecord = { hasUnfinishedReset: false } }: ResetContext,
   deletion: () => Promise<T>,
+  restart?: () => Promise<unknown>,
 ): Promise<T> {
   let remainsUnfinished = resetRecord.hasUnfinishedReset;
   resetRecord.hasUnfinishedReset = true;
@@ -85,6 +85,7 @@ async function recordDeletion<T>(
     remainsUnfinished = false;
     return result;
   } finally {
+    await restart?.();
     resetRecord.hasUnfinishedReset = remainsUnfinished;
   }
 }
@@ -102,10 +103,11 @@ async function endWaitForDebugger(node: NodeHandle): Promise<void> {
  * all nodes before the next begins, so that no replica can bring old data back.
  */
 async function resetApplication(
-  { getHandle, clock, signal }: ResetContext,
+  context: ResetContext,
   { nodes }: ClusterStatus,
   clearKeys: () => Promise<void>,
 ): Promise<readonly PreservedDir[]> {
+  const { getHandle, clock, signal } = context;
   const controls = nodes
     .filter(({ state }) => state === 'running')
     .flatMap(({ name }) => getHandle(name).application ?? []);
@@ -121,15 +123,17 @@ async function resetApplication(
   };
   await runStep((control) => control.checkDisks(), 'the disks to be inspected');
   signal.throwIfAborted();
-  try {
-    await runStep((control) => control.stop(), 'the units to stop');
-    await clearKeys();
-    return (await runStep((control) => control.emptyDisks(), 'the disks to be emptied')).flat();
-  } finally {
+  return recordDeletion(
+    context,
+    async () => {
+      await runStep((control) => control.stop(), 'the units to stop');
+      await clearKeys();
+      return (await runStep((control) => control.emptyDisks(), 'the disks to be emptied')).flat();
+    },
     // Only this last step gets the abort signal. An earlier step that was abandoned could still be running
     // when the units start.
-    await runStep((control) => control.start(), 'the units to start', signal);
-  }
+    () => runStep((control) => control.start(), 'the units to start', signal),
+  );
 }
 
 function isReady(status: ClusterStatus, isExpected: (node: NodeStatus) => boolean): boolean {

@@ -1,5 +1,4 @@
-// Applies a changed cloud-config at a node's next start, keeping its etcd data. If the new file
-// cannot be used, that is reported and the last valid version stays in effect.
+// Applies a changed cloud-config at a node's next start, keeping its etcd data.
 import { existsSync } from 'node:fs';
 import { ClusterError } from '@corral/kit';
 import { agentTtlWarnings } from './agent-ttl.js';

@@ -15,6 +15,12 @@ const wordsBeforeProgram = [';', 'exec-watch', 'watch', 'lock'];
 const execLinePattern = /^[ \t]*Exec\w+[ \t]*=[ \t]*[-@:+!"']*(\S.*)$/gm;
 const unitFilePattern = /\/systemd\/system\/([^/]+\.service)(?:\.d\/[^/]+)?$/;
 
+/** Whether the cluster has services of the user's own, which a test could use without using etcd. */
+export function hasUserPrograms(plan: ClusterPlan): boolean {
+  const hasUnit = (node: NodePlan): boolean => findUserProgramUnit(plan, node) !== undefined;
+  return (plan.compose ?? plan.publish) !== undefined || plan.nodes.some(hasUnit);
+}
+
 /** Returns the name of a unit in the node's cloud-config that runs a user's program, if there is one. */
 export function findUserProgramUnit(plan: Redirection, node: NodePlan): string | undefined {
   const data = getUserData(node);

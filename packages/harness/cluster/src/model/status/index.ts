@@ -21,3 +21,4 @@ export {
   labelInstances,
   summarizeUserUnits,
 } from './user-units.js';
+export { findServiceUnit, formatServiceState, summarizeServices } from './services.js';

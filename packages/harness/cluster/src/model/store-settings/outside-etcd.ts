@@ -50,7 +50,7 @@ export function outsideEtcdWarnings(plan: ClusterPlan, node: NodePlan): readonly
     const outcome =
       plan.outsideEtcd === 'redirect'
         ? `in units, Corral's ${program} uses this cluster instead. To keep the address, use ${keepOutsideEtcdOption}`
-        : `${program} connects to it, because an older version of Corral created the cluster. ` +
+        : `${program} is not redirected, because an older version of Corral created the cluster. ` +
           `To keep it: ${outsideEtcdCommand(plan, 'keep')}. To redirect it: ${outsideEtcdCommand(plan, 'redirect') ?? 'recreate the cluster'}`;
     return `${setting.locate(addresses[0] ?? '')} ${name} names an etcd outside this cluster (${addresses.join(', ')}): ${outcome}`;
   });

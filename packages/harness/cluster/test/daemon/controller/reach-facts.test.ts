@@ -146,3 +146,28 @@ it.each<[Fault, Setup, readonly number[]]>([
 
   expect((await collect(spec, { ...setup, publish })).publishedPorts).toEqual(ports);
 });
+
+it("counts a process node's services that are restarting or wait for a timer, for a link fault", async () => {
+  const states = {
+    'a.service': 'activating',
+    'b.timer': 'active',
+    'b.service': 'inactive',
+    'c.service': 'inactive',
+  };
+  const units = Object.entries(states).map(([name, state]) => ({ name, state }));
+  const inspect = () => Promise.resolve({ state: 'running', units, pid: null });
+  const plan = testPlan({ workers: 1 });
+  const node = Object.assign(new MemoryNode(plan.nodes.at(-1)!), {
+    inspect,
+    run: () => Promise.resolve({ stdout: '' }),
+  });
+
+  const { programs } = await collectNodeFacts(
+    { kind: 'cut', links },
+    node,
+    plan,
+    new ManualClock(),
+  );
+
+  expect(programs).toEqual([{ name: 'a.service' }, { name: 'b.service' }]);
+});

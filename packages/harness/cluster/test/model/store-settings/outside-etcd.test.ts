@@ -211,7 +211,7 @@ describe('a cluster from an older version', () => {
     expect(findLocalEtcd(started, worker)).toBeUndefined();
     expect(keptAddressWarnings(started)).toEqual([
       expect.stringMatching(
-        /^a\.yaml:4 fleet\.etcd_servers .*: fleetd connects to it.* corral stop x && corral up x --outside-etcd redirect$/,
+        /^a\.yaml:4 fleet\.etcd_servers .*: fleetd is not redirected.* corral stop x && corral up x --outside-etcd redirect$/,
       ),
     ]);
   });

@@ -4,7 +4,7 @@ import { readPorts } from '@corral/kit';
 import type { BootFlags } from '../../temporary-cluster/boot.js';
 
 /** Throws ClusterError E_PORT_TAKEN. Call this before the boot, and again before every run. */
-export async function requireNoHostEtcd({ allowHostEtcd, port }: BootFlags): Promise<void> {
+export async function requireSafeHost({ allowHostEtcd, port }: BootFlags): Promise<void> {
   if (allowHostEtcd === true) return;
   const server = await probeHostEtcd(readPorts(port) ?? []);
   if (server === undefined) return;

@@ -2,7 +2,7 @@
 import { readInteger, UsageError } from '@corral/kit';
 import { bootTemporaryCluster } from '../../temporary-cluster/boot.js';
 import type { CommandProtocol } from '../../temporary-cluster/protocol.js';
-import { requireNoHostEtcd } from './host-etcd.js';
+import { requireSafeHost } from './host-etcd.js';
 import { failoverMembersMin } from './leader-killer.js';
 import { readUserCertificate } from './user-certificate.js';
 
@@ -28,7 +28,7 @@ export const etcd: CommandProtocol = {
       );
     }
     const userCertificate = readUserCertificate(flags, options.context.folder);
-    await requireNoHostEtcd(flags);
+    await requireSafeHost(flags);
     const [{ etcdProtocol }, { EtcdTestEnvironment }] = await Promise.all([
       import('@corral/fault-search'),
       import('./test-environment.js'),

@@ -9,7 +9,7 @@ import type { BootFlags } from '../../temporary-cluster/boot.js';
 import type { RunSetup } from '../../temporary-cluster/protocol.js';
 import type { RunHarness } from '../../temporary-cluster/run-harness.js';
 import { chooseAddresses, withTemplates } from './addresses.js';
-import { requireNoHostEtcd } from './host-etcd.js';
+import { requireSafeHost } from './host-etcd.js';
 import { LocalPorts } from './local-ports.js';
 import { EtcdShim } from './shim/shim.js';
 import { readUserCertificate } from './user-certificate.js';
@@ -21,7 +21,7 @@ export async function prepareRun(flags: BootFlags, context: Context): Promise<Ru
   const addresses = await chooseAddresses(flags);
   const { ports } = addresses;
   await requireLocalPorts(ports);
-  await requireNoHostEtcd(flags);
+  await requireSafeHost(flags);
   const isTls = flags.tls === true;
   // With TLS, this process listens on the user's ports and forwards to a plaintext port of the cluster.
   const clusterPorts = isTls && ports.length > 0 ? [await findFreePort()] : ports;
@@ -36,7 +36,7 @@ export async function prepareRun(flags: BootFlags, context: Context): Promise<Ru
       return {
         ...transport,
         finalize: (environment) => shim.addToPath(withTemplates(environment, addresses)),
-        checkHost: () => requireNoHostEtcd(flags),
+        checkHost: () => requireSafeHost(flags),
         async checkUsage() {
           if (await cluster.requests.hasClients()) return 'reached';
           return shim.startedCount > 0 ? 'own-etcd' : 'unreached';

@@ -26,7 +26,7 @@ import type { Addresses } from './addresses.js';
 import { determineFinalState } from './final-state/final-state.js';
 import { deleteHiddenPaths, listHiddenPaths } from './final-state/hidden-keys.js';
 import { readStoredKeys } from './final-state/stored-keys.js';
-import { requireNoHostEtcd } from './host-etcd.js';
+import { requireSafeHost } from './host-etcd.js';
 import { provideCertificates } from './tls.js';
 import type { ClusterCertificates } from './tls.js';
 import { LeaderKiller } from './leader-killer.js';
@@ -120,7 +120,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
     this.#isPreparing = true;
     await this.#reset();
     await this.#ports.reopen();
-    await requireNoHostEtcd(this.#options.flags);
+    await requireSafeHost(this.#options.flags);
     const { cluster, faultProxy, directProxy, shim, certificates, endpoints } = this.#resources;
     const hold =
       options.hold &&

@@ -1,9 +1,20 @@
-// Fails `up`, `start` and `reset` if they have left something down. The rest of the cluster keeps running, so that
+// Fails `up`, `start` and `reset` if they would leave, or have left, something down. The rest of the cluster keeps running, so that
 // the user can reach the data and repair it.
-import { explainAbsent } from '@corral/cluster';
-import type { ClusterPlan, ClusterStatus, NodeStatus } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
-import { summarizeServices } from '../render/compose.js';
+import { requireMounts } from '../model/mounts/check-mounts.js';
+import type { ClusterPlan } from '../model/plan/cluster-plan.js';
+import { reloadNodeConfig } from '../model/planner/reload.js';
+import { explainAbsent } from '../model/status/missing-nodes.js';
+import { summarizeServices } from '../model/status/services.js';
+import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
+import { requireNoHostEtcd } from '../nodes/host/host-etcd-units.js';
+
+/** Throws the ClusterError with which the next start would be refused. Call this before stopping the nodes. */
+export function requireRestartable(plan: ClusterPlan): void {
+  requireMounts(plan);
+  requireNoHostEtcd(plan);
+  for (const node of plan.nodes) reloadNodeConfig(plan, node, { rejectsInvalid: true });
+}
 
 /** Throws ClusterError. What a fault affects does not count, because the user has requested that. */
 export function requireStarted(plan: ClusterPlan, status: ClusterStatus): void {
