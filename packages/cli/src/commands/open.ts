@@ -29,8 +29,9 @@ export async function runOpen(
   if (url === undefined) {
     throw new ClusterError(
       'E_FAILED',
-      `"${cluster.name}" has no dashboard, because an older version of Corral started it`,
+      `"${cluster.name}" has no dashboard, because its daemon failed to serve it`,
       {
+        details: { log: cluster.keeperLog(3).split('\n') },
         remedies: [`corral stop ${cluster.name} && corral start ${cluster.name}`],
       },
     );

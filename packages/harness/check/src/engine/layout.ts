@@ -141,8 +141,8 @@ export function toFaultSpecs(
       .filter(({ node }) => node !== '');
   }
   if (hitsNodes(kind)) {
-    // A check of etcd may meet an older daemon, which accepts one node for each fault. Every daemon that knows
-    // disk, clock and power faults also accepts lists.
+    // A fault of a whole node's processes is injected once for each node. Faults of units, disks, clocks and
+    // power take a list of nodes.
     const lists = unit === undefined && !needsMachineControl(kind) ? nodes : [nodes.join(',')];
     return lists.map(
       (node) =>

@@ -1,6 +1,6 @@
 // The library's main class, with one instance for each cluster. It holds no cluster state itself
 // and sends every query to the cluster's daemon, so nothing is lost if the calling process crashes.
-import { clientEndpoint, getUnit } from '@corral/check/faults';
+import { clientEndpoint } from '@corral/check/faults';
 import { resolve } from 'node:path';
 import { EtcdClient } from '@corral/etcd-client';
 import type { Etcd3Client } from '@corral/etcd-client/v3';
@@ -526,20 +526,14 @@ export class Cluster extends FaultShorthands {
     options: FaultOptions = {},
   ): Promise<FaultRecord | undefined> {
     const spec = toFaultSpec(request);
-    // Replace the daemon of an older release first, because it would ignore `published`.
-    if ('links' in spec && spec.published === true)
-      await this.replaceOutdatedDaemon((progress) => {
-        if (progress.kind === 'warning') this.warnOnce(progress.text);
-      });
-    const call = getUnit(spec) === undefined ? 'inject' : 'injectIntoUnit';
-    const result = await this.#daemon.call(call, {
+    const result = await this.#daemon.call('inject', {
       spec: await this.#resolveNodeNames(spec),
       forMs: options.forMs ?? 0,
       ...(options.allowMisses === true && { allowMisses: true }),
     });
     await this.#eventReader.syncTimeline(false);
-    if (result?.reach !== undefined) this.reportReach(result.reach, options);
-    if (result?.id === undefined) return undefined;
+    if (result.reach !== undefined) this.reportReach(result.reach, options);
+    if (result.id === undefined) return undefined;
     this.#injectedIds.add(result.id);
     return result;
   }
@@ -665,16 +659,13 @@ export class Cluster extends FaultShorthands {
     const { signal, user, cloudConfig, ignoreUnknown = false, onProgress: onEvent } = options;
     rejectKeptAddresses(this.plan);
     const nodeCountBefore = this.plan.nodes.length;
+    // Send an absolute path, because the daemon has a different working directory.
+    const nodeFile = cloudConfig && {
+      cloudConfig: { ...cloudConfig, ...(cloudConfig.path && { path: resolve(cloudConfig.path) }) },
+      ignoreUnknown,
+    };
     try {
-      if (cloudConfig === undefined) {
-        const call = this.#daemon.call('addNode', { role, user }, { signal, onEvent });
-        return await withNodeTimeout(this, 'add a node', call);
-      }
-      // Send an absolute path, because the daemon has a different working directory.
-      const { path } = cloudConfig;
-      const file = { ...cloudConfig, ...(path && { path: resolve(path) }) };
-      const params = { role, user, cloudConfig: file, ignoreUnknown };
-      const call = this.#daemon.call('addNodeWithCloudConfig', params, { signal, onEvent });
+      const call = this.#daemon.call('addNode', { role, user, nodeFile }, { signal, onEvent });
       return await withNodeTimeout(this, 'add a node', call);
     } catch (error) {
       if (signal?.aborted === true) {

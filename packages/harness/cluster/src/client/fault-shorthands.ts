@@ -226,11 +226,11 @@ export abstract class FaultShorthands {
   }
 
   protected reportReach(reach: FaultReach, { onReach }: FaultOptions): void {
-    if (onReach === undefined) for (const text of listWarnings(reach)) this.warnOnce(text);
+    if (onReach === undefined) for (const text of listWarnings(reach)) this.#warnOnce(text);
     else onReach(reach);
   }
 
-  protected warnOnce(text: string): void {
+  #warnOnce(text: string): void {
     if (this.#printedWarnings.has(text)) return;
     this.#printedWarnings.add(text);
     process.stderr.write(`corral: warning: ${escapeControls(text)}\n`);

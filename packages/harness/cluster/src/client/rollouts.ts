@@ -61,29 +61,20 @@ export async function deployCode(
   const { component, onProgress: onEvent, signal } = options;
   const nodes = options.nodes && toNodeNames(options.nodes);
   const bootLater = toNodeNames(options.bootLater ?? []);
-  const call = chooseDevCall(options);
-  if (call !== 'dev') requireInspectable(findComponent(component));
-  // The code may exceed the size limit of a call, so all of it goes into the file.
   const { text: code } = options;
+  const inspectBrk = code !== undefined && options.inspectBrk === true;
+  const inspect = inspectBrk || (code !== undefined && options.inspect === true);
+  if (inspect) requireInspectable(findComponent(component));
   const file = join(state.dir, `code-${randomUUID()}`);
-  const params = { component, nodes, bootLater, text: code && '', sourceMapFile: code && file };
+  const codeFile = code === undefined ? undefined : file;
+  const params = { component, codeFile, nodes, bootLater, inspect, inspectBrk };
   try {
     if (code !== undefined) writeFileSync(file, code);
-    const rollout = daemon.call(call, params, { onEvent, signal });
+    const rollout = daemon.call('dev', params, { onEvent, signal });
     return await awaitRollout(daemon, rollout, signal);
   } finally {
     rmSync(file, { force: true });
   }
-}
-
-function chooseDevCall({
-  text,
-  inspect,
-  inspectBrk,
-}: DevOptions): 'dev' | 'devWithInspector' | 'devWithInspectorBrk' {
-  if (text === undefined) return 'dev';
-  if (inspectBrk === true) return 'devWithInspectorBrk';
-  return inspect === true ? 'devWithInspector' : 'dev';
 }
 
 /** Rolls out the settings of `spec` that the running cluster lacks. Throws as `deployCode` does. */

@@ -105,7 +105,7 @@ function splitFault(
 /**
  * Returns when the fault of a `healed` event really ended, which is when its nodes finished starting or
  * resuming. The matching entries are removed from `healings`. No entry matches if another fault or an action
- * replaced the fault, or if the daemon is from an older release.
+ * replaced the fault.
  */
 function takeFaultEnd({ at, spec }: EventOf<'healed'>, healings: NodeHealing[]): FaultEnd {
   const nodes = getAffectedNodes(spec);

@@ -36,7 +36,7 @@ import type { ExitCause } from './exit-log.js';
 import { LogLimiter } from './log-limiter.js';
 import { ClusterState } from '../model/state/cluster-state.js';
 import { dispatchCall, parseCallName } from './rpc/calls.js';
-import type { CallHandlers, DaemonCalls } from './rpc/calls.js';
+import type { CallHandlers } from './rpc/calls.js';
 import { serveControlSocket } from './rpc/control-socket.js';
 import { recordDaemonPaths } from './rpc/daemon-paths.js';
 import type { Warn } from '../model/runtime/stop-node.js';
@@ -230,7 +230,6 @@ const handlers: CallHandlers = {
     return controller.nodes.status();
   },
   inject: ({ spec, forMs, allowMisses }) => controller.inject(spec, forMs, { allowMisses }),
-  injectIntoUnit: ({ spec, forMs }) => controller.inject(spec, forMs),
   async checkFault({ spec }) {
     await controller.faults.check(spec);
     return undefined;
@@ -255,18 +254,17 @@ const handlers: CallHandlers = {
     await controller.requestFaults.cancelPending();
     return undefined;
   },
-  addNode: ({ role, user }, context) =>
-    addNode(controller, role, context.signal, user, { warn: warningEmitter(context) }),
-  addNodeWithCloudConfig: ({ role, user, ...nodeFile }, context) =>
+  addNode: ({ role, user, nodeFile }, context) =>
     addNode(controller, role, context.signal, user, { nodeFile, warn: warningEmitter(context) }),
   async removeNode({ node, user }, context) {
     await removeNode(controller, node, warningEmitter(context), user);
     return controller.nodes.status();
   },
-  dev: (params, context) => deployCode(params, context, {}),
-  devWithInspector: (params, context) => deployCode(params, context, { inspect: true }),
-  devWithInspectorBrk: (params, context) =>
-    deployCode(params, context, { inspect: true, inspectBrk: true }),
+  dev({ component, codeFile, nodes, ...options }, context) {
+    const text = codeFile === undefined ? undefined : readFileSync(codeFile, 'utf8');
+    const request = { component: findComponent(component), text, names: nodes, ...options };
+    return changeCode(controller, request, withRolloutEvent(`new code for ${component}`, context));
+  },
   async set({ settings }, context) {
     await changeSettings(
       controller,
@@ -317,23 +315,6 @@ function withRolloutEvent(text: string, context: CallContext): CallContext {
       return context.emit(event);
     },
   };
-}
-
-function deployCode(
-  { component, text: code, sourceMapFile, nodes, bootLater }: DaemonCalls['dev']['words'],
-  context: CallContext,
-  debugging: { readonly inspect?: boolean; readonly inspectBrk?: boolean },
-): Promise<DaemonCalls['dev']['answer']> {
-  const rest = sourceMapFile === undefined ? '' : readFileSync(sourceMapFile, 'utf8');
-  const text = code === undefined ? undefined : `${code}${rest}`;
-  const request = {
-    component: findComponent(component),
-    text,
-    names: nodes,
-    bootLater,
-    ...debugging,
-  };
-  return changeCode(controller, request, withRolloutEvent(`new code for ${component}`, context));
 }
 
 async function handleCall({ method, params }: Call, context: CallContext): Promise<unknown> {

@@ -27,10 +27,9 @@ export async function createMemoryCluster(overrides: Partial<ClusterPlan> = {}) 
   });
   const handlers: Partial<CallHandlers> = {
     status,
-    events: () => ({ events: [], isWhole: true }),
+    events: () => ({ events: [], isWhole: true, healings: [], centralNodes: [] }),
     faults: () => controller.faults.list(),
     inject: ({ spec, forMs }) => controller.inject(spec, forMs),
-    injectIntoUnit: ({ spec, forMs }) => controller.inject(spec, forMs),
     heal: (target, context) => controller.heal(target).then(() => status({}, context)),
   };
   const context = {

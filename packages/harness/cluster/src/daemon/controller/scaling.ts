@@ -32,7 +32,10 @@ export function addNode(
   role: Role,
   signal: AbortSignal = new AbortController().signal,
   user?: string,
-  { nodeFile, warn }: { readonly nodeFile?: NodeFileRequest; readonly warn?: Warn } = {},
+  {
+    nodeFile,
+    warn,
+  }: { readonly nodeFile?: NodeFileRequest | undefined; readonly warn?: Warn } = {},
 ): Promise<string> {
   const { options, nodes, lifecycle, changes } = parts;
   return changes.run(async () => {

@@ -5,7 +5,6 @@ import type { CallName, DaemonCalls } from './calls.js';
 import { sendControlCall } from './control-socket.js';
 import { createDaemonWait } from './daemon-wait.js';
 import type { DaemonWaitOptions } from './daemon-wait.js';
-import { explainUnknownFault } from './unknown-fault.js';
 
 /**
  * The default wait options of each call. A call is interruptible only if it changes nothing, or if the daemon
@@ -22,7 +21,6 @@ const waitOptionsByCall: Partial<Record<CallName, DaemonWaitOptions>> = {
   checkFault: { isInterruptible: true, goal: 'to check the fault' },
   heal: { isInterruptible: true, goal: 'to heal faults' },
   inject: { goal: 'to inject the fault' },
-  injectIntoUnit: { goal: 'to inject the fault' },
   idle: { goal: 'to finish the change in progress' },
 };
 
@@ -50,8 +48,6 @@ export async function callDaemon<C extends CallName>(
     sendControlCall(state, call, params, {
       onEvent: (event) => onEvent?.(event as DaemonCalls[C]['event']),
       signal: signal === undefined ? waitSignal : AbortSignal.any([signal, waitSignal]),
-    }).catch((error: unknown) => {
-      throw explainUnknownFault(error, state.name);
     }),
   );
   // The daemon sends an undefined result as JSON `null`, so convert it back.

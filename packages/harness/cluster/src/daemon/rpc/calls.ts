@@ -51,10 +51,10 @@ export type DaemonCalls = {
   /** With `elections`, the daemon first reads the members' logs to find elections that it has not recorded yet. */
   readonly events: CallSignature<
     { readonly after?: number | undefined; readonly elections?: boolean | undefined },
-    // A timeline needs the additional fields. The daemons of older releases omit them.
+    // A timeline needs the additional fields.
     EventHistory & {
-      readonly healings?: readonly NodeHealing[];
-      readonly centralNodes?: readonly string[];
+      readonly healings: readonly NodeHealing[];
+      readonly centralNodes: readonly string[];
     }
   >;
   readonly act: CallSignature<
@@ -68,15 +68,6 @@ export type DaemonCalls = {
       readonly forMs: number;
       readonly allowMisses?: boolean | undefined;
     },
-    // An older daemon returns nothing for a one-shot fault.
-    FaultRecord | OneShotResult | undefined
-  >;
-  /**
-   * Injects a fault into one unit. This is a separate call, because the `inject` of an older daemon would
-   * ignore `unit` and hit the whole node.
-   */
-  readonly injectIntoUnit: CallSignature<
-    { readonly spec: FaultSpec; readonly forMs: number },
     FaultRecord | OneShotResult
   >;
   /** Fails as `inject` would, but changes nothing. */
@@ -97,16 +88,12 @@ export type DaemonCalls = {
   /** Cancels all pending request faults. */
   readonly forgetFailures: CallSignature<NoParams, undefined>;
   readonly addNode: CallSignature<
-    { readonly role: Role; readonly user?: string | undefined },
-    string,
-    Progress
-  >;
-  /**
-   * Adds a node with its own cloud-config. This is a separate call, because an older daemon would ignore an
-   * unknown parameter of `addNode`.
-   */
-  readonly addNodeWithCloudConfig: CallSignature<
-    DaemonCalls['addNode']['words'] & NodeFileRequest,
+    {
+      readonly role: Role;
+      readonly user?: string | undefined;
+      /** The node's own cloud-config. Without it, the node gets the file of its role. */
+      readonly nodeFile?: NodeFileRequest | undefined;
+    },
     string,
     Progress
   >;
@@ -118,25 +105,17 @@ export type DaemonCalls = {
   readonly dev: CallSignature<
     {
       readonly component: ComponentName;
-      readonly text: string | undefined;
-      /**
-       * A file whose content the daemon appends to `text`, because a call has a size limit. Earlier releases put
-       * only the source map there.
-       */
-      readonly sourceMapFile?: string | undefined;
+      /** The file with the code, which may exceed the size limit of a call. Without it, deployed code is removed. */
+      readonly codeFile: string | undefined;
       readonly nodes: readonly string[] | undefined;
       readonly bootLater: readonly string[];
+      /** See `DevOptions`. `inspectBrk` requires `inspect`. */
+      readonly inspect: boolean;
+      readonly inspectBrk: boolean;
     },
     CodeRolloutReport,
     Progress
   >;
-  /**
-   * Like `dev`, but also opens inspectors. This is a separate call, because an older daemon would ignore an
-   * unknown parameter of `dev`.
-   */
-  readonly devWithInspector: DaemonCalls['dev'];
-  /** Like `devWithInspector`, but each restarted program waits for a debugger. */
-  readonly devWithInspectorBrk: DaemonCalls['dev'];
   /** Rolls out `--set` options. */
   readonly set: CallSignature<
     { readonly settings: Readonly<Record<string, string>> },
@@ -202,10 +181,6 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
       forMs: params.optionalNumber('forMs') ?? 0,
       allowMisses: params.optionalFlag('allowMisses'),
     }),
-    injectIntoUnit: (params) => ({
-      spec: parseFault(params.any('spec')),
-      forMs: params.optionalNumber('forMs') ?? 0,
-    }),
     checkFault: (params) => ({ spec: parseFault(params.any('spec')) }),
     faults: noParams,
     heal: (params) => ({ id: params.optionalNumber('id'), node: params.optionalText('node') }),
@@ -225,22 +200,18 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
     addNode: (params) => ({
       role: params.oneOf('role', ['central', 'worker']),
       user: params.optionalText('user'),
-    }),
-    addNodeWithCloudConfig: (params) => ({
-      ...paramParsers.addNode(params),
-      cloudConfig: parseCloudConfigFile(params.inner('cloudConfig')),
-      ignoreUnknown: params.flag('ignoreUnknown'),
+      nodeFile:
+        params.any('nodeFile') === undefined ? undefined : parseNodeFile(params.inner('nodeFile')),
     }),
     removeNode: (params) => ({ node: params.text('node'), user: params.optionalText('user') }),
     dev: (params) => ({
       component: params.oneOf('component', componentNames),
-      text: params.optionalText('text'),
-      sourceMapFile: params.optionalText('sourceMapFile'),
+      codeFile: params.optionalText('codeFile'),
       nodes: params.optionalTexts('nodes'),
       bootLater: params.optionalTexts('bootLater') ?? [],
+      inspect: params.flag('inspect'),
+      inspectBrk: params.flag('inspectBrk'),
     }),
-    devWithInspector: (params) => paramParsers.dev(params),
-    devWithInspectorBrk: (params) => paramParsers.dev(params),
     set(params) {
       const values = params.inner('settings');
       const names = Object.keys(params.any('settings') as object);
@@ -256,6 +227,13 @@ const paramParsers: { readonly [C in CallName]: (params: CallParams) => DaemonCa
     idle: noParams,
     shutdown: (params) => ({ remove: params.flag('remove'), orderly: params.flag('orderly') }),
   };
+
+function parseNodeFile(params: CallParams): NodeFileRequest {
+  return {
+    cloudConfig: parseCloudConfigFile(params.inner('cloudConfig')),
+    ignoreUnknown: params.flag('ignoreUnknown'),
+  };
+}
 
 function parseCloudConfigFile(params: CallParams): CloudConfigFile {
   const path = params.optionalText('path');

@@ -23,7 +23,7 @@ import {
 import type { Call, CallHandler, CallServer, ClusterErrorCode } from '@corral/kit';
 import type { ClusterState } from '../../model/state/cluster-state.js';
 import { probeDaemon } from './liveness.js';
-import { createSecret } from './revision.js';
+import { createSecret, requireRevision } from './revision.js';
 
 /** A healthy daemon authenticates itself well within this time, even on a busy host. */
 const authTimeoutMs = 10_000;
@@ -98,7 +98,12 @@ export async function sendControlCall(
       throw daemonGoneError(state);
     }
   };
-  const prepare = (): Call => ({ secret: readSecret(), method, params });
+  // This runs once a daemon has responded, so the secret is not one that an earlier daemon has left.
+  const prepare = (): Call => {
+    const secret = readSecret();
+    requireRevision(state, secret, method);
+    return { secret, method, params };
+  };
   const proof = { secret: readSecret, withinMs: authTimeoutMs };
   try {
     try {

@@ -22,10 +22,17 @@ describe('daemon RPC dispatch', () => {
     expect(await send('shutdown', { remove: true })).toEqual({ remove: true, orderly: false });
   });
 
-  it('treats a null parameter, which older versions send, as omitted', async () => {
-    const params = { component: 'kv-raft', text: null, nodes: null };
+  it("passes on the parameters that select a unit, a node's own file and an inspector", async () => {
+    const spec = { kind: 'kill', node: 'n1', unit: 'app.service' };
+    const nodeFile = { cloudConfig: { file: 'a.yaml', text: '' }, ignoreUnknown: true };
+    const code = { component: 'kv-raft', codeFile: '/code', inspect: true, inspectBrk: true };
 
-    expect(await send('dev', params)).toEqual({ component: 'kv-raft', bootLater: [] });
+    expect(await send('inject', { spec })).toEqual({ spec, forMs: 0 });
+    expect(await send('addNode', { role: 'worker', nodeFile })).toEqual({
+      role: 'worker',
+      nodeFile,
+    });
+    expect(await send('dev', code)).toEqual({ ...code, bootLater: [] });
   });
 
   it.each([

@@ -7,7 +7,7 @@ import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { daemonLock } from '@corral/kit';
+import { daemonLock, serveCalls } from '@corral/kit';
 import type { CallHandler } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ClusterError } from '../../../src/model/errors.js';
@@ -218,6 +218,50 @@ describe('the control socket', () => {
       'corral start demo  # restarts the cluster',
       'corral down demo  # removes it',
     ]);
+  });
+});
+
+describe('a daemon of an older revision', () => {
+  async function serveOutdated() {
+    const state = createState();
+    const secret = `8-${'f'.repeat(30)}`;
+    const methods: string[] = [];
+    const lock = daemonLock(state.dir).acquire();
+    const handler: CallHandler = ({ method }) => Promise.resolve(methods.push(method));
+    const server = await serveCalls(state.socketPath(), handler, { secret });
+    onTestFinished(() => server.close().then(() => lock.release()));
+    state.writeSecret(secret);
+    return { state, methods };
+  }
+
+  it.each(['inject', 'addNode', 'dev'])(
+    'never gets "%s", whose parameters it may ignore',
+    async (call) => {
+      const { state, methods } = await serveOutdated();
+
+      await expect(sendControlCall(state, call)).rejects.toMatchObject({
+        code: 'E_FAILED',
+        message: `cannot send "${call}" to the daemon of "demo", which an older release of Corral started`,
+        remedies: [expect.stringContaining('corral status -n demo'), expect.anything()],
+      });
+      expect(methods).toEqual([]);
+    },
+  );
+
+  it('gets the calls that list, export, stop and replace it', async () => {
+    const { state, methods } = await serveOutdated();
+    const calls = ['undoing', 'heal', 'shutdown', 'status', 'faults', 'events'];
+
+    for (const call of calls) await sendControlCall(state, call);
+
+    expect(methods).toEqual(calls);
+  });
+
+  it('is reported as gone once it has exited', async () => {
+    const state = createState();
+    state.writeSecret(`8-${'f'.repeat(30)}`);
+
+    await expect(sendControlCall(state, 'inject')).rejects.toMatchObject({ code: 'E_KEEPER_GONE' });
   });
 });
 
