@@ -29,6 +29,7 @@ function createProject() {
   const node = { name: 'n1', hostname: 'n1', machineId: '', number: 1, address: '127.7.0.1' };
   const plan = withProjectIdentity({
     schema: 1,
+    meeting: { by: 'file' },
     name: 'shop',
     runtime: 'process',
     number: 7,

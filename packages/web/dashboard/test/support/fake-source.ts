@@ -276,6 +276,7 @@ export class FakeSource implements ClusterSource {
 function createPlan(name: string, nodes: readonly NodeStatus[]): ClusterPlan {
   return {
     schema: 1,
+    meeting: { by: 'file' },
     name,
     runtime: 'process',
     number: 1,

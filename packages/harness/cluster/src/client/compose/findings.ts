@@ -29,7 +29,7 @@ export function listFindings(
 } {
   const [errors, warnings] = [new Map<string, Set<string>>(), new Map<string, Set<string>>()];
   // A cluster of an older release keeps a separate copy for each mount.
-  const joinsOverlaps = stored === undefined || stored.sharesMounts === true;
+  const joinsOverlaps = stored === undefined || stored.sharesMounts;
   for (const [name, service] of listServices(config)) {
     const findings = [
       ...checkKeys(service),

@@ -65,7 +65,7 @@ export function translateProject(
   stored?: ComposePlan,
 ): Translation {
   const translation = translate(config, images, true);
-  if (stored === undefined || stored.sharesMounts === true) return translation;
+  if (stored === undefined || stored.sharesMounts) return translation;
   // The data of an older cluster must stay where it is.
   const separate = translate(config, images, false);
   const nodes = separate.workers

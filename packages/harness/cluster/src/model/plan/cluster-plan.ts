@@ -214,6 +214,7 @@ export type NodePlan = {
 /** The part of a node's plan that can change while the node runs. */
 export type NodeSettings = Pick<NodePlan, 'environment' | 'options'>;
 
+/** A stored plan may lack required fields. `migratePlan` derives them when the plan is read. */
 export type ClusterPlan = {
   readonly schema: 1;
   readonly name: string;
@@ -236,8 +237,8 @@ export type ClusterPlan = {
    */
   readonly publicTokens: readonly string[];
   readonly size: number;
-  /** How the members found each other. Absent in plans from older versions. */
-  readonly meeting?: Bootstrap;
+  /** How the members found each other. */
+  readonly meeting: Bootstrap;
   /** Absent in plans from older versions, whose nodes keep outside addresses, with a warning. */
   readonly outsideEtcd?: OutsideEtcd;
   readonly allowHostEtcd?: boolean;

@@ -48,10 +48,10 @@ export type ComposePlan = {
   /** See `ClusterSpec.composeRoot`. */
   readonly root?: string | undefined;
   /**
-   * False or absent if the cluster has its data where an older release put it. That release made a separate copy of
+   * False if the cluster has its data where an older release put it. That release made a separate copy of
    * overlapping bind mounts, and of a volume that is only read or has two keys.
    */
-  readonly sharesMounts?: boolean | undefined;
+  readonly sharesMounts: boolean;
   /** The differences from Compose that are usually harmless. */
   readonly warnings: readonly string[];
 };

@@ -1,4 +1,5 @@
 // Determines which discovery service a URL in a cloud-config refers to. Does no I/O.
+import type { ClusterPlan } from './cluster-plan.js';
 
 export const publicHost = 'discovery.etcd.io';
 
@@ -14,6 +15,17 @@ export function findExternalHost(text: string): string | undefined {
   const host = tryParseUrl(text)?.hostname ?? publicHost;
   const isLocal = host === publicHost || host === 'localhost' || /^(127\.|\[::1\])/.test(host);
   return isLocal ? undefined : host;
+}
+
+/** Returns the discovery URL as the cluster's nodes reach it. */
+export function buildDiscoveryUrl({
+  runtime,
+  discoveryPort,
+  token,
+}: Pick<ClusterPlan, 'runtime' | 'discoveryPort' | 'token'>): string {
+  return runtime === 'docker'
+    ? `http://${publicHost}/${token}`
+    : `http://127.0.0.1:${discoveryPort}/${token}`;
 }
 
 function tryParseUrl(text: string): URL | undefined {

@@ -11,7 +11,7 @@ import { findForeignHosts, nodeUrls } from '../store-settings/store-urls.js';
 import { agentTtlWarnings } from './agent-ttl.js';
 import { checkCentralNodes } from './check-central-nodes.js';
 import { loopbackWarnings } from './loopback-warnings.js';
-import { centralNodes, getBootstrap, planAddedNode, withStoreOverrides } from './plan.js';
+import { centralNodes, planAddedNode, withStoreOverrides } from './plan.js';
 import type { WithValidators } from '../plan/validators.js';
 
 /** A cloud-config for the added node alone. */
@@ -41,7 +41,7 @@ export function prepareAddedNode(
   checkCentralNodes({ nodes: [node] });
   if (role === 'central') checkOwnIdentity(node, plan);
   const nodes = [...plan.nodes, node];
-  const store = withStoreOverrides(node, getBootstrap(plan), centralNodes(nodes), plan.outsideEtcd);
+  const store = withStoreOverrides(node, plan.meeting, centralNodes(nodes), plan.outsideEtcd);
   const settingWarnings = validateSettings([node], { store: plan.etcd && 'etcd', validators });
   const warnings = [
     ...[...fileWarnings, ...store.warnings, ...settingWarnings].map(({ text }) => text),

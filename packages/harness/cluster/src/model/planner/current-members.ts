@@ -18,7 +18,7 @@ export function withCurrentMembers(
   node: NodePlan,
 ): NodePlan {
   const runsProxy = node.role === 'worker' && !isCentral(node) && nodeUrls(node).client.length > 0;
-  const mayProxyOutside = plan.outsideEtcd === 'keep' && plan.meeting?.by === 'file';
+  const mayProxyOutside = plan.outsideEtcd === 'keep' && plan.meeting.by === 'file';
   if (!runsProxy || mayProxyOutside || plan.etcd !== undefined) return node;
   const members = withoutRemovedNodes(plan, membership).nodes.filter(isCentral);
   const previousList = node.environment['ETCD_INITIAL_CLUSTER'];

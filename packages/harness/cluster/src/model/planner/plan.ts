@@ -20,7 +20,7 @@ import { inferPreset, planToSpec } from './up-command.js';
 import { publicPortUrl, portBehindPublicPort } from '../plan/client-proxy-addresses.js';
 import { builtInName, defaultCloudConfigs } from '../plan/presets.js';
 import type { Preset } from '../plan/presets.js';
-import { publicHost, parsePublicToken } from '../plan/discovery-url.js';
+import { buildDiscoveryUrl, parsePublicToken } from '../plan/discovery-url.js';
 import {
   requestedSettings,
   planDiscoveryOptions,
@@ -160,21 +160,10 @@ export function planAddedNode(plan: ClusterPlan, role: Role, nodeFile?: CloudCon
   );
   return withStoreOverrides(
     node,
-    getBootstrap(plan),
+    plan.meeting,
     centralNodes([...plan.nodes, node]),
     plan.outsideEtcd,
   ).node;
-}
-
-/**
- * Returns how the initial members find each other. Plans from older versions do not record that, so it is then
- * derived from the central nodes.
- */
-export function getBootstrap(plan: ClusterPlan): Bootstrap {
-  return (
-    plan.meeting ??
-    planBootstrap(centralNodes(plan.nodes), buildDiscoveryUrl(plan), 'keep').bootstrap
-  );
 }
 
 function planStores(
@@ -308,13 +297,6 @@ export function planRoleCloudConfigs(
     return file === undefined ? [] : [[role, file] as const];
   });
   return files.length === 0 ? {} : { roleCloudConfigs: Object.fromEntries(files) };
-}
-
-/** Returns the discovery URL as the cluster's nodes reach it. */
-function buildDiscoveryUrl({ runtime, discoveryPort, token }: SharedSettings): string {
-  return runtime === 'docker'
-    ? `http://${publicHost}/${token}`
-    : `http://127.0.0.1:${discoveryPort}/${token}`;
 }
 
 export function builtInCloudConfig(

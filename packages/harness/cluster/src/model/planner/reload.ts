@@ -14,7 +14,6 @@ import { mapLocalHosts, nodeUrls } from '../store-settings/store-urls.js';
 import {
   requestedCloudConfig,
   centralNodes,
-  getBootstrap,
   planRoleCloudConfigs,
   withCorralOptions,
   withStoreOverrides,
@@ -94,12 +93,7 @@ export function withCloudConfig(
   const central = centralNodes(plan.nodes).map((other) =>
     other.name === node.name ? withHostname : other,
   );
-  const configured = withStoreOverrides(
-    withHostname,
-    getBootstrap(plan),
-    central,
-    plan.outsideEtcd,
-  );
+  const configured = withStoreOverrides(withHostname, plan.meeting, central, plan.outsideEtcd);
   if (node.role === 'central') checkCentralNodes({ nodes: [configured.node] });
   checkPortsPublished(configured.node, plan);
   checkMountPaths(plan, configured.node);

@@ -4,6 +4,8 @@ import { lstatSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { systemErrorCode, tryOrUndefined } from '@corral/kit';
 import type { ClusterPlan } from '../plan/cluster-plan.js';
+import { migratePlan } from './migrate-plan.js';
+import type { StoredPlan } from './migrate-plan.js';
 
 /** Returns the stats of `path` without following a symlink, or undefined if it does not exist. */
 export function findEntry(path: string): Stats | undefined {
@@ -27,9 +29,9 @@ export function readPlanFile(path: string): ClusterPlan | undefined {
 
 /** Throws if `text` is not a plan. */
 export function parsePlan(text: string): ClusterPlan {
-  const plan = JSON.parse(text) as Partial<ClusterPlan>;
+  const plan = JSON.parse(text) as Partial<StoredPlan>;
   if (plan.schema !== 1 || !Array.isArray(plan.nodes)) throw new Error('it is not a cluster plan');
-  return { ...plan, runtime: plan.runtime ?? 'process' } as ClusterPlan;
+  return migratePlan(plan as StoredPlan);
 }
 
 export function isMissingError(error: unknown): boolean {

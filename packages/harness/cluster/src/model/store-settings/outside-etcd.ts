@@ -94,10 +94,11 @@ export function outsideEtcdCommand(
  */
 function keptBootstrapWarnings(plan: ClusterPlan, node: NodePlan): readonly string[] {
   // Skip the check unless the cluster uses an external discovery service, or leaves the bootstrap to the
-  // cloud-config. In all other cases, the planner has already replaced any outside addresses.
-  const { meeting = { by: 'file' } } = plan;
+  // cloud-config. In all other cases, the planner has already replaced any outside addresses, unless
+  // the node is from the first release, which has no `store` overrides.
+  const { meeting } = plan;
   const isExternal = meeting.by === 'discovery' && findExternalHost(meeting.url) !== undefined;
-  if (!isExternal && meeting.by !== 'file') return [];
+  if (!isExternal && meeting.by !== 'file' && node.store !== undefined) return [];
   const read = (name: string): string => storeVariables(node)?.get(name) ?? '';
   const peerUrls = isProxy(node) ? listPeerUrls(read('ETCD_INITIAL_CLUSTER')) : [];
   const addresses = {
@@ -126,7 +127,7 @@ function describeLocalEtcd(plan: ClusterPlan, node: NodePlan): LocalEtcd {
       ? [`${clusterNetwork(plan).prefix}.`, '127.', 'localhost']
       : [`127.${number}.`, ...ports.map((port) => `localhost:${port}`)];
   const plannedUrls = [
-    ...(meeting?.by === 'discovery' ? [meeting.url] : []),
+    ...(meeting.by === 'discovery' ? [meeting.url] : []),
     ...nodes.flatMap(({ openDoor }) => (openDoor === undefined ? [] : [publicPortUrl(openDoor)])),
     // Count the node's initial peers as local too. For an added member, they are the members at the time it was
     // added, which may include some that are not nodes.

@@ -100,7 +100,7 @@ function translate(project: Project, dir: string): ClusterSpec {
     workers: workers.length,
     ignoreUnknown: false,
     compose,
-    composeProject: { files: [compose], workers, warnings },
+    composeProject: { files: [compose], sharesMounts: true, workers, warnings },
     cloudConfigs,
     mount,
     loadImage,

@@ -145,7 +145,7 @@ describe('bind mounts with overlapping sources', () => {
 
   it('cause no warning about a joined copy in a cluster of an older release', () => {
     const services = { a: mount(['site:/a', 'site/public:/b'], createSite()) };
-    const stored = { files: [], warnings: [] };
+    const stored = { files: [], sharesMounts: false, warnings: [] };
 
     expect(listFindings({ name: 'app', services }).warnings.join()).toContain("in the node's copy");
     expect(listFindings({ name: 'app', services }, stored).warnings.join()).not.toContain(
@@ -155,7 +155,7 @@ describe('bind mounts with overlapping sources', () => {
 });
 
 describe('a cluster of an older release', () => {
-  const stored = { files: [], warnings: [] };
+  const stored = { files: [], sharesMounts: false, warnings: [] };
 
   it('keeps its separate copies, with a warning', () => {
     const a = mount(['one:/x', 'nowhere:/y:ro']);

@@ -43,7 +43,7 @@ function toSpec(services: Services, file = '/app/compose.yaml'): ClusterSpec {
     { name: 'app', services },
     images,
   );
-  const composeProject = { files: [file], workers, warnings };
+  const composeProject = { files: [file], sharesMounts: true, workers, warnings };
   return {
     name: 'x',
     runtime: 'docker',

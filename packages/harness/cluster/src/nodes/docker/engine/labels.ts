@@ -6,6 +6,8 @@ import { dirname } from 'node:path';
 import { ClusterError, errorMessage } from '@corral/kit';
 import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
 import type { ClusterState } from '../../../model/state/cluster-state.js';
+import { migratePlan } from '../../../model/state/migrate-plan.js';
+import type { StoredPlan } from '../../../model/state/migrate-plan.js';
 
 export const clusterLabel = 'io.corral.cluster';
 /** The Corral home directory that the cluster belongs to. Clusters in different homes may have the same name. */
@@ -81,13 +83,16 @@ export function homeFilter(home: string): { readonly label: string[] } {
  */
 export function planFromLabels(network: Labels, nodes: readonly Labels[]): ClusterPlan {
   try {
-    const plan = JSON.parse(network[planLabel] ?? '') as ClusterPlan;
+    const plan = JSON.parse(network[planLabel] ?? '') as StoredPlan;
     const nodePlans = nodes
       .filter((labels) => labels[nodePlanLabel] !== undefined)
       .map((labels) => JSON.parse(labels[nodePlanLabel] ?? '') as NodePlan);
     // Deduplicate, because a node has two containers during an image change.
     const byNumber = new Map(nodePlans.map((node) => [node.number, node]));
-    return { ...plan, nodes: [...byNumber.values()].sort((a, b) => a.number - b.number) };
+    return migratePlan({
+      ...plan,
+      nodes: [...byNumber.values()].sort((a, b) => a.number - b.number),
+    });
   } catch (error) {
     const name = network[clusterLabel] ?? '?';
     throw new ClusterError(
