@@ -325,7 +325,7 @@ describe('a schedule with settings stored by release 1746ee59', () => {
 
 const hasCompose = spawnSync('docker', ['compose', 'version']).status === 0;
 if (!hasCompose)
-  reportNotTested('the stored Compose cluster is not started: "docker compose" is not installed');
+  reportNotTested('the stored Compose clusters are not started: "docker compose" is not installed');
 
 describe.runIf(hasCompose && canBoot('docker'))(
   'a Compose cluster stored by release 1746ee59',
@@ -334,7 +334,8 @@ describe.runIf(hasCompose && canBoot('docker'))(
     useNodeImage();
 
     it('is listed, keeps its data through a start and an edit, and is removed', async () => {
-      const { home, project, corral, restoreNodes, runInContainer } = await extractComposeCluster();
+      const { home, project, corral, restoreNodes, runInContainer } =
+        await extractComposeCluster('1746ee59');
       const printFiles = 'for file; do read -r line <$file; echo $line; done';
       const read = (node: string, files: string) =>
         runInContainer(node, `set ${files}; ${printFiles}`);
@@ -348,7 +349,7 @@ describe.runIf(hasCompose && canBoot('docker'))(
         ).toBe('in the volume of the image\nin the outer mount\nin the inner mount\nworkers=2\n');
       };
       expect(await corral('list')).toMatch(/^kept .*stopped/m);
-      await restoreNodes();
+      await restoreNodes(['db', 'web']);
 
       await corral('start', 'kept');
 
@@ -368,6 +369,34 @@ describe.runIf(hasCompose && canBoot('docker'))(
 
       expect(listDockerResources(home)).toEqual([]);
       expect(await corral('list')).not.toContain('kept');
+    });
+  },
+);
+
+describe.runIf(hasCompose && canBoot('docker'))(
+  'a Compose cluster with a shared volume stored by release 0968e5dd',
+  { timeout: 300_000 },
+  () => {
+    useNodeImage();
+
+    it('matches its file, keeps and shares the volume, and is removed', async () => {
+      const { home, corral, restoreNodes, restoreSharedVolume, runInContainer } =
+        await extractComposeCluster('0968e5dd');
+      await restoreNodes([]);
+      restoreSharedVolume();
+
+      await corral('up', 'kept', '--no-pull');
+      await runInContainer('db', 'echo written later >/var/db/new');
+
+      const script =
+        'for file in kept initial new; do read -r line </var/db/$file; echo $line; done';
+      expect(await runInContainer('web', script)).toBe(
+        'in a shared volume\nchanged by db\nwritten later\n',
+      );
+
+      await corral('down', 'kept');
+
+      expect(listDockerResources(home)).toEqual([]);
     });
   },
 );

@@ -46,6 +46,7 @@ it('covers every archive in the corpus', () => {
     '1d3751a6',
     '25f0910b',
     '1746ee59',
+    '0968e5dd',
     ...releases.map(({ name }) => name),
   ];
   const archives = readdirSync(corpusDir).filter((file) => file.endsWith('.tar.gz'));

@@ -1,5 +1,6 @@
-// Rebuilds the Compose cluster that release 1746ee59 stored. The corpus lacks its containers, which are too large.
+// Rebuilds the Compose clusters that releases have stored. The corpus lacks their containers, which are too large.
 import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeImageReference } from '@corral/images';
@@ -8,52 +9,76 @@ import { onTestFinished } from 'vitest';
 import { docker } from '../../../support/docker.js';
 import { createCorralRunner, extractReleasedData } from './released-data.js';
 
-const image = 'corral-test/released:1746ee59';
-const storedPorts = { first: 29_888, count: 9, pattern: /(?<=":)298[89]\d\b/g };
+/** The first three octets of each stored cluster's addresses, and the range of its host ports. */
+const recordings = {
+  '1746ee59': { prefix: '10.213.158.', firstPort: 29_888, portCount: 9 },
+  '0968e5dd': { prefix: '10.213.14.', firstPort: 26_432, portCount: 5 },
+};
 const shell = ['/programs/ld.so', '--library-path', '/programs', '/programs/sh', '-ec'];
 
+type Release = keyof typeof recordings;
+
 /** Returns the stopped cluster `kept`, without containers. It is removed when the test finishes. */
-export async function extractComposeCluster() {
-  const dir = realpathSync(extractReleasedData('1746ee59', 'compose'));
+export async function extractComposeCluster(release: Release) {
+  const dir = realpathSync(extractReleasedData(release, 'compose'));
   const [home, project] = [join(dir, 'home'), join(dir, 'kept')];
   const stateDir = join(home, 'clusters/kept');
-  await relocatePlan(join(stateDir, 'plan.json'), dir);
+  await relocatePlan(join(stateDir, 'plan.json'), release, dir);
   copyPrograms(join(project, 'programs'));
   const corral = await createCorralRunner(home, 'kept', project);
   docker('load', '--input', join(dir, 'image.tar'));
-  onTestFinished(() => void docker('image', 'rm', image));
+  onTestFinished(() => void docker('image', 'rm', `corral-test/released:${release}`));
 
-  /** Creates the containers from the stored plan, and gives them the stored disks. */
-  const restoreNodes = async (): Promise<void> => {
+  /** Creates the containers from the stored plan, and gives them the stored disks of `nodesWithDisks`. */
+  const restoreNodes = async (nodesWithDisks: readonly string[]): Promise<void> => {
     // Corral creates containers only for a cluster that has never booted.
     rmSync(join(stateDir, 'proven'));
     await corral('start', 'kept');
     await corral('stop', 'kept');
-    for (const node of ['db', 'web']) {
+    for (const node of nodesWithDisks) {
       const filters = [`label=io.corral.home=${home}`, `label=io.corral.node=${node}`];
       const container = docker('ps', '-aq', ...filters.flatMap((filter) => ['--filter', filter]));
       docker('cp', `${dir}/disks/${node}/.`, `${container}:/usr/lib/corral/disk-files`);
     }
   };
+  /** Replaces the content of the shared volume `data`. Its name is spelled out, because it is stored data too. */
+  const restoreSharedVolume = (): void => {
+    const homeHash = createHash('sha256').update(home).digest('hex').slice(0, 6);
+    const volume = `corral-kept-${homeHash}-data-shared`;
+    docker('volume', 'inspect', volume);
+    const script = 'find /shared -mindepth 1 -delete; tar -x --numeric-owner -C /shared';
+    const args = [
+      'run',
+      '--rm',
+      '-i',
+      '--network=none',
+      '--entrypoint=sh',
+      '-v',
+      `${volume}:/shared`,
+    ];
+    const input = readFileSync(join(dir, 'shared.tar'));
+    execFileSync('docker', [...args, nodeImageReference(), '-ec', script], { input });
+  };
   const runInContainer = (node: string, script: string): Promise<string> =>
     corral('exec', '-n', 'kept', node, '--', 'docker', 'exec', node, ...shell, script);
-  return { home, project, corral, restoreNodes, runInContainer };
+  return { home, project, corral, restoreNodes, restoreSharedVolume, runInContainer };
 }
 
 /**
  * Replaces what belongs to the recording's host. The new subnet is outside the default range, so that no
  * cluster of another test can have it.
  */
-async function relocatePlan(file: string, dir: string): Promise<void> {
-  const ports = await freePorts(storedPorts.count);
+async function relocatePlan(file: string, release: Release, dir: string): Promise<void> {
+  const { prefix, firstPort, portCount } = recordings[release];
+  const ports = await freePorts(portCount);
   const text = readFileSync(file, 'utf8')
-    .replaceAll('/tmp/corral-1746ee59/compose', dir)
-    .replaceAll('10.213.158.', '172.29.158.');
+    .replaceAll(`/tmp/corral-${release}/compose`, dir)
+    .replaceAll(prefix, prefix.replace('10.213.', '172.29.'));
   const { engine: _engine, ...plan } = JSON.parse(text) as Record<string, unknown>;
   writeFileSync(
     file,
-    JSON.stringify(plan).replace(storedPorts.pattern, (port) =>
-      String(ports[Number(port) - storedPorts.first]),
+    JSON.stringify(plan).replace(/(?<=":)\d{5}\b/g, (port) =>
+      String(ports[Number(port) - firstPort] ?? port),
     ),
   );
 }
