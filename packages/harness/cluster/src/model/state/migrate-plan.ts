@@ -8,7 +8,7 @@ import { planBootstrap } from '../store-settings/store-plan.js';
 
 type WithOptional<T, K extends keyof T> = Omit<T, K> & Partial<Pick<T, K>>;
 
-/** A plan as any release has written it, to plan.json or to Docker's labels. */
+/** A plan from plan.json or from Docker's labels, which an earlier release may have written. */
 export type StoredPlan = WithOptional<Omit<ClusterPlan, 'compose'>, 'runtime' | 'meeting'> & {
   readonly compose?: WithOptional<ComposePlan, 'sharesMounts'>;
 };
