@@ -54,11 +54,8 @@ type FieldsOf<Descriptor> =
         } & Values
       : unknown;
 
-/**
- * A fault that a user may request. The second form is that of earlier releases, in which `clock` and `disk`
- * faults named their node in the field `on`.
- */
-export type FaultSpec = Fault | { readonly kind: 'clock' | 'disk'; readonly on: string };
+/** A fault that a user requests. */
+export type FaultSpec = Fault;
 
 export type FaultKind = FaultSpec['kind'];
 export type NodeFault = Extract<Fault, { readonly node: string }>;

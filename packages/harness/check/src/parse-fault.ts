@@ -88,7 +88,7 @@ function parseLinks(fields: Fields): readonly DirectedLink[] {
 }
 
 function parseNodeList(fields: Fields): string {
-  const list = parseNodeName({ node: fields['on'], ...fields }, 'node');
+  const list = parseNodeName(fields, 'node');
   if (!list.split(',').includes('')) return list;
   throw createInvalidError('node', 'a node name, or several separated by commas', list);
 }

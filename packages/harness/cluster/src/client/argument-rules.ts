@@ -238,7 +238,7 @@ export const fleetRules: MethodRules<Fleet> = {
 function listFaultKeys({ kind }: FaultRequest): true | Readonly<Record<string, true>> {
   if (isClusterKind(kind)) return { kind: true };
   if (!isNodeKind(kind) && !isLinkKind(kind)) return true;
-  const targetKeys = isNodeKind(kind) ? ['node', 'on', 'unit'] : ['links', 'published'];
+  const targetKeys = isNodeKind(kind) ? ['node', 'unit'] : ['links', 'published'];
   const keys = ['kind', ...targetKeys, ...listParameters(kind).map(([name]) => name)];
   return Object.fromEntries(keys.map((key) => [key, true]));
 }

@@ -13,7 +13,6 @@ import {
   Workload,
   checkMethodArguments,
   isForService,
-  parseFault,
   toNodeName,
   toNodeNames,
 } from '@corral/check';
@@ -546,7 +545,6 @@ export class Cluster extends FaultShorthands {
   }
 
   async #resolveNodeNames(spec: FaultSpec): Promise<FaultSpec> {
-    if ('on' in spec) return this.#resolveNodeNames(parseFault(spec));
     if ('node' in spec) return { ...spec, node: (await this.#namesOf(spec.node)).join(',') };
     if (!('links' in spec)) return spec;
     const links = spec.links.map(async ({ from, to }) => ({

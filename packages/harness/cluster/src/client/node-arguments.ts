@@ -7,7 +7,7 @@ import { isSettled as isSettledWithoutName } from '../model/status/status.js';
 export type FaultRequest = WithNodeRefs<FaultSpec>;
 
 type WithNodeRefs<Spec> = {
-  readonly [Key in keyof Spec]: Key extends 'node' | 'on'
+  readonly [Key in keyof Spec]: Key extends 'node'
     ? NodeRefs
     : Key extends 'links'
       ? readonly { readonly from: NodeRef; readonly to: NodeRef }[]
@@ -16,7 +16,6 @@ type WithNodeRefs<Spec> = {
 
 /** Throws ClusterError E_CONFIG if `request` has something else in place of a node. */
 export function toFaultSpec(request: FaultRequest): FaultSpec {
-  if ('on' in request) return { ...request, on: toNodeNames(request.on).join(',') };
   if ('node' in request) return { ...request, node: toNodeNames(request.node).join(',') };
   if (!('links' in request)) return request;
   const links = request.links.map(({ from, to }) => ({

@@ -97,7 +97,7 @@ it('accepts options that apply, or that are undefined', async () => {
   await cluster.waitFor.leader({ not: 'n1', within: 1 }).catch(() => undefined);
   await cluster.waitFor.converged({ api: 'v2', within: 1 }).catch(() => undefined);
   await cluster.inject({ kind: 'reset', links }, { forMs: 0 });
-  await callUnchecked(cluster, 'inject', { kind: 'clock', on: 'n1', offsetMs: 1 });
+  await cluster.inject({ kind: 'clock', node: 'n1', offsetMs: 1 });
   await cluster.replaceOutdatedDaemon(() => undefined);
   await callUnchecked(cluster, 'pause', 'n1', { other: undefined }, undefined);
   cluster.workload({ keys: 'lock', api: 'v3', leaseTtlSeconds: 3 });

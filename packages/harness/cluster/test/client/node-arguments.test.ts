@@ -23,7 +23,6 @@ const calls: Readonly<Record<string, Call>> = {
   linkEnd: (cluster, node) => cluster.linkEnd(node),
   act: (cluster, node) => cluster.act(node, 'restart'),
   inject: (cluster, node) => cluster.inject({ kind: 'kill', node }),
-  'inject with `on`': (cluster, on) => cluster.inject({ kind: 'clock', on }),
   'inject with links': (cluster, to) =>
     cluster.inject({ kind: 'cut', links: [{ from: 'n1', to }] }),
   checkFault: (cluster, node) => cluster.checkFault({ kind: 'kill', node: [node] }),

@@ -3,7 +3,6 @@
 // other.
 import { ClusterError, errorFields } from '@corral/kit';
 import type { Clock, Logger, Timer } from '@corral/kit';
-import { parseFault } from '@corral/check';
 import type { Fault, FaultRecord, FaultSpec, DirectedLink } from '@corral/check';
 import {
   blockedLinks,
@@ -117,10 +116,9 @@ export class FaultManager {
    * E_FAILED.
    */
   async check(
-    request: FaultSpec,
+    spec: FaultSpec,
     { allowMisses = false }: InjectionOptions = {},
   ): Promise<{ readonly spec: Fault; readonly facts: ReachFacts }> {
-    const spec = 'on' in request ? parseFault(request) : request;
     const { runtime, getPlan, clock } = this.#options;
     const plan = { ...getPlan(), runtime: runtime.kind };
     const handles = getAffectedNodes(spec).map((node) => this.#options.getHandle(node));

@@ -97,15 +97,6 @@ it('extends only the links of `client` to the published ports, and labels each l
   expect(faults.listLabels('w1')).toEqual(['cut:w1>client', 'cut:w1>n1']);
 });
 
-it('accepts the node of a clock fault in `on`, as earlier releases did', async () => {
-  const { faults } = await createFaultFixture();
-  const request = { kind: 'clock', on: 'n1', offsetMs: 5 } as const;
-
-  const { spec } = await faults.inject(request, 0);
-
-  expect(spec).toEqual({ kind: 'clock', node: 'n1', offsetMs: 5 });
-});
-
 it('reports the seed that it chose for a power loss, and derives the losses from it', async () => {
   const { faults, node } = await createFaultFixture();
   const seed = seededPrng(1).below(2 ** 31);
