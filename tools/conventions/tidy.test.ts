@@ -292,7 +292,6 @@ describe('the source code', () => {
       'try/kubernetes/src/envtest/advertise-address.ts',
       'kv-raft/src/api/v2/admin/status-routes.ts',
       'kv-raft/src/disk/liveness-marker.ts',
-      'kv-raft/src/disk/pid-lock.ts',
       'kv-raft/src/etcd-data/file-locks.ts',
     ];
     const files = productionFiles.filter(

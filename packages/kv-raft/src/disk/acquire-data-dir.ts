@@ -1,19 +1,18 @@
-// Gives one process at a time exclusive use of a data directory. It takes two locks: a
-// `DirectoryLock`, which works across containers, and the PID-based lock that older Corral versions
-// check.
-import { statSync } from 'node:fs';
+// Gives one process at a time exclusive use of a data directory and its WAL directory.
+import { readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeDirs } from '@corral/kit';
+import { isRunning, makeDirs, systemErrorCode } from '@corral/kit';
 import { acquireDirectoryLock, removeStaleMarker } from './directory-lock.js';
 import type { DirectoryLock } from './directory-lock.js';
-import { inspectDataDir, acquirePidLock, spacePollIntervalMs } from './data-dir.js';
+import { inspectDataDir, lockName, spacePollIntervalMs } from './data-dir.js';
 import type { DataDirOptions } from './data-dir.js';
-import { lockName } from './pid-lock.js';
 import { realDiskFs } from './disk-fs.js';
-import { DiskError, accessError, isOutOfSpace } from './errors.js';
+import { DiskError, accessError, inUseError, isOutOfSpace } from './errors.js';
+import { readBootId } from './liveness-marker.js';
 import { ReserveFile } from './reserve.js';
 
 type LockLostCallback = (error: DiskError) => void;
+type PidFile = { readonly pid: number; readonly startTime?: string; readonly bootId: string };
 
 /**
  * Creates the data directory (mode 0700) and locks it, along with a separate WAL directory if there
@@ -58,27 +57,25 @@ async function lockDirs(
   onLost?: LockLostCallback,
 ): Promise<DirectoryLock> {
   const { dataDir, walDir = dataDir } = options;
-  const locks: { release(): void }[] = [];
-  const directoryLocks: DirectoryLock[] = [];
+  const locks: DirectoryLock[] = [];
   const release = (): void => {
-    for (const lock of locks.splice(0).reverse()) lock.release();
+    for (const lock of locks.toReversed()) lock.release();
   };
   let dir = dataDir;
   try {
     const dirsByInode = new Map([dataDir, walDir].map((path) => [ensureDir(path), path]));
-    for (dir of dirsByInode.values()) {
-      const directoryLock = await acquireDirectoryLock(lockName, { ...options, dir, onLost });
-      locks.push(directoryLock);
-      directoryLocks.push(directoryLock);
-    }
-    locks.push(acquirePidLock(options));
+    for (dir of dirsByInode.values())
+      locks.push(await acquireDirectoryLock(lockName, { ...options, dir, onLost }));
+    dir = dataDir;
+    removeStalePidFile(dataDir);
+    warnIfAccessible(options);
   } catch (error) {
     release();
     if (error instanceof DiskError) throw error;
     throw accessError('write to', dir, error);
   }
   const assertHeld = (): void => {
-    for (const directoryLock of directoryLocks) directoryLock.assertHeld();
+    for (const lock of locks) lock.assertHeld();
   };
   return { assertHeld, release };
 }
@@ -92,4 +89,35 @@ function ensureDir(dir: string): string {
   } catch (error) {
     throw accessError('create', dir, error);
   }
+}
+
+/** Older releases record their process in this file. Throws E_DATA_DIR_LOCKED if that process still runs. */
+function removeStalePidFile(dataDir: string): void {
+  const path = join(dataDir, lockName);
+  const holder = readPidFile(path);
+  if (holder?.bootId === readBootId()) {
+    const { pid, startTime } = holder;
+    if (isRunning({ pid, startTime: Number(startTime) }))
+      throw inUseError(dataDir, `process ${pid}`, pid);
+  }
+  rmSync(path, { force: true });
+}
+
+/** Returns undefined if the file is missing or damaged. Other errors are thrown, because the holder may be alive. */
+function readPidFile(path: string): PidFile | undefined {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8')) as PidFile;
+  } catch (error) {
+    if (error instanceof SyntaxError || systemErrorCode(error) === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+function warnIfAccessible({ dataDir, logger }: DataDirOptions): void {
+  const { mode } = statSync(dataDir);
+  if ((mode & 0o077) === 0) return;
+  logger.warn('the data directory is accessible to other users; mode 0700 is recommended', {
+    dataDir,
+    mode: (mode & 0o777).toString(8),
+  });
 }

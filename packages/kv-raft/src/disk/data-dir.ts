@@ -1,13 +1,12 @@
-// Inspects and locks a data directory, creates a new member in it, and reopens an existing one. The
+// Inspects a data directory, creates a new member in it, and reopens an existing one. The
 // layout matches etcd's: member/wal and member/snap, with mode 0700.
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeDirs, systemErrorCode } from '@corral/kit';
+import { systemErrorCode } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { Entry, HardState } from '@corral/raft';
 import { catchUpBytesMax, catchUpEntries } from './storage.js';
 import type { Identity, RecoveredState, StorageMetrics } from './storage.js';
-import { createPidLock, lockName } from './pid-lock.js';
 import type { DiskFs } from './disk-fs.js';
 import { realDiskFs } from './disk-fs.js';
 import { DiskError, accessError, isOutOfSpace } from './errors.js';
@@ -68,6 +67,9 @@ export const spacePollIntervalMs = 1_000;
  */
 const versionMarkerName = `needs-corral-${firstVersionWithV3}`;
 
+/** The prefix of the names of all lock files. */
+export const lockName = '.corral-lock';
+
 /** Classifies a data directory by its subdirectories. A missing directory counts as empty. */
 export function inspectDataDir(dataDir: string): {
   readonly content: DataDirContent;
@@ -116,30 +118,6 @@ export function rejectLostMember(dataDir: string): void {
       `--initial-data, delete ${path}`,
     { details: { path } },
   );
-}
-
-/** Creates the directory (mode 0700) and takes its PID-based lock. Throws DiskError. */
-export function acquirePidLock(options: DataDirOptions): { release(): void } {
-  const { dataDir, logger, pid } = options;
-  try {
-    makeDirs(dataDir, 0o700);
-  } catch (error) {
-    throw accessError('create', dataDir, error);
-  }
-  const { mode } = statSync(dataDir);
-  if ((mode & 0o077) !== 0) {
-    const octalMode = (mode & 0o777).toString(8);
-    logger.warn('the data directory is accessible to other users; mode 0700 is recommended', {
-      dataDir,
-      mode: octalMode,
-    });
-  }
-  try {
-    return createPidLock(dataDir, pid);
-  } catch (error) {
-    if (error instanceof DiskError) throw error;
-    throw accessError('write to', dataDir, error);
-  }
 }
 
 /**

@@ -36,7 +36,7 @@ export function accessError(action: string, path: string, error: unknown): DiskE
   );
 }
 
-export function inUseError(dir: string, holderName: string, pid: number | undefined): DiskError {
+export function inUseError(dir: string, holderName: string, pid: number): DiskError {
   return new DiskError(
     'E_DATA_DIR_LOCKED',
     `the data directory ${dir} is in use by ${holderName}. Stop that process first, or use a ` +

@@ -2,10 +2,14 @@
 // containers. Normally it is a Unix socket, which accepts connections as long as the process
 // exists, even while it is stopped. If a socket cannot be created, or other machines share the file
 // system, the process periodically touches a heartbeat file instead.
-import { randomBytes } from 'node:crypto';
+//
+// Both signs can fail for a paused process: it sends no heartbeats, and macOS refuses connections to a
+// socket whose backlog is full. So the marker's name also identifies the process, for those that can see it.
+import { createHash, randomBytes } from 'node:crypto';
 import {
   chmodSync,
   lutimesSync,
+  readFileSync,
   readlinkSync,
   rmSync,
   statSync,
@@ -15,7 +19,7 @@ import {
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { mayBeListening, shortenSocketPath } from '@corral/kit';
+import { identifyProcess, isRunning, mayBeListening, shortenSocketPath, tryUnlessExhausted } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 
 /** Indicates that a process is alive, until `close` is called or the process exits. */
@@ -33,6 +37,11 @@ export const heartbeatIntervalMs = 2_000;
 const heartbeatTimeoutMs = 10_000;
 const pollIntervalMs = 250;
 /**
+ * Matches the scope and the start time in a marker's name, which `createOwnerId` writes. The name of an older
+ * release's marker has neither.
+ */
+const ownerIdPattern = /\.[\da-f]{8}([\da-f]{6})([\da-z]+)\.\w+$/;
+/**
  * statfs(2) types of file systems that are local to one machine: ext, XFS, Btrfs, F2FS, ZFS,
  * bcachefs, tmpfs, overlay.
  */
@@ -46,7 +55,7 @@ export async function createLivenessMarker(
   { dir, clock, pid }: ProbeOptions & { readonly pid: number },
 ): Promise<LivenessMarker> {
   const suffix = isOnLocalFs(dir) ? 'socket' : 'beats';
-  const baseName = `${prefix}.${pid}.${readPidNamespace()}.${randomBytes(4).toString('hex')}`;
+  const baseName = `${prefix}.${pid}.${readPidNamespace()}.${createOwnerId(dir)}`;
   let name = `${baseName}.${suffix}`;
   const listener = await listen(dir, name);
   if (listener === undefined) {
@@ -82,7 +91,7 @@ export async function createLivenessMarker(
  */
 export async function isMarkerAlive(name: string, options: ProbeOptions): Promise<boolean> {
   const path = join(options.dir, name);
-  if (await isSocketAlive(options.dir, name)) return true;
+  if ((await isSocketAlive(options.dir, name)) || isOwnerRunning(options.dir, name)) return true;
   if (!name.endsWith('.beats')) return false;
   const { clock, logger } = options;
   const initialMtime = readMtime(path);
@@ -109,6 +118,35 @@ export function describeMarkerOwner(markerName: string): string {
 
 export function parseMarkerPid(markerName: string): number {
   return Number(markerName.split('.').at(-4));
+}
+
+/** Empty on systems other than Linux, whose start times do not restart with each boot. */
+export function readBootId(): string {
+  return (
+    tryUnlessExhausted(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()) ?? ''
+  );
+}
+
+/** Joins a random number, the scope and this process's start time. The result must fit into a socket address. */
+function createOwnerId(dir: string): string {
+  const { startTime } = identifyProcess(process.pid);
+  return `${randomBytes(4).toString('hex')}${hashScope(dir)}${startTime.toString(36)}`;
+}
+
+/** Whether this process can see the marker's owner running. The start time guards against PID reuse. */
+function isOwnerRunning(dir: string, markerName: string): boolean {
+  const [, scope, startTime = ''] = ownerIdPattern.exec(markerName) ?? [];
+  if (scope !== hashScope(dir)) return false;
+  return isRunning({ pid: parseMarkerPid(markerName), startTime: parseInt(startTime, 36) });
+}
+
+/**
+ * A PID and a start time identify a process only within one boot and one PID namespace. The scope also includes
+ * the directory's inode, so that the owner does not hold a copy of the directory.
+ */
+function hashScope(dir: string): string {
+  const scope = [readBootId(), readPidNamespace(), statSync(dir).ino].join(' ');
+  return createHash('sha256').update(scope).digest('hex').slice(0, 6);
 }
 
 /** Returns the ID of this process's PID namespace. PIDs are only comparable within one namespace. */
@@ -158,8 +196,6 @@ function tryListen(server: Server, path: string): Promise<Error | undefined> {
 async function isSocketAlive(dir: string, name: string): Promise<boolean> {
   const address = shortenSocketPath(join(dir, name));
   try {
-    // On macOS, this wrongly reports a live owner as dead if the socket's backlog is full. The PID lock still
-    // protects the directory in that case.
     return await mayBeListening(address.path);
   } finally {
     address.release();

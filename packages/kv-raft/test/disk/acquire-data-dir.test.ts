@@ -1,14 +1,18 @@
 // Tests that only one process at a time holds a data directory, whatever happened to the previous
 // holder.
-import fs, { readdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs, { readdirSync, readlinkSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { identifyProcess } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { DataDirOptions } from '../../src/disk/data-dir.js';
-import { createPidLock } from '../../src/disk/pid-lock.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
-import { createStaleLock, runWithClock, disableSockets } from '../support/disk/lock-holders.js';
+import { readBootId } from '../../src/disk/liveness-marker.js';
+import { createStaleLock, runWithClock, disableSockets, refuseConnections } from '../support/disk/lock-holders.js';
+import { systemError } from '../support/disk/memory-disk.js';
 import { dataDirOptions } from '../support/disk/storage-helpers.js';
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
@@ -16,6 +20,8 @@ import { createTestDir } from '../support/test-dir.js';
 type DirLock = Awaited<ReturnType<typeof acquireDataDirLock>>;
 
 const lockedError = { code: 'E_DATA_DIR_LOCKED' };
+/** No process has this PID. */
+const unknownPid = 2 ** 22 + 1;
 
 async function acquire(dataDir: string, overrides: Partial<DataDirOptions> = {}): Promise<DirLock> {
   const lock = await acquireDataDirLock(dataDirOptions(realDiskFs, { dataDir, ...overrides }));
@@ -105,7 +111,7 @@ describe('locking a data directory', () => {
   it('detects that another process has taken over the lock on the WAL directory', async () => {
     disableSockets();
     const [firstDir, secondDir, walDir] = [createTestDir(), createTestDir(), createTestDir()];
-    const paused = await acquire(firstDir, { walDir });
+    const paused = await acquire(firstDir, { walDir, pid: unknownPid });
     paused.assertHeld();
     const clock = new ManualClock();
     await runWithClock(clock, acquire(secondDir, { walDir, clock }));
@@ -126,16 +132,130 @@ describe('locking a data directory', () => {
   });
 });
 
-describe('compatibility with older versions that only know the PID lock', () => {
-  it('never lets an older and a newer member hold the lock at the same time', async () => {
+describe('a holder that shows no sign of life', () => {
+  const holderPath = (dir: string): string => join(dir, '.corral-lock.holder');
+
+  it('keeps the lock if its socket refuses connections', async () => {
     const dataDir = createTestDir();
-    const legacyLock = createPidLock(dataDir, process.pid);
-
-    await expect(acquire(dataDir)).rejects.toMatchObject(lockedError);
-    legacyLock.release();
     await acquire(dataDir);
+    const files = readdirSync(dataDir);
+    refuseConnections();
 
-    expect(() => createPidLock(dataDir, process.pid)).toThrow(expect.objectContaining(lockedError));
+    await expect(acquire(dataDir)).rejects.toThrow(`in use by process ${process.pid}.`);
+    expect(readdirSync(dataDir)).toEqual(files);
+  });
+
+  it('keeps the lock if it sends no heartbeats', async () => {
+    disableSockets();
+    const dataDir = createTestDir();
+    await acquire(dataDir, { clock: new ManualClock() });
+    const clock = new ManualClock();
+
+    await expect(runWithClock(clock, acquire(dataDir, { clock }))).rejects.toMatchObject(lockedError);
+  });
+
+  it('keeps the lock that it has won against nine others', async () => {
+    const dataDir = createTestDir();
+    await createStaleLock(dataDir);
+    refuseConnections();
+
+    const results = await Promise.allSettled(Array.from({ length: 10 }, () => acquire(dataDir)));
+
+    expect(results.filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
+  });
+
+  it('loses the lock once it has exited', async () => {
+    const dataDir = createTestDir();
+    const child = spawn('cat');
+    onTestFinished(() => void child.kill());
+    const { pid, startTime } = identifyProcess(child.pid!);
+    await acquire(dataDir, { pid });
+    const marker = readlinkSync(holderPath(dataDir));
+    const ownStartTime = identifyProcess(process.pid).startTime.toString(36);
+    rmSync(holderPath(dataDir));
+    symlinkSync(marker.replace(`${ownStartTime}.socket`, `${startTime.toString(36)}.socket`), holderPath(dataDir));
+    refuseConnections();
+    await expect(acquire(dataDir)).rejects.toThrow(`in use by process ${pid}.`);
+
+    child.kill('SIGKILL');
+    await once(child, 'exit');
+
+    await expect(acquire(dataDir)).resolves.toBeDefined();
+  });
+
+  it('loses the lock if its PID has been reused', async () => {
+    const dataDir = createTestDir();
+    await acquire(dataDir);
+    const marker = readlinkSync(holderPath(dataDir));
+    rmSync(holderPath(dataDir));
+    // The extra digit changes the start time.
+    symlinkSync(marker.replace('.socket', '1.socket'), holderPath(dataDir));
+
+    await expect(acquire(dataDir)).resolves.toBeDefined();
+  });
+
+  it('loses the lock after a reboot', async () => {
+    const dataDir = createTestDir();
+    await acquire(dataDir);
+    refuseConnections();
+    replaceBuiltin(fs, 'readFileSync', (read) => {
+      return ((...args: Parameters<typeof read>) =>
+        args[0] === '/proc/sys/kernel/random/boot_id' ? 'another boot' : read(...args)) as typeof read;
+    });
+
+    await expect(acquire(dataDir)).resolves.toBeDefined();
+  });
+
+  it('does not hold a copy of the directory', async () => {
+    const [dataDir, copyDir] = [createTestDir(), createTestDir()];
+    await acquire(dataDir);
+    symlinkSync(readlinkSync(holderPath(dataDir)), holderPath(copyDir));
+
+    await expect(acquire(copyDir)).resolves.toBeDefined();
+  });
+});
+
+describe('the PID file of an older release', () => {
+  const { pid, startTime } = identifyProcess(process.ppid);
+  const holder = { pid, startTime: String(startTime), bootId: readBootId() };
+
+  function createDirWithPidFile(text: string): string {
+    const dataDir = createTestDir();
+    writeFileSync(join(dataDir, '.corral-lock'), text);
+    return dataDir;
+  }
+
+  it('keeps a member out while its process runs', async () => {
+    const dataDir = createDirWithPidFile(JSON.stringify(holder));
+
+    await expect(acquire(dataDir)).rejects.toThrow(`in use by process ${pid}.`);
+    expect(readdirSync(dataDir)).toEqual(['.corral-lock']);
+  });
+
+  it('keeps a member out if it cannot be read', async () => {
+    const dataDir = createDirWithPidFile(JSON.stringify(holder));
+    replaceBuiltin(fs, 'readFileSync', (read) => {
+      return ((path: string, options: 'utf8') => {
+        if (path === join(dataDir, '.corral-lock')) throw systemError('EIO', { kind: 'create', path });
+        return read(path, options);
+      }) as typeof read;
+    });
+
+    await expect(acquire(dataDir)).rejects.toThrow('EIO');
+  });
+
+  it.each([
+    ['its process has exited', JSON.stringify({ ...holder, pid: unknownPid })],
+    ['it has no start time', JSON.stringify({ pid: unknownPid, bootId: holder.bootId })],
+    ['its PID has been reused', JSON.stringify({ ...holder, startTime: String(startTime + 1) })],
+    ['it is from another boot', JSON.stringify({ ...holder, bootId: 'another boot' })],
+    ['it is incomplete', '{"pid":'],
+  ])('is removed if %s', async (_scenario, text) => {
+    const dataDir = createDirWithPidFile(text);
+
+    (await acquire(dataDir)).release();
+
+    expect(readdirSync(dataDir)).toEqual([]);
   });
 });
 

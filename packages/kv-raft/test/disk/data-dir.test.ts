@@ -2,11 +2,11 @@
 import fs, { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
 import {
   createMember,
   inspectDataDir,
-  acquirePidLock,
   openMember,
 } from '../../src/disk/data-dir.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
@@ -23,31 +23,28 @@ import {
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
 
-function lock(
-  dataDir: string,
-  pid = process.pid,
-  logger = new RecordingLog(),
-): { release(): void } {
-  return acquirePidLock(dataDirOptions(realDiskFs, { dataDir, pid, logger }));
+async function lock(dataDir: string, pid = process.pid, logger = new RecordingLog()): Promise<void> {
+  const held = await acquireDataDirLock(dataDirOptions(realDiskFs, { dataDir, pid, logger }));
+  onTestFinished(() => held.release());
 }
 
 describe('data directory', () => {
-  it('is created with mode 0700', () => {
+  it('is created with mode 0700', async () => {
     const dataDir = join(createTestDir(), 'a', 'b');
 
     const log = new RecordingLog();
 
-    lock(dataDir, process.pid, log);
+    await lock(dataDir, process.pid, log);
 
     expect(statSync(dataDir).mode & 0o777).toBe(0o700);
     expect(log.lines).toEqual([]);
   });
 
-  it('is rejected with the holder’s PID if another process has locked it', () => {
+  it('is rejected with the holder’s PID if another process has locked it', async () => {
     const dataDir = createTestDir();
-    lock(dataDir, process.ppid);
+    await lock(dataDir, process.ppid);
 
-    expect(() => lock(dataDir)).toThrow(
+    await expect(lock(dataDir)).rejects.toThrow(
       expect.objectContaining({
         code: 'E_DATA_DIR_LOCKED',
         details: { folder: dataDir, pid: process.ppid },
@@ -62,21 +59,21 @@ describe('data directory', () => {
     expect(() => inspectDataDir(file)).toThrow(`cannot access data directory ${file}: ENOTDIR`);
   });
 
-  it('is rejected with the path and reason if the lock cannot be created', () => {
+  it('is rejected with the path and reason if the lock cannot be created', async () => {
     const dataDir = createTestDir();
-    replaceBuiltin(fs, 'linkSync', () => (_from, path) => {
+    replaceBuiltin(fs, 'symlinkSync', () => (_from, path) => {
       throw systemError('EIO', { kind: 'create', path: String(path) });
     });
 
-    expect(() => lock(dataDir)).toThrow(`cannot write to data directory ${dataDir}: EIO`);
+    await expect(lock(dataDir)).rejects.toThrow(`cannot write to data directory ${dataDir}: EIO`);
   });
 
-  it('causes a warning if other users can access it', () => {
+  it('causes a warning if other users can access it', async () => {
     const dataDir = createTestDir();
     chmodSync(dataDir, 0o755);
     const log = new RecordingLog();
 
-    lock(dataDir, process.pid, log);
+    await lock(dataDir, process.pid, log);
 
     expect(log.lines).toEqual([
       {
@@ -87,14 +84,14 @@ describe('data directory', () => {
     ]);
   });
 
-  it('is rejected with the path and reason if it cannot be created', () => {
+  it('is rejected with the path and reason if it cannot be created', async () => {
     const file = join(createTestDir(), 'file');
     writeFileSync(file, '');
 
-    const lockUnderFile = (): unknown => lock(join(file, 'data'));
+    const lockUnderFile = lock(join(file, 'data'));
 
-    expect(lockUnderFile).toThrow(`cannot create data directory ${join(file, 'data')}: ENOTDIR`);
-    expect(lockUnderFile).toThrow(expect.objectContaining({ code: 'E_DATA_DIR_ACCESS' }));
+    await expect(lockUnderFile).rejects.toThrow(`cannot create data directory ${join(file, 'data')}: ENOTDIR`);
+    await expect(lockUnderFile).rejects.toThrow(expect.objectContaining({ code: 'E_DATA_DIR_ACCESS' }));
   });
 
   it.each([

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { silentLogger, systemClock } from '@corral/kit';
 import { runBackup } from '../../src/backup/backup-command.js';
-import { acquirePidLock, openMember } from '../../src/disk/data-dir.js';
+import { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
+import { openMember } from '../../src/disk/data-dir.js';
 import { createMemberConfigs, spawnEtcd2, stableLeaderArgs } from '../support/etcd2.js';
 import { sendForm, get, listMembers, parseV2Response } from '../support/api/exchange.js';
 import { waitForStartup, temporaryDirectory } from '../support/member.js';
@@ -46,7 +47,7 @@ it('backs up a running member with etcdctl, without disturbing it', async () => 
     logger: silentLogger,
     pid: process.pid,
   };
-  const lock = acquirePidLock(options);
+  const lock = await acquireDataDirLock(options);
   const opened = await openMember(options, () => lock.release());
   await opened.storage.close();
   const entryTexts = opened.recovered.entries.map(({ data }) =>

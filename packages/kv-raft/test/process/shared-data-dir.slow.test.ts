@@ -2,7 +2,6 @@
 // that share a volume, which cannot see each other's processes and may have the same PIDs.
 import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { poll, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
@@ -130,9 +129,6 @@ describe('a second member on the same data directory', () => {
     await first[Symbol.asyncDispose]();
     const [from, to] = [join(directory.path, 'one'), join(directory.path, 'copy')];
     const copyResult = spawnSync('cp', ['-a', from, to], { encoding: 'utf8' });
-    const lockPath = join(to, '.corral-lock');
-    const lockContent = JSON.parse(readFileSync(lockPath, 'utf8')) as object;
-    writeFileSync(lockPath, JSON.stringify({ ...lockContent, bootId: 'the boot before' }));
 
     await using restarted = spawnEtcd2(firstConfig!.args);
     await waitForStartup(firstConfig!.url);

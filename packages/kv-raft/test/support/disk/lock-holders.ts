@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { linkSync, symlinkSync } from 'node:fs';
 import net, { createServer } from 'node:net';
-import type { Server } from 'node:net';
+import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { shortenSocketPath } from '@corral/kit';
 import type { ManualClock } from '@corral/kit/testing';
@@ -31,6 +31,16 @@ export function disableSockets(): void {
     const server = new EventEmitter();
     const listen = (): void => void server.emit('error', new Error('EOPNOTSUPP'));
     return Object.assign(server, { listen }) as unknown as Server;
+  });
+}
+
+/** Makes every socket refuse connections, as macOS does when the backlog of a paused process is full. */
+export function refuseConnections(): void {
+  replaceBuiltin(net, 'connect', () => () => {
+    const socket = new EventEmitter();
+    const error = Object.assign(new Error('ECONNREFUSED'), { code: 'ECONNREFUSED' });
+    queueMicrotask(() => socket.emit('error', error));
+    return socket as Socket;
   });
 }
 
