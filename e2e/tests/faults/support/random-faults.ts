@@ -1,7 +1,7 @@
 // Injects random faults into a cluster of three, one at a time, and prints the progress.
+import { generateRandomFaults, recoveryTimeoutMs, resolveRoles, toEtcdLayout, toFaultSpecs, toRound } from '@corral/check/check';
+import type { PlannedFault } from '@corral/check/check';
 import type { Cluster, Workload } from '@corral/cluster';
-import { generateRandomFaults, runFaultCycle } from '@corral/cluster/check';
-import type { PlannedFault } from '@corral/cluster/check';
 import { systemClock } from '@corral/kit';
 import type { Prng } from '@corral/kit';
 
@@ -18,10 +18,20 @@ export async function runFault(
   fault: PlannedFault,
   workload: Workload,
 ): Promise<number> {
-  const { victims, healthyAfterMs } = await runFaultCycle(cluster, fault, {
-    inject: (spec) => cluster.inject(spec),
-    hold: (ms) => systemClock.sleep(ms),
-  });
+  const status = await cluster.settle({ withinMs: recoveryTimeoutMs });
+  const layout = toEtcdLayout(status);
+  const { faults } = resolveRoles(toRound(fault), layout, status.leader ?? undefined);
+  for (const spec of faults.flatMap((resolved) => toFaultSpecs(resolved, layout)))
+    await cluster.inject(spec);
+  await systemClock.sleep(fault.holdMs);
+  const healedAt = systemClock.now();
+  await cluster.heal();
+  await cluster.waitFor.healthy({ within: recoveryTimeoutMs });
+  const healthyAfterMs = systemClock.now() - healedAt;
+  const victims = faults
+    .flatMap(({ nodes }) => nodes)
+    .map((name) => (name === status.leader ? `${name} (leader)` : name))
+    .join(' ');
   process.stderr.write(
     `${fault.kind} ${victims}: healthy after ${Math.round(healthyAfterMs)} ms, ${countCompleted(workload)} operations so far\n`,
   );

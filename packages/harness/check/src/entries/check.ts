@@ -8,7 +8,6 @@ export {
   writeReport,
   writeResults,
 } from '../check/results-dir.js';
-export { runFaultCycle } from '../check/released-plans.js';
 export type { CheckOptions } from '../check/options.js';
 export type { CheckRun, EtcdRun } from '../check/run.js';
 export {
@@ -17,6 +16,7 @@ export {
   generateRandomFaults,
   planInitialFaults,
   planSeededFaults,
+  toRound,
 } from '../check/fault-schedule.js';
 export type { PlannedFault, CheckFaultKind } from '../check/fault-schedule.js';
 export {
@@ -53,6 +53,8 @@ export type { Sequence, SequenceResult } from '../check/sequences/sequence.js';
 export { createEtcdTarget, toEtcdLayout } from '../check/etcd-target.js';
 export { LeadersByTerm } from '../check/leaders-by-term.js';
 export { runWorkloads } from '../check/run.js';
+export { resolveRoles, toFaultSpecs } from '../engine/layout.js';
+export { recoveryTimeoutMs } from '../engine/target.js';
 export { readSchedule, requireMatchingLayout } from '../engine/parse-schedule.js';
 export { findSmallestSchedule } from '../engine/reruns.js';
 export type { EvaluatedRun, Rerun } from '../engine/reruns.js';

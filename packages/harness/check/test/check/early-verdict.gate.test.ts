@@ -3,16 +3,18 @@
 import { checkHistory } from '@corral/history-checker';
 import { ClusterError, systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import type { BreakableCluster } from '../../src/check/checked-cluster.js';
+import type { CheckedCluster } from '../../src/check/checked-cluster.js';
 import type { CheckOptions } from '../../src/check/options.js';
-import { createNemesisPlan, runCheck } from '../../src/check/released-plans.js';
+import { runWorkloads } from '../../src/check/run.js';
 import { abortWaitsOn } from '../../src/check/sequences/sequence.js';
 import type { SequenceCluster } from '../../src/check/sequences/sequence.js';
 import { evaluateHistory } from '../../src/check/verdict.js';
 import type { WaitOptions } from '../../src/cluster-waiter.js';
 import { RecordingClient } from '../../src/workload/recording-client.js';
 import { Workload } from '../../src/workload/workload.js';
+import { toRound } from '../support/fake-service.js';
 import { FakeStore } from '../support/fake-store.js';
+import { createFakeTarget } from '../support/fake-target.js';
 
 const hourMs = 3_600_000;
 const hang = ({ signal }: WaitOptions = {}): Promise<never> =>
@@ -25,32 +27,27 @@ async function checkStuckCluster(
   overrides: Partial<CheckOptions> = {},
 ) {
   const store = await FakeStore.start();
-  const cluster: BreakableCluster = {
-    plan: { nodes: [] },
+  const cluster: CheckedCluster = {
     workload: (options) => new Workload(options, { stores: listStores(store) }),
-    settle: () => Promise.resolve({ state: 'healthy', leader: null, nodes: [] }),
-    inject: () => Promise.resolve(),
     heal: () => Promise.resolve(),
-    waitFor: {
-      converged: hang,
-      healthy(options) {
-        onRecovery(store);
-        return hang(options);
-      },
-    },
+    waitFor: { converged: hang },
   };
   const options = {
     workload: 'register',
-    faults: ['kill'],
     timeMs: hourMs,
     seed: 1,
     clients: 2,
     rate: 100,
     ...overrides,
   } as const;
-  const plan = createNemesisPlan(cluster, options, 1, 3);
-  const first = plan.first.map((fault) => ({ ...fault, restMs: 0, holdMs: 0 }));
-  return runCheck(cluster, options, { ...plan, first });
+  const round = { ...toRound('kill w1'), restMs: 0, holdMs: 0 };
+  return runWorkloads(cluster, options, ({ violated, hasAnomaly }) => {
+    const waitUntilReady = (): Promise<never> => {
+      onRecovery(store);
+      return hang({ signal: violated });
+    };
+    return { target: createFakeTarget({ hasAnomaly, waitUntilReady }), plan: { first: [round] } };
+  });
 }
 
 describe('a check whose cluster does not recover', { timeout: 45_000 }, () => {
@@ -87,9 +84,9 @@ it('gives up the final reads once the members have diverged', { timeout: 45_000 
     waitFor: { converged: () => Promise.reject(error) },
   };
   const options = { workload: 'register', timeMs: 0, seed: 1, clients: 1 } as const;
-  const plan = { first: [], nameOf: () => '', strike: () => Promise.resolve('') };
+  const prepare = () => ({ target: createFakeTarget(), plan: { first: [] } });
 
-  expect((await runCheck(cluster, options, plan)).trouble).toBe(error);
+  expect((await runWorkloads(cluster, options, prepare)).trouble).toBe(error);
 });
 
 it('interrupts the waits and the repeated requests of a sequence', async () => {

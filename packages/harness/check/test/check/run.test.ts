@@ -4,8 +4,7 @@ import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { CheckedCluster } from '../../src/check/checked-cluster.js';
-import { runCheck } from '../../src/check/released-plans.js';
-import { runClients } from '../../src/check/run.js';
+import { runClients, runWorkloads } from '../../src/check/run.js';
 import type { Workload } from '../../src/workload/workload.js';
 import { toRound } from '../support/fake-service.js';
 import { createFakeTarget } from '../support/fake-target.js';
@@ -46,16 +45,13 @@ it.each([
     const { waits, cluster } = createBrokenCluster();
     const steps: string[] = [];
     const error = new ClusterError(code, 'b did not come back');
-    const plan = {
-      first: [{ kind: 'kill', victims: [0], restMs: 0, holdMs: 0, degree: 0 }],
-      nameOf: () => 'nemesis',
-      strike: () => Promise.reject(error),
-    } as const;
+    const target = createFakeTarget({ steps: { nemesis: () => Promise.reject(error) } });
+    const plan = { first: [{ step: 'nemesis', restMs: 0, holdMs: 0, faults: [] }] };
     const onProgress = (step: Step): void => {
       if (!('progress' in step)) steps.push(`${step.name} ${step.state}`);
     };
     const options = { workload: 'register', timeMs: 1, seed: 1, clients: 1, onProgress } as const;
-    const run = await runCheck(cluster, options, plan);
+    const run = await runWorkloads(cluster, options, () => ({ target, plan }));
 
     expect(run.trouble).toBe(error);
     expect(waits).toEqual(expected);

@@ -7,13 +7,11 @@ export {
   durationForAllKindsMs,
   evaluateHistory,
   explainFailure,
-  generateRandomFaults,
   getCheckStatuses,
   mergeResults,
   parseEndpoints,
   planInitialFaults,
   readResults,
-  runFaultCycle,
   v3Workloads,
   workloadNames,
   writeReport,
@@ -27,7 +25,6 @@ export type {
   CheckStatus,
   ExternalCheckInfo,
   ExternalClusterOptions,
-  PlannedFault,
   WorkloadName,
 } from '@corral/check/check';
 export { runDefaultCheck } from './default-check.js';

@@ -1,10 +1,9 @@
-// Tests that seeds and the released planning functions keep their meaning. released-faults.txt was recorded
+// Tests that seeds keep their meaning. released-faults.txt was recorded
 // from the released implementation, so do not regenerate it.
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { createEtcdTarget, toEtcdLayout } from '../../src/check/etcd-target.js';
 import { planSeededFaults } from '../../src/check/fault-schedule.js';
-import { createNemesisPlan, runCheck, runFaultCycle } from '../../src/check/released-plans.js';
 import { readSchedule } from '../../src/engine/parse-schedule.js';
 import { planReplay, runRounds } from '../../src/engine/runner.js';
 import type { RoundPlan } from '../../src/engine/runner.js';
@@ -56,47 +55,10 @@ describe.for([
     expect((await runSeeded()).events.slice(0, expected.length)).toEqual(expected);
   });
 
-  it('gets the released faults from createNemesisPlan', async () => {
-    const cluster = createFakeEtcdCluster();
-
-    await installFakeClock().settle(
-      runCheck(cluster, options, createNemesisPlan(cluster, options, victimsMax)),
-    );
-
-    expect(cluster.events.slice(0, expected.length)).toEqual(expected);
-  });
-
   it('saves a schedule that replays the same faults with another seed', async () => {
     const { schedule, events } = await runSeeded();
     const saved = readSchedule(JSON.parse(JSON.stringify(schedule)) as Schedule);
 
     expect((await runOnEngine(planReplay(saved), 99)).events).toEqual(events);
   });
-});
-
-it('runCheck runs the steps of a plan without faults, and then waits until the time is up', async () => {
-  const cluster = createFakeEtcdCluster();
-  const calls: string[] = [];
-  const steps = ['a', 'b'].map((text) => ({
-    name: 'step',
-    run: () => Promise.resolve(String(calls.push(text))),
-  }));
-  const plan = { ...createNemesisPlan(cluster, { ...defaults, faults: [] }, 1), steps };
-
-  const run = await installFakeClock().settle(runCheck(cluster, defaults, plan));
-
-  expect(calls).toEqual(['a', 'b']);
-  expect(run).toMatchObject({ faults: { step: 2 }, tookMs: defaults.timeMs, trouble: undefined });
-});
-
-it('runFaultCycle names the affected nodes and the leader', async () => {
-  const skip = () => Promise.resolve();
-  const fault = { kind: 'kill', victims: [0, 2], restMs: 0, holdMs: 0, degree: 0 } as const;
-
-  const { victims } = await runFaultCycle(createFakeEtcdCluster(), fault, {
-    inject: skip,
-    hold: skip,
-  });
-
-  expect(victims).toBe('n2 (leader) n3');
 });
