@@ -11,7 +11,7 @@ export { CloudinitError } from './read/errors.js';
 export type { CloudinitErrorCode } from './read/errors.js';
 export { formatFindingWithExcerpt, groupFindings } from './check/findings/findings.js';
 export type { Finding } from './check/findings/findings.js';
-export { toLegacyReport, formatLegacyFinding } from './check/legacy-report.js';
+export { toLegacyReport } from './check/legacy-report.js';
 export type { LegacyReportEntry } from './check/legacy-report.js';
 export { allFindings, checkParsedUserData, checkUserData } from './check/check.js';
 export type { CheckResult } from './check/check.js';

@@ -1,5 +1,12 @@
 // Injects random faults into a cluster of three, one at a time, and prints the progress.
-import { generateRandomFaults, recoveryTimeoutMs, resolveRoles, toEtcdLayout, toFaultSpecs, toRound } from '@corral/check/check';
+import {
+  generateRandomFaults,
+  recoveryTimeoutMs,
+  resolveRoles,
+  toEtcdLayout,
+  toFaultSpecs,
+  toRound,
+} from '@corral/check/check';
 import type { PlannedFault } from '@corral/check/check';
 import type { Cluster, Workload } from '@corral/cluster';
 import { systemClock } from '@corral/kit';

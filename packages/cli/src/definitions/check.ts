@@ -1,6 +1,5 @@
 // Defines `corral check`. The implementation is in commands/check/.
 import { allCheckFaultKinds } from '@corral/check/faults';
-import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { CheckFlags } from '../commands/check/target.js';
 import type { CommonOptions } from '../options/output-format.js';
@@ -202,9 +201,5 @@ function addExternalClusterOptions(run: Command): Command {
     .option(
       '--user <name>',
       'user[:password], as in etcdctl; prefer ETCDCTL_USER and ETCDCTL_PASSWORD',
-    )
-    .addOption(new Option('--password <password>').hideHelp())
-    .addOption(new Option('--ca-file <file>').hideHelp())
-    .addOption(new Option('--cert-file <file>').hideHelp())
-    .addOption(new Option('--key-file <file>').hideHelp());
+    );
 }

@@ -137,9 +137,6 @@ export const nodeFaultKinds = faultKinds.filter(isNodeKind);
 export const linkFaultKinds = faultKinds.filter(isLinkKind);
 export const clusterFaultKinds = faultKinds.filter(isClusterKind);
 
-/** The fields of a descriptor that earlier releases exported. */
-type ReleasedFields = { readonly button?: string; readonly measures: readonly string[] };
-
 export const nodeFaults = toTable<NodeFaultKind, NodeFaultDescriptor<ParameterValues>>(
   nodeFaultKinds,
 );
@@ -153,20 +150,10 @@ export const clusterFaults: Pick<Descriptors, ClusterFaultKind> = {
 
 function toTable<Kind extends NodeFaultKind | LinkFaultKind, Descriptor>(
   kinds: readonly Kind[],
-): Readonly<Record<Kind, Descriptor & ReleasedFields>> {
-  const entries = kinds.map((kind) => {
-    const { buttons, parameters } = faultDescriptors[kind];
-    const released = { button: buttons?.[0]?.label, measures: Object.keys(parameters) };
-    return [kind, { ...faultDescriptors[kind], ...released }];
-  });
-  return Object.fromEntries(entries) as Record<Kind, Descriptor & ReleasedFields>;
+): Readonly<Record<Kind, Descriptor>> {
+  const entries = kinds.map((kind) => [kind, faultDescriptors[kind]]);
+  return Object.fromEntries(entries) as Record<Kind, Descriptor>;
 }
-
-/** The parameters of the link faults. `listParameters` covers all kinds. */
-export const faultParameters = {
-  ...faultDescriptors.slow.parameters,
-  ...faultDescriptors.drop.parameters,
-};
 
 export const blockingKinds = linkFaultKinds.filter((kind) => linkFaults[kind].blocks === true);
 
@@ -348,12 +335,6 @@ export function listClientPeers(links: readonly DirectedLink[]): readonly string
     return to === clientEndpoint ? [from] : [];
   });
   return [...new Set(peers)];
-}
-
-export function getFaultParameters(
-  spec: LinkFault,
-): readonly (readonly [keyof typeof faultParameters, number])[] {
-  return Object.entries(getParameterValues(spec)) as [keyof typeof faultParameters, number][];
 }
 
 export function blockedLinks(spec: Fault): readonly DirectedLink[] {

@@ -31,7 +31,10 @@ describe('parseFault', () => {
     [{ kind: 'fire' }, /"kind" must be one of .*, but got "fire"/],
     [{ kind: 'kill' }, '"node" must be a node name, but got nothing'],
     [{ kind: 'kill', node: 'n1,' }, 'several separated by commas'],
-    [{ kind: 'clock', node: 'n1' }, /"offsetMs" must be a number from -\d+ to \d+, but got nothing/],
+    [
+      { kind: 'clock', node: 'n1' },
+      /"offsetMs" must be a number from -\d+ to \d+, but got nothing/,
+    ],
     [{ kind: 'clock', node: 'n1', offsetMs: 0 }, 'clock needs "offsetMs"'],
     [{ kind: 'disk', node: 'n1', full: false }, 'disk needs "delayMs"'],
     [{ kind: 'disk', node: 'n1', full: 'yes' }, '"full" must be true or false'],

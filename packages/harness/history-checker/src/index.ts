@@ -28,7 +28,6 @@ export type { LockVerdict } from './checkers/locks.js';
 // History file formats
 export { HistoryFormatError, HistoryReader, readHistory, writeHistory } from './formats/ndjson.js';
 export type { HistoryFile, HistoryMetadata } from './formats/ndjson.js';
-export { jepsenRegister, readJepsen, writeJepsen } from './formats/jepsen.js';
 
 // HTML visualization
 export { escapeHtml } from './visualization/escape.js';

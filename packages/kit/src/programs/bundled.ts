@@ -23,16 +23,6 @@ type BundleMain = (
 ) => void;
 
 /**
- * Runs the program from its bundle. Returns false if the bundle is missing, or if source maps are
- * enabled, because only the unbundled files map back to source lines.
- */
-export function runBundle(dir: URL): boolean {
-  const bundle = process.sourceMapsEnabled ? undefined : readBundle(dir);
-  bundle?.run();
-  return bundle !== undefined;
-}
-
-/**
  * Loads and compiles the bundle in `dir`. Returns undefined if it is missing. With
  * `usesLocalCache`, the program writes a code cache of its own if the built one does not fit this
  * Node. `nodeOptions` is the value of NODE_OPTIONS.

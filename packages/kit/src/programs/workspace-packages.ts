@@ -21,11 +21,6 @@ export function findPackages(tree: string): ReadonlyMap<string, string> {
   return new Map(dirs.map((dir) => [basename(dir), dir]));
 }
 
-/** Returns the directory of the package `name`, relative to `tree`. Throws if there is none. */
-export function findPackageDir(tree: string, name: string): string {
-  return requirePackage(findPackages(tree), name, tree);
-}
-
 /** Returns the directories of the packages `names`, and of all Corral packages that they depend on. */
 export function findPackagesWithDependencies(
   tree: string,

@@ -2,13 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import {
-  wrapBundleCode,
-  encodeCodeCache,
-  readBundle,
-  runBundle,
-} from '../../src/programs/bundled.js';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { wrapBundleCode, encodeCodeCache, readBundle } from '../../src/programs/bundled.js';
 
 let dir: string;
 const loadBundle = (): ReturnType<typeof readBundle> => readBundle(pathToFileURL(`${dir}/`));
@@ -105,19 +100,6 @@ test('gives bundled code its original import.meta, and lets it use dynamic impor
   const { dirname, imported } = programResult() as { dirname: string; imported: Promise<object> };
   expect(dirname).toBe(join(dir, '../lib/'));
   expect(await imported).toMatchObject({ default: 7 });
-});
-
-test('does not run the bundle when source maps are enabled', () => {
-  const url = pathToFileURL(`${dir}/`);
-  const wasEnabled = process.sourceMapsEnabled;
-  onTestFinished(() => process.setSourceMapsEnabled(wasEnabled));
-
-  process.setSourceMapsEnabled(true);
-  expect(runBundle(url)).toBe(false);
-  expect(programResult()).toBeUndefined();
-  process.setSourceMapsEnabled(false);
-  expect(runBundle(url)).toBe(true);
-  expect(programResult()).toBe('/');
 });
 
 test('ignores the code cache of a bundle that differs only in its first line', () => {

@@ -19,7 +19,13 @@ import {
 import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { identifyProcess, isRunning, mayBeListening, shortenSocketPath, tryUnlessExhausted } from '@corral/kit';
+import {
+  identifyProcess,
+  isRunning,
+  mayBeListening,
+  shortenSocketPath,
+  tryUnlessExhausted,
+} from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 
 /** Indicates that a process is alive, until `close` is called or the process exits. */

@@ -2,7 +2,14 @@
 // holder.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import fs, { readdirSync, readlinkSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import fs, {
+  readdirSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { identifyProcess } from '@corral/kit';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
@@ -11,7 +18,12 @@ import type { DataDirOptions } from '../../src/disk/data-dir.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
 import { readBootId } from '../../src/disk/liveness-marker.js';
-import { createStaleLock, runWithClock, disableSockets, refuseConnections } from '../support/disk/lock-holders.js';
+import {
+  createStaleLock,
+  runWithClock,
+  disableSockets,
+  refuseConnections,
+} from '../support/disk/lock-holders.js';
 import { systemError } from '../support/disk/memory-disk.js';
 import { dataDirOptions } from '../support/disk/storage-helpers.js';
 import { replaceBuiltin } from '../support/replace-builtin.js';
@@ -151,7 +163,9 @@ describe('a holder that shows no sign of life', () => {
     await acquire(dataDir, { clock: new ManualClock() });
     const clock = new ManualClock();
 
-    await expect(runWithClock(clock, acquire(dataDir, { clock }))).rejects.toMatchObject(lockedError);
+    await expect(runWithClock(clock, acquire(dataDir, { clock }))).rejects.toMatchObject(
+      lockedError,
+    );
   });
 
   it('keeps the lock that it has won against nine others', async () => {
@@ -173,7 +187,10 @@ describe('a holder that shows no sign of life', () => {
     const marker = readlinkSync(holderPath(dataDir));
     const ownStartTime = identifyProcess(process.pid).startTime.toString(36);
     rmSync(holderPath(dataDir));
-    symlinkSync(marker.replace(`${ownStartTime}.socket`, `${startTime.toString(36)}.socket`), holderPath(dataDir));
+    symlinkSync(
+      marker.replace(`${ownStartTime}.socket`, `${startTime.toString(36)}.socket`),
+      holderPath(dataDir),
+    );
     refuseConnections();
     await expect(acquire(dataDir)).rejects.toThrow(`in use by process ${pid}.`);
 
@@ -200,7 +217,9 @@ describe('a holder that shows no sign of life', () => {
     refuseConnections();
     replaceBuiltin(fs, 'readFileSync', (read) => {
       return ((...args: Parameters<typeof read>) =>
-        args[0] === '/proc/sys/kernel/random/boot_id' ? 'another boot' : read(...args)) as typeof read;
+        args[0] === '/proc/sys/kernel/random/boot_id'
+          ? 'another boot'
+          : read(...args)) as typeof read;
     });
 
     await expect(acquire(dataDir)).resolves.toBeDefined();
@@ -236,7 +255,8 @@ describe('the PID file of an older release', () => {
     const dataDir = createDirWithPidFile(JSON.stringify(holder));
     replaceBuiltin(fs, 'readFileSync', (read) => {
       return ((path: string, options: 'utf8') => {
-        if (path === join(dataDir, '.corral-lock')) throw systemError('EIO', { kind: 'create', path });
+        if (path === join(dataDir, '.corral-lock'))
+          throw systemError('EIO', { kind: 'create', path });
         return read(path, options);
       }) as typeof read;
     });

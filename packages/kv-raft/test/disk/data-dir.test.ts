@@ -4,11 +4,7 @@ import { dirname, join } from 'node:path';
 import { ManualClock, RecordingLog } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { acquireDataDirLock } from '../../src/disk/acquire-data-dir.js';
-import {
-  createMember,
-  inspectDataDir,
-  openMember,
-} from '../../src/disk/data-dir.js';
+import { createMember, inspectDataDir, openMember } from '../../src/disk/data-dir.js';
 import { realDiskFs } from '../../src/disk/disk-fs.js';
 import { entries, entry, makeHardState, identity, formatEntries } from '../support/disk/entries.js';
 import { MemoryDisk, systemError } from '../support/disk/memory-disk.js';
@@ -23,7 +19,11 @@ import {
 import { replaceBuiltin } from '../support/replace-builtin.js';
 import { createTestDir } from '../support/test-dir.js';
 
-async function lock(dataDir: string, pid = process.pid, logger = new RecordingLog()): Promise<void> {
+async function lock(
+  dataDir: string,
+  pid = process.pid,
+  logger = new RecordingLog(),
+): Promise<void> {
   const held = await acquireDataDirLock(dataDirOptions(realDiskFs, { dataDir, pid, logger }));
   onTestFinished(() => held.release());
 }
@@ -90,8 +90,12 @@ describe('data directory', () => {
 
     const lockUnderFile = lock(join(file, 'data'));
 
-    await expect(lockUnderFile).rejects.toThrow(`cannot create data directory ${join(file, 'data')}: ENOTDIR`);
-    await expect(lockUnderFile).rejects.toThrow(expect.objectContaining({ code: 'E_DATA_DIR_ACCESS' }));
+    await expect(lockUnderFile).rejects.toThrow(
+      `cannot create data directory ${join(file, 'data')}: ENOTDIR`,
+    );
+    await expect(lockUnderFile).rejects.toThrow(
+      expect.objectContaining({ code: 'E_DATA_DIR_ACCESS' }),
+    );
   });
 
   it.each([

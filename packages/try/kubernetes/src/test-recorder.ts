@@ -2,11 +2,9 @@
 // that the suite's setup left behind, so that a test starts from the same state as in a process of its own.
 import type { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError, notObserved, observed } from '@corral/kit';
-import type { ObjectChange } from '@corral/fault-proxy/kubernetes';
 import { Baseline } from './control-plane/baseline.js';
 import type { ChangeLog } from './changes/change-log.js';
-import { toCompleteChanges, toRecordedChanges } from './changes/recording.js';
-import type { ObservedChanges, RecordedChanges } from './changes/recording.js';
+import type { ObservedChanges } from './changes/recording.js';
 import { SharedObjects } from './changes/shared-objects.js';
 import { isManagedByServer } from './changes/stored-objects.js';
 
@@ -65,19 +63,7 @@ export class TestRecorder {
   }
 
   /** Returns the changes of the test, preceded by those of its setup. */
-  async finishTest(): Promise<RecordedChanges> {
-    return toRecordedChanges(await this.#takeChanges());
-  }
-
-  /**
-   * Like `finishTest`, but returns undefined without a reason if changes are missing. It exists for programs
-   * that were written for earlier releases.
-   */
-  async finish(): Promise<readonly ObjectChange[] | undefined> {
-    return toCompleteChanges(await this.#takeChanges());
-  }
-
-  async #takeChanges(): Promise<ObservedChanges> {
+  async finishTest(): Promise<ObservedChanges> {
     const changes = await this.#changeLog.take();
     const setup = this.#setup?.changes ?? notObserved("the suite's setup did not finish");
     if (setup.kind === 'missing') return setup;

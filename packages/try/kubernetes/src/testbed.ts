@@ -5,8 +5,7 @@ import { Etcd3Client } from '@corral/etcd-client/v3';
 import { ClusterError, systemClock } from '@corral/kit';
 import { KubernetesFaultProxy, findFreePort } from '@corral/fault-proxy/kubernetes';
 import { ChangeLog } from './changes/change-log.js';
-import { toRecordedChanges } from './changes/recording.js';
-import type { RecordedChanges } from './changes/recording.js';
+import type { ObservedChanges } from './changes/recording.js';
 import { jsonStorageFlags, mainServerPrefix } from './changes/stored-objects.js';
 import { Baseline } from './control-plane/baseline.js';
 import type { KubernetesBinaries } from './control-plane/binaries.js';
@@ -50,8 +49,10 @@ export type TestbedOptions = Omit<ControlPlaneOptions, 'programs' | 'secrets'> &
   readonly isForSearch?: boolean;
 };
 
-export type RunRecording = Partial<RecordedChanges> &
-  Pick<RecordedChanges, 'changes'> & { readonly hasReusedServer: boolean };
+export type RunRecording = {
+  readonly objectChanges: ObservedChanges;
+  readonly hasReusedServer: boolean;
+};
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -142,7 +143,7 @@ export class Testbed implements AsyncDisposable {
     return {
       ...result,
       hasReusedServer: this.#launcher.hasReusedServer,
-      ...toRecordedChanges(await this.#changeLog.finish()),
+      objectChanges: await this.#changeLog.finish(),
     };
   }
 

@@ -179,8 +179,7 @@ describe('the changes of one test in a shared process', () => {
     await store.createConfigMap('test');
     const recorded = await recorder.finishTest();
 
-    expect(summarize(recorded.objectChanges)).toEqual(['setup', 'hook', 'test']);
-    expect(recorded).toHaveProperty('changes.length', 3);
+    expect(summarize(recorded)).toEqual(['setup', 'hook', 'test']);
   });
 
   it.each([1_001, 30_000])(
@@ -196,7 +195,7 @@ describe('the changes of one test in a shared process', () => {
       await clock.advance(lagMs);
       store.setWatchStalled(false);
 
-      expect((await recorded).objectChanges).toMatchObject({ kind: 'missing', isTransient: true });
+      expect(await recorded).toMatchObject({ kind: 'missing', isTransient: true });
       expect(await recorder.start({ keepsObjects: true })).toBe(false);
     },
   );
@@ -217,6 +216,6 @@ describe('the changes of one test in a shared process', () => {
     await recorder.start();
     log.invalidate('it broke');
 
-    expect(await recorder.finishTest()).toEqual({ objectChanges: notObserved('it broke') });
+    expect(await recorder.finishTest()).toEqual(notObserved('it broke'));
   });
 });

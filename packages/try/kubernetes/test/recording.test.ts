@@ -3,7 +3,8 @@ import type { WatchEvent } from '@corral/etcd-client/v3';
 import { notObserved, observed } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { crdKeyPrefix, mainServerPrefix } from '../src/changes/stored-objects.js';
-import { Recording, toCompleteChanges } from '../src/changes/recording.js';
+import { Recording } from '../src/changes/recording.js';
+import type { ObservedChanges } from '../src/changes/recording.js';
 
 const metadata = { name: 'a', namespace: 'shop', generateName: 'a-' };
 const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata };
@@ -22,6 +23,12 @@ function recordPuts(key: string, object: object, times = 1, recording = startRec
   return recording.take();
 }
 
+/** Returns the changes that were recorded with all their fields. */
+function listWholeChanges(changes: ObservedChanges) {
+  if (changes.kind === 'missing') throw new Error(changes.reason);
+  return changes.value.filter(({ omissionReason }) => omissionReason === undefined);
+}
+
 it('records a CRD without its spec', () => {
   const crd = { ...configMap, kind: 'CustomResourceDefinition', metadata: { name: 'a', uid: '1' } };
 
@@ -35,7 +42,7 @@ it('skips values that are not API objects', () => {
 });
 
 it('discards a recording that has too many changes', () => {
-  expect(toCompleteChanges(recordPuts('configmaps/a', configMap, 20_000))).toHaveLength(20_000);
+  expect(listWholeChanges(recordPuts('configmaps/a', configMap, 20_000))).toHaveLength(20_000);
   expect(recordPuts('configmaps/a', configMap, 20_001)).toEqual(
     notObserved('a run changed objects more than 20,000 times'),
   );
@@ -51,8 +58,7 @@ it('keeps only the identities of all objects beyond 64 MiB, until the changes ar
   expect(tooLarge).toEqual(
     observed(Array(66).fill({ at: 7, type: 'created', omissionReason, object: configMap })),
   );
-  expect(toCompleteChanges(tooLarge)).toBeUndefined();
-  expect(toCompleteChanges(atLimit)?.length).toBe(64);
+  expect(listWholeChanges(atLimit)).toHaveLength(64);
 });
 
 it.each([
@@ -83,7 +89,7 @@ describe('the selection of changes', () => {
       values.set(name, kv);
       recording.add({ type: fields ? 'put' : 'delete', kv, previous } as WatchEvent, 7);
     }
-    const changes = toCompleteChanges(recording.take())!;
+    const changes = listWholeChanges(recording.take());
     return changes.map(({ type, object }) => `${type} ${object.metadata.name}`);
   }
 
@@ -124,12 +130,4 @@ describe('the selection of changes', () => {
 
     expect(listRecorded(writes, true)).toEqual(['created pods/a', `created ${crdB}`]);
   });
-});
-
-it('has no complete changes if the fields of only some objects were omitted', () => {
-  const change = { at: 7, type: 'created', object: configMap } as const;
-
-  expect(
-    toCompleteChanges(observed([change, { ...change, omissionReason: 'too large' }])),
-  ).toBeUndefined();
 });

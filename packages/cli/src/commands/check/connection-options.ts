@@ -17,15 +17,15 @@ export async function readConnectionOptions(
 ): Promise<Omit<ExternalClusterOptions, 'api'>> {
   const { environment } = context;
   // Overwrite the process title, so that the password is only briefly visible in the process list.
-  if (flags.password !== undefined || flags.user?.includes(':') === true) context.hideWords?.();
+  if (flags.user?.includes(':') === true) context.hideWords?.();
   const etcdctlVariable = (...names: readonly string[]): string | undefined =>
     names
       .map((name) => environment[`ETCDCTL_${name}`])
       .find((value) => value !== undefined && value !== '');
   const files = {
-    caFile: flags.cacert ?? flags.caFile ?? etcdctlVariable('CACERT', 'CA_FILE'),
-    certFile: flags.cert ?? flags.certFile ?? etcdctlVariable('CERT', 'CERT_FILE'),
-    keyFile: flags.key ?? flags.keyFile ?? etcdctlVariable('KEY', 'KEY_FILE'),
+    caFile: flags.cacert ?? etcdctlVariable('CACERT', 'CA_FILE'),
+    certFile: flags.cert ?? etcdctlVariable('CERT', 'CERT_FILE'),
+    keyFile: flags.key ?? etcdctlVariable('KEY', 'KEY_FILE'),
   };
   const isTls = Object.values(files).some((file) => file !== undefined);
   const endpoints = parseEndpoints(flags.endpoints ?? '', isTls);
@@ -35,7 +35,7 @@ export async function readConnectionOptions(
     endpoints,
     prefix: readPrefix(flags.prefix),
     ...tls,
-    ...(await readCredentials(user, flags.password ?? etcdctlVariable('PASSWORD'), context)),
+    ...(await readCredentials(user, etcdctlVariable('PASSWORD'), context)),
   };
 }
 

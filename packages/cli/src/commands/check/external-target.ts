@@ -149,8 +149,8 @@ function formatReproduceCommand(
     ...option('nemesis', flags.nemesis),
     ...option('api', params.api),
     ...option('prefix', flags.prefix),
-    ...option('cacert', flags.cacert ?? flags.caFile),
-    ...option('cert', flags.cert ?? flags.certFile),
-    ...option('key', flags.key ?? flags.keyFile),
+    ...option('cacert', flags.cacert),
+    ...option('cert', flags.cert),
+    ...option('key', flags.key),
   ].join(' ');
 }

@@ -42,11 +42,7 @@ export type CheckFlags = CommonOptions & {
   readonly cacert?: string;
   readonly cert?: string;
   readonly key?: string;
-  readonly caFile?: string;
-  readonly certFile?: string;
-  readonly keyFile?: string;
   readonly user?: string;
-  readonly password?: string;
 };
 
 /** Whether the check is of the user's service, and not of etcd. */

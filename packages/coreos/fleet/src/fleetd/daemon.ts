@@ -42,8 +42,6 @@ export type FleetdOptions = {
   readonly etcd: EtcdClientOptions;
   /** Carries outage votes to the reports port of other machines. Defaults to HTTP. */
   readonly peerTransport?: Transport;
-  /** @deprecated This option is ignored. */
-  readonly isHostOverloaded?: () => boolean;
   readonly machineId: string;
   readonly publicIp: () => string;
   readonly units: UnitManager;

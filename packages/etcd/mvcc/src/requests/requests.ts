@@ -118,12 +118,9 @@ export type Event = {
   readonly prevKv: KeyValue | undefined;
 };
 
-/** With `physical`, the response waits until the old revisions have been freed. */
-export type CompactionRequest = { readonly revision: number; readonly physical: boolean };
 /** The response to Compaction, LeaseRevoke and other calls that return only a header. */
 export type HeaderResponse = { readonly header: Header };
 
-export type HashKvRequest = { readonly revision: number };
 export type HashKvResponse = {
   readonly header: Header;
   readonly hash: number;
@@ -141,27 +138,6 @@ export type LeaseGrantResponse = {
   readonly ttl: number;
 };
 
-export type LeaseRevokeRequest = { readonly id: bigint };
-
-export type LeaseKeepAliveRequest = { readonly id: bigint };
-/** A `ttl` of 0 means that the lease does not exist. */
-export type LeaseKeepAliveResponse = LeaseGrantResponse;
-
-export type LeaseTimeToLiveRequest = { readonly id: bigint; readonly keys: boolean };
-export type LeaseTimeToLiveResponse = {
-  readonly header: Header;
-  readonly id: bigint;
-  /** Remaining seconds, rounded down, or -1 if the lease does not exist. */
-  readonly ttl: number;
-  readonly grantedTtl: number;
-  readonly keys: readonly Bytes[];
-};
-
-export type LeaseLeasesResponse = {
-  readonly header: Header;
-  readonly leases: readonly { readonly id: bigint }[];
-};
-
 export type WatchCreateRequest = {
   readonly key: Bytes;
   readonly rangeEnd: Bytes;
@@ -175,32 +151,3 @@ export type WatchCreateRequest = {
   readonly watchId: number;
   readonly fragment: boolean;
 };
-
-/** At most one field is set. A request with none is ignored. */
-export type WatchRequest = {
-  readonly createRequest?: WatchCreateRequest | undefined;
-  readonly cancelRequest?: { readonly watchId: number } | undefined;
-  readonly progressRequest?: object | undefined;
-};
-
-export type WatchResponse = {
-  readonly header: Header;
-  readonly watchId: number;
-  readonly created: boolean;
-  readonly canceled: boolean;
-  readonly compactRevision: number;
-  readonly cancelReason: string;
-  readonly fragment: boolean;
-  readonly events: readonly Event[];
-};
-
-export type AlarmMember = {
-  readonly memberId: bigint;
-  /** 0 none, 1 no space, 2 corrupt. */
-  readonly alarm: number;
-};
-export type AlarmRequest = AlarmMember & {
-  /** 0 get, 1 activate, 2 deactivate. */
-  readonly action: number;
-};
-export type AlarmResponse = { readonly header: Header; readonly alarms: readonly AlarmMember[] };

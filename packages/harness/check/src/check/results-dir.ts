@@ -28,12 +28,10 @@ const historyLimits = { bytesMax: 2 * 1024 ** 3, lineBytesMax: 16 * 1024 ** 2 };
 
 const linesPerWrite = 5_000;
 
-/** Throws `ClusterError` E_CONFIG if the directory is not empty, is in use, or cannot be created. */
-export function assertEmptyDir(dir: string): void {
-  claimResultsDir(dir)[Symbol.dispose]();
-}
-
-/** Like `assertEmptyDir`, but keeps other checks out of the directory until the claim is disposed of. */
+/**
+ * Keeps other checks out of the directory until the claim is disposed of. Throws `ClusterError` E_CONFIG if the
+ * directory is not empty, is in use, or cannot be created.
+ */
 export function claimResultsDir(dir: string): DirClaim {
   const claim = tryClaimResultsDir(dir);
   if (claim.kind === 'claimed') return claim;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { History, Operation } from '@corral/history-checker';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
-  assertEmptyDir,
+  claimResultsDir,
   readResults,
   writeReport,
   writeResults,
@@ -307,14 +307,14 @@ describe('results directory', () => {
 
   it('throws a descriptive error for an unusable directory or history file', async () => {
     const dir = createTempDir();
-    assertEmptyDir(dir);
+    claimResultsDir(dir)[Symbol.dispose]();
     writeFileSync(join(dir, 'history.ndjson'), 'x\n');
 
-    expect(() => assertEmptyDir(dir)).toThrow(/is not empty \(it contains history.ndjson\)/);
+    expect(() => claimResultsDir(dir)).toThrow(/is not empty \(it contains history.ndjson\)/);
     for (const path of [join(dir, 'history.ndjson/x'), '/proc/x/y']) {
-      expect(() => assertEmptyDir(path)).toThrow(/cannot create the results directory/);
+      expect(() => claimResultsDir(path)).toThrow(/cannot create the results directory/);
     }
-    assertEmptyDir(join(dir, 'a/b'));
+    claimResultsDir(join(dir, 'a/b'))[Symbol.dispose]();
     expect(readdirSync(dir)).toEqual(['history.ndjson']);
     await expect(readResults(dir)).rejects.toThrow(
       /history.ndjson is not a valid history: line 1: /,

@@ -5,11 +5,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { checkHistory, jepsenRegister, readJepsen, writeJepsen } from '../../src/index.js';
+import { checkHistory } from '../../src/index.js';
+import { jepsenRegister, readJepsen } from '../support/jepsen.js';
 
 const jepsenDir = process.env['CORRAL_JEPSEN'];
 
-it('reads Jepsen log lines, and round-trips the history through EDN', () => {
+it('reads Jepsen log lines', () => {
   const log = [
     'INFO  jepsen.util - 0\t:invoke\t:write\t1',
     'INFO  jepsen.util - 0\t:ok\t:write\t1',
@@ -26,8 +27,6 @@ it('reads Jepsen log lines, and round-trips the history through EDN', () => {
     kind: 'violation',
     reason: 'client 0 read and got "1", but the key was "2" at that point',
   });
-  const roundTripped = readJepsen(writeJepsen(history));
-  expect(roundTripped).toEqual(history);
   const [first = '', ...otherLines] = log;
   expect(readJepsen([`\ufeff${first}`, ...otherLines])).toEqual(history);
 });

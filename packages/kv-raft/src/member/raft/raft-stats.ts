@@ -2,7 +2,6 @@
 // the last 200 messages (like etcd's statsQueue), and each follower's append latency.
 import type { Clock } from '@corral/kit';
 import type { Message } from '@corral/raft';
-import type { Transport } from '../../peer/transport.js';
 import type { FollowerStats } from '../common/backend.js';
 import type { MemberMetrics } from '../common/member-metrics.js';
 
@@ -30,19 +29,6 @@ export class RaftStats {
     this.#heartbeatOptions = heartbeatOptions;
     this.sent = new RateWindow(clock);
     this.received = new RateWindow(clock);
-  }
-
-  /**
-   * Wraps `transport` to count the messages sent. Exists only for backward compatibility: the
-   * server calls `onSend` directly.
-   */
-  through(transport: Pick<Transport, 'send'>): Pick<Transport, 'send'> {
-    return {
-      send: (messages) => {
-        this.onSend(messages);
-        transport.send(messages);
-      },
-    };
   }
 
   onSend(messages: readonly Message[]): void {

@@ -36,15 +36,6 @@ function createFixture(): {
   return { clock, stats, send: (message) => stats.onSend([message]) };
 }
 
-it('counts the messages that are sent via a transport wrapped by through()', () => {
-  const { stats } = createFixture();
-  const sent: Message[] = [];
-
-  stats.through({ send: (messages) => void sent.push(...messages) }).send([append(1)]);
-
-  expect([stats.sent.count, sent]).toEqual([1, [append(1)]]);
-});
-
 it('counts a heartbeat as late after more than two intervals', async () => {
   const clock = new ManualClock();
   const metrics = new MemberMetrics();

@@ -20,8 +20,6 @@ export type Finding = {
   /** The other outcomes of the group. */
   readonly alike: readonly Outcome[];
   readonly ranking: Classification;
-  /** @deprecated Always false. */
-  readonly givesUp: boolean;
   readonly isAccepted: boolean;
 };
 
@@ -203,7 +201,7 @@ function groupOutcomes(
       const areAccepted = [outcome, ...alike]
         .filter(({ classification }) => classification.rank === outcome.classification.rank)
         .every((member) => isAccepted(accepted, member));
-      return { outcome, alike, ranking, givesUp: false, isAccepted: areAccepted };
+      return { outcome, alike, ranking, isAccepted: areAccepted };
     });
 }
 

@@ -4,35 +4,21 @@ import { singleKeyRange } from '@corral/fault-proxy';
 import type { KeyRange } from '@corral/fault-proxy';
 import { notObserved, observed } from '@corral/kit';
 import type { Observation } from '@corral/kit';
-import type { FinalState, StoredKey } from './test-run.js';
-
-/**
- * The fields of a `TestRun` that hold the final contents of etcd. A test environment that was written for an
- * earlier release only sets `store`.
- */
-type RecordedState = {
-  readonly finalState?: Observation<FinalState> | undefined;
-  readonly store?: readonly StoredKey[] | undefined;
-};
+import type { StoredKey, TestRun } from './test-run.js';
 
 /**
  * Returns the keys that etcd held at the end of the run, filtered by `isRelevant`. The result has the kind
  * `missing` if the contents of a relevant key range are unknown.
  */
 export function observeKeys(
-  { finalState, store }: RecordedState,
+  { finalState }: Pick<TestRun, 'finalState'>,
   isRelevant: (range: KeyRange) => boolean,
 ): Observation<readonly StoredKey[]> {
-  const state = finalState ?? fromStore(store);
+  const state =
+    finalState ?? notObserved('the test environment did not report the contents of etcd');
   if (state.kind === 'missing') return state;
   const { keys, gaps } = state.value;
   const gap = gaps.find(({ range }) => isRelevant(range));
   if (gap !== undefined) return notObserved(gap.reason);
   return observed(keys.filter(({ key }) => isRelevant(singleKeyRange(key))));
-}
-
-function fromStore(keys: readonly StoredKey[] | undefined): Observation<FinalState> {
-  return keys === undefined
-    ? notObserved('the test environment did not report the contents of etcd')
-    : observed({ keys, gaps: [] });
 }

@@ -55,12 +55,8 @@ export type TestRun = {
    * all streams were recorded.
    */
   readonly unrecordedStream?: string | undefined;
-  /** @deprecated Use `finalState`. `store` is only read if the test environment does not set `finalState`. */
-  readonly store?: readonly StoredKey[] | undefined;
   /** The changes to the objects in a Kubernetes API server, in order. */
   readonly objectChanges?: Observation<readonly ObjectChange[]>;
-  /** @deprecated Use `objectChanges`, which says why the changes are missing. */
-  readonly changes?: readonly ObjectChange[] | undefined;
   /** The ports that the test's process listened on, and that a parallel run would also need. */
   readonly fixedPorts?: readonly number[];
   /** How Corral paused the test to give its Kubernetes operator time to recover. Undefined if it did not. */

@@ -345,19 +345,14 @@ describe('a recording that has only the names of the objects', () => {
   });
 });
 
-it('compares the `changes` of a test environment that sets no `objectChanges`', async () => {
-  const searchWith = (getChanges: (run: ScriptedRun) => ScriptedRun['changes'] | undefined) =>
-    search((run) => {
-      createsDuplicate(run);
-      const { objectChanges: _, ...testRun } = run.toTestRun();
-      const releasedRun = { ...testRun, changes: getChanges(run) };
-      run.toTestRun = () => releasedRun;
-    });
+it('is undecided if the test environment sets no `objectChanges`', async () => {
+  const script: Script = (run) => {
+    createsDuplicate(run);
+    const { objectChanges: _, ...testRun } = run.toTestRun();
+    run.toTestRun = () => testRun;
+  };
 
-  expect(await searchWith(({ changes }) => changes)).toMatchObject(finding('duplicate'));
-  expect(await searchWith(() => undefined)).toMatchObject(
-    undecided('the objects were not recorded'),
-  );
+  expect(await search(script)).toMatchObject(undecided('the objects were not recorded'));
 });
 
 it('finds a duplicate whose change is recorded after the run has ended', async () => {

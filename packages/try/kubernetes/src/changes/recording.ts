@@ -17,12 +17,6 @@ import type { StoredObject } from './stored-objects.js';
 /** The changes to an API server's objects in order, or the reason why some of them are unknown. */
 export type ObservedChanges = Observation<readonly ObjectChange[]>;
 
-export type RecordedChanges = {
-  readonly objectChanges: ObservedChanges;
-  /** @deprecated Use `objectChanges`, which says why the changes are missing. */
-  readonly changes: readonly ObjectChange[] | undefined;
-};
-
 const changesMax = 20_000;
 /**
  * The maximum total size of the recorded objects. Beyond it, only the fields that identify each object are
@@ -111,20 +105,6 @@ export class Recording {
     if (changes.length > changesMax)
       this.invalidate('a run changed objects more than 20,000 times');
   }
-}
-
-export function toRecordedChanges(objectChanges: ObservedChanges): RecordedChanges {
-  const deprecatedFields = { changes: toCompleteChanges(objectChanges) };
-  return { objectChanges, ...deprecatedFields };
-}
-
-/**
- * Returns the changes as a plain array for the deprecated interfaces, or undefined if any change or field is
- * missing.
- */
-export function toCompleteChanges(changes: ObservedChanges): readonly ObjectChange[] | undefined {
-  if (changes.kind === 'missing') return undefined;
-  return changes.value.some((change) => 'omissionReason' in change) ? undefined : changes.value;
 }
 
 function omitFields({ at, type, object }: ObjectChange): ObjectChange {

@@ -1,9 +1,9 @@
 // Watches a working tree for changes to the inputs of a build. Changes in quick succession are coalesced
 // into one run, and changes during a run trigger the next one.
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { basename, join, relative, resolve, sep } from 'node:path';
 import { watch } from 'chokidar';
-import { findPackages, tryOrUndefined } from '@corral/kit';
+import { tryOrUndefined } from '@corral/kit';
 import type { Clock, Timer } from '@corral/kit';
 
 type Watcher = { readonly ready: Promise<void>; readonly close: () => void };
@@ -66,29 +66,6 @@ function isSource(path: string): boolean {
   return !nonInputPattern.test(name) && !temporaryFilePattern.test(name);
 }
 
-export function listSourceDirs(tree: string): readonly string[] {
-  return [...findPackages(tree).values()]
-    .map((dir) => join(tree, dir, 'src'))
-    .filter((dir) => existsSync(dir));
-}
-
-/** Like `watchTree`, but watches only the source files under `dirs`. */
-export function watchSources(
-  dirs: readonly string[],
-  onChange: (path: string) => void,
-  onError: (error: unknown) => void = () => undefined,
-): Watcher {
-  const sourceDirs = dirs.map((dir) => resolve(dir));
-  // Watch the ancestors too, because only a directory's parent sees it being replaced.
-  return watchFiles(
-    dirname(findCommonDir(sourceDirs)),
-    (path) => sourceDirs.some((dir) => contains(dir, path) || contains(path, dir)),
-    isSource,
-    onChange,
-    onError,
-  );
-}
-
 /**
  * Watches the files and directories under `root` that `isWatched` accepts, and calls `onChange` for the files
  * that `isReported` accepts. That includes renames, which editors use to save, and directories that are added
@@ -130,16 +107,6 @@ function* readVersions(
     if (stats?.isDirectory() === true) yield* readVersions(path, isWatched);
     else if (stats !== undefined) yield [path, `${stats.ctimeMs} ${stats.size}`];
   }
-}
-
-function findCommonDir(dirs: readonly string[]): string {
-  let commonDir = dirs[0] ?? sep;
-  for (const dir of dirs) while (!contains(commonDir, dir)) commonDir = dirname(commonDir);
-  return commonDir;
-}
-
-function contains(dir: string, path: string): boolean {
-  return dir === sep || path === dir || path.startsWith(`${dir}${sep}`);
 }
 
 /** Debounces `run`: calls it once `quietMs` have passed since the last `poke`. Runs never overlap. */

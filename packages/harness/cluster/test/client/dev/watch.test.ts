@@ -4,16 +4,11 @@ import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ManualClock } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import {
-  Coalescer,
-  listSourceDirs,
-  watchSources,
-  watchTree,
-} from '../../../src/client/dev/watch.js';
+import { Coalescer, watchTree } from '../../../src/client/dev/watch.js';
 import { createTestTree } from '../../daemon/dev/test-tree.js';
 
 /** `next()` waits for a new change, or resolves at once if one has arrived since the previous call. */
-async function recordChanges(treeOrDirs: string | readonly string[]): Promise<{
+async function recordChanges(tree: string): Promise<{
   next(): Promise<void>;
   readonly paths: readonly string[];
 }> {
@@ -24,10 +19,7 @@ async function recordChanges(treeOrDirs: string | readonly string[]): Promise<{
     paths.push(path);
     wake();
   };
-  const watcher =
-    typeof treeOrDirs === 'string'
-      ? watchTree(treeOrDirs, onChange, assert.ifError)
-      : watchSources(treeOrDirs, onChange);
+  const watcher = watchTree(tree, onChange, assert.ifError);
   onTestFinished(() => watcher.close());
   await watcher.ready;
   return {
@@ -40,24 +32,15 @@ async function recordChanges(treeOrDirs: string | readonly string[]): Promise<{
 }
 
 describe('watching sources', () => {
-  it('covers the src directory of every package', () => {
-    const { dir } = createTestTree();
-
-    expect([...listSourceDirs(dir)].sort()).toEqual([
-      join(dir, 'packages/kit/src'),
-      join(dir, 'packages/kv-raft/src'),
-    ]);
-  });
-
   it('reports files that are written, replaced, created or removed', async () => {
     const { dir, write } = createTestTree();
-    const changes = await recordChanges(listSourceDirs(dir));
+    const changes = await recordChanges(dir);
     const file = 'packages/kit/src/greeting.ts';
 
     write(file, 'export const greeting = 1;\n');
     await changes.next();
-    write('packages/kit/greeting.new', 'export const greeting = 2;\n');
-    renameSync(join(dir, 'packages/kit/greeting.new'), join(dir, file));
+    write('greeting.new', 'export const greeting = 2;\n');
+    renameSync(join(dir, 'greeting.new'), join(dir, file));
     await changes.next();
     // A watch on the file itself would miss this write, because the rename replaced the file.
     write(file, 'export const greeting = 3;\n');
@@ -75,7 +58,7 @@ describe('watching sources', () => {
   it('reports a file that is written during the initial scan', async () => {
     const { dir, write } = createTestTree();
 
-    const changes = recordChanges(listSourceDirs(dir));
+    const changes = recordChanges(dir);
     write('packages/kit/src/early.ts', '');
 
     expect((await changes).paths).toEqual([join(dir, 'packages/kit/src/early.ts')]);
@@ -83,7 +66,7 @@ describe('watching sources', () => {
 
   it('reports changes in directories that are created later', async () => {
     const { dir, write } = createTestTree();
-    const changes = await recordChanges(listSourceDirs(dir));
+    const changes = await recordChanges(dir);
     mkdirSync(join(dir, 'packages/kit/src/deep/er'), { recursive: true });
     write('packages/kit/src/marker.ts', '');
     await changes.next();
@@ -118,7 +101,7 @@ describe('watching sources', () => {
 
   it('ignores editor temporary files and non-source files', async () => {
     const { dir, write } = createTestTree();
-    const changes = await recordChanges(listSourceDirs(dir));
+    const changes = await recordChanges(dir);
 
     for (const name of ['.greeting.ts.swp', 'greeting.ts~', '4913', '#greeting.ts#', 'notes.md']) {
       write(`packages/kit/src/${name}`, 'x');

@@ -127,13 +127,10 @@ it('skips a check only if the unknown part of the final state has the key that i
   ]);
 });
 
-it('takes a run without any report of the final state as unknown, and still reads the released field', () => {
-  const overrides = { finalState: undefined, store: [{ key: 'locks/a', digest: '', revision: 2 }] };
-
+it('takes a run without any report of the final state as unknown', () => {
   expect(classifyRun({ ...leak, overrides: { finalState: undefined } }).skippedChecks).toEqual([
     'leaked-lock: the test environment did not report the contents of etcd',
   ]);
-  expect(classifyRun({ ...leak, overrides }).verdict).toBe('to-review leaked-lock');
 });
 
 it('lets the later rules classify a failed run, and keeps the skipped check', () => {

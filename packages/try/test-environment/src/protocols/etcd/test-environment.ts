@@ -4,13 +4,7 @@ import { join } from 'node:path';
 import { clearStore } from '@corral/cluster';
 import type { Cluster } from '@corral/cluster';
 import { fetchDirectly, systemClock } from '@corral/kit';
-import type {
-  CommandResult,
-  StoredKey,
-  TestRun,
-  RunOptions,
-  DefaultPort,
-} from '@corral/fault-search';
+import type { CommandResult, TestRun, RunOptions, DefaultPort } from '@corral/fault-search';
 import { PassThroughProxy, FaultProxy } from '@corral/fault-proxy';
 import type { EtcdRequestRecord, ProxyTlsOptions } from '@corral/fault-proxy';
 import { hasAddress } from '../../options/env-templates.js';
@@ -48,12 +42,6 @@ type Resources = {
   /** The member IDs right after the boot, for detecting membership changes. */
   readonly memberIds: string | undefined;
 };
-
-/**
- * The fields of a `TestRun` that hold etcd's final contents. `store` is for programs written for earlier
- * releases.
- */
-type Contents = Pick<TestRun, 'finalState'> & { readonly store: readonly StoredKey[] | undefined };
 
 type EtcdTestEnvironmentOptions = TestEnvironmentOptions & {
   readonly flags: BootFlags;
@@ -152,7 +140,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
     const hasUnproxiedServer = shim.startedCount > shim.proxiedCount;
     await shim.stopServers();
     await faultProxy.end();
-    const contents = await this.#observeContents(result, { hasOwnServer, hasUnproxiedServer });
+    const finalState = await this.#observeFinalState(result, hasUnproxiedServer);
     const { outage, unrecordedStream, seen: requests } = faultProxy;
     return {
       ...result,
@@ -160,7 +148,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
       ...(outage && { outage }),
       failure: fault,
       hasOwnServer,
-      ...contents,
+      finalState,
       unrecordedStream,
       usesDirect: directProxy.isUsed,
       // Copy the records, because the proxy keeps updating them until their connections are closed.
@@ -176,10 +164,10 @@ export class EtcdTestEnvironment implements TestEnvironment {
     return Math.max(faultProxy.connections, shim.proxiedCount) + directProxy.connections;
   }
 
-  async #observeContents(
+  async #observeFinalState(
     { from, lengthMs }: CommandResult,
-    { hasOwnServer, hasUnproxiedServer }: Record<'hasOwnServer' | 'hasUnproxiedServer', boolean>,
-  ): Promise<Contents> {
+    hasUnproxiedServer: boolean,
+  ): Promise<TestRun['finalState']> {
     const { cluster, faultProxy, directProxy, shim, members } = this.#resources;
     const requests: readonly EtcdRequestRecord[] = faultProxy.seen;
     const clusterRequests = requests.filter(({ isToOwnServer }) => isToOwnServer !== true);
@@ -188,7 +176,7 @@ export class EtcdTestEnvironment implements TestEnvironment {
     const { unrecordedStream } = faultProxy;
     const imported =
       cluster.plan.data === undefined ? undefined : 'the cluster started with imported data';
-    const finalState = determineFinalState(
+    return determineFinalState(
       clusterKeys,
       {
         requests: clusterRequests,
@@ -205,8 +193,6 @@ export class EtcdTestEnvironment implements TestEnvironment {
           : unrecordedStream,
       },
     );
-    const isStoreKnown = clusterKeys.kind === 'present' && !hasOwnServer;
-    return { finalState, store: isStoreKnown ? clusterKeys.value : undefined };
   }
 
   /**

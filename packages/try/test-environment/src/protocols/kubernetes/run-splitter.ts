@@ -24,7 +24,7 @@ export function createRunSplitter(testbed: Testbed, output: RecordedOutput): Run
     async finishTest() {
       const requests = faultProxy.finishTest();
       const lengthMs = systemClock.now() - start.time;
-      const recordedChanges = await recorder.finishTest();
+      const objectChanges = await recorder.finishTest();
       const { usesDirect, fixedPorts } = faultProxy;
       const lines = output.lines.filter(({ at }) => at >= start.wallTime);
       return {
@@ -32,7 +32,7 @@ export function createRunSplitter(testbed: Testbed, output: RecordedOutput): Run
         lengthMs,
         output: lines,
         seen: requests,
-        ...recordedChanges,
+        objectChanges,
         usesDirect,
         fixedPorts,
       };

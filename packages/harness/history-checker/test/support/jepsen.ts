@@ -1,9 +1,9 @@
-// Reads and writes single-register histories in Jepsen's format: EDN maps with :process, :type, :f
+// Reads single-register histories in Jepsen's format: EDN maps with :process, :type, :f
 // and :value, or older log lines such as `INFO jepsen.util - 0 :ok :read 3`. The register is nil
 // before the first write.
 // https://github.com/jepsen-io/jepsen (history), https://github.com/edn-format/edn
-import type { Action, History, Operation, Outcome, KeyVersion } from '../history/history.js';
-import { HistoryFormatError } from './ndjson.js';
+import type { Action, History, Operation, Outcome, KeyVersion } from '../../src/history/history.js';
+import { HistoryFormatError } from '../../src/formats/ndjson.js';
 
 /** The only key of a Jepsen history, with its initial value. Pass it to `checkHistory` as `initial`. */
 export const jepsenRegister: ReadonlyMap<string, KeyVersion> = new Map([
@@ -58,32 +58,6 @@ export function readJepsen(lines: Iterable<string>): History {
 }
 
 /**
- * Writes one EDN map per line. Only reads, sets and compare-and-swaps by value can be expressed,
- * and other operations are skipped.
- */
-export function* writeJepsen(history: History): Generator<string> {
-  const events = history.operations.flatMap(
-    ({ client, action, invokedAt, returnedAt, outcome }) => {
-      const jepsenCall = fromAction(action);
-      if (jepsenCall === undefined) return [];
-      const [f, argument] = jepsenCall;
-      const invocation = { time: invokedAt, type: 'invoke', client, f, value: argument };
-      if (returnedAt === undefined) return [invocation];
-      const type = { ok: 'ok', refused: 'fail', 'not-taken': 'fail', unknown: 'info' }[
-        outcome.kind
-      ];
-      const isSuccessfulRead = action.kind === 'get' && outcome.kind === 'ok';
-      const value = isSuccessfulRead ? toEdn(outcome.node?.value) : argument;
-      return [invocation, { time: returnedAt, type, client, f, value }];
-    },
-  );
-  for (const { time, type, client, f, value } of events.sort((a, b) => a.time - b.time)) {
-    const timeNs = Math.round(time * 1e6);
-    yield `{:process ${client}, :type :${type}, :f :${f}, :value ${value}, :time ${timeNs}}`;
-  }
-}
-
-/**
  * Parses one line of a Jepsen history. Returns undefined for lines that are not client operations, such as
  * other log output and nemesis events.
  */
@@ -119,16 +93,4 @@ function toOutcome(action: Action, type: string, value: string): Outcome {
   if (type !== 'fail') return { kind: 'unknown' };
   if (action.kind !== 'compareAndSwap') return { kind: 'not-taken' };
   return { kind: 'refused', reason: 'compare-failed', index: undefined };
-}
-
-function fromAction(action: Action): [string, string] | undefined {
-  if (action.kind === 'get') return ['read', 'nil'];
-  if (action.kind === 'set') return ['write', toEdn(action.value)];
-  if (action.kind !== 'compareAndSwap' || action.previous.value === undefined) return undefined;
-  return ['cas', `[${toEdn(action.previous.value)} ${toEdn(action.value)}]`];
-}
-
-/** Formats a value as EDN. Integers and nil are written literally, and everything else as a string. */
-function toEdn(value = 'nil'): string {
-  return /^(nil|-?\d+)$/.test(value) ? value : JSON.stringify(value);
 }
