@@ -248,14 +248,9 @@ export class MvccStore {
     return this.#keyspace.leases.get(id);
   }
 
-  /** Runs a read-only transaction, which does not have to go through the log. */
-  readTxn(request: TxnRequest): Result<TxnResponse> {
-    return runToCompletion(this.readTxnInParts(request));
-  }
-
   /**
-   * Like `readTxn`, but yields every `stepsMax` steps so that writes can continue. All reads see
-   * the same revision.
+   * Runs a read-only transaction, which does not have to go through the log. Yields every `stepsMax`
+   * steps so that writes can continue. All reads see the same revision.
    */
   readTxnInParts(
     request: TxnRequest,

@@ -2,6 +2,7 @@
 import type { Result } from '@corral/mvcc';
 import { MvccStore } from '@corral/mvcc';
 import { describe, expect, it } from 'vitest';
+import { runToCompletion } from '../src/keyspace/incremental.js';
 import { compare, deleteRange, put, range, txn } from './support/requests.js';
 
 function unwrap<Response>(result: Result<Response>): Response {
@@ -179,7 +180,8 @@ describe('transactions', () => {
   it('fails every value comparison on a missing key', () => {
     const store = new MvccStore();
     const succeeds = (overrides: object): boolean =>
-      unwrap(store.readTxn(txn({ compare: [compare('a', overrides)] }))).succeeded;
+      unwrap(runToCompletion(store.readTxnInParts(txn({ compare: [compare('a', overrides)] }))))
+        .succeeded;
 
     expect([0, 1, 2, 3].map((result) => succeeds({ target: 3, result }))).not.toContain(true);
     expect(succeeds({ target: 4, result: 0 })).toBe(true);
@@ -198,9 +200,9 @@ describe('transactions', () => {
     expect(finishedWithoutYield).toEqual([true, true, false, true, false]);
   });
 
-  it('throws if readTxn gets a transaction that may write', () => {
+  it('throws if readTxnInParts gets a transaction that may write', () => {
     const request = txn({ failure: [{ requestPut: put('a') }] });
-    expect(() => new MvccStore().readTxn(request)).toThrow('may write');
+    expect(() => new MvccStore().readTxnInParts(request)).toThrow('may write');
   });
 });
 

@@ -54,8 +54,7 @@ export interface Watcher {
 }
 
 type ErrorResult = { readonly ok: false; readonly error: StoreError };
-export type WatchRejected = ErrorResult;
-export type WatchResult = { readonly ok: true; readonly watcher: Watcher } | WatchRejected;
+export type WatchResult = { readonly ok: true; readonly watcher: Watcher } | ErrorResult;
 export type ListResult =
   | { readonly ok: true; readonly file: NodeView }
   | { readonly ok: true; readonly listing: Listing }

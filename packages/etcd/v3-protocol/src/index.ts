@@ -105,7 +105,6 @@ export type {
   AlarmMember,
   AlarmRequest,
   AlarmResponse,
-  HashKvResponse,
   SnapshotResponse,
   StatusResponse,
 } from './messages/maintenance.js';

@@ -5,8 +5,6 @@ export type Pattern = {
   readonly text: string;
   /** The literal prefix of every match. */
   readonly prefix: string;
-  /** True if there are no wildcards, so that only `prefix` itself matches. */
-  readonly isLiteral: boolean;
   matches(name: string): boolean;
 };
 
@@ -45,7 +43,7 @@ export function parsePattern(text: string): Pattern | undefined {
     if (isLiteral) prefix += literal;
     steps.push((character) => character === literal);
   }
-  return { text, prefix, isLiteral, matches: (name) => matches(steps, name) };
+  return { text, prefix, matches: (name) => matches(steps, name) };
 }
 
 function characterSetStep(set: string, isNegated: boolean): PatternToken {

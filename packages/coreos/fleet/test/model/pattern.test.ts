@@ -31,8 +31,8 @@ describe('parsePattern', () => {
   );
 
   it('extracts the literal prefix', () => {
-    expect(parsePattern('web@*.service')).toMatchObject({ prefix: 'web@', isLiteral: false });
-    expect(parsePattern('web.service')).toMatchObject({ prefix: 'web.service', isLiteral: true });
+    expect(parsePattern('web@*.service')).toMatchObject({ prefix: 'web@' });
+    expect(parsePattern('web.service')).toMatchObject({ prefix: 'web.service' });
   });
 
   it('does not take exponential time', () => {

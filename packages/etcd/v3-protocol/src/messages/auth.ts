@@ -34,7 +34,6 @@ export const userAddRequest = new MessageType('AuthUserAddRequest', {
   options: inner(3, () => userAddOptions),
   hashedPassword: text(4, 'hashedPassword'),
 });
-export type UserAddRequest = MessageOf<typeof userAddRequest>;
 export const userAddResponse = new MessageType('AuthUserAddResponse', { header });
 
 export const userGetRequest = new MessageType('AuthUserGetRequest', { name: text(1) });
@@ -57,7 +56,6 @@ export const userChangePasswordRequest = new MessageType('AuthUserChangePassword
   password: text(2),
   hashedPassword: text(3, 'hashedPassword'),
 });
-export type UserChangePasswordRequest = MessageOf<typeof userChangePasswordRequest>;
 export const userChangePasswordResponse = new MessageType('AuthUserChangePasswordResponse', {
   header,
 });
@@ -104,7 +102,6 @@ export const roleGrantPermissionRequest = new MessageType('AuthRoleGrantPermissi
   name: text(1),
   perm: inner(2, () => permission),
 });
-export type RoleGrantPermissionRequest = MessageOf<typeof roleGrantPermissionRequest>;
 export const roleGrantPermissionResponse = new MessageType('AuthRoleGrantPermissionResponse', {
   header,
 });
@@ -114,7 +111,6 @@ export const roleRevokePermissionRequest = new MessageType('AuthRoleRevokePermis
   key: bytes(2),
   rangeEnd: bytes(3),
 });
-export type RoleRevokePermissionRequest = MessageOf<typeof roleRevokePermissionRequest>;
 export const roleRevokePermissionResponse = new MessageType('AuthRoleRevokePermissionResponse', {
   header,
 });

@@ -75,7 +75,6 @@ export const hashKvResponse = new MessageType('HashKVResponse', {
   compactRevision: int(3),
   hashRevision: int(4),
 });
-export type HashKvResponse = MessageOf<typeof hashKvResponse>;
 
 export const snapshotRequest = new MessageType<Empty>('SnapshotRequest', {});
 export const snapshotResponse = new MessageType('SnapshotResponse', {

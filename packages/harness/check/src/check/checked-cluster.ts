@@ -14,12 +14,6 @@ export interface CheckedCluster {
 
 /** A cluster into which Corral can inject faults itself. */
 export interface BreakableCluster extends CheckedCluster {
-  readonly plan: {
-    readonly nodes: readonly {
-      readonly role: string;
-      readonly observedRole?: string | undefined;
-    }[];
-  };
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'converged' | 'healthy'>;
   /** Resolves when no election is in progress, or after `withinMs`. */
   settle(options: {

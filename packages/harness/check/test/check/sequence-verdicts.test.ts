@@ -55,7 +55,6 @@ function createFakes(script: Script): [SequenceCluster & BreakableCluster, Seque
     ],
   });
   const cluster = {
-    plan: { nodes: [] },
     status: () => Promise.resolve(view(script.stepsDown === 'at once' ? 'follower' : 'leader')),
     inject: () => Promise.resolve({ id: 1 }),
     heal: () => Promise.resolve(),

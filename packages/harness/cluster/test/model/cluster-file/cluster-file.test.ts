@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { buildSchema } from '../../../src/model/cluster-file/keys.js';
 import { bootTestCluster } from '../../../src/testing/test-cluster.js';
 import { resolvePartialSpec } from '../../../src/client/resolve-spec.js';
+import { buildSchema } from './schema.js';
 
 function writeClusterFile(contents: string | Buffer) {
   const dir = realpathSync(mkdtempSync(join(tmpdir(), 'corral-file-')));
