@@ -4,6 +4,7 @@ import { ClusterError } from '@corral/kit';
 import type { Step } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import type { CheckedCluster } from '../../src/check/checked-cluster.js';
+import { toEtcdLayout } from '../../src/check/etcd-target.js';
 import { runClients, runWorkloads } from '../../src/check/run.js';
 import type { Workload } from '../../src/workload/workload.js';
 import { toRound } from '../support/fake-service.js';
@@ -45,7 +46,10 @@ it.each([
     const { waits, cluster } = createBrokenCluster();
     const steps: string[] = [];
     const error = new ClusterError(code, 'b did not come back');
-    const target = createFakeTarget({ steps: { nemesis: () => Promise.reject(error) } });
+    const target = createFakeTarget({
+      layout: toEtcdLayout({ nodes: [] }),
+      steps: { nemesis: () => Promise.reject(error) },
+    });
     const plan = { first: [{ step: 'nemesis', restMs: 0, holdMs: 0, faults: [] }] };
     const onProgress = (step: Step): void => {
       if (!('progress' in step)) steps.push(`${step.name} ${step.state}`);
