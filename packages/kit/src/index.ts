@@ -83,6 +83,7 @@ export {
   isExecutable,
   systemBinDirs,
 } from './machine/programs.js';
+export { startProcess } from './machine/start-process.js';
 export {
   describeProcess,
   identifyProcess,

@@ -4,7 +4,7 @@ export { requireStarted } from './client/require-started.js';
 export { hasUserPrograms } from './model/planner/unit-programs.js';
 export {
   closeOutputsWhenDrained,
-  toSpawnError,
+  rethrowSpawnError,
   runWithStdio,
   runOnHost,
 } from './nodes/access/run-on-host.js';

@@ -1,8 +1,7 @@
 // Runs an external tool for a build. The last lines of its output are kept for error messages, and
 // its process group is killed if the build is aborted.
-import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import { normalizeSpawnError, systemClock } from '@corral/kit';
+import { errorMessage, startProcess } from '@corral/kit';
 import { hideProxyCredentials } from './proxy-variables.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -39,25 +38,13 @@ export function startTool(
   options: { readonly exposeStdout: boolean } = { exposeStdout: false },
 ): RunningTool {
   const log: string[] = [];
-  // Use a separate process group, so that Ctrl-C reaches only this process, which handles the abort.
-  const child = spawn(command.program, [...command.args], {
-    ...(command.environment && { env: { ...command.environment } }),
-    cwd: command.cwd,
+  const { child, exited } = startProcess([command.program, ...command.args], {
     stdio: ['ignore', 'pipe', 'pipe'],
-    detached: true,
+    cwd: command.cwd,
+    env: command.environment,
+    signal: command.signal,
+    group: { graceMs: killAfterMs },
   });
-  const killGroup = (signal: NodeJS.Signals): void => {
-    try {
-      if (child.pid !== undefined) process.kill(-child.pid, signal);
-    } catch {
-      // The process group has already exited.
-    }
-  };
-  let timer: { cancel(): void } | undefined;
-  const abort = (): void => {
-    killGroup('SIGTERM');
-    timer = systemClock.setTimer(killAfterMs, () => killGroup('SIGKILL'));
-  };
   const captureLines = (stream: Readable): void => {
     let partialLine = '';
     stream.setEncoding('utf8');
@@ -75,21 +62,11 @@ export function startTool(
   };
   captureLines(child.stderr);
   if (!options.exposeStdout) captureLines(child.stdout);
-  const exited = new Promise<ToolResult>((resolve) => {
-    child.once('error', (error) => {
-      const { message } = normalizeSpawnError(error, {
-        env: command.environment,
-        cwd: command.cwd,
-      });
-      resolve({ code: null, log: [...log, message] });
-    });
-    child.once('close', (code) => {
-      command.signal?.removeEventListener('abort', abort);
-      timer?.cancel();
-      resolve({ code, log });
-    });
-  });
-  if (command.signal?.aborted === true) abort();
-  else command.signal?.addEventListener('abort', abort, { once: true });
-  return { stdout: child.stdout, exited };
+  return {
+    stdout: child.stdout,
+    exited: exited.then(
+      ({ code }) => ({ code, log }),
+      (error: unknown) => ({ code: null, log: [...log, errorMessage(error)] }),
+    ),
+  };
 }

@@ -1,5 +1,4 @@
 // Runs the user's nemesis command in a shell, with `start` or `stop` as its last argument.
-import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import {
@@ -7,8 +6,8 @@ import {
   errorMessage,
   escapeControls,
   makeDirs,
+  startProcess,
   systemClock,
-  systemErrorCode,
   truncateAtWord,
 } from '@corral/kit';
 
@@ -50,64 +49,23 @@ export async function runCommand(
   try {
     writeSync(file, `# ${new Date(systemClock.wallTime()).toISOString()} ${line}\n`);
     const outputStart = fstatSync(file).size;
-    const exitCode = await spawnShell(line, { file, folder: cwd, environment, signal });
+    const { code } = await startProcess(['/bin/sh', '-c', line], {
+      stdio: ['ignore', file, file],
+      cwd,
+      env: environment,
+      signal,
+      // Ctrl-C must reach only Corral, which then heals the fault.
+      group: { graceMs },
+    }).exited.catch((error: unknown) => {
+      const message = `cannot run the nemesis command: ${errorMessage(error)}`;
+      throw new ClusterError('E_FAILED', message, { cause: error });
+    });
+    const exitCode = signal.aborted ? undefined : (code ?? 1);
     const bytes = Buffer.alloc(Math.min(64 * 1024, fstatSync(file).size - outputStart));
     const length = readSync(file, bytes, 0, bytes.length, outputStart);
     return { exitCode, output: toSingleLine(bytes.toString('utf8', 0, length)) };
   } finally {
     closeSync(file);
-  }
-}
-
-function spawnShell(
-  line: string,
-  options: Pick<CommandOptions, 'folder' | 'environment'> & {
-    readonly file: number;
-    readonly signal: AbortSignal;
-  },
-): Promise<number | undefined> {
-  const { file, folder: cwd, environment, signal } = options;
-  return new Promise((resolve, reject) => {
-    // Use a separate process group, so that Ctrl-C reaches only Corral, which then heals the fault.
-    const child = spawn('/bin/sh', ['-c', line], {
-      detached: true,
-      stdio: ['ignore', file, file],
-      env: environment,
-      ...(cwd === undefined ? {} : { cwd }),
-    });
-    let isTerminated = false;
-    let killTimer: { cancel(): void } | undefined;
-    const terminate = (): void => {
-      isTerminated = true;
-      signalGroup(child.pid, 'SIGTERM');
-      killTimer = systemClock.setTimer(graceMs, () => signalGroup(child.pid, 'SIGKILL'));
-    };
-    const cleanUp = (): void => {
-      signal.removeEventListener('abort', terminate);
-      killTimer?.cancel();
-    };
-    child.once('error', (error) => {
-      cleanUp();
-      const message = `cannot run the nemesis command: ${errorMessage(error)}`;
-      reject(new ClusterError('E_FAILED', message, { cause: error }));
-    });
-    child.once('exit', (code) => {
-      cleanUp();
-      if (isTerminated) signalGroup(child.pid, 'SIGKILL');
-      resolve(isTerminated ? undefined : (code ?? 1));
-    });
-    if (signal.aborted) terminate();
-    else signal.addEventListener('abort', terminate, { once: true });
-  });
-}
-
-function signalGroup(pid: number | undefined, signal: NodeJS.Signals): void {
-  if (pid === undefined) return;
-  try {
-    process.kill(-pid, signal);
-  } catch (error) {
-    // Ignore ESRCH, which means that the whole group has already exited.
-    if (systemErrorCode(error) !== 'ESRCH') throw error;
   }
 }
 

@@ -1,10 +1,8 @@
 // A temporary directory in which commands run with a TMPDIR and a CORRAL_HOME of their own. Closing it
 // removes their clusters, processes and files. If this process is killed first, `corral gc` does that.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { RunProcesses, tryOrUndefined } from '@corral/kit';
+import { RunProcesses, startProcess } from '@corral/kit';
 import { makeTempDir, removeTempDir } from '@corral/kit/temporary';
 import { repoRoot } from '../trial/plant.js';
 
@@ -83,25 +81,20 @@ export class Sandbox {
     const { cwd, timeoutMs, signal } = options;
     signal?.throwIfAborted();
     const command = this.#processes.mark([process.execPath, ...args], options);
-    const [program = '', ...programArgs] = command.args;
     // The output goes to files, because a leftover process would keep a pipe open.
-    const files = ['stdout', 'stderr'].map((name) => join(this.dir, name));
-    const fds = files.map((file) => openSync(file, 'w'));
-    const child = spawn(program, programArgs, {
+    const [stdoutFile, stderrFile] = [join(this.dir, 'stdout'), join(this.dir, 'stderr')];
+    const [stdoutFd, stderrFd] = [openSync(stdoutFile, 'w'), openSync(stderrFile, 'w')];
+    const timeout = AbortSignal.timeout(timeoutMs);
+    const { exited } = startProcess(command.args, {
+      stdio: ['ignore', stdoutFd, stderrFd],
       cwd,
       env: command.env,
-      detached: true,
-      stdio: ['ignore', ...fds],
+      signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
+      group: { graceMs: 0 },
     });
-    for (const fd of fds) closeSync(fd);
-    const killGroup = (): void =>
-      void tryOrUndefined(() => process.kill(-(child.pid ?? NaN), 'SIGKILL'));
-    const timeout = AbortSignal.timeout(timeoutMs);
-    for (const source of [signal, timeout]) source?.addEventListener('abort', killGroup);
-    const [exitCode] = (await once(child, 'exit').finally(() => {
-      for (const source of [signal, timeout]) source?.removeEventListener('abort', killGroup);
-    })) as [number | null];
-    const [stdout = '', stderr = ''] = files.map((file) => readFileSync(file, 'utf8'));
+    for (const fd of [stdoutFd, stderrFd]) closeSync(fd);
+    const { code: exitCode } = await exited;
+    const [stdout, stderr] = [readFileSync(stdoutFile, 'utf8'), readFileSync(stderrFile, 'utf8')];
     this.log += `$ node ${args.join(' ')}\n${stderr}${stdout}\n`;
     signal?.throwIfAborted();
     if (timeout.aborted)

@@ -1,9 +1,9 @@
 // Runs the test command with a timeout, and records the end of its output.
-import { spawn } from 'node:child_process';
 import { closeSync, openSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
 import {
   RunProcesses,
+  startProcess,
   terminationGraceMs,
   toSpawnableArgs,
   systemClock,
@@ -11,7 +11,7 @@ import {
 } from '@corral/kit';
 import type { Timer } from '@corral/kit';
 import { outputBytesMax } from '@corral/fault-search';
-import { closeOutputsWhenDrained, toSpawnError } from '@corral/cluster';
+import { closeOutputsWhenDrained, rethrowSpawnError } from '@corral/cluster';
 import type { CommandResult, Inspector } from '@corral/fault-search';
 import { recordTestOutput } from './recorded-output.js';
 import type { RecordedOutput } from './recorded-output.js';
@@ -53,13 +53,12 @@ export async function runCommandUnderTest(
   const [file = ''] = command;
   const processes = RunProcesses.create();
   const markedCommand = processes.mark(toSpawnableArgs(command), { cwd, env });
-  const [program = '', ...args] = markedCommand.args;
   const stdout = stdoutFile === undefined ? 'pipe' : openSync(stdoutFile, 'w');
-  const child = spawn(program, args, {
+  const { child, exited } = startProcess(markedCommand.args, {
     cwd,
     env: markedCommand.env,
     // A new session keeps the terminal's signals away from the command.
-    detached: true,
+    group: { graceMs: terminationGraceMs },
     stdio: ['ignore', stdout, 'pipe'],
   });
   if (child.pid !== undefined) {
@@ -69,7 +68,7 @@ export async function runCommandUnderTest(
   keepDetached?.(processes);
   if (stdout !== 'pipe') closeSync(stdout);
   child.stdout?.pipe(recordedOutput.stdio.stdout, { end: false });
-  child.stderr?.pipe(recordedOutput.stdio.stderr, { end: false });
+  child.stderr.pipe(recordedOutput.stdio.stderr, { end: false });
   const kill = (): void => {
     child.kill('SIGKILL');
   };
@@ -101,21 +100,14 @@ export async function runCommandUnderTest(
   // The signal may have been aborted while the store was being reset.
   if (signal.aborted) stop();
   let pendingKill: Promise<void> | undefined;
-  const code = await new Promise<number>((resolve, reject) => {
-    child.once('error', (error) =>
-      reject(toSpawnError(file, 'on this machine', error, { cwd, env })),
-    );
-    // Clean up on 'exit' and not on 'close', because a process that outlives the command may keep the output
-    // pipes open.
-    child.once('exit', () => {
-      inspector?.detach();
-      pendingKill = keepDetached === undefined ? processes.kill() : processes.killSession();
-      closeOutputsWhenDrained(child);
-    });
-    child.once('close', (exitCode, killSignal) => {
-      resolve(killSignal === null ? (exitCode ?? 0) : 128 + constants.signals[killSignal]);
-    });
-  }).finally(() => {
+  // Clean up on 'exit' and not on 'close', because a process that outlives the command may keep the output
+  // pipes open.
+  child.once('exit', () => {
+    inspector?.detach();
+    pendingKill = keepDetached === undefined ? processes.kill() : processes.killSession();
+    closeOutputsWhenDrained(child);
+  });
+  const { status: code } = await exited.catch(rethrowSpawnError(command)).finally(() => {
     timer.cancel();
     killTimer?.cancel();
     sizeCheck?.cancel();

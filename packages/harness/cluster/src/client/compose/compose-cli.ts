@@ -1,7 +1,5 @@
 // Runs the user's Docker Compose, so that a file means exactly what it means to `docker compose up`.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { ClusterError } from '@corral/kit';
+import { ClusterError, startProcess } from '@corral/kit';
 import type { Environment } from '../../model/runtime/provider.js';
 import type { ComposeConfig, FileResource, Service } from './config.js';
 
@@ -225,10 +223,14 @@ function listMultiPlatformServices({ services = {} }: ComposeConfig): readonly s
 }
 
 async function run(
-  [program = '', ...args]: readonly string[],
+  command: readonly string[],
   { environment, signal, input = '', onLine }: CliOptions & RunOptions,
 ): Promise<RunResult> {
-  const child = spawn(program, args, { env: environment, signal });
+  const { child, exited } = startProcess(command, {
+    stdio: ['pipe', 'pipe', 'pipe'],
+    env: environment,
+    signal,
+  });
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) {
     child[name].setEncoding('utf8').on('data', (text: string) => {
@@ -238,8 +240,8 @@ async function run(
   }
   // Compose may exit before it reads its input.
   child.stdin.on('error', () => undefined).end(input);
-  await once(child, 'close').finally(() => signal?.throwIfAborted());
-  return { code: child.exitCode, ...output };
+  const { code } = await exited.finally(() => signal?.throwIfAborted());
+  return { code, ...output };
 }
 
 function toLines(text: string): readonly string[] {

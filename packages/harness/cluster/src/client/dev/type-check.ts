@@ -1,11 +1,10 @@
 // Type-checks a component alongside its build, by running tsc on the same sources in a child
 // process. Writes nothing to the working tree.
-import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { dirname, join } from 'node:path';
-import { errorMessage, findPackages } from '@corral/kit';
+import { errorMessage, findPackages, startProcess } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
 import { locateSource, resolveDevTool } from './build.js';
 import type { BuildProblem } from './build.js';
@@ -59,7 +58,7 @@ export class TypeChecker {
     rmSync(this.#tempDir, { recursive: true, force: true });
   }
 
-  #run(): Promise<TypeReport> {
+  async #run(): Promise<TypeReport> {
     const compiler = join(
       dirname(resolveDevTool('typescript/package.json', this.#tree)),
       'bin',
@@ -69,7 +68,7 @@ export class TypeChecker {
     const project = join(this.#tempDir, 'tsconfig.json');
     writeFileSync(project, JSON.stringify(this.#createTsconfig(typeRoot)));
     const args = [compiler, '-p', project, '--pretty', 'false'];
-    const child = spawn(process.execPath, args, {
+    const { child, exited } = startProcess([process.execPath, ...args], {
       cwd: this.#tree,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
@@ -81,13 +80,9 @@ export class TypeChecker {
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
     }
-    return new Promise((resolve, reject) => {
-      child.once('error', reject);
-      child.once('close', (code, signal) => {
-        if (this.#running === child) this.#running = undefined;
-        resolve(signal === null ? parseReport(text, code ?? 0) : { state: 'canceled' });
-      });
-    });
+    const { code } = await exited;
+    if (this.#running === child) this.#running = undefined;
+    return code === null ? { state: 'canceled' } : parseReport(text, code);
   }
 
   #createTsconfig(typeRoot: string): unknown {

@@ -1,15 +1,15 @@
 // Packs and unpacks files with the host's tar, either on the host itself or under a node's root
 // directory.
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { lstatSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { dirname, join, relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { ClusterError, makeDirs } from '@corral/kit';
+import { ClusterError, makeDirs, startProcess } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
 import type { FileKind, FileAccess } from './access.js';
-import { toSpawnError } from './run-on-host.js';
+import { rethrowSpawnError } from './run-on-host.js';
 import { inspectArchive } from './tar-transform.js';
 
 /**
@@ -129,17 +129,18 @@ function readFileKind(path: string): FileKind | undefined {
 function runTarPack(dir: string, name: string, displayPath: string): Readable {
   const isBsd = isBsdTar();
   const out = new PassThrough();
-  const [file = '', ...args] = (isBsd ? bsdPackCommand : tarPackCommand)(dir, name);
-  const child = spawn(file, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const command = (isBsd ? bsdPackCommand : tarPackCommand)(dir, name);
+  const { child, exited } = startProcess(command, { stdio: ['ignore', 'pipe', 'pipe'] });
   let stderr = '';
   child.stderr.on('data', (data: Buffer) => (stderr += data.toString()));
   child.stdout.pipe(out, { end: false });
-  child.once('error', (error) => out.destroy(toSpawnError('tar', 'on this machine', error)));
-  child.once('close', (code) => {
-    const tarError = toTarError(code ?? 128, stderr, displayPath, 'pack', isBsd);
-    if (tarError === undefined) out.end();
-    else out.destroy(tarError);
-  });
+  exited.catch(rethrowSpawnError(command)).then(
+    ({ code }) => {
+      const tarError = toTarError(code ?? 128, stderr, displayPath, 'pack', isBsd);
+      return tarError === undefined ? out.end() : out.destroy(tarError);
+    },
+    (error: Error) => out.destroy(error),
+  );
   out.once('close', () => child.kill());
   return out;
 }
@@ -172,22 +173,21 @@ function rejectEscapingEntries(
 }
 
 async function runTarUnpack(dir: string, archive: Readable, displayPath: string): Promise<void> {
-  const [file = '', ...args] = (isBsdTar() ? bsdUnpackCommand : tarUnpackCommand)(dir);
-  const child = spawn(file, args, { stdio: ['pipe', 'ignore', 'pipe'] });
+  const command = (isBsdTar() ? bsdUnpackCommand : tarUnpackCommand)(dir);
+  const { child, exited } = startProcess(command, { stdio: ['pipe', 'ignore', 'pipe'] });
   let stderr = '';
   child.stderr.on('data', (data: Buffer) => (stderr += data.toString()));
-  const exited = new Promise<number>((resolve, reject) => {
-    child.once('error', (error) => reject(toSpawnError('tar', 'on this machine', error)));
-    child.once('close', (code) => resolve(code ?? 128));
-  });
   const inputSent = pipeline(archive, child.stdin).then(
     () => undefined,
     (error: unknown) => error,
   );
-  const [exitCode, inputError] = await Promise.all([exited, inputSent]);
+  const [{ code }, inputError] = await Promise.all([
+    exited.catch(rethrowSpawnError(command)),
+    inputSent,
+  ]);
   // If the input archive failed, report that error. Any other pipeline error means that tar closed
   // its stdin early, and then tar's own message is more useful.
   if (inputError instanceof ClusterError) throw inputError;
-  const tarError = toTarError(exitCode, stderr, displayPath, 'unpack');
+  const tarError = toTarError(code ?? 128, stderr, displayPath, 'unpack');
   if (tarError !== undefined) throw tarError;
 }

@@ -1,14 +1,12 @@
 // Runs programs on the host with the caller's standard streams. A stream with a file descriptor is
 // inherited, so a terminal stays a terminal. Other streams are piped.
-import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { constants } from 'node:os';
 import { PassThrough, pipeline } from 'node:stream';
 import type { Readable, Writable } from 'node:stream';
 import {
   ClusterError,
-  normalizeSpawnError,
   runAfterIo,
+  startProcess,
   systemClock,
   systemErrorCode,
   toSpawnableArgs,
@@ -26,7 +24,7 @@ const drainCheckMs = 200;
  * shells do. Throws ClusterError E_PROGRAM_MISSING or E_PROGRAM_UNFIT, whose message includes
  * `options.where` (such as "on n1").
  */
-export function runWithStdio(
+export async function runWithStdio(
   args: readonly string[],
   stdio: Stdio,
   options: {
@@ -40,37 +38,31 @@ export function runWithStdio(
     readonly isAlone?: boolean;
   },
 ): Promise<number> {
-  const [file = '', ...spawnArgs] = toSpawnableArgs([...(options.by ?? []), ...args]);
-  return new Promise((resolve, reject) => {
-    const { stdin, stdout, stderr } = stdio;
-    const child = spawn(file, spawnArgs, {
-      stdio: [
-        stdin === undefined ? 'ignore' : toStdioOption(stdin),
-        toStdioOption(stdout),
-        toStdioOption(stderr),
-      ],
-      cwd: options.cwd,
-      env: { ...options.env },
-    });
-    // Do not forward SIGINT. A terminal sends it to the whole foreground process group, so the
-    // child has already received it.
-    const unsubscribe = stdio.onSignal?.((signal) => {
-      if (signal !== 'SIGINT') child.kill(signal);
-    });
-    // Ignore write errors, because a program may exit before it has read all its input.
-    if (stdin !== undefined && child.stdin !== null) pipeline(stdin, child.stdin, () => undefined);
-    if (child.stdout !== null) forwardOutput(child.stdout, stdout);
-    if (child.stderr !== null) forwardOutput(child.stderr, stderr);
-    if (options.isAlone === true) child.once('exit', () => closeOutputsWhenDrained(child));
-    child.once('error', (error) => {
-      unsubscribe?.();
-      reject(toSpawnError(file, options.where, error, options));
-    });
-    child.once('close', (code, signal) => {
-      unsubscribe?.();
-      resolve(signal === null ? (code ?? 0) : 128 + constants.signals[signal]);
-    });
+  const command = toSpawnableArgs([...(options.by ?? []), ...args]);
+  const { stdin, stdout, stderr } = stdio;
+  const { child, exited } = startProcess(command, {
+    stdio: [
+      stdin === undefined ? 'ignore' : toStdioOption(stdin),
+      toStdioOption(stdout),
+      toStdioOption(stderr),
+    ],
+    cwd: options.cwd,
+    env: options.env,
   });
+  // Do not forward SIGINT. A terminal sends it to the whole foreground process group, so the
+  // child has already received it.
+  const unsubscribe = stdio.onSignal?.((signal) => {
+    if (signal !== 'SIGINT') child.kill(signal);
+  });
+  // Ignore write errors, because a program may exit before it has read all its input.
+  if (stdin !== undefined && child.stdin !== null) pipeline(stdin, child.stdin, () => undefined);
+  if (child.stdout !== null) forwardOutput(child.stdout, stdout);
+  if (child.stderr !== null) forwardOutput(child.stderr, stderr);
+  if (options.isAlone === true) child.once('exit', () => closeOutputsWhenDrained(child));
+  const { status } = await exited
+    .catch(rethrowSpawnError(command, options.where))
+    .finally(() => unsubscribe?.());
+  return status;
 }
 
 /** Runs a program on the host, with Corral's own programs first in PATH. */
@@ -107,19 +99,16 @@ export function closeOutputsWhenDrained(child: ChildProcess): void {
 }
 
 /**
- * Converts a failure to spawn `file` to a ClusterError. `location` is a phrase such as "on n1" or "on this
- * machine".
+ * Returns a handler that rethrows a failure of `startProcess` as a ClusterError. `location` is a phrase such
+ * as "on n1".
  */
-export function toSpawnError(
-  file: string,
-  location: string,
-  error: Error,
-  spawnOptions?: { readonly cwd: string; readonly env: Environment },
-): ClusterError {
-  const code = systemErrorCode(normalizeSpawnError(error, spawnOptions));
-  return code === 'ENOENT'
-    ? programMissingError(file, location, error)
-    : programNotRunnableError(file, location, code ?? error.message, error);
+export function rethrowSpawnError([file = '']: readonly string[], location = 'on this machine') {
+  return (error: Error): never => {
+    const code = systemErrorCode(error);
+    throw code === 'ENOENT'
+      ? programMissingError(file, location, error)
+      : programNotRunnableError(file, location, code ?? error.message, error);
+  };
 }
 
 export function programMissingError(file: string, location: string, cause?: Error): ClusterError {
