@@ -176,14 +176,7 @@ export { acceptRawRequestLines } from './net/raw-request-lines.js';
 export { FastPathParser, passToNodeServer, interceptConnections } from './net/fast-path.js';
 export type { FastPathRequest } from './net/fast-path.js';
 // RPC between Corral's programs
-export {
-  CallError,
-  CallParams,
-  UnprovenError,
-  callLengthMax,
-  sendCall,
-  serveCalls,
-} from './net/calls.js';
+export { CallError, UnprovenError, callLengthMax, sendCall, serveCalls } from './net/calls.js';
 export type {
   ResponseLine,
   Call,

@@ -1,4 +1,5 @@
 // Converts Packet metadata. All network cards are joined in one bond, which holds all addresses.
+import * as v from 'valibot';
 import { netmaskToPrefixLength, parseAddress, parseMac } from './addresses.js';
 import {
   defaultRouteIpv4,
@@ -7,16 +8,9 @@ import {
   buildNetworkdConfig,
 } from './interfaces.js';
 import type { NetworkInterface, NetworkdConfig, Route } from './interfaces.js';
-import {
-  getBoolean,
-  toRootObject,
-  getObject,
-  getObjects,
-  getInteger,
-  getString,
-  getStrings,
-} from './json.js';
-import type { JsonObject } from './json.js';
+import { parseMetadata, zeroed } from './json.js';
+
+type AddressBlock = v.InferOutput<ReturnType<typeof blockSchema>>;
 
 const bondName = 'bond0';
 const bondOptions = {
@@ -29,25 +23,29 @@ const bondOptions = {
 const publicNameservers = ['8.8.8.8', '8.8.4.4'];
 
 export function convertPacket(document: unknown): NetworkdConfig {
-  const network = getObject(toRootObject(document), 'network');
-  const cards = getObjects(network, 'interfaces');
+  const network = zeroed.object({
+    interfaces: zeroed.list(zeroed.object({ name: zeroed.text(), mac: zeroed.text() })),
+    dns: v.nullish(v.array(zeroed.text()), publicNameservers),
+    addresses: zeroed.list(blockSchema()),
+  });
+  const {
+    interfaces: cards,
+    dns,
+    addresses: blocks,
+  } = parseMetadata(zeroed.object({ network }), document).network;
   const [firstCard] = cards;
   if (firstCard === undefined) throw netconfError('the metadata has no network.interfaces');
-  const nameservers =
-    (network.value['dns'] ?? undefined) === undefined
-      ? publicNameservers
-      : getStrings(network, 'dns').map((server) => requireAddress(server));
-  const blocks = getObjects(network, 'addresses');
+  const nameservers = dns.map(requireAddress);
   return buildNetworkdConfig([
     ...cards.map((card, depth): NetworkInterface => ({
-      name: getString(card, 'name'),
+      name: card.name,
       settings: { kind: 'static', nameservers, addresses: [], routes: [] },
       depth,
       upperDevices: [{ kind: 'Bond', name: bondName }],
     })),
     {
       name: bondName,
-      mac: parseMac(getString(firstCard, 'mac')),
+      mac: parseMac(firstCard.mac),
       settings: {
         kind: 'static',
         nameservers,
@@ -61,22 +59,29 @@ export function convertPacket(document: unknown): NetworkdConfig {
   ]);
 }
 
-function toCidr(block: JsonObject): string {
-  const address = requireAddress(getString(block, 'address'));
-  const mask = getString(block, 'netmask');
+function blockSchema() {
+  return zeroed.object({
+    address: zeroed.text(),
+    netmask: zeroed.text(),
+    gateway: zeroed.text(),
+    address_family: zeroed.integer(),
+    public: v.nullish(v.boolean(), false),
+  });
+}
+
+function toCidr({ address: text, netmask: mask }: AddressBlock): string {
+  const address = requireAddress(text);
   const prefixLength = netmaskToPrefixLength(mask, address);
   if (prefixLength === undefined)
     throw netconfError(`invalid netmask ${JSON.stringify(mask)} of ${address}`);
   return `${address}/${prefixLength}`;
 }
 
-function toRoute(block: JsonObject): Route {
-  const gatewayText = getString(block, 'gateway');
-  const defaultRoute =
-    getInteger(block, 'address_family') === 4 ? defaultRouteIpv4 : defaultRouteIpv6;
+function toRoute(block: AddressBlock): Route {
+  const defaultRoute = block.address_family === 4 ? defaultRouteIpv4 : defaultRouteIpv6;
   return {
-    destination: getBoolean(block, 'public') ? defaultRoute : '10.0.0.0/8',
-    gateway: gatewayText === '' ? undefined : requireAddress(gatewayText),
+    destination: block.public ? defaultRoute : '10.0.0.0/8',
+    gateway: block.gateway === '' ? undefined : requireAddress(block.gateway),
   };
 }
 

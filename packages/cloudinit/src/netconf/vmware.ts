@@ -1,17 +1,17 @@
 // Converts VMware guestinfo keys. Interfaces, addresses and routes are numbered from 0, and each
 // list ends at the first gap.
+import * as v from 'valibot';
 import { invalidMacMessage, parseAddress, parseCidr, parseMac } from './addresses.js';
 import { netconfError, buildNetworkdConfig } from './interfaces.js';
 import type { NetworkInterface, NetworkdConfig, Route, AddressSettings } from './interfaces.js';
-import { toRootObject, getString } from './json.js';
+import { parseMetadata, zeroed } from './json.js';
 
 /** Returns the value of a guestinfo key, or undefined if it is not set. */
 type KeyLookup = (key: string) => string | undefined;
 
 export function convertVmware(network: unknown): NetworkdConfig {
-  const keys = toRootObject(network);
-  const lookUp: KeyLookup = (key) =>
-    Object.hasOwn(keys.value, key) ? getString(keys, key) : undefined;
+  const keys = parseMetadata(v.nullish(v.record(v.string(), zeroed.text()), {}), network);
+  const lookUp: KeyLookup = (key) => keys[key];
   const nameservers = collectUntilGap((i) => lookUp(`dns.server.${i}`)).map((server) => {
     const address = parseAddress(server);
     if (address === undefined) throw invalidValueError('nameserver', server);

@@ -1,5 +1,7 @@
 // Validates faults that arrive as JSON from a command or the dashboard.
 import { ClusterError } from '@corral/kit';
+import { fields, integerIn, numberIn, oneOf, textMatching, validateJson } from '@corral/kit/schema';
+import * as v from 'valibot';
 import {
   faultKinds,
   getDescriptor,
@@ -12,7 +14,6 @@ import {
   toParameterSchema,
 } from './faults.js';
 import type {
-  DirectedLink,
   Fault,
   FaultParameter,
   LinkFaultKind,
@@ -20,116 +21,79 @@ import type {
   ParameterValues,
 } from './faults.js';
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /**
  * Validates a fault in its JSON form. Throws `ClusterError` E_CONFIG, naming the field that is missing or
  * invalid.
  */
 export function parseFault(value: unknown): Fault {
-  const fields = isRecord(value) ? value : {};
-  const { kind } = fields;
-  const published = parsePublished(fields);
-  const unit = parseUnit(fields);
+  const read = <Entries extends v.ObjectEntries>(entries: Entries) =>
+    validateJson(fields(entries), value, { createError: createFaultError });
+  const { kind, published, unit } = read({
+    kind: oneOf(faultKinds),
+    published: v.optional(v.boolean()),
+    unit: v.optional(unitSchema()),
+  });
+  if (unit !== undefined && (!isNodeKind(kind) || nodeFaults[kind].unitHelp === undefined))
+    throw createFaultError(`"kind" must be kill or pause if "unit" is set, but got "${kind}"`);
+  const { links } = isLinkKind(kind) ? read({ links: linksSchema() }) : { links: [] };
+  if (published === true && listClientPeers(links).length === 0)
+    throw createFaultError(
+      '"published" needs a link with client at one end, such as client:w1, because only the host uses published ports',
+    );
   if (isClusterKind(kind)) return { kind };
-  if (!isNodeKind(kind) && !isLinkKind(kind))
-    throw createInvalidError('kind', `one of ${faultKinds.join(' ')}`, kind);
-  const values = parseValues(kind, fields);
-  const target = isNodeKind(kind) ? { node: parseNodeList(fields) } : { links: parseLinks(fields) };
-  return { kind, ...target, ...values, ...unit, ...(published && { published }) } as Fault;
+  const values = parseValues(kind, value);
+  const node = textMatching(/^[^,]+(,[^,]+)*$/, 'a node name, or several separated by commas');
+  const target = isNodeKind(kind) ? read({ node }) : { links };
+  return {
+    kind,
+    ...target,
+    ...values,
+    ...(unit && { unit }),
+    ...(published && { published }),
+  } as Fault;
 }
 
-/** Validates the optional `unit` field. As in systemctl, a name without a suffix gets `.service`. */
-function parseUnit({ kind, unit }: Fields): { readonly unit?: string } {
-  if (unit === undefined) return {};
-  if (!isNodeKind(kind) || nodeFaults[kind].unitHelp === undefined)
-    throw createInvalidError('kind', 'kill or pause if "unit" is set', kind);
-  const isName = typeof unit === 'string' && /^\w[\w:.@\\-]{0,254}$/.test(unit);
-  if (!isName || /\.(socket|timer|path|mount|target|slice|scope)$/.test(unit))
-    throw createInvalidError('unit', 'the name of one service, such as db.service', unit);
-  return { unit: unit.endsWith('.service') ? unit : `${unit}.service` };
-}
-
-function parsePublished(fields: Fields): boolean {
-  const { kind, published = false } = fields;
-  if (typeof published !== 'boolean')
-    throw createInvalidError('published', 'true or false', published);
-  if (!published || (isLinkKind(kind) && listClientPeers(parseLinks(fields)).length > 0))
-    return published;
-  throw new ClusterError(
-    'E_CONFIG',
-    'invalid fault: "published" needs a link with client at one end, such as client:w1, because only the host uses published ports',
-  );
-}
-
-export function parseValues(kind: NodeFaultKind | LinkFaultKind, fields: Fields): ParameterValues {
-  const values = Object.fromEntries(
-    listParameters(kind)
-      .filter(([name, { isOptional }]) => isOptional !== true || fields[name] !== undefined)
-      .map(([name, parameter]) => [name, parseValue(name, parameter, fields[name])]),
-  );
+export function parseValues(
+  kind: NodeFaultKind | LinkFaultKind,
+  fault: unknown,
+  createError: (problem: string) => Error = createFaultError,
+): ParameterValues {
+  const entries = listParameters(kind).map(([name, parameter]) => {
+    const schema = valueSchema(parameter);
+    return [name, parameter.isOptional === true ? v.optional(schema) : schema] as const;
+  });
+  const values = validateJson(fields(Object.fromEntries(entries)), fault, { createError });
   const problem = getDescriptor(kind).findProblem?.(values, (name) => `"${name}"`);
   if (problem === undefined) return values;
-  throw new ClusterError('E_CONFIG', `invalid fault: ${problem}`);
+  throw createError(problem);
 }
 
-function parseLinks(fields: Fields): readonly DirectedLink[] {
-  const { links: value } = fields;
-  if (!Array.isArray(value) || value.length === 0) {
-    throw createInvalidError('links', 'a list like [{"from":"n1","to":"n2"}]', value);
-  }
-  return value.map((link: unknown) => {
-    const linkFields = isRecord(link) ? link : {};
-    const parsed = { from: parseNodeName(linkFields, 'from'), to: parseNodeName(linkFields, 'to') };
-    if (parsed.from === parsed.to)
-      throw createInvalidError('links', 'links with two different ends', link);
-    return parsed;
-  });
-}
-
-function parseNodeList(fields: Fields): string {
-  const list = parseNodeName(fields, 'node');
-  if (!list.split(',').includes('')) return list;
-  throw createInvalidError('node', 'a node name, or several separated by commas', list);
-}
-
-function parseNodeName(fields: Fields, name: string): string {
-  const value = fields[name];
-  if (typeof value !== 'string' || value === '')
-    throw createInvalidError(name, 'a node name', value);
-  return value;
-}
-
-function parseValue(
-  name: string,
-  parameter: FaultParameter,
-  value: unknown,
-): number | boolean | string {
-  const { type, minimum = 0, maximum = Number.MAX_VALUE } = toParameterSchema(parameter);
-  if (type === 'boolean') {
-    if (typeof value === 'boolean') return value;
-    throw createInvalidError(name, 'true or false', value);
-  }
-  if (type === 'string') {
-    const { choices } = parameter;
-    if (typeof value === 'string' && (choices?.includes(value) ?? true)) return value;
-    throw createInvalidError(name, choices?.join(' or ') ?? 'a string', value);
-  }
-  const isInRange = typeof value === 'number' && value >= minimum && value <= maximum;
-  if (isInRange && (type === 'number' || Number.isSafeInteger(value))) return value;
-  const range =
-    maximum === Number.MAX_VALUE ? `of ${minimum} or more` : `from ${minimum} to ${maximum}`;
-  throw createInvalidError(name, `a ${type === 'integer' ? 'whole ' : ''}number ${range}`, value);
-}
-
-function createInvalidError(name: string, expected: string, value: unknown): ClusterError {
-  const actual = value === undefined ? 'nothing' : JSON.stringify(value).slice(0, 100);
-  return new ClusterError(
-    'E_CONFIG',
-    `invalid fault: "${name}" must be ${expected}, but got ${actual}`,
+/** As in systemctl, a name without a suffix gets `.service`. */
+function unitSchema() {
+  const pattern = /^(?!.*\.(socket|timer|path|mount|target|slice|scope)$)\w[\w:.@\\-]{0,254}$/;
+  return v.pipe(
+    textMatching(pattern, 'the name of one service, such as db.service'),
+    v.transform((unit) => (unit.endsWith('.service') ? unit : `${unit}.service`)),
   );
 }
 
-function isRecord(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+function linksSchema() {
+  const end = textMatching(/./s, 'a node name');
+  const link = v.pipe(
+    fields({ from: end, to: end }),
+    v.check(({ from, to }) => from !== to, 'a link with two different ends'),
+  );
+  const expected = 'a list like [{"from":"n1","to":"n2"}]';
+  return v.pipe(v.array(link, expected), v.nonEmpty(expected));
+}
+
+function valueSchema(parameter: FaultParameter): v.GenericSchema<number | boolean | string> {
+  const { type, enum: choices, minimum = 0, maximum } = toParameterSchema(parameter);
+  if (type === 'boolean') return v.boolean();
+  if (type === 'string') return choices === undefined ? v.string() : oneOf(choices);
+  return type === 'integer' ? integerIn(minimum, maximum) : numberIn(minimum, maximum);
+}
+
+function createFaultError(problem: string): ClusterError {
+  return new ClusterError('E_CONFIG', `invalid fault: ${problem}`);
 }

@@ -27,9 +27,10 @@ describe('parseFault', () => {
   });
 
   it.each([
-    ['kill', /"kind" must be one of .*, but got nothing/],
+    ['kill', 'must be an object, but got "kill"'],
+    [{}, /"kind" must be one of .*, but got nothing/],
     [{ kind: 'fire' }, /"kind" must be one of .*, but got "fire"/],
-    [{ kind: 'kill' }, '"node" must be a node name, but got nothing'],
+    [{ kind: 'kill' }, /"node" must be a node name.*, but got nothing/],
     [{ kind: 'kill', node: 'n1,' }, 'several separated by commas'],
     [
       { kind: 'clock', node: 'n1' },
@@ -45,8 +46,8 @@ describe('parseFault', () => {
     [{ kind: 'corrupt', node: 'w1', files: '/a/../b' }, '"files" must be an absolute'],
     [{ kind: 'power-loss', node: 'n1', seed: 0.5 }, '"seed" must be a whole number'],
     [{ kind: 'cut', links: [] }, /"links" must be .*, but got \[\]/],
-    [{ kind: 'cut', links: [{ from: 'n1' }] }, '"to" must be a node name'],
-    [{ kind: 'cut', links: [{ from: 'client', to: 'client' }] }, 'links with two different ends'],
+    [{ kind: 'cut', links: [{ from: 'n1' }] }, '"links[0].to" must be a node name'],
+    [{ kind: 'cut', links: [{ from: 'client', to: 'client' }] }, 'a link with two different ends'],
     [
       { kind: 'slow', links, delayMs: -1, jitterMs: 0 },
       '"delayMs" must be a number of 0 or more, but got -1',

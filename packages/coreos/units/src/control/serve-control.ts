@@ -3,12 +3,18 @@
 // other input.
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { CallParams, errorMessage, serveCalls } from '@corral/kit';
+import { errorMessage, serveCalls } from '@corral/kit';
 import type { CallContext, CallHandler, CallServer } from '@corral/kit';
+import { fields, validateJson } from '@corral/kit/schema';
+import type { FieldValues } from '@corral/kit/schema';
+import * as v from 'valibot';
 import { UnitError } from '../files/unit-file.js';
 import type { UnitStatus } from '../manager/unit-manager.js';
 import { createCallCodec, watchMethod } from './wire-format.js';
 import type { NodeControl } from './node-control.js';
+
+/** Validates the parameters of the current call. */
+type CallParams = <Entries extends v.ObjectEntries>(entries: Entries) => FieldValues<Entries>;
 
 type MethodHandler = (
   control: NodeControl,
@@ -16,20 +22,28 @@ type MethodHandler = (
   context: CallContext,
 ) => Promise<unknown>;
 
-const unitParam = (params: CallParams): string => params.text('unit');
+const unitParam = (params: CallParams): string => params({ unit: v.string() }).unit;
 const scopeParam = (params: CallParams): { runtime: boolean } => ({
-  runtime: params.optionalText('lasting') === 'runtime',
+  runtime: params({ lasting: v.nullish(v.string()) }).lasting === 'runtime',
 });
 
 const methodHandlers: ReadonlyMap<string, MethodHandler> = new Map<string, MethodHandler>([
   ['daemon-reload', ({ units }) => units.daemonReload()],
   ['link', ({ units }, params) => units.enable(unitParam(params), scopeParam(params))],
-  ['command', ({ units }, params) => units.command(params.text('command'), unitParam(params))],
-  ['load', ({ units }, params) => units.load(unitParam(params), params.text('text'))],
+  [
+    'command',
+    ({ units }, params) =>
+      units.command(params({ command: v.string() }).command, unitParam(params)),
+  ],
+  ['load', ({ units }, params) => units.load(unitParam(params), params({ text: v.string() }).text)],
   ['unload', ({ units }, params) => units.unload(unitParam(params))],
   ['start', ({ units }, params) => units.start(unitParam(params))],
   ['stop', ({ units }, params) => units.stop(unitParam(params))],
-  ['states', ({ units }, params) => units.states(params.optionalTexts('units'))],
+  [
+    'states',
+    ({ units }, params) =>
+      units.states(params({ units: v.nullish(v.array(v.string())) }).units ?? undefined),
+  ],
   [watchMethod, streamChanges],
   ['enable', ({ files }, params) => files.enable(unitParam(params), scopeParam(params))],
   ['disable', ({ files }, params) => files.disable(unitParam(params), scopeParam(params))],
@@ -41,7 +55,11 @@ const methodHandlers: ReadonlyMap<string, MethodHandler> = new Map<string, Metho
   ['reboot', ({ power }) => power.reboot()],
   ['turn-off', ({ power }) => power.turnOff()],
   ['logs', ({ logs }) => logs.names()],
-  ['read-log', ({ logs }, params) => logs.read(unitParam(params), params.wholeNumber('from'))],
+  [
+    'read-log',
+    ({ logs }, params) =>
+      logs.read(unitParam(params), params({ from: v.pipe(v.number(), v.safeInteger()) }).from),
+  ],
 ]);
 
 /** Streams unit changes until the client disconnects. A slow reader gets only the latest state of each unit. */
@@ -76,13 +94,13 @@ export function serveControl(control: NodeControl, path: string): Promise<CallSe
   mkdirSync(dirname(path), { recursive: true });
   chmodSync(dirname(path), 0o700);
   rmSync(path, { force: true });
-  const invalidRequest = (problem: string): Error =>
-    new UnitError('E_UNIT_MANAGER', `the node ${problem}`);
   const handler: CallHandler = async ({ method, params }, context) => {
     try {
       const methodHandler = methodHandlers.get(method);
       if (methodHandler === undefined) throw new Error(`no call ${method}`);
-      return await methodHandler(control, new CallParams(method, params, invalidRequest), context);
+      const subject = `the node's call "${method}"`;
+      const read: CallParams = (entries) => validateJson(fields(entries), params, { subject });
+      return await methodHandler(control, read, context);
     } catch (error) {
       if (error instanceof UnitError) throw error;
       throw new UnitError('E_UNIT_MANAGER', errorMessage(error), { cause: error });

@@ -104,18 +104,23 @@ describe('control socket', () => {
 
   it.each([
     ['an unknown method', 'constructor', {}, 'no call constructor'],
-    ['a missing argument', 'start', {}, 'needs a string as "unit" for start, but got null'],
+    [
+      'a missing argument',
+      'start',
+      {},
+      `"unit" in the node's call "start" must be a string, but got nothing`,
+    ],
     [
       'a unit name that is not a string',
       'start',
       { unit: ['a.service'] },
-      'needs a string as "unit"',
+      'must be a string, but got ["a.service"]',
     ],
     [
       'an offset that is not an integer',
       'read-log',
       { unit: 'a.service', from: 0.5 },
-      'needs an integer as "from"',
+      `"from" in the node's call "read-log" must be a whole number`,
     ],
     [
       'a path as the unit name',

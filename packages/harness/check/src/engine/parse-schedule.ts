@@ -1,47 +1,24 @@
 // Reads and validates a schedule that a check has saved, or that the user has written.
 import { ClusterError, decodeText, errorMessage, readLimitedSync } from '@corral/kit';
-import { isNameList } from '../workload/service-options.js';
+import {
+  fields,
+  integerIn,
+  jsonObject,
+  numberIn,
+  oneOf,
+  textMatching,
+  validateJson,
+} from '@corral/kit/schema';
+import * as v from 'valibot';
 import { isLinkKind, isNodeKind, listParameters } from '../faults.js';
 import { parseValues } from '../parse-fault.js';
 import { explainUnavailable, needsDisk, resolveRoles } from './layout.js';
 import { effects, hitsNodes, preconditions, scheduledKinds } from './schedule.js';
-import type { Schedule, ScheduledFault } from './schedule.js';
+import type { Schedule } from './schedule.js';
 import type { Layout } from './layout.js';
-
-/** For each field of an object: a test of its value, and a description of the valid values. */
-type FieldRules = Readonly<Record<string, readonly [(value: unknown) => boolean, string]>>;
 
 const fileBytesMax = 16 * 1024 ** 2;
 const dayMs = 86_400_000;
-
-const list = [Array.isArray, 'a list'] as const;
-const names = [isNameList, 'a list of node names or roles'] as const;
-const timeWithin = (min: number, max: number): FieldRules[string] => [
-  (value) => typeof value === 'number' && value >= min && value <= max,
-  `a number of milliseconds from ${min} to ${max}`,
-];
-const integerWithin = (min: number, max: number): FieldRules[string] => [
-  (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
-  `an integer from ${min} to ${max}`,
-];
-const oneOf = (...choices: readonly unknown[]): FieldRules[string] => [
-  (value) => choices.includes(value),
-  choices.flatMap((choice) => (choice === undefined ? [] : JSON.stringify(choice))).join(' or '),
-];
-
-const optional = ([isValid, expectation]: FieldRules[string]): FieldRules[string] => [
-  (value) => value === undefined || isValid(value),
-  expectation,
-];
-const label = [
-  (value: unknown) => typeof value === 'string' && /^[\w-]+$/.test(value),
-  'a name without spaces',
-] as const;
-const unitName = [
-  (value: unknown) => typeof value === 'string' && value.endsWith('.service'),
-  'the full name of a unit, such as "db.service"',
-] as const;
-const flag = oneOf(true, false, undefined);
 
 /** `source` is a schedule, or the path of its JSON file. Throws `ClusterError` E_CONFIG. */
 export function readSchedule(source: Schedule | string): Schedule {
@@ -106,83 +83,74 @@ export function requireMatchingLayout(
   }
 }
 
-function validate(schedule: Schedule): void {
-  validateFields(schedule, 'the top level', {
-    version: oneOf(1),
-    settings: [() => true, ''],
-    rounds: list,
+function validate(schedule: unknown): void {
+  const settings = v.strictObject({
+    snapshotCount: integerIn(1, 900),
+    longLogSnapshotCount: integerIn(1, 1_000_000),
+    retainedEntries: integerIn(1, 10_000),
+    progressIntervalMs: integerIn(100, dayMs),
+    retainedRevisions: integerIn(1, 1_000_000),
+    valueBytesMax: integerIn(1, 400_000),
+    batchSizeMax: integerIn(1, 100),
+    bulkKeysMax: integerIn(0, 10_000),
   });
-  if (schedule.settings !== undefined)
-    validateFields(schedule.settings, '"settings"', {
-      snapshotCount: integerWithin(1, 900),
-      longLogSnapshotCount: integerWithin(1, 1_000_000),
-      retainedEntries: integerWithin(1, 10_000),
-      progressIntervalMs: integerWithin(100, dayMs),
-      retainedRevisions: integerWithin(1, 1_000_000),
-      valueBytesMax: integerWithin(1, 400_000),
-      batchSizeMax: integerWithin(1, 100),
-      bulkKeysMax: integerWithin(0, 10_000),
-    });
-  for (const [i, round] of schedule.rounds.entries()) {
-    const duration = timeWithin(0, dayMs);
-    validateFields(round, `round ${i + 1}`, {
-      restMs: duration,
-      holdMs: duration,
-      faults: list,
-      name: optional(label),
-      group: optional([isNameList, 'a list of node names']),
-      step: optional(label),
-      nodes: optional(names),
-    });
-    if (round.step !== undefined && round.faults.length > 0)
-      throw new Error(`round ${i + 1} has a "step", so its "faults" must be empty`);
-    for (const [j, fault] of round.faults.entries())
-      validateFault(
-        fault,
-        `fault ${j + 1} of round ${i + 1}`,
-        round.faults[j - 1]?.atMs ?? 0,
-        round.holdMs,
-      );
-  }
+  const schema = v.strictObject({
+    version: oneOf([1]),
+    settings: v.optional(jsonObject(settings)),
+    rounds: v.array(v.unknown()),
+  });
+  const { rounds } = validateJson(jsonObject(schema), schedule);
+  for (const [i, round] of rounds.entries()) validateRound(round, `round ${i + 1}`);
 }
 
-function validateFault(
-  fault: ScheduledFault | null,
-  location: string,
-  fromMs: number,
-  toMs: number,
-): void {
-  const kind = fault?.kind ?? 'kill';
+function validateRound(round: unknown, subject: string): void {
+  const label = v.optional(textMatching(/^[\w-]+$/, 'a name without spaces'));
+  const schema = v.strictObject({
+    restMs: timeIn(0, dayMs),
+    holdMs: timeIn(0, dayMs),
+    faults: v.array(v.unknown()),
+    name: label,
+    group: v.optional(nameList('a list of node names')),
+    step: label,
+    nodes: v.optional(nameList()),
+  });
+  const { step, faults, holdMs } = validateJson(jsonObject(schema), round, { subject });
+  if (step !== undefined && faults.length > 0)
+    throw new Error(`${subject} has a "step", so its "faults" must be empty`);
+  let fromMs = 0;
+  for (const [i, fault] of faults.entries())
+    fromMs = validateFault(fault, `fault ${i + 1} of ${subject}`, fromMs, holdMs);
+}
+
+/** Returns the fault's `atMs`. */
+function validateFault(fault: unknown, subject: string, fromMs: number, toMs: number): number {
+  // The schema of the other fields depends on these two.
+  const head = { kind: oneOf(scheduledKinds), atMs: timeIn(fromMs, toMs) };
+  const { kind, atMs } = validateJson(fields(head), fault, { subject });
   const hasDescriptor = isNodeKind(kind) || isLinkKind(kind);
   const parameters = hasDescriptor ? listParameters(kind) : [];
-  validateFields(fault, location, {
-    kind: oneOf(...scheduledKinds),
-    nodes: names,
-    atMs: timeWithin(fromMs, toMs),
-    healAtMs: optional(timeWithin(fault?.atMs ?? 0, toMs)),
-    when: oneOf(...preconditions, undefined),
-    until: oneOf(...effects, undefined),
-    ...(!hitsNodes(kind) && { peers: optional(names), oneWay: flag, incoming: flag }),
-    ...((kind === 'kill-unit' || kind === 'pause') && { unit: optional(unitName) }),
+  const flag = v.optional(v.boolean());
+  const unit = textMatching(/\.service$/, 'the full name of a unit, such as "db.service"');
+  const schema = v.strictObject<v.ObjectEntries>({
+    ...head,
+    nodes: nameList(),
+    healAtMs: v.optional(timeIn(atMs, toMs)),
+    when: v.optional(oneOf(preconditions)),
+    until: v.optional(oneOf(effects)),
+    ...(!hitsNodes(kind) && { peers: v.optional(nameList()), oneWay: flag, incoming: flag }),
+    ...((kind === 'kill-unit' || kind === 'pause') && { unit: v.optional(unit) }),
     // `parseValues` validates these.
-    ...Object.fromEntries(parameters.map(([name]) => [name, [() => true, ''] as const])),
+    ...Object.fromEntries(parameters.map(([name]) => [name, v.unknown()])),
   });
-  try {
-    if (hasDescriptor) parseValues(kind, { ...fault });
-  } catch (cause) {
-    throw new Error(`${location}: ${errorMessage(cause)}`, { cause });
-  }
+  validateJson(jsonObject(schema), fault, { subject });
+  if (hasDescriptor) parseValues(kind, fault, (problem) => new Error(`${subject}: ${problem}`));
+  return atMs;
 }
 
-function validateFields(value: unknown, location: string, rules: FieldRules): void {
-  if (typeof value !== 'object' || value === null) throw new Error(`${location} must be an object`);
-  const fields = new Map<string, unknown>(Object.entries(value));
-  for (const [name, [isValid, expectation]] of Object.entries(rules)) {
-    if (!isValid(fields.get(name)))
-      throw new Error(`"${name}" in ${location} must be ${expectation}`);
-    fields.delete(name);
-  }
-  const [unknownName] = fields.keys();
-  if (unknownName !== undefined)
-    throw new Error(`${location} has the unknown field "${unknownName}"`);
+function timeIn(min: number, max: number) {
+  return numberIn(min, max, 'a number of milliseconds');
+}
+
+function nameList(expected = 'a list of node names or roles') {
+  return v.pipe(v.array(v.string(), expected), v.nonEmpty(expected));
 }

@@ -149,9 +149,3 @@ function resolveClientOptions(options: ClientOptions, optionsRule: string): Reso
     findPrimary,
   };
 }
-
-export function isNameList(value: unknown): value is readonly string[] {
-  return (
-    Array.isArray(value) && value.length > 0 && value.every((name) => typeof name === 'string')
-  );
-}

@@ -37,18 +37,18 @@ describe('a schedule from the user', () => {
 
   it.for<[unknown, string]>([
     [null, 'the top level must be an object'],
-    [{ version: 2, rounds: [] }, '"version" in the top level must be 1'],
+    [{ version: 2, rounds: [] }, '"version" must be 1'],
     [{ version: 1, settings: null, rounds: [] }, '"settings" must be an object'],
     [
       { version: 1, settings: { ...chooseSettings(1), batchSizeMax: 1.5 }, rounds: [] },
-      '"batchSizeMax" in "settings" must be an integer from 1 to 100',
+      '"settings.batchSizeMax" must be a whole number from 1 to 100',
     ],
     [
       { version: 1, settings: { ...chooseSettings(1), 'data-dir': '/' }, rounds: [] },
       '"settings" has the unknown field "data-dir"',
     ],
     ['/nonexistent/schedule.json', 'in /nonexistent/schedule.json: ENOENT'],
-    [withFault({ kind: 'boom' }), '"kind" in fault 1 of round 1 must be "'],
+    [withFault({ kind: 'boom' }), '"kind" in fault 1 of round 1 must be one of '],
     [
       withFault({ atMs: 6 }),
       '"atMs" in fault 1 of round 1 must be a number of milliseconds from 0 to 5',
@@ -63,8 +63,8 @@ describe('a schedule from the user', () => {
       withFault({ atMs: 2, healAtMs: 1 }),
       '"healAtMs" in fault 1 of round 1 must be a number of milliseconds from 2 to 5',
     ],
-    [withFault({ when: 'soon' }), 'must be "writing" or "caught-up"'],
-    [withFault({ until: 'later' }), 'must be "replaced" or "behind"'],
+    [withFault({ when: 'soon' }), 'must be writing or caught-up'],
+    [withFault({ until: 'later' }), 'must be replaced or behind'],
     [withFault({ peers: ['w2'] }), 'has the unknown field "peers"'],
     [withFault({ kind: 'slow' }), 'delayMs'],
     [

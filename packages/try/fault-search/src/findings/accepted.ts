@@ -9,6 +9,8 @@ import {
   shellQuote,
   systemErrorCode,
 } from '@corral/kit';
+import { fields, oneOf, validateJson } from '@corral/kit/schema';
+import * as v from 'valibot';
 import { decodeEntry, encodeEntry, toAcceptedFault } from './accepted-entries.js';
 import type { AcceptedFault } from './accepted-entries.js';
 import { listOutcomes } from './findings.js';
@@ -46,27 +48,14 @@ export function readAccepted(path: string): ReadonlySet<string> {
 }
 
 function parseEntries(json: unknown): readonly string[] {
-  const { version, accepted, faults } = (json ?? {}) as Partial<AcceptedFile>;
-  if (typeof version === 'number' && version > 2) {
-    throw new Error(`it has version ${version}, which needs a newer Corral`);
-  }
-  if (version !== 1 && version !== 2) throw new Error('"version" must be 1 or 2');
-  const isString = (value: unknown): boolean => typeof value === 'string';
-  if (!isListOf(version === 2 ? (accepted ?? []) : accepted, isString)) {
-    throw new Error('"accepted" is not a list of strings');
-  }
-  const isFault = (value: unknown): boolean => {
-    const { test, request, fault } = (value ?? {}) as Partial<AcceptedFault>;
-    return [test, request, fault].every(isString);
-  };
-  if (version === 2 && !isListOf(faults, isFault)) {
-    throw new Error('"faults" is not a list of objects with "test", "request" and "fault"');
-  }
-  return [...(accepted ?? []), ...(version === 2 ? (faults ?? []) : []).map(encodeEntry)];
-}
-
-function isListOf(list: unknown, isValid: (value: unknown) => boolean): boolean {
-  return Array.isArray(list) && list.every(isValid);
+  const { version } = validateJson(fields({ version: v.number('1 or 2') }), json);
+  if (version > 2) throw new Error(`it has version ${version}, which needs a newer Corral`);
+  const accepted = v.array(v.string());
+  if (version === 1) return validateJson(fields({ accepted }), json).accepted;
+  const faults = v.array(fields({ test: v.string(), request: v.string(), fault: v.string() }));
+  const schema = fields({ version: oneOf([1, 2]), accepted: v.nullish(accepted, []), faults });
+  const file = validateJson(schema, json);
+  return [...file.accepted, ...file.faults.map(encodeEntry)];
 }
 
 /** Writes the file with its previous entries, plus one for each fault in `result.findings` and `result.toReview`. */

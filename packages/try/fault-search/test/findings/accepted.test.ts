@@ -131,9 +131,10 @@ describe('a corral-try.json file in the old format (version 1)', () => {
 
 it.each([
   ['<<<<<<< HEAD', 'JSON'],
-  ['null', '"version" must be 1 or 2'],
-  ['{"version":1,"accepted":3}', '"accepted" is not a list'],
-  ['{"version":2,"faults":[{"test":"a"}]}', '"faults" is not a list'],
+  ['null', 'the top level must be an object'],
+  ['{}', '"version" must be 1 or 2'],
+  ['{"version":1,"accepted":3}', '"accepted" must be a list'],
+  ['{"version":2,"faults":[{"test":"a"}]}', '"faults[0].request" must be a string'],
   ['{"version":3}', 'needs a newer Corral'],
 ])('rejects a file that contains %s, and suggests how to fix it', (text, reason) => {
   const file = createFile(text);

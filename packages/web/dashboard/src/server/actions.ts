@@ -2,14 +2,15 @@
 // here.
 import type { HealTarget, NodeAction } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
+import { fields, integerIn, validateJson } from '@corral/kit/schema';
+import type { FieldValues } from '@corral/kit/schema';
 import { parseFault } from '@corral/check';
 import type { FaultReach, OneShotResult } from '@corral/check/faults';
 import type { FastifyInstance } from 'fastify';
+import * as v from 'valibot';
 import type { FaultRequest } from './api-types.js';
 import { readStatus } from './status.js';
 import type { ClusterSource } from './cluster-source.js';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 const actions: readonly NodeAction[] = ['start', 'stop', 'restart', 'reboot'];
 
@@ -44,41 +45,34 @@ export function actionRoutes(app: FastifyInstance, source: ClusterSource): void 
 }
 
 function parseFaultRequest(body: unknown): FaultRequest & Pick<OneShotResult, 'spec'> {
-  const {
-    spec,
-    forMs,
-    reach = false,
-  } = requireObject(body, '{"spec":{"kind":"kill","node":"n1"},"forMs":5000}');
-  if (typeof reach !== 'boolean') throw invalidFieldError('reach', 'true or false');
-  return {
-    spec: parseFault(spec),
-    reach,
-    ...(forMs === undefined ? {} : { forMs: requireNonNegativeInteger('forMs', forMs) }),
-  };
+  const { spec, ...options } = parseBody(
+    body,
+    '{"spec":{"kind":"kill","node":"n1"},"forMs":5000}',
+    {
+      spec: v.unknown(),
+      forMs: v.exactOptional(integerIn(0)),
+      reach: v.optional(v.boolean(), false),
+    },
+  );
+  return { spec: parseFault(spec), ...options };
 }
 
 /** A request without a body heals all faults. */
 function parseHealTarget(body: unknown): HealTarget {
-  if (body === undefined || body === null) return {};
-  const { id, node } = requireObject(body, '{"id":1}, {"node":"n1"} or {}');
-  if (node !== undefined && typeof node !== 'string')
-    throw invalidFieldError('node', 'a node name');
-  return {
-    ...(id === undefined ? {} : { id: requireNonNegativeInteger('id', id) }),
-    ...(node === undefined ? {} : { node }),
-  };
+  return parseBody(body ?? {}, '{"id":1}, {"node":"n1"} or {}', {
+    id: v.exactOptional(integerIn(0)),
+    node: v.exactOptional(v.string('a node name')),
+  });
 }
 
-export function requireObject(body: unknown, example: string): Fields {
-  if (typeof body === 'object' && body !== null && !Array.isArray(body)) return body as Fields;
-  throw new ClusterError('E_CONFIG', `the request body must be a JSON object, such as ${example}`);
-}
-
-export function requireNonNegativeInteger(name: string, value: unknown): number {
-  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-  throw invalidFieldError(name, 'a non-negative integer');
-}
-
-function invalidFieldError(name: string, expected: string): ClusterError {
-  return new ClusterError('E_CONFIG', `"${name}" must be ${expected}`);
+/** Throws ClusterError E_CONFIG. */
+export function parseBody<Entries extends v.ObjectEntries>(
+  body: unknown,
+  example: string,
+  entries: Entries,
+): FieldValues<Entries> {
+  return validateJson(fields(entries, `a JSON object, such as ${example}`), body, {
+    subject: 'the request body',
+    createError: (problem) => new ClusterError('E_CONFIG', problem),
+  });
 }

@@ -3,8 +3,10 @@
 import { supportedRequestFaultKinds } from '@corral/cluster';
 import type { RequestFaultSpec } from '@corral/cluster';
 import { ClusterError } from '@corral/kit';
+import { integerIn, oneOf, textMatching } from '@corral/kit/schema';
 import type { FastifyInstance } from 'fastify';
-import { requireNonNegativeInteger, requireObject } from './actions.js';
+import * as v from 'valibot';
+import { parseBody } from './actions.js';
 import { sendUsageError } from './errors.js';
 import type { ClusterSource } from './cluster-source.js';
 
@@ -41,17 +43,11 @@ export function failNextRoutes(
 }
 
 function parseFaultRequest(body: unknown, kinds: FaultKinds): RequestFaultSpec {
-  const { name, kind: requestedKind, count: rawCount = 1 } = requireObject(body, example);
-  if (typeof name !== 'string' || name === '') {
-    throw new ClusterError('E_CONFIG', `"name" must be a request name, as in ${example}`);
-  }
-  const kind = kinds.find((candidate) => candidate === requestedKind);
-  if (kind === undefined) {
-    throw new ClusterError('E_CONFIG', `"kind" must be one of ${kinds.join(', ')}`);
-  }
-  const faultRequest = { name, kind, count: requireNonNegativeInteger('count', rawCount) };
-  if (faultRequest.count > 0) return faultRequest;
-  throw new ClusterError('E_CONFIG', '"count" must be 1 or more: 1 is the next request');
+  return parseBody(body, example, {
+    name: textMatching(/./s, `a request name, as in ${example}`),
+    kind: oneOf(kinds),
+    count: v.optional(integerIn(1), 1),
+  });
 }
 
 function parseWaitMs(value: unknown = '0'): number {

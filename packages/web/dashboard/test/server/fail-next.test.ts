@@ -38,9 +38,15 @@ it('cancels a pending request fault on DELETE', async () => {
 });
 
 it.each([
-  [{ ...faultRequest, name: '' }, '"name" must be'],
-  [{ ...faultRequest, kind: 'killed-after' }, '"kind" must be one of answer-lost, '],
-  [{ ...faultRequest, count: 0 }, '"count" must be 1 or more'],
+  [{ ...faultRequest, name: '' }, '"name" in the request body must be'],
+  [
+    { ...faultRequest, kind: 'killed-after' },
+    '"kind" in the request body must be one of answer-lost, ',
+  ],
+  [
+    { ...faultRequest, count: 0 },
+    '"count" in the request body must be a whole number of 1 or more',
+  ],
 ])('rejects the invalid body %j', async (payload, expectedMessage) => {
   expect(await call('POST', '', payload)).toMatchObject([
     400,

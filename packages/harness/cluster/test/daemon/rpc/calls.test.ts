@@ -36,12 +36,16 @@ describe('daemon RPC dispatch', () => {
   });
 
   it.each([
-    ['act', { node: 'n1', action: 'explode' }, 'one of start stop restart reboot as "action"'],
-    ['act', { action: 'stop' }, 'needs a string as "node" for act, but got null'],
-    ['shutdown', { remove: 'no' }, 'needs true or false as "remove"'],
+    ['act', { node: 'n1', action: 'explode' }, 'must be one of start, stop, restart, reboot'],
+    [
+      'act',
+      { action: 'stop' },
+      '"node" in the call "act" to the cluster daemon must be a string, but got nothing',
+    ],
+    ['shutdown', { remove: 'no' }, /"remove" in .* must be true or false/],
     ['inject', { spec: { kind: 'cut' } }, '"links" must be a list'],
-    ['dev', { component: 'kv-raft', nodes: 'n1' }, 'a list of strings as "nodes"'],
-    ['upgrade', {}, 'an object as "system"'],
+    ['dev', { component: 'kv-raft', nodes: 'n1' }, /"nodes" in .* must be a list of strings/],
+    ['upgrade', {}, /"system" in .* must be an object/],
   ])('rejects the `%s` call with parameters %j', async (method, params, message) => {
     await expect(send(method, params)).rejects.toThrow(message);
   });
