@@ -1,21 +1,25 @@
 // Provides the initial data to the members in a Compose file, either as a mount or as restore
 // commands for the user to run.
 import { shellQuote } from '@corral/kit';
-import { serviceName, formatValue } from './compose-yaml.js';
+import { serviceName } from './compose-yaml.js';
 import type { ExportedCluster, ExportedNode } from './exported-cluster.js';
 import { dataDirToMount, initialDataDir, keepDirNotice, restoreCommand } from './initial-data.js';
-import { storeDataDir, initialCluster, membersOf, peerUrl } from './store-settings.js';
+import { storeDataDir, initialCluster, membersOf, peerUrl, volumeDir } from './store-settings.js';
+import { inline } from './yaml-format.js';
 
-export function formatDataMount(node: ExportedNode, dir: string | undefined): string {
-  return node.role !== 'member' || dir === undefined ? '' : formatBindMount(dir, initialDataDir);
+/** Returns the mounts of a member's volume and of `dir`, which has the initial data. A proxy has none. */
+export function dataMounts(node: ExportedNode, dir: string | undefined): readonly unknown[] {
+  if (node.role !== 'member') return [];
+  const volume = `${serviceName(node)}:${volumeDir}`;
+  return dir === undefined ? [volume] : [volume, bindMount(dir, initialDataDir)];
 }
 
 /**
- * Formats a read-only bind mount. Uses the long `volumes` syntax, because the short one cannot express a
+ * Returns a read-only bind mount. Uses the long `volumes` syntax, because the short one cannot express a
  * colon in a path.
  */
-export function formatBindMount(source: string, target: string): string {
-  return `      - { type: bind, source: ${formatValue(source)}, target: ${target}, read_only: true }\n`;
+export function bindMount(source: string, target: string): unknown {
+  return inline({ type: 'bind', source, target, read_only: true });
 }
 
 /**

@@ -1,10 +1,12 @@
-// YAML fragments shared by the Docker Compose and Docker Swarm writers, whose files have the same
-// format.
+// The parts that the Docker Compose and Docker Swarm writers share, because their files have the
+// same format.
+import { Alias } from 'yaml';
 import type { ExportedCluster, ExportedNode } from './exported-cluster.js';
 import { membersOf, proxiesOf, storeCommand, storeEnvironment } from './store-settings.js';
 import type { Environment } from './store-settings.js';
 import { tlsFileNames } from './tls-files.js';
-import { formatScalar } from './yaml-format.js';
+import { formatYaml, inline, section } from './yaml-format.js';
+import type { Mapping } from './yaml-format.js';
 
 /**
  * Returns the name of a node's service, which is also its host name on the network. Dots are replaced,
@@ -12,33 +14,32 @@ import { formatScalar } from './yaml-format.js';
  */
 export const serviceName = ({ name }: ExportedNode): string => name.replaceAll('.', '-');
 
-/** Formats `text` as a YAML scalar for a Compose file. Escapes `$`, because Docker would substitute `$NAME`. */
-export function formatValue(text: string): string {
-  return formatScalar(text.replaceAll('$', '$$$$'));
+/** Formats a Compose file. Escapes `$` in values, because Docker would substitute `$NAME`. */
+export function formatComposeFile(contents: Mapping): string {
+  return formatYaml(contents, (text) => text.replaceAll('$', '$$$$'));
 }
 
-export function formatList(items: readonly string[]): string {
-  return `[${items.map((item) => JSON.stringify(item.replaceAll('$', '$$$$'))).join(', ')}]`;
-}
+/** Returns the merge key that includes the entries of the section with this anchor. */
+export const merge = (anchor: string): Mapping => ({ '<<': new Alias(anchor) });
 
-export const loggingBlock = `  logging:
-    driver: json-file
-    options: { max-size: 10m, max-file: "3" }
-`;
-
-/**
- * Formats a node's service name as a YAML key. The key may need quotes, because a node can be named "on" or
- * "1e3".
- */
-export const serviceKey = (node: ExportedNode): string => formatScalar(serviceName(node));
+export const logging = { driver: 'json-file', options: { 'max-size': '10m', 'max-file': '3' } };
 
 export const volumeName = ({ token }: ExportedCluster, { name }: ExportedNode): string =>
   `${token}-${name}`;
 
-export function formatVolumes(cluster: ExportedCluster): string {
-  return membersOf(cluster)
-    .map((node) => `  ${serviceKey(node)}:\n    name: ${formatValue(volumeName(cluster, node))}\n`)
-    .join('');
+/** Returns the `services` and `volumes` sections. `describeNode` returns the keys that are specific to a service. */
+export function servicesAndVolumes(
+  cluster: ExportedCluster,
+  describeNode: (node: ExportedNode) => Mapping,
+): Mapping {
+  const services = cluster.nodes.map((node, i) => {
+    const service = { ...merge('store'), hostname: node.name, ...describeNode(node) };
+    return [serviceName(node), i === 0 ? service : section(service)] as const;
+  });
+  const volumes = membersOf(cluster).map(
+    (node) => [serviceName(node), { name: volumeName(cluster, node) }] as const,
+  );
+  return { services: section(new Map(services)), volumes: section(new Map(volumes)) };
 }
 
 /**
@@ -60,38 +61,32 @@ export function tlsUsage(cluster: ExportedCluster, clientHostNames: string): rea
  * Returns the `x-member` and `x-proxy` blocks, which hold the settings that all nodes of a role
  * share. A role with a single node has no block.
  */
-export function formatSharedSettings(cluster: ExportedCluster): string {
-  return [membersOf(cluster), proxiesOf(cluster)]
-    .map((nodes) => {
-      const shared = sharedSettings(nodes, cluster);
-      const role = nodes[0]?.role ?? '';
-      return Object.keys(shared).length === 0
-        ? ''
-        : `x-${role}: &${role}\n${formatSettings(shared, '  ')}\n`;
-    })
-    .join('');
+export function roleSections(cluster: ExportedCluster): Mapping {
+  const sectionOf = (role: string, nodes: readonly ExportedNode[]): Mapping => {
+    const shared = sharedSettings(nodes, cluster);
+    return isEmpty(shared) ? {} : { [`x-${role}`]: section(shared, role) };
+  };
+  return { ...sectionOf('member', membersOf(cluster)), ...sectionOf('proxy', proxiesOf(cluster)) };
 }
 
 /** Returns the `entrypoint` and `environment` keys of a service. `extraSettings` apply to this node only. */
-export function formatStoreConfig(
+export function storeConfig(
   cluster: ExportedCluster,
   node: ExportedNode,
   extraSettings: Environment = {},
-): string {
+): Mapping {
   const roleNodes = node.role === 'member' ? membersOf(cluster) : proxiesOf(cluster);
   const shared = sharedSettings(roleNodes, cluster);
   const allSettings = { ...storeEnvironment(cluster, node, serviceName), ...extraSettings };
   const nodeSettings = Object.fromEntries(
     Object.entries(allSettings).filter(([name]) => !(name in shared)),
   );
-  const mergeKey = Object.keys(shared).length === 0 ? '' : `      <<: *${node.role}\n`;
+  const environment = { ...(isEmpty(shared) ? {} : merge(node.role)), ...nodeSettings };
   const command = storeCommand(cluster, node, serviceName);
-  return [
-    command === undefined ? '' : `    entrypoint: ${formatList(command)}\n`,
-    Object.keys(allSettings).length === 0
-      ? ''
-      : `    environment:\n${mergeKey}${formatSettings(nodeSettings, '      ')}`,
-  ].join('');
+  return {
+    entrypoint: command && inline(command),
+    environment: isEmpty(environment) ? undefined : environment,
+  };
 }
 
 function sharedSettings(nodes: readonly ExportedNode[], cluster: ExportedCluster): Environment {
@@ -102,8 +97,4 @@ function sharedSettings(nodes: readonly ExportedNode[], cluster: ExportedCluster
   return Object.fromEntries(Object.entries(first).filter(isShared));
 }
 
-function formatSettings(environment: Environment, indent: string): string {
-  return Object.entries(environment)
-    .map(([name, text]) => `${indent}${name}: ${formatValue(text)}\n`)
-    .join('');
-}
+const isEmpty = (mapping: Mapping): boolean => Object.keys(mapping).length === 0;

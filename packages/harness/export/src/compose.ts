@@ -1,36 +1,37 @@
 // Exports a cluster for Docker Compose. All nodes run on one machine, and each member has a volume
 // with a fixed name. The file has no `version` key, because docker-compose 1.27 and later do not
 // need it and newer releases warn about it.
-import { formatBindMount, formatDataMount, dataUsage } from './compose-data.js';
+import { isDeepStrictEqual } from 'node:util';
+import { bindMount, dataMounts, dataUsage } from './compose-data.js';
 import {
-  formatList,
-  loggingBlock,
-  serviceKey,
+  formatComposeFile,
+  logging,
+  roleSections,
   serviceName,
-  formatSharedSettings,
-  formatStoreConfig,
+  servicesAndVolumes,
+  storeConfig,
   tlsUsage,
-  formatValue,
-  formatVolumes,
 } from './compose-yaml.js';
 import { importV2KeysUsage } from './key-import.js';
 import type { ExportedCluster, ExportedNode, Writer } from './exported-cluster.js';
 import { healthCheckCommand } from './health-check.js';
 import { formatHeader, imageHint } from './header.js';
 import { dataDirToMount } from './initial-data.js';
-import { clientPort, clientUrl, loopbackHost, membersOf, volumeDir } from './store-settings.js';
+import { clientPort, clientUrl, loopbackHost, membersOf } from './store-settings.js';
 import type { Environment } from './store-settings.js';
 import { tlsDir, tlsFileNames } from './tls-files.js';
+import { commented, inline, section } from './yaml-format.js';
+import type { Mapping } from './yaml-format.js';
 
 export const composeWriter: Writer = (cluster) => {
   const omissions = [...cluster.omissions, ...cluster.machineParts];
-  const text = [
-    formatHeader(cluster, 'Docker Compose', usageLines(cluster), omissions),
-    `${formatServiceDefaults(cluster)}\n${formatSharedSettings(cluster)}services:`,
-    cluster.nodes.map((node) => formatService(cluster, node)).join('\n'),
-    `volumes:\n${formatVolumes(cluster)}`,
-  ].join('\n');
-  return { files: [{ name: 'compose.yaml', text }], omissions };
+  const header = formatHeader(cluster, 'Docker Compose', usageLines(cluster), omissions);
+  const body = formatComposeFile({
+    'x-store': section(serviceDefaults(cluster), 'store'),
+    ...roleSections(cluster),
+    ...servicesAndVolumes(cluster, (node) => service(cluster, node)),
+  });
+  return { files: [{ name: 'compose.yaml', text: `${header}\n${body}` }], omissions };
 };
 
 function usageLines(cluster: ExportedCluster): readonly string[] {
@@ -52,44 +53,38 @@ function usageLines(cluster: ExportedCluster): readonly string[] {
   ];
 }
 
-function formatServiceDefaults(cluster: ExportedCluster): string {
-  return `x-store: &store
-  # ${imageHint(cluster)}
-  image: ${formatValue(cluster.store.image)}
-  restart: unless-stopped
-  stop_grace_period: 30s
-  # CHANGE: the memory limit of each node.
-  mem_limit: 2g
-${loggingBlock}${formatHealthCheck(cluster)}`;
+function serviceDefaults(cluster: ExportedCluster): Mapping {
+  return {
+    image: commented(imageHint(cluster), cluster.store.image),
+    restart: 'unless-stopped',
+    stop_grace_period: '30s',
+    mem_limit: commented('CHANGE: the memory limit of each node.', '2g'),
+    logging,
+    healthcheck: healthCheck(healthCheckCommand(cluster, 'quorum')),
+  };
 }
 
-function formatHealthCheck(cluster: ExportedCluster, node?: ExportedNode): string {
-  return `  healthcheck:
-    test: ${formatList(healthCheckCommand(cluster, 'quorum', node))}
-    interval: 15s
-    timeout: 10s
-    retries: 3
-`;
+function healthCheck(command: readonly string[]): Mapping {
+  return { test: inline(command), interval: '15s', timeout: '10s', retries: 3 };
 }
 
-function formatService(cluster: ExportedCluster, node: ExportedNode): string {
-  const healthCheck = formatHealthCheck(cluster, node);
+function service(cluster: ExportedCluster, node: ExportedNode): Mapping {
+  const command = healthCheckCommand(cluster, 'quorum', node);
+  const isDefaultCommand = isDeepStrictEqual(command, healthCheckCommand(cluster, 'quorum'));
   const mounts = [
-    node.role === 'member' ? `      - ${formatValue(`${serviceName(node)}:${volumeDir}`)}\n` : '',
-    tlsFileNames(cluster).size > 0 ? formatBindMount('./tls', tlsDir) : '',
-    formatDataMount(node, dataDirToMount(cluster)),
+    ...dataMounts(node, dataDirToMount(cluster)),
+    ...(tlsFileNames(cluster).size > 0 ? [bindMount('./tls', tlsDir)] : []),
   ];
-  return [
-    `  ${serviceKey(node)}:\n    <<: *store\n    hostname: ${formatValue(node.name)}\n`,
-    healthCheck === formatHealthCheck(cluster) ? '' : healthCheck.replace(/^ /gm, '   '),
-    formatStoreConfig(
+  return {
+    healthcheck: isDefaultCommand ? undefined : healthCheck(command),
+    ...storeConfig(
       cluster,
       node,
       node.role === 'member' ? advertisedUrlSettings(cluster, node) : {},
     ),
-    mounts.join('') === '' ? '' : `    volumes:\n${mounts.join('')}`,
-    `    ports:\n      - "127.0.0.1:${hostPort(cluster, node)}:${clientPort(node)}"\n`,
-  ].join('');
+    volumes: mounts.length === 0 ? undefined : mounts,
+    ports: [`127.0.0.1:${hostPort(cluster, node)}:${clientPort(node)}`],
+  };
 }
 
 /**

@@ -22,7 +22,8 @@ import {
   volumeDir,
 } from './store-settings.js';
 import { tlsDir, tlsFileNames } from './tls-files.js';
-import { formatScalar } from './yaml-format.js';
+import { commented, formatYaml, inline } from './yaml-format.js';
+import type { Mapping } from './yaml-format.js';
 
 export const kubernetesWriter: Writer = (cluster) => {
   const members = membersOf(cluster);
@@ -36,13 +37,15 @@ export const kubernetesWriter: Writer = (cluster) => {
     ...differingSettingOmissions(members),
     ...dataOmissions(cluster),
   ];
-  const documents = [
-    formatHeader(cluster, 'Kubernetes 1.21 or later', usageLines(cluster, first), omissions) +
-      formatServices(cluster, first),
-    ...(members.length > 2 ? [formatDisruptionBudget(cluster.name)] : []),
-    formatStatefulSet(cluster, first, members.length),
+  const objects = [
+    ...services(cluster, first),
+    ...(members.length > 2 ? [disruptionBudget(cluster)] : []),
+    statefulSet(cluster, first),
   ];
-  return { files: [{ name: 'kubernetes.yaml', text: documents.join('---\n') }], omissions };
+  const text =
+    formatHeader(cluster, 'Kubernetes 1.21 or later', usageLines(cluster, first), omissions) +
+    objects.map((object) => formatYaml(object)).join('---\n');
+  return { files: [{ name: 'kubernetes.yaml', text }], omissions };
 };
 
 /**
@@ -208,185 +211,177 @@ function portForwardUsage(cluster: ExportedCluster, member: ExportedNode): reado
   ];
 }
 
-function formatInitContainer(cluster: ExportedCluster): string {
-  if (dataDirToMount(cluster) === undefined) return '';
-  return `      initContainers:
-        - name: initial-data
-          # CHANGE: an image with sh and tar that the machines can pull.
-          image: busybox:1.36
-          command: ["sh", "-c", "until [ -e ${volumeDir}/initial-data ]; do sleep 1; done"]
-          volumeMounts:
-            - name: ${claimName(cluster)}
-              mountPath: ${volumeDir}
-`;
-}
-
-function formatServices(cluster: ExportedCluster, member: ExportedNode): string {
+function services(cluster: ExportedCluster, member: ExportedNode): readonly Mapping[] {
   const name = objectName(cluster.name);
-  return `# For clients: routes to the members that are ready.
-apiVersion: v1
-kind: Service
-metadata:
-  name: ${name}
-  labels:
-    app: ${name}
-spec:
-  selector:
-    app: ${name}
-  ports:
-    - name: client
-      port: ${clientPort(member)}
----
-# Gives each member a stable DNS name, even before it is ready. Members use it to find each other.
-apiVersion: v1
-kind: Service
-metadata:
-  name: ${name}-peers
-  labels:
-    app: ${name}
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector:
-    app: ${name}
-  ports:
-    - name: peer
-      port: ${peerPort(member)}
-`;
+  const labels = { app: name };
+  const service = (serviceName: string, purpose: string, spec: Mapping): Mapping => ({
+    apiVersion: commented(purpose, 'v1'),
+    kind: 'Service',
+    metadata: { name: serviceName, labels },
+    spec: { selector: labels, ...spec },
+  });
+  const peersPurpose =
+    'Gives each member a stable DNS name, even before it is ready. Members use it to find each other.';
+  return [
+    service(name, 'For clients: routes to the members that are ready.', {
+      ports: [{ name: 'client', port: clientPort(member) }],
+    }),
+    service(`${name}-peers`, peersPurpose, {
+      clusterIP: 'None',
+      publishNotReadyAddresses: true,
+      ports: [{ name: 'peer', port: peerPort(member) }],
+    }),
+  ];
 }
 
-function formatDisruptionBudget(clusterName: string): string {
-  const name = objectName(clusterName);
-  return `# Draining machines evicts only one member at a time, which preserves quorum.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: ${name}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels:
-      app: ${name}
-`;
-}
-
-function formatStatefulSet(cluster: ExportedCluster, member: ExportedNode, count: number): string {
+function disruptionBudget(cluster: ExportedCluster): Mapping {
   const name = objectName(cluster.name);
-  return `# To add a member, run \`etcdctl member add\` first. Then add its URL to ETCD_INITIAL_CLUSTER, set
-# ETCD_INITIAL_CLUSTER_STATE to existing, and raise the number of replicas by one.
-apiVersion: apps/v1
-kind: StatefulSet
-metadata:
-  name: ${name}
-spec:
-  serviceName: ${name}-peers
-  replicas: ${count}
-  # Start all pods at once: a member only becomes ready when a majority is running.
-  podManagementPolicy: Parallel
-  # A new image or setting is rolled out to one member at a time, once the previous one is ready.
-  updateStrategy:
-    type: RollingUpdate
-  selector:
-    matchLabels:
-      app: ${name}
-  template:
-    metadata:
-      labels:
-        app: ${name}
-    spec:
-      # Kubernetes would otherwise set variables that etcd mistakes for its own settings.
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
-${formatPlacement(name)}${formatInitContainer(cluster)}      containers:
-${formatContainer(cluster, member, count)}${tlsFileNames(cluster).size === 0 ? '' : formatTlsVolume(name)}${formatVolumeClaim(cluster)}`;
+  const purpose = 'Draining machines evicts only one member at a time, which preserves quorum.';
+  return {
+    apiVersion: commented(purpose, 'policy/v1'),
+    kind: 'PodDisruptionBudget',
+    metadata: { name },
+    spec: { maxUnavailable: 1, selector: { matchLabels: { app: name } } },
+  };
+}
+
+function statefulSet(cluster: ExportedCluster, member: ExportedNode): Mapping {
+  const name = objectName(cluster.name);
+  return {
+    apiVersion: commented(
+      'To add a member, run `etcdctl member add` first. Then add its URL to ETCD_INITIAL_CLUSTER, set\n' +
+        'ETCD_INITIAL_CLUSTER_STATE to existing, and raise the number of replicas by one.',
+      'apps/v1',
+    ),
+    kind: 'StatefulSet',
+    metadata: { name },
+    spec: {
+      serviceName: `${name}-peers`,
+      replicas: membersOf(cluster).length,
+      podManagementPolicy: commented(
+        'Start all pods at once: a member only becomes ready when a majority is running.',
+        'Parallel',
+      ),
+      updateStrategy: commented(
+        'A new image or setting is rolled out to one member at a time, once the previous one is ready.',
+        { type: 'RollingUpdate' },
+      ),
+      selector: { matchLabels: { app: name } },
+      template: { metadata: { labels: { app: name } }, spec: podSpec(cluster, member) },
+      volumeClaimTemplates: [volumeClaim(cluster)],
+    },
+  };
+}
+
+function podSpec(cluster: ExportedCluster, member: ExportedNode): Mapping {
+  const name = objectName(cluster.name);
+  const secret = { secretName: `${name}-tls`, defaultMode: commented('0400 in octal.', 0o400) };
+  return {
+    enableServiceLinks: commented(
+      'Kubernetes would otherwise set variables that etcd mistakes for its own settings.',
+      false,
+    ),
+    terminationGracePeriodSeconds: 30,
+    ...placement(name),
+    initContainers: dataDirToMount(cluster) === undefined ? undefined : [initContainer(cluster)],
+    containers: [container(cluster, member)],
+    volumes: tlsFileNames(cluster).size === 0 ? undefined : [{ name: 'tls', secret }],
+  };
 }
 
 /** Puts each member on its own machine, and in its own zone if there are enough zones. */
-function formatPlacement(name: string): string {
-  return `      affinity:
-        podAntiAffinity:
-          # CHANGE to preferredDuring... if there are fewer machines than members.
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  app: ${name}
-      topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app: ${name}
-`;
+function placement(name: string): Mapping {
+  const labelSelector = { matchLabels: { app: name } };
+  return {
+    affinity: {
+      podAntiAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: commented(
+          'CHANGE to preferredDuring... if there are fewer machines than members.',
+          [{ topologyKey: 'kubernetes.io/hostname', labelSelector }],
+        ),
+      },
+    },
+    topologySpreadConstraints: [
+      {
+        topologyKey: 'topology.kubernetes.io/zone',
+        maxSkew: 1,
+        whenUnsatisfiable: 'ScheduleAnyway',
+        labelSelector,
+      },
+    ],
+  };
 }
 
-function formatContainer(cluster: ExportedCluster, member: ExportedNode, count: number): string {
+function initContainer(cluster: ExportedCluster): Mapping {
+  return {
+    name: 'initial-data',
+    image: commented(
+      'CHANGE: an image with sh and tar that the machines can pull.',
+      'busybox:1.36',
+    ),
+    command: inline(['sh', '-c', `until [ -e ${volumeDir}/initial-data ]; do sleep 1; done`]),
+    volumeMounts: [{ name: claimName(cluster), mountPath: volumeDir }],
+  };
+}
+
+function container(cluster: ExportedCluster, member: ExportedNode): Mapping {
   const isCorralStore = cluster.store.kind === 'corral';
-  return `        - name: etcd
-          # CHANGE: an image that the machines can pull${isCorralStore ? `; push this one to your registry` : ''}.
-          image: ${formatScalar(cluster.store.image)}
-          ports:
-            - containerPort: ${clientPort(member)}
-            - containerPort: ${peerPort(member)}
-          env:
-            - name: POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-${formatEnvironment(cluster, member, count)}          # A member is ready while it can serve a linearizable read. A restart does not restore quorum, so a
-          # member is only restarted when it stops accepting connections.
-          readinessProbe:
-${formatReadinessProbe(member)}            periodSeconds: 5
-            timeoutSeconds: 3
-          livenessProbe:
-            tcpSocket:
-              port: ${clientPort(member)}
-            initialDelaySeconds: 30
-            failureThreshold: 6
-          # CHANGE: ${isCorralStore ? 'the store keeps all keys in memory' : 'etcd maps its database into memory'}.
-          resources:
-            requests:
-              cpu: 250m
-              memory: 512Mi
-            limits:
-              memory: 2Gi
-          volumeMounts:
-            - name: ${claimName(cluster)}
-              mountPath: ${volumeDir}
-${dataDirToMount(cluster) === undefined ? '' : formatDataMount(cluster)}`;
+  const port = clientPort(member);
+  return {
+    name: 'etcd',
+    image: commented(
+      `CHANGE: an image that the machines can pull${isCorralStore ? `; push this one to your registry` : ''}.`,
+      cluster.store.image,
+    ),
+    ports: [{ containerPort: port }, { containerPort: peerPort(member) }],
+    env: [
+      { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
+      ...Object.entries(environment(cluster, member)).map(([name, value]) => ({ name, value })),
+    ],
+    readinessProbe: commented(
+      'A member is ready while it can serve a linearizable read. A restart does not restore quorum, so a\n' +
+        'member is only restarted when it stops accepting connections.',
+      { httpGet: readinessRequest(member), periodSeconds: 5, timeoutSeconds: 3 },
+    ),
+    livenessProbe: { tcpSocket: { port }, initialDelaySeconds: 30, failureThreshold: 6 },
+    resources: commented(
+      `CHANGE: ${isCorralStore ? 'the store keeps all keys in memory' : 'etcd maps its database into memory'}.`,
+      { requests: { cpu: '250m', memory: '512Mi' }, limits: { memory: '2Gi' } },
+    ),
+    volumeMounts: volumeMounts(cluster),
+  };
 }
 
-function formatVolumeClaim(cluster: ExportedCluster): string {
-  return `  volumeClaimTemplates:
-    - metadata:
-        name: ${claimName(cluster)}
-      spec:
-        accessModes:
-          - ReadWriteOnce
-        # CHANGE: set storageClassName if the default class is slow, because each write waits for the disk.
-        resources:
-          requests:
-            storage: 10Gi
-`;
+function volumeMounts(cluster: ExportedCluster): readonly Mapping[] {
+  const name = claimName(cluster);
+  const dataMount = { name, mountPath: initialDataDir, subPath: 'initial-data', readOnly: true };
+  const tlsMount = { name: 'tls', mountPath: tlsDir, readOnly: true };
+  return [
+    { name, mountPath: volumeDir },
+    ...(dataDirToMount(cluster) === undefined ? [] : [dataMount]),
+    ...(tlsFileNames(cluster).size === 0 ? [] : [tlsMount]),
+  ];
 }
 
-const formatDataMount = (
-  cluster: ExportedCluster,
-): string => `            - name: ${claimName(cluster)}
-              mountPath: ${initialDataDir}
-              subPath: initial-data
-              readOnly: true
-`;
+function volumeClaim(cluster: ExportedCluster): Mapping {
+  const resources = commented(
+    'CHANGE: set storageClassName if the default class is slow, because each write waits for the disk.',
+    { requests: { storage: '10Gi' } },
+  );
+  return {
+    metadata: { name: claimName(cluster) },
+    spec: { accessModes: ['ReadWriteOnce'], resources },
+  };
+}
 
-function formatEnvironment(cluster: ExportedCluster, member: ExportedNode, count: number): string {
+function environment(cluster: ExportedCluster, member: ExportedNode): Mapping {
   const name = objectName(cluster.name);
   // Escape each $ as $$, because Kubernetes would otherwise expand $(NAME) in a value.
   const escapeDollars = (text: string): string => text.replaceAll('$', '$$$$');
   const settings = Object.fromEntries(
     Object.entries(member.settings).map(([variable, value]) => [variable, escapeDollars(value)]),
   );
-  const pods = Array.from({ length: count }, (_, i) => ({ ...member, name: `${name}-${i}` }));
+  const pods = membersOf(cluster).map((_, i) => ({ ...member, name: `${name}-${i}` }));
   const variables = storeEnvironment(
     { ...cluster, nodes: pods },
     { ...member, name: '$(POD_NAME)', settings },
@@ -394,24 +389,7 @@ function formatEnvironment(cluster: ExportedCluster, member: ExportedNode, count
   );
   const port = findProbePort(member);
   const probeListener = port && { ETCD_LISTEN_METRICS_URLS: `http://0.0.0.0:${port}` };
-  return Object.entries({ ...variables, ...probeListener })
-    .map(([variable, value]) => {
-      return `            - name: ${variable}\n              value: ${formatScalar(value)}\n`;
-    })
-    .join('');
-}
-
-/** Returns the container's TLS volume mount, followed by the pod volume that backs it. */
-function formatTlsVolume(name: string): string {
-  return `            - name: tls
-              mountPath: ${tlsDir}
-              readOnly: true
-      volumes:
-        - name: tls
-          secret:
-            secretName: ${name}-tls
-            defaultMode: 256 # 0400
-`;
+  return { ...variables, ...probeListener };
 }
 
 /**
@@ -425,20 +403,17 @@ function findProbePort(member: ExportedNode): number | undefined {
 }
 
 /**
- * Formats the readiness probe. It requests /health, because etcd has /readyz only since 3.4.29 and 3.5.11,
+ * Returns the readiness probe's request. It is for /health, because etcd has /readyz only since 3.4.29 and 3.5.11,
  * and Corral's store has it only with the v3 API.
  */
-function formatReadinessProbe(member: ExportedNode): string {
+function readinessRequest(member: ExportedNode): Mapping {
+  const path = commented(
+    'Without the exclusion, clients could not reach any member to end a NOSPACE alarm.',
+    '/health?exclude=NOSPACE',
+  );
   const probePort = findProbePort(member);
-  const lines = [
-    'httpGet:',
-    '  # Without the exclusion, clients could not reach any member to end a NOSPACE alarm.',
-    '  path: /health?exclude=NOSPACE',
-    ...(probePort === undefined
-      ? []
-      : ['  # This port needs no certificate. It serves only health checks and metrics.']),
-    `  port: ${probePort ?? clientPort(member)}`,
-    ...(member.clientTls !== undefined && probePort === undefined ? ['  scheme: HTTPS'] : []),
-  ];
-  return lines.map((line) => `            ${line}\n`).join('');
+  if (probePort === undefined)
+    return { path, port: clientPort(member), scheme: member.clientTls && 'HTTPS' };
+  const reason = 'This port needs no certificate. It serves only health checks and metrics.';
+  return { path, port: commented(reason, probePort) };
 }

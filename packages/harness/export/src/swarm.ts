@@ -3,18 +3,17 @@
 // resolves a container's name only once it is healthy, so the health check must not wait for a
 // quorum.
 import { shellQuote } from '@corral/kit';
-import { formatDataMount, memberRestoreCommand } from './compose-data.js';
+import { dataMounts, memberRestoreCommand } from './compose-data.js';
 import {
-  formatList,
-  loggingBlock,
-  serviceKey,
+  formatComposeFile,
+  logging,
+  merge,
+  roleSections,
   serviceName,
-  formatSharedSettings,
-  formatStoreConfig,
+  servicesAndVolumes,
+  storeConfig,
   tlsUsage,
-  formatValue,
   volumeName,
-  formatVolumes,
 } from './compose-yaml.js';
 import { importV2KeysUsage } from './key-import.js';
 import type { ExportedCluster, ExportedNode, Writer } from './exported-cluster.js';
@@ -29,23 +28,26 @@ import {
 } from './initial-data.js';
 import { clientPort, clientUrl, membersOf, proxiesOf, volumeDir } from './store-settings.js';
 import { tlsDir, tlsFileNames } from './tls-files.js';
+import { commented, inline, section } from './yaml-format.js';
+import type { Mapping } from './yaml-format.js';
 
 export const swarmWriter: Writer = (cluster) => {
   const omissions = [...cluster.omissions, ...cluster.machineParts];
-  const text = [
-    formatHeader(cluster, 'Docker Swarm', usageLines(cluster), omissions),
-    'version: "3.8"\n',
-    `${formatServiceDefaults(cluster)}\n${formatSharedSettings(cluster)}services:`,
-    cluster.nodes.map((node) => formatService(cluster, node)).join('\n'),
-    `volumes:\n${formatVolumes(cluster)}`,
-    `# Other stacks can reach the members on this network: external: true, name: ${cluster.name}_store
-networks:
-  store:
-    driver: overlay
-    attachable: true
-${formatSecrets(cluster)}`,
-  ].join('\n');
-  return { files: [{ name: 'stack.yaml', text }], omissions };
+  const header = formatHeader(cluster, 'Docker Swarm', usageLines(cluster), omissions);
+  const networkHint = `Other stacks can reach the members on this network: external: true, name: ${cluster.name}_store`;
+  const secrets = [...tlsFileNames(cluster).values()].map(
+    (name) => [secretName(name), { file: `./tls/${name}` }] as const,
+  );
+  const body = formatComposeFile({
+    version: '3.8',
+    'x-store': section(serviceDefaults(cluster), 'store'),
+    'x-deploy': section(deployDefaults(), 'deploy'),
+    ...roleSections(cluster),
+    ...servicesAndVolumes(cluster, (node) => service(cluster, node)),
+    networks: section(commented(networkHint, { store: { driver: 'overlay', attachable: true } })),
+    secrets: secrets.length === 0 ? undefined : section(new Map(secrets)),
+  });
+  return { files: [{ name: 'stack.yaml', text: `${header}\n${body}` }], omissions };
 };
 
 /** The node label that pins members to machines. A label must start with a letter. */
@@ -138,74 +140,64 @@ function copyDataUsage(cluster: ExportedCluster): readonly string[] {
   ];
 }
 
-function formatServiceDefaults(cluster: ExportedCluster): string {
-  return `x-store: &store
-  # ${imageHint(cluster)}
-  image: ${formatValue(cluster.store.image)}
-  networks: [store]
-  stop_grace_period: 30s
-${loggingBlock}${formatHealthCheck(cluster)}
-x-deploy: &deploy
-  # Service names resolve directly to the containers.
-  endpoint_mode: dnsrr
-  restart_policy: { condition: "any", delay: 2s }
-  # "docker service update" returns once the member has been running for the monitor period.
-  update_config: { parallelism: 1, order: stop-first, failure_action: pause, monitor: 30s }
-  resources:
-    # CHANGE: the memory limit of each node.
-    limits: { memory: 2G }
-`;
+function serviceDefaults(cluster: ExportedCluster): Mapping {
+  return {
+    image: commented(imageHint(cluster), cluster.store.image),
+    networks: inline(['store']),
+    stop_grace_period: '30s',
+    logging,
+    healthcheck: healthCheck(cluster),
+  };
+}
+
+function deployDefaults(): Mapping {
+  return {
+    endpoint_mode: commented('Service names resolve directly to the containers.', 'dnsrr'),
+    restart_policy: inline({ condition: 'any', delay: '2s' }),
+    update_config: commented(
+      '"docker service update" returns once the member has been running for the monitor period.',
+      inline({ parallelism: 1, order: 'stop-first', failure_action: 'pause', monitor: '30s' }),
+    ),
+    resources: { limits: commented('CHANGE: the memory limit of each node.', { memory: '2G' }) },
+  };
 }
 
 /**
- * Formats the services' health check. It is disabled for a real etcd, to avoid a deadlock: etcd responds only
+ * Returns the services' health check. It is disabled for a real etcd, to avoid a deadlock: etcd responds only
  * after it has found its peers, but Swarm resolves only the names of healthy containers.
  */
-function formatHealthCheck(cluster: ExportedCluster): string {
+function healthCheck(cluster: ExportedCluster): unknown {
   if (cluster.store.kind === 'etcd') {
-    return '  # Swarm only resolves the names of healthy containers, and etcd must resolve its peers to become healthy.\n  healthcheck: { disable: true }\n';
+    const reason =
+      'Swarm only resolves the names of healthy containers, and etcd must resolve its peers to become healthy.';
+    return commented(reason, { disable: true });
   }
-  return `  healthcheck:
-    test: ${formatList(healthCheckCommand(cluster, 'process'))}
-    interval: 10s
-    timeout: 10s
-    retries: 6
-`;
+  const test = inline(healthCheckCommand(cluster, 'process'));
+  return { test, interval: '10s', timeout: '10s', retries: 6 };
 }
 
-function formatService(cluster: ExportedCluster, node: ExportedNode): string {
+function service(cluster: ExportedCluster, node: ExportedNode): Mapping {
   const isMember = node.role === 'member';
   const label = isMember ? memberLabel(cluster) : proxyLabel(cluster);
   const port = clientPort(node);
   const dataDir = dataDirToMount(cluster) === undefined ? undefined : machineDataDir(cluster);
-  const files = [...tlsFileNames(cluster).values()];
-  const secretMounts = files.map(
-    (name) =>
-      `      - { source: ${secretName(name)}, target: ${formatValue(`${tlsDir}/${name}`)} }\n`,
+  const secrets = [...tlsFileNames(cluster).values()].map((name) =>
+    inline({ source: secretName(name), target: `${tlsDir}/${name}` }),
   );
-  return [
-    `  ${serviceKey(node)}:\n    <<: *store\n    hostname: ${formatValue(node.name)}\n`,
-    formatStoreConfig(cluster, node),
-    files.length === 0 ? '' : `    secrets:\n${secretMounts.join('')}`,
-    isMember ? `    volumes:\n      - ${formatValue(`${serviceName(node)}:${volumeDir}`)}\n` : '',
-    formatDataMount(node, dataDir),
-    // Publish the port in host mode, on the member's own machine, so that clients can address each
-    // member separately.
-    isMember
-      ? `    ports:\n      - { target: ${port}, published: ${port}, protocol: tcp, mode: host }\n`
-      : '',
-    `    deploy:\n      <<: *deploy\n`,
-    `      placement:\n        constraints: ["node.labels.${label} == ${node.name}"]\n`,
-  ].join('');
+  return {
+    ...storeConfig(cluster, node),
+    secrets: secrets.length === 0 ? undefined : secrets,
+    ...(isMember && {
+      volumes: dataMounts(node, dataDir),
+      // Publish the port in host mode, on the member's own machine, so that clients can address each
+      // member separately.
+      ports: [inline({ target: port, published: port, protocol: 'tcp', mode: 'host' })],
+    }),
+    deploy: {
+      ...merge('deploy'),
+      placement: { constraints: inline([`node.labels.${label} == ${node.name}`]) },
+    },
+  };
 }
 
 const secretName = (name: string): string => name.replace(/[^\w-]/g, '-');
-
-function formatSecrets(cluster: ExportedCluster): string {
-  const files = [...tlsFileNames(cluster).values()];
-  if (files.length === 0) return '';
-  const entries = files.map(
-    (name) => `  ${secretName(name)}:\n    file: ${formatValue(`./tls/${name}`)}\n`,
-  );
-  return `\nsecrets:\n${entries.join('')}`;
-}

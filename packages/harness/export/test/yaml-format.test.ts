@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { formatComment, formatScalar } from '../src/yaml-format.js';
+import { commented, formatComment, formatYaml } from '../src/yaml-format.js';
+
+const formatScalar = (text: string): string => formatYaml({ key: text }).slice('key: '.length, -1);
 
 test.each(['corral/etcd2:0.2.0', 'n1', '/var/lib/etcd', 'http://n1:2379'])(
   'leaves %s unquoted',
@@ -14,6 +16,10 @@ test.each([
   'No',
   '1.5',
   '0x1f',
+  '0X1F',
+  '=',
+  '<<',
+  '12:30',
   '- a',
   'a: b',
   'a:',
@@ -33,8 +39,8 @@ test.each([
 });
 
 test('comments out every line, regardless of the kind of line break', () => {
-  expect(formatComment('one\ntwo\r\nthree\u2028four', '  ')).toBe(
-    '  # one\n  # two\n  # three\n  # four',
+  expect(formatYaml({ a: { b: commented('one\ntwo\r\nthree\u2028four', [1]) } })).toBe(
+    'a:\n  # one\n  # two\n  # three\n  # four\n  b:\n    - 1\n',
   );
 });
 
