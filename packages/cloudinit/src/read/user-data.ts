@@ -52,7 +52,7 @@ function decompress(bytes: Buffer): Buffer {
 function findEncodingProblem(bytes: Buffer): string | undefined {
   const start = bytes.toString('latin1', 0, 3);
   if (start === '\u00ef\u00bb\u00bf') return byteOrderMarkWarning.message;
-  if (/^(?:\u00ff\u00fe|\u00fe\u00ff|\0|.\0)/s.test(start)) {
+  if (/^(?:\u00ff\u00fe|\u00fe\u00ff)/.test(start)) {
     return 'CoreOS rejects UTF-16: save the file as UTF-8';
   }
   if (!bytes.includes('\r') || bytes.includes('\n')) return undefined;

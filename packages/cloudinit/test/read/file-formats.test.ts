@@ -76,7 +76,11 @@ const headerWarning = 'CoreOS requires #cloud-config';
 const formats: readonly FileFormat[] = [
   { name: 'a byte-order mark', encode: (text) => `\uFEFF${text}`, note: 'with a byte-order mark' },
   { name: 'UTF-16', encode: (text) => utf16(`\uFEFF${text}`), note: 'rejects UTF-16' },
-  { name: 'big-endian UTF-16', encode: (text) => utf16(text).swap16(), note: 'rejects UTF-16' },
+  {
+    name: 'big-endian UTF-16',
+    encode: (text) => utf16(`\uFEFF${text}`).swap16(),
+    note: 'rejects UTF-16',
+  },
   { name: 'CRLF line endings', encode: withLineEnding('\r\n') },
   { name: 'CR line endings', encode: withLineEnding('\r'), note: 'rejects CR line endings' },
   {

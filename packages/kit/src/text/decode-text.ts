@@ -1,10 +1,16 @@
-// Decodes text files as editors save them: with a byte-order mark, in UTF-16, or with Windows or
-// classic Mac line endings. Legacy code pages are not guessed. Invalid bytes are rejected with
-// their position.
+// Decodes text files as editors save them: in UTF-8, or in UTF-16 with a byte-order mark, and with
+// any kind of line ending. No encoding is guessed. Invalid bytes are rejected with their position.
+// Browser pages also use this file, so it must not depend on Node.
 import { CodedError } from '../errors/errors.js';
+import { tryOrUndefined } from '../errors/try-or-undefined.js';
 
 /** A file contains an invalid byte. The details have its `line` and `column`, counted from 1, and the `byte`. */
 export class TextEncodingError extends CodedError<'E_TEXT_ENCODING'> {}
+
+const encodingsByMark: Readonly<Record<string, string>> = {
+  [[0xff, 0xfe].join()]: 'utf-16le',
+  [[0xfe, 0xff].join()]: 'utf-16be',
+};
 
 /**
  * Decodes a file, removes its byte-order mark and normalizes line endings to LF. A CR inside a line
@@ -12,61 +18,45 @@ export class TextEncodingError extends CodedError<'E_TEXT_ENCODING'> {}
  * bytes.
  */
 export function decodeText(bytes: Uint8Array): string {
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const text = (decodeUtf16(buffer) ?? decodeUtf8(buffer)).replace(/^\uFEFF+/, '');
+  // UTF-16 without a mark is often valid UTF-8, with a zero byte next to each ASCII character.
+  const zeroIndex = bytes.subarray(0, 2).indexOf(0);
+  if (zeroIndex !== -1) {
+    const problem = 'is not text: the file is binary, or UTF-16 without a byte-order mark';
+    throw byteError(' '.repeat(zeroIndex), 0, problem);
+  }
+  const encoding = encodingsByMark[bytes.subarray(0, 2).join()] ?? 'utf-8';
+  const text = tryDecode(bytes, encoding, false)?.replace(/^\uFEFF+/, '');
+  if (text === undefined) throw invalidByteError(bytes, encoding);
   if (!text.includes('\r')) return text;
   // Remove all CRs before an LF, because a file that was converted to CRLF twice has two.
   return text.includes('\n') ? text.replace(/(?<!\r)\r+\n/g, '\n') : text.replaceAll('\r', '\n');
 }
 
-function decodeUtf8(bytes: Buffer): string {
-  const text = bytes.toString('utf8');
-  let offset = 0;
-  // U+FFFD marks an invalid byte, unless the file really contains that character at this offset.
-  for (const segment of text.split('\uFFFD')) {
-    offset += Buffer.byteLength(segment);
-    if (offset === bytes.length) break;
-    if (bytes.toString('latin1', offset, offset + 3) !== '\u00EF\u00BF\u00BD') {
-      throw invalidByteError(bytes.toString('utf8', 0, offset), bytes[offset], 'UTF-8');
-    }
-    offset += 3;
+/** Returns undefined for invalid bytes. With `stream`, an incomplete last character is ignored. */
+function tryDecode(bytes: Uint8Array, encoding: string, stream: boolean): string | undefined {
+  const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true });
+  return tryOrUndefined(() => decoder.decode(bytes, { stream }));
+}
+
+/** TextDecoder does not tell where it failed, so this bisects for the longest valid prefix. */
+function invalidByteError(bytes: Uint8Array, encoding: string): TextEncodingError {
+  let [validLength, invalidLength, validText] = [0, bytes.length + 1, ''];
+  while (invalidLength - validLength > 1) {
+    const length = Math.floor((validLength + invalidLength) / 2);
+    const text = tryDecode(bytes.subarray(0, length), encoding, true);
+    if (text === undefined) invalidLength = length;
+    else [validLength, validText] = [length, text];
   }
-  return text;
+  return encoding === 'utf-8'
+    ? byteError(validText, bytes[new TextEncoder().encode(validText).length], 'is not valid UTF-8')
+    : byteError(validText, bytes[validText.length * 2], 'is not valid UTF-16');
 }
 
-/**
- * Decodes the bytes as UTF-16 if a byte-order mark or the first line clearly indicates that
- * encoding. Otherwise returns undefined.
- */
-function decodeUtf16(bytes: Buffer): string | undefined {
-  const bom = bytes.toString('latin1', 0, 2);
-  if (bom === '\u00FF\u00FE') return decodeUtf16Strict(bytes);
-  const evenLengthBytes = bytes.subarray(0, bytes.length - (bytes.length % 2));
-  if (bom === '\u00FE\u00FF')
-    return decodeUtf16Strict(bytes, Buffer.from(evenLengthBytes).swap16());
-  // Without a byte-order mark, UTF-16 is recognized by an even length and a zero in the first two
-  // bytes.
-  if (evenLengthBytes.length !== bytes.length || !bytes.subarray(0, 2).includes(0))
-    return undefined;
-  const text = (bytes[0] === 0 ? Buffer.from(bytes).swap16() : bytes).toString('utf16le');
-  return /^[\t -~]*([\r\n]|$)/.test(text) && !/[\0\p{Surrogate}]/u.test(text) ? text : undefined;
-}
-
-function decodeUtf16Strict(bytes: Buffer, littleEndian = bytes): string {
-  const text = littleEndian.toString('utf16le');
-  const loneSurrogateIndex = text.search(/\p{Surrogate}/u);
-  const invalidIndex =
-    loneSurrogateIndex >= 0 ? loneSurrogateIndex : bytes.length % 2 === 1 ? text.length : -1;
-  if (invalidIndex >= 0)
-    throw invalidByteError(text.slice(1, invalidIndex), bytes[invalidIndex * 2], 'UTF-16');
-  return text;
-}
-
-function invalidByteError(precedingText: string, byte = 0, encoding: string): TextEncodingError {
+function byteError(precedingText: string, byte = 0, problem: string): TextEncodingError {
   const lines = precedingText.replace(/^\uFEFF/, '').split(/(?<!\r)\r+\n|[\r\n]/);
   const [line, column] = [lines.length, (lines.at(-1) ?? '').length + 1];
   const byteHex = `0x${byte.toString(16).toUpperCase().padStart(2, '0')}`;
-  const message = `line ${line}, column ${column}: the byte ${byteHex} is not valid ${encoding}`;
+  const message = `line ${line}, column ${column}: the byte ${byteHex} ${problem}`;
   return new TextEncodingError('E_TEXT_ENCODING', `${message}. Save the file as UTF-8`, {
     details: { line, column, byte },
   });

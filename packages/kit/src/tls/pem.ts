@@ -12,14 +12,17 @@ const pemBytesMax = 16 * 1024 * 1024;
 
 /**
  * Reads a PEM file as text. A binary file is not an error here: the caller just finds no PEM blocks
- * in it. Throws `TooLargeError` or a system error.
+ * in it. Throws `TooLargeError`, a system error, or `TextEncodingError` for UTF-16 without a
+ * byte-order mark.
  */
 export function readPemFile(file: string): string {
   const bytes = readLimitedSync(file, pemBytesMax);
   try {
     return decodeText(bytes);
   } catch (error) {
-    if (error instanceof TextEncodingError) return bytes.toString('latin1');
+    // Unlike UTF-16, DER has no zero in its first two bytes.
+    if (error instanceof TextEncodingError && error.details['byte'] !== 0)
+      return bytes.toString('latin1');
     throw error;
   }
 }

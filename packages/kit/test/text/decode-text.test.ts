@@ -15,8 +15,6 @@ describe('supported encodings and line endings', () => {
     ['two byte-order marks, added by two editors', Buffer.from(`\uFEFF\uFEFF${expectedText}`)],
     ['little-endian UTF-16', Buffer.from(`\uFEFF${expectedText}`, 'utf16le')],
     ['big-endian UTF-16', encodeUtf16Be(`\uFEFF${expectedText}`)],
-    ['little-endian UTF-16 without a BOM', Buffer.from(expectedText, 'utf16le')],
-    ['big-endian UTF-16 without a BOM', encodeUtf16Be(expectedText)],
     ['Windows line endings', Buffer.from(expectedText.replaceAll('\n', '\r\n'))],
     [
       'line endings that were converted twice',
@@ -38,7 +36,7 @@ describe('text that needs no conversion', () => {
     ['a lone carriage return inside a line', 'progress 10%\r20%\nend\n'],
     ['a replacement character that is really in the file', 'a \uFFFD b\n'],
     ['a byte-order mark inside the text', 'a\uFEFFb'],
-    ['a zero byte in UTF-8', 'a\0bc'],
+    ['a zero byte in UTF-8', 'ab\0c'],
     ['a last line without a newline', 'a\nb'],
   ])('preserves %s', (_, text) => {
     expect(decodeText(Buffer.from(text))).toBe(text);
@@ -87,6 +85,15 @@ describe('invalid bytes', () => {
       message: `${position}: the byte ${byteHex} is not valid ${encoding}. Save the file as UTF-8`,
     });
   });
+});
+
+it.each([
+  ['little-endian', Buffer.from(expectedText, 'utf16le'), 2],
+  ['big-endian', encodeUtf16Be('hostname: n1\n'), 1],
+])('rejects %s UTF-16 without a byte-order mark, and names that cause', (_, bytes, column) => {
+  expect(() => decodeText(bytes)).toThrow(
+    `line 1, column ${column}: the byte 0x00 is not text: the file is binary, or UTF-16 without a byte-order mark. Save the file as UTF-8`,
+  );
 });
 
 function latin1AfterReplacementChar(): Buffer {

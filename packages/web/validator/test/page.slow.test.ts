@@ -89,9 +89,9 @@ describe.skipIf(!hasBrowser)('validator page', () => {
     expect(await editor().inputValue()).toBe('#cloud-config\nhostname: mine');
 
     await dropFile('n1.gz', [0x1f, 0x8b, 0x08]);
-    await verdict('n1.gz is not valid UTF-8').waitFor();
+    await verdict('n1.gz: line 1, column 2: the byte 0x8B is not valid UTF-8').waitFor();
     await dropFile('old.yaml', [...Buffer.from('#cloud-config\nhostname: \u00fc', 'latin1')]);
-    await verdict('old.yaml is not valid UTF-8 (line 2, column 11)').waitFor();
+    await verdict('old.yaml: line 2, column 11: the byte 0xFC is not valid UTF-8').waitFor();
     await dropFile('utf16.yaml', [...Buffer.from('\uFEFF#cloud-config\r\nhostnam: n1', 'utf16le')]);
     await finding('unrecognized key "hostnam"').waitFor();
   });

@@ -1,4 +1,5 @@
 // Reads files that the user drops on the page or picks in the file dialog.
+import { decodeText, errorMessage } from '@corral/kit/page';
 import { textBytesMax, tooLargeMessage } from '../limits.js';
 
 /** Reads a UTF-8 or UTF-16 file as text. On failure, rejects with an error whose message is meant for the user. */
@@ -10,23 +11,11 @@ export async function readTextFile(file: File): Promise<string> {
   } catch {
     throw new Error(`${file.name} cannot be read: is it a directory?`);
   }
-  const encoding = detectEncoding(new Uint8Array(bytes, 0, Math.min(2, bytes.byteLength)));
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    const [validPrefix = ''] = new TextDecoder(encoding).decode(bytes).split('\uFFFD');
-    const lines = validPrefix.split(/\r\n|[\r\n]/);
-    const position = `line ${lines.length}, column ${(lines.at(-1) ?? '').length + 1}`;
-    throw new Error(
-      `${file.name} is not valid UTF-8 (${position}): save it as UTF-8, or decompress it first`,
-    );
+    return decodeText(new Uint8Array(bytes));
+  } catch (cause) {
+    throw new Error(`${file.name}: ${errorMessage(cause)}, or decompress it first`, { cause });
   }
-}
-
-/** Detects UTF-16 by the byte order mark that Windows writes. */
-function detectEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
 }
 
 /** Calls `onFile` when a file is dropped anywhere on the page. Dragged text is left to the textarea. */

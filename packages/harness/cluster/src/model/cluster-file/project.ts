@@ -3,7 +3,13 @@
 // redirect commands to another cluster.
 import { lstatSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { canonicalPath, decodeText, readLimitedSync, tryOrUndefined } from '@corral/kit';
+import {
+  TextEncodingError,
+  canonicalPath,
+  decodeText,
+  readLimitedSync,
+  tryOrUndefined,
+} from '@corral/kit';
 import { ClusterState, readPlans } from '../state/cluster-state.js';
 import { relateToFile } from './project-identity.js';
 import { fileBytesMax } from './read.js';
@@ -42,7 +48,7 @@ export async function findProject(home: string, cwd: string): Promise<Project | 
       if (hasComposeCluster) continue;
       // Import the parser lazily. Most commands return above, and need not wait for the YAML library to load.
       const { belongsToAnotherTool } = await import('./parse.js');
-      if (!belongsToAnotherTool(readTextOrEmpty(project.path))) return project;
+      if (!belongsToAnotherTool(tryReadText(project.path) ?? '')) return project;
       doubtful ??= { ...project, isDoubtful: true };
     }
     if (composeProject !== undefined) return composeProject;
@@ -66,7 +72,8 @@ export function listComposeClusters(home: string, dir: string): readonly string[
 /** Returns the cluster name that the file implies, or undefined if the file is too broken to tell. */
 export async function readProjectName({ path, isCompose }: Project): Promise<string | undefined> {
   if (isCompose === true) return 'default';
-  const text = readTextOrEmpty(path);
+  const text = tryReadText(path);
+  if (text === undefined) return undefined;
   const { parseClusterFile } = await import('./parse.js');
   const values = tryOrUndefined(() => parseClusterFile({ file: path, text }));
   if (values !== undefined) return values.name?.[0]?.text ?? 'default';
@@ -112,9 +119,13 @@ function listAncestors(dir: string): readonly string[] {
   return dirs;
 }
 
-/** Reads only regular files, because reading a pipe would block. */
-function readTextOrEmpty(path: string): string {
+/** Reads only regular files, because reading a pipe would block. Returns undefined for invalid text. */
+function tryReadText(path: string): string | undefined {
   const read = (): string =>
     statSync(path).isFile() ? decodeText(readLimitedSync(path, fileBytesMax)) : '';
-  return tryOrUndefined(read) ?? '';
+  try {
+    return read();
+  } catch (error) {
+    return error instanceof TextEncodingError ? undefined : '';
+  }
 }

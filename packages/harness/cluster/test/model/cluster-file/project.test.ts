@@ -113,6 +113,13 @@ describe("a project's name", () => {
     expect(await readProjectName({ path: at('corral.yaml'), clusters: [] })).toBeUndefined();
   });
 
+  it('is unknown if the file cannot be decoded', async () => {
+    const path = writeFiles({})('corral.yaml');
+    writeFileSync(path, 'name: shop\n', 'utf16le');
+
+    expect(await readProjectName({ path, clusters: [] })).toBeUndefined();
+  });
+
   it('is the default if the file is a pipe or a broken symlink', async () => {
     const at = writeFiles({});
     execFileSync('mkfifo', [at('pipe')]);
