@@ -13,6 +13,8 @@ export type { ClusterErrorCode } from './errors/cluster-error.js';
 export { uncheckedRemedy, joinRemedies } from './errors/remedies.js';
 export type { CommandTemplate, Hint, Remedy } from './errors/remedies.js';
 export { tryOrUndefined } from './errors/try-or-undefined.js';
+// collections
+export { groupBy } from './collections/group-by.js';
 // text
 export { TextEncodingError, decodeText } from './text/decode-text.js';
 export {

@@ -1,6 +1,6 @@
 // Exports a cluster as cloud-config files. Each is the user's original file plus a unit that runs
 // etcd in a container, because current Linux distributions no longer ship etcd2.
-import { quoteUnitFileWord } from '@corral/kit';
+import { groupBy, quoteUnitFileWord } from '@corral/kit';
 import { Scalar, YAMLMap, YAMLSeq, isMap, isSeq, parseAllDocuments } from 'yaml';
 import { copyKeysUsage, dataOmissions } from './key-import.js';
 import type { ExportedCluster, ExportedNode, Omission, Writer } from './exported-cluster.js';
@@ -56,13 +56,9 @@ export const cloudConfigWriter: Writer = (cluster) => {
 
 function groupByCloudConfig(cluster: ExportedCluster): readonly NodeGroup[] {
   return [membersOf(cluster), proxiesOf(cluster)].flatMap((roleNodes) => {
-    const groups = new Map<string, [ExportedNode, ...ExportedNode[]]>();
-    for (const node of roleNodes) {
-      const key = JSON.stringify([node.cloudConfig, Object.entries(node.asked ?? {}).sort()]);
-      const groupNodes = groups.get(key);
-      if (groupNodes === undefined) groups.set(key, [node]);
-      else groupNodes.push(node);
-    }
+    const groups = groupBy(roleNodes, ({ cloudConfig, asked = {} }) =>
+      JSON.stringify([cloudConfig, Object.entries(asked).sort()]),
+    );
     return [...groups.values()].map((nodes) => {
       const role = nodes[0].role === 'member' ? 'central' : 'worker';
       return { file: `${groups.size === 1 ? role : nameGroup(nodes)}.yaml`, nodes };

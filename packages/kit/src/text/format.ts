@@ -40,8 +40,8 @@ export function quoteUnitFileWord(text: string): string {
 }
 
 /** Formats a duration that is given in milliseconds: "1.5 s". */
-export function formatSeconds(ms: number): string {
-  return `${(ms / 1_000).toFixed(1)} s`;
+export function formatSeconds(ms: number, decimals = 1): string {
+  return `${(ms / 1_000).toFixed(decimals)} s`;
 }
 
 /** Formats a count with its noun: "1 node", "2 nodes". */

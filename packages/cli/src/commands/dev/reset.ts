@@ -1,4 +1,5 @@
 // Implements `corral dev --reset`, which restores the installed code.
+import { formatSeconds } from '@corral/kit';
 import { requestedSettings, selectComponents } from '@corral/cluster';
 import type { Cluster, CodeRolloutReport } from '@corral/cluster';
 import { components } from '@corral/cluster/dev';
@@ -12,7 +13,7 @@ import { createProgress } from '../../options/options.js';
 import { openCluster } from '../../options/select-cluster.js';
 import { resolveNodeNames, withRolloutTimeout } from './options.js';
 import type { DevFlags } from './options.js';
-import { formatSeconds, joinNodeNames } from './summary.js';
+import { joinNodeNames } from './summary.js';
 
 export async function reset(
   componentName: string | undefined,

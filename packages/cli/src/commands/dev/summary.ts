@@ -1,4 +1,5 @@
 // Formats the results of `corral dev` as text.
+import { formatSeconds } from '@corral/kit';
 import type { CodeRolloutReport } from '@corral/cluster';
 import { findComponent } from '@corral/cluster/dev';
 import type { BuiltCode } from '@corral/cluster/dev';
@@ -21,13 +22,9 @@ export function formatSummary(
   const isClient = findComponent(component).renewal.by === 'nothing';
   const serviceVerb = waitsForDebugger ? 'is waiting for a debugger on' : 'is live on';
   const verb = isClient ? 'is installed on' : serviceVerb;
-  return `${code} ${verb} ${joinNodeNames(changed)} · ${formatSeconds(totalMs)}, build ${formatSeconds(built.ms)}\n`;
+  return `${code} ${verb} ${joinNodeNames(changed)} · ${formatSeconds(totalMs)}, build ${formatSeconds(built.ms, 2)}\n`;
 }
 
 export function joinNodeNames(nodes: CodeRolloutReport['nodes']): string {
   return nodes.map(({ node }) => node).join(' ');
-}
-
-export function formatSeconds(ms: number): string {
-  return `${(ms / 1000).toFixed(ms < 1000 ? 2 : 1)} s`;
 }

@@ -1,4 +1,5 @@
 // Measures what each round did to the clients of a project, for the table in its report.
+import { formatSeconds } from '@corral/kit';
 import type { Operation } from '@corral/history-checker';
 import type { RoundsRun } from '../engine/runner.js';
 import { isInstant } from '../engine/schedule.js';
@@ -129,8 +130,8 @@ function measure(
     exited.length > 0 && `${[...new Set(exited)].join(', ')} exited`,
     lagMs >= notableMs &&
       caughtUp !== undefined &&
-      `writes arrived up to ${toSeconds(lagMs)} s late`,
-    outages.length === 0 && slowest >= notableMs && `requests took up to ${toSeconds(slowest)} s`,
+      `writes arrived up to ${formatSeconds(lagMs)} late`,
+    outages.length === 0 && slowest >= notableMs && `requests took up to ${formatSeconds(slowest)}`,
   ];
   return {
     failedMs: Math.round(
@@ -182,8 +183,4 @@ function findLongestGap(requests: readonly Request[]): Outage | undefined {
   if (from !== undefined) gaps.push({ from, to: requests.at(-1)?.to ?? from, hasEnded: false });
   const [longest] = gaps.sort((a, b) => b.to - b.from - (a.to - a.from));
   return longest && longest.to - longest.from >= notableMs ? longest : undefined;
-}
-
-function toSeconds(ms: number): string {
-  return (ms / 1_000).toFixed(1);
 }

@@ -1,4 +1,5 @@
 // The services of the user's project, their groups of replicas, and the nodes that the clients use.
+import { groupBy } from '@corral/kit';
 import type { Layout } from '../engine/layout.js';
 
 /** A Compose service or a unit that keeps running. */
@@ -49,7 +50,7 @@ export function listWatchedUnits({ services }: ServiceLayout, node: string): rea
 }
 
 export function listGroups(services: readonly Service[]): readonly (readonly Service[])[] {
-  return groupBy(services, ({ group }) => group);
+  return [...groupBy(services, ({ group }) => group).values()];
 }
 
 /**
@@ -57,10 +58,11 @@ export function listGroups(services: readonly Service[]): readonly (readonly Ser
  * may have different jobs, although they start with the same program.
  */
 export function listFamilies(services: readonly Service[]): readonly (readonly Service[])[] {
-  return groupBy(
+  const groups = groupBy(
     services,
     ({ group, name }) => `${group} ${name.replaceAll(/\d+|[-_.][a-z]$/g, '')}`,
   );
+  return [...groups.values()];
 }
 
 /** Returns the groups of the targets, in which the named services that share an image and all have data are one. */
@@ -71,9 +73,10 @@ export function listReplicaSets(
   const services = listTargetServices(layout);
   const isJoined = (image: string): boolean =>
     services.every((service) => service.image !== image || hasData([service], dataNodes));
-  return groupBy(services, ({ image, group }) =>
+  const groups = groupBy(services, ({ image, group }) =>
     image !== undefined && isJoined(image) ? `image ${image}` : group,
   );
+  return [...groups.values()];
 }
 
 export function hasData(services: readonly Service[], dataNodes: readonly string[]): boolean {
@@ -102,8 +105,4 @@ export function withoutJobs(layout: ServiceLayout, jobs: readonly string[]): Ser
       .map((service) => ({ ...service, nodes: service.nodes.filter(isLasting) }))
       .filter(({ nodes }) => nodes.length > 0),
   };
-}
-
-function groupBy<T>(items: readonly T[], toKey: (item: T) => string): readonly (readonly T[])[] {
-  return [...new Set(items.map(toKey))].map((key) => items.filter((item) => toKey(item) === key));
 }

@@ -1,6 +1,6 @@
 // Runs the selected bugs against the failover suite or a default check, and prints one line for each
 // and a summary.
-import { shellQuote } from '@corral/kit';
+import { formatSeconds, shellQuote } from '@corral/kit';
 import type { Bug, SuiteBug } from '../catalog/mutant.js';
 import { SuiteControl } from '../live/control.js';
 import { countCaught, firstLine, pickDecidingRun } from '../live/outcomes.js';
@@ -105,7 +105,7 @@ export function toLiveVerdict(
 export function formatLiveRun(name: string, run: LiveRun, runNumber: number): string {
   const label = run.seed === undefined ? `run ${runNumber}` : `seed ${run.seed}`;
   const outcome = nameOutcome(name, run.outcome);
-  return `  ${name}, ${label}: ${outcome} in ${formatSeconds(run.ms)}: ${run.found}\n`;
+  return `  ${name}, ${label}: ${outcome} in ${formatSeconds(run.ms, 0)}: ${run.found}\n`;
 }
 
 export function formatLiveVerdict(verdict: LiveVerdict): string {
@@ -114,8 +114,8 @@ export function formatLiveVerdict(verdict: LiveVerdict): string {
   const timesMs = runs.map(({ ms }) => ms);
   const isFresh = runs.some(({ seed }) => seed !== undefined);
   const times = isFresh
-    ? `median ${formatSeconds(median(timesMs))}`
-    : timesMs.map(formatSeconds).join(', ');
+    ? `median ${formatSeconds(median(timesMs), 0)}`
+    : timesMs.map((ms) => formatSeconds(ms, 0)).join(', ');
   const hasTestError = against === 'suite' && (outcome === 'caught' || outcome === 'false-alarm');
   const errorLines = hasTestError ? [firstLine(message)] : [];
   const details = [found, ...errorLines].map((line) => `  ${line}\n`).join('');
@@ -125,8 +125,4 @@ export function formatLiveVerdict(verdict: LiveVerdict): string {
 function nameOutcome(name: string, outcome: Outcome): LiveVerdict['outcome'] {
   if (name !== controlName) return outcome;
   return outcome === 'caught' ? 'false-alarm' : outcome === 'survived' ? 'passed' : outcome;
-}
-
-function formatSeconds(ms: number): string {
-  return `${(ms / 1_000).toFixed(0)} s`;
 }

@@ -1,6 +1,6 @@
 // Collects the checks that a search could not make because their evidence was missing.
+import { groupBy } from '@corral/kit';
 import type { ClassifiedOutcome, Outcome, SkippedCheck } from '../classifier/outcome.js';
-import { groupBy } from '../runs/collections.js';
 import { listInconclusive, listOutcomes } from './findings.js';
 import type { Findings } from './findings.js';
 

@@ -1,6 +1,6 @@
 // Derives the state of a whole search from its log.
+import { groupBy } from '@corral/kit';
 import type { Test } from '../runners/runner.js';
-import { groupBy } from '../runs/collections.js';
 import { selectTest } from '../runs/select-test.js';
 import { collectBacklog } from './backlog.js';
 import type { Backlog } from './backlog.js';

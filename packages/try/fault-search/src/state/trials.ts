@@ -1,10 +1,10 @@
 // Groups a test's runs by the fault that they are for, and classifies each group.
+import { groupBy } from '@corral/kit';
 import type { RequestFault } from '@corral/fault-proxy';
 import { classify } from '../classifier/classify.js';
 import type { Assessment } from '../classifier/classify.js';
 import type { FollowUp, Rule } from '../classifier/rule.js';
 import type { Tally } from '../classifier/statistics.js';
-import { groupBy } from '../runs/collections.js';
 import { formatFaultId } from '../runs/fault-id.js';
 import { findFaultedRequest, findRetry, wasFaultInjected } from '../runs/test-run.js';
 import type { TestRun } from '../runs/test-run.js';

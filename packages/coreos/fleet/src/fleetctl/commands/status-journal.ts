@@ -1,12 +1,13 @@
 // The `status` and `journal` commands. They get a unit's status or log from fleetd if it supports
 // that, and otherwise query systemd on the unit's machine through ssh.
+import { shellQuote } from '@corral/kit';
 import { isGlobal } from '../../model/views.js';
 import type { UnitView } from '../../model/views.js';
 import type { CommandContext } from '../cli/context.js';
 import type { ReportRequest } from '../drivers/driver.js';
 import { runningStates } from './unit-checkers.js';
 import { MachineNameResolver } from './machine-name-resolver.js';
-import { shellQuote, runSsh } from '../connection/ssh-program.js';
+import { runSsh } from '../connection/ssh-program.js';
 import { toUnitName } from './unit-args.js';
 
 /** The exit code of systemctl for a unit that is not running. */

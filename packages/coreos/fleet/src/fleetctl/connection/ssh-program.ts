@@ -77,10 +77,6 @@ function commonOptions(flags: Flags): readonly string[] {
   ];
 }
 
-export function shellQuote(arg: string): string {
-  return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", String.raw`'\''`)}'`;
-}
-
 /** ssh splits an unquoted value at spaces, into a list of files. */
 function quoteOptionValue(value: string): string {
   return /[\s"']/.test(value) ? `"${value.replaceAll('"', '\\"')}"` : value;

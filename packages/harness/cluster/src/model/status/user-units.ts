@@ -1,4 +1,5 @@
 // Summarizes the user's units for `corral status` and the dashboard. Pure, so it also runs in a browser.
+import { groupBy } from '@corral/kit/page';
 import { formatNodeRanges, unfoldedRowsMax } from './node-names.js';
 import type { NodeStatus, UserUnit } from './status.js';
 
@@ -21,7 +22,7 @@ export function isGlobalValue(value = ''): boolean {
 
 /** Groups the nodes on which a unit is in the same condition. Groups with a problem come first. */
 export function groupUserUnits(nodes: Nodes): readonly UnitGroup[] {
-  return groupBy(nodes, ({ name, state, restarts, problem, health }) =>
+  return groupUnits(nodes, ({ name, state, restarts, problem, health }) =>
     [name, state, restarts, problem, health].join(' '),
   );
 }
@@ -65,10 +66,11 @@ export function labelInstances(names: readonly string[]): ReadonlyMap<string, st
 
 /** Returns texts for the headline, such as "db.service keeps restarting on w1". */
 export function summarizeUserUnits(nodes: Nodes): readonly string[] {
-  const texts = groupBy(nodes, ({ name, problem }) => [name, problem].join(' ')).flatMap((group) =>
-    group.problem === undefined
-      ? []
-      : `${group.name} ${problemTexts[group.problem]} ${group.nodes}`,
+  const texts = groupUnits(nodes, ({ name, problem }) => [name, problem].join(' ')).flatMap(
+    (group) =>
+      group.problem === undefined
+        ? []
+        : `${group.name} ${problemTexts[group.problem]} ${group.nodes}`,
   );
   const hiddenCount = texts.length - headlineUnitsMax;
   return hiddenCount > 0 ? [...texts.slice(0, headlineUnitsMax), `and ${hiddenCount} more`] : texts;
@@ -80,17 +82,15 @@ export function formatUserUnitState({ state, problem, health }: UserUnit): strin
   return problem === 'cut-off' ? `${state}, cut off` : state;
 }
 
-function groupBy(nodes: Nodes, getKey: (unit: UserUnit) => string): readonly UnitGroup[] {
-  const groups = new Map<string, { readonly unit: UserUnit; readonly names: string[] }>();
-  for (const { name, userUnits = [] } of nodes) {
-    for (const unit of userUnits) {
-      const group = groups.get(getKey(unit)) ?? { unit, names: [] };
-      if (group.names.at(-1) !== name) group.names.push(name);
-      groups.set(getKey(unit), group);
-    }
-  }
-  return [...groups.values()]
-    .map(({ unit, names }) => ({ ...unit, nodes: formatNodeRanges(names) }))
+function groupUnits(nodes: Nodes, getKey: (unit: UserUnit) => string): readonly UnitGroup[] {
+  const placements = nodes.flatMap(({ name, userUnits = [] }) =>
+    userUnits.map((unit) => ({ node: name, unit })),
+  );
+  return [...groupBy(placements, ({ unit }) => getKey(unit)).values()]
+    .map((group) => ({
+      ...group[0].unit,
+      nodes: formatNodeRanges([...new Set(group.map(({ node }) => node))]),
+    }))
     .toSorted(
       (a, b) =>
         Number(a.problem === undefined) - Number(b.problem === undefined) ||

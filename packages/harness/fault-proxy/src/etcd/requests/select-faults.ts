@@ -1,6 +1,7 @@
 // Chooses the faults to try against etcd, most promising first. Similar requests form a class, and
 // each class gets one fault of each kind that applies to it. Some kinds are tried only once per
 // request type.
+import { groupBy } from '@corral/kit';
 import type { RequestFault, RequestFaultKind, RequestType } from '../../requests/types.js';
 import type { EtcdRequestRecord } from './request-record.js';
 import type { LabelParts } from '../../requests/request-label.js';
@@ -206,11 +207,10 @@ function groupCandidates(
   { kind, appliesTo, groupsByType }: FaultRule,
   candidates: readonly Candidate[],
 ): readonly FaultClass[] {
-  const groups = new Map<string, Candidate[]>();
-  for (const candidate of candidates.filter((candidate) => candidate.occurrences.some(appliesTo))) {
-    const group = groupsByType === true ? candidate.sort : candidate.group;
-    groups.set(group, [...(groups.get(group) ?? []), candidate]);
-  }
+  const groups = groupBy(
+    candidates.filter((candidate) => candidate.occurrences.some(appliesTo)),
+    (candidate) => (groupsByType === true ? candidate.sort : candidate.group),
+  );
   return [...groups.values()].map((members) => ({
     hasVariants: groupsByType !== true,
     faults: members

@@ -1,4 +1,5 @@
 // Chooses the faults to try against a Kubernetes API server, most promising first.
+import { groupBy } from '@corral/kit';
 import { haveCommonKeys } from '../../requests/key-ranges.js';
 import type { RequestFault, RequestFaultKind } from '../../requests/types.js';
 import { RequestNamer } from '../../requests/vocabulary.js';
@@ -217,7 +218,7 @@ function groupFaults(
       appliesTo(request) && (!isFromDirectCall(request) || directCallKinds.includes(kind)),
   );
   const classes = groupBy(targets, (request) => (groupsByType ? request.sort : request.class));
-  return classes.map((members) => {
+  return [...classes.values()].map((members) => {
     const faults = members.map(({ name, count }): RequestFault => ({ name, count, kind }));
     if (groupsByType) return { boundaries: faults.slice(-1), remaining: [] };
     return {
@@ -255,17 +256,7 @@ function findRaces(
     const withinMs = computeDelayMs(competitor.at - at);
     return [{ request, fault: { name, count, kind: 'overtaken', withinMs } as const }];
   });
-  return groupBy(races, ({ request }) => request.class).map((group) =>
+  return [...groupBy(races, ({ request }) => request.class).values()].map((group) =>
     group.map(({ fault }) => fault).toSorted((a, b) => a.withinMs - b.withinMs),
   );
-}
-
-function groupBy<T>(items: readonly T[], getKey: (item: T) => string): readonly (readonly T[])[] {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const group = groups.get(getKey(item)) ?? [];
-    groups.set(getKey(item), group);
-    group.push(item);
-  }
-  return [...groups.values()];
 }

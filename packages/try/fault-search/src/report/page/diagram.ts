@@ -1,9 +1,8 @@
 // Renders a faulted run and its baseline as sequence diagrams, with a lane for each client and one
 // for the store. All information is text in reading order, so screen readers can skip the arrows.
 import { escapeHtml } from '@corral/history-checker';
-import { pluralize } from '@corral/kit';
+import { groupBy, pluralize } from '@corral/kit';
 import type { Proof } from '../../classifier/outcome.js';
-import { groupBy } from '../../runs/collections.js';
 import type { TestRun } from '../../runs/test-run.js';
 import { getProtocolWording } from '../wording.js';
 import { alignRuns, findFirstDifference } from './alignment.js';

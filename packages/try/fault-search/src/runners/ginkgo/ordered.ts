@@ -1,6 +1,7 @@
 // Finds the Ordered containers of a Ginkgo suite. Ginkgo's report does not mark them, and the source may be
 // unavailable. Corral therefore lists the suite in random orders, with -ginkgo.randomize-all. Only the specs of an
 // Ordered container stay together and in order.
+import { groupBy } from '@corral/kit';
 import { toSpecKey } from './specs.js';
 import type { Node, Spec } from './specs.js';
 
@@ -50,15 +51,8 @@ function splitIntoUnits(specs: readonly Spec[], depth: number, orders: readonly 
   });
 }
 
-function groupByChild(specs: readonly Spec[], depth: number): Spec[][] {
-  const children = new Map<string, Spec[]>();
-  for (const spec of specs) {
-    const key = toSpecKey(spec.path.slice(depth, depth + 1));
-    const child = children.get(key) ?? [];
-    child.push(spec);
-    children.set(key, child);
-  }
-  return [...children.values()];
+function groupByChild(specs: readonly Spec[], depth: number): (readonly Spec[])[] {
+  return [...groupBy(specs, ({ path }) => toSpecKey(path.slice(depth, depth + 1))).values()];
 }
 
 function staysInOrder(specs: readonly Spec[], orders: readonly Order[]): boolean {

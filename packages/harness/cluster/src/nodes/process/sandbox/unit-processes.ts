@@ -4,7 +4,7 @@
 // own session.
 import { basename } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { errorMessage } from '@corral/kit';
+import { errorMessage, shellQuote } from '@corral/kit';
 import {
   execFailedExitCode,
   findInSameNamespace,
@@ -211,13 +211,13 @@ function commandScript(request: ProcessRequest, setup = ''): string {
   const variables = Object.entries(environment).filter(([name]) => /^[A-Za-z_]\w*$/.test(name));
   const exports = variables
     .filter(([name]) => !readOnlyShellVariables.has(name))
-    .map(([name, value]) => `export ${name}=${quote(value)}\n`);
+    .map(([name, value]) => `export ${name}=${shellQuote(value)}\n`);
   const envArgs = [
     ...['PWD', 'OLDPWD', 'SHLVL', '_']
       .filter((name) => !(name in environment))
       .map((name) => `-u ${name}`),
     ...variables.flatMap(([name, value]) =>
-      readOnlyShellVariables.has(name) ? [`${name}=${quote(value)}`] : [],
+      readOnlyShellVariables.has(name) ? [`${name}=${shellQuote(value)}`] : [],
     ),
   ];
   // Fall back to Corral's own bin directory. Without overlay file systems, Corral's programs and
@@ -225,22 +225,18 @@ function commandScript(request: ProcessRequest, setup = ''): string {
   const fallbackFile = /^\/(usr\/)?s?bin\//.test(file)
     ? `${runtimeDir}/bin/${basename(file)}`
     : file;
-  const argv0Wrapper = `bash -c 'exec -a "$0" "$@"' ${quote(argv0 ?? '')}`;
+  const argv0Wrapper = `bash -c 'exec -a "$0" "$@"' ${shellQuote(argv0 ?? '')}`;
   return `fail() { echo "problem $1" >&${pipe}; exit "$2"; }
-cd ${quote(workingDirectory)} || fail ${quote(`${workingDirectory} cannot be entered`)} 200
-set -- ${[file, ...args].map(quote).join(' ')}
-if [ ! -e "$1" ] && [ -e ${quote(fallbackFile)} ]; then shift; set -- ${quote(fallbackFile)} "$@"; fi
-[ -e "$1" ] || fail ${quote(`${file} does not exist on the node`)} ${execFailedExitCode}
-[ -x "$1" ] && [ ! -d "$1" ] || fail ${quote(`${file} is not executable`)} ${execFailedExitCode}
+cd ${shellQuote(workingDirectory)} || fail ${shellQuote(`${workingDirectory} cannot be entered`)} 200
+set -- ${[file, ...args].map(shellQuote).join(' ')}
+if [ ! -e "$1" ] && [ -e ${shellQuote(fallbackFile)} ]; then shift; set -- ${shellQuote(fallbackFile)} "$@"; fi
+[ -e "$1" ] || fail ${shellQuote(`${file} does not exist on the node`)} ${execFailedExitCode}
+[ -x "$1" ] && [ ! -d "$1" ] || fail ${shellQuote(`${file} is not executable`)} ${execFailedExitCode}
 ${setup}
 echo run >&${pipe}
 exec ${pipe}>&-
 ${exports.join('')}exec /usr/bin/env ${envArgs.join(' ')} ${argv0 === undefined ? '' : argv0Wrapper} "$@"
 `;
-}
-
-function quote(text: string): string {
-  return `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 function runHandshake(
