@@ -19,6 +19,7 @@ export { groupBy } from './collections/group-by.js';
 export { TextEncodingError, decodeText } from './text/decode-text.js';
 export {
   escapeControls,
+  escapeRegExp,
   formatHelpColumns,
   formatSeconds,
   pluralize,
@@ -83,6 +84,8 @@ export {
   waitForExitCode,
   findTool,
   isExecutable,
+  isExecutableFile,
+  readFileStart,
   systemBinDirs,
 } from './machine/programs.js';
 export { startProcess } from './machine/start-process.js';

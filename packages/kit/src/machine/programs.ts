@@ -1,8 +1,9 @@
 // Finds programs on this machine, and waits for them to exit.
 import type { ChildProcess } from 'node:child_process';
-import { accessSync, closeSync, constants, openSync, readSync } from 'node:fs';
+import { accessSync, closeSync, constants, openSync, readSync, statSync } from 'node:fs';
 import { delimiter, join, resolve as resolvePath } from 'node:path';
 import { errorMessage } from '../errors/errors.js';
+import { tryOrUndefined } from '../errors/try-or-undefined.js';
 import { normalizeSpawnError } from './spawn-error.js';
 
 /** The directories of system programs. The sbin directories are often missing from PATH. */
@@ -28,17 +29,19 @@ export function findTool(
   fallbackDirs: readonly string[] = systemBinDirs,
 ): string | undefined {
   const dirs = [...(environment?.['PATH'] ?? '').split(delimiter), ...fallbackDirs];
-  for (const dir of dirs) {
-    if (dir === '') continue;
-    const path = join(dir, name);
-    try {
-      accessSync(path, constants.X_OK);
-      return path;
-    } catch {
-      continue;
-    }
+  return dirs
+    .filter((dir) => dir !== '')
+    .map((dir) => join(dir, name))
+    .find(isExecutableFile);
+}
+
+export function isExecutableFile(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
   }
-  return undefined;
 }
 
 /** Whether `program` exists and may be executed. The same must hold for a script's interpreter. */
@@ -50,19 +53,13 @@ export function isExecutable(
   const path = program.includes('/')
     ? resolvePath(cwd, program)
     : findTool(program, environment, []);
-  if (path === undefined) return false;
-  try {
-    accessSync(path, constants.X_OK);
-    const [, interpreter = path] = /^#![ \t]*([^ \t\n]+)/.exec(readFileStart(path)) ?? [];
-    accessSync(interpreter, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
+  if (path === undefined || !isExecutableFile(path)) return false;
+  const start = tryOrUndefined(() => readFileStart(path));
+  return start !== undefined && isExecutableFile(/^#![ \t]*([^ \t\n]+)/.exec(start)?.[1] ?? path);
 }
 
 /** Reads as many bytes as Linux inspects to find a script's interpreter. */
-function readFileStart(path: string): string {
+export function readFileStart(path: string): string {
   const buffer = Buffer.alloc(256);
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {

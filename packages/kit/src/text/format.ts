@@ -33,6 +33,11 @@ export function shellQuote(text: string): string {
   return /^[\w.,:/@%+=-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
+/** Escapes text for a regular expression of JavaScript or Go. Node 20 lacks `RegExp.escape`. */
+export function escapeRegExp(text: string): string {
+  return text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
+}
+
 /** Quotes text as one word of a unit file, where `%` starts a specifier (systemd.unit(5), systemd.syntax(7)). */
 export function quoteUnitFileWord(text: string): string {
   const escaped = text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('%', '%%');

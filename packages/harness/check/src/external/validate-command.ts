@@ -1,8 +1,14 @@
 // Verifies, before any fault is injected, that the user's nemesis command can be run.
 import { spawnSync } from 'node:child_process';
-import { accessSync, closeSync, constants, openSync, readSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { ClusterError, shellQuote } from '@corral/kit';
+import {
+  ClusterError,
+  isExecutableFile,
+  readFileStart,
+  shellQuote,
+  tryOrUndefined,
+} from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import type { CommandOptions } from './command.js';
 
@@ -45,15 +51,13 @@ function findProblem(
   }
   const file = resolve(cwd, executable);
   if (!isFile(file)) return notFound;
-  try {
-    accessSync(file, constants.X_OK);
-  } catch {
+  if (!isExecutableFile(file)) {
     return {
       reason: `${executable} is not executable`,
       remedy: `chmod +x ${shellQuote(executable)}`,
     };
   }
-  if (!/^#!.*\r(\n|$)/.test(readFileStart(file))) return undefined;
+  if (!/^#!.*\r(\n|$)/.test(tryOrUndefined(() => readFileStart(file)) ?? '')) return undefined;
   return {
     reason: `the first line of ${executable} ends with CR (Windows line endings), so its interpreter cannot be found`,
     remedy: `perl -pi -e 's/\\r$//' ${shellQuote(executable)}`,
@@ -79,19 +83,4 @@ function findUnquotedPath(
 
 function isFile(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
-}
-
-/** Returns the first 256 bytes of the file as text, or '' if the file cannot be read. */
-function readFileStart(file: string): string {
-  const bytes = Buffer.alloc(256);
-  try {
-    const fd = openSync(file, 'r');
-    try {
-      return bytes.toString('latin1', 0, readSync(fd, bytes));
-    } finally {
-      closeSync(fd);
-    }
-  } catch {
-    return '';
-  }
 }

@@ -1,5 +1,6 @@
 // Faults that are waiting for their target request: the planned fault of a run, and those added
 // with `failNext`.
+import { escapeRegExp } from '@corral/kit';
 import type { RequestFault, RequestFaultKind, RecordedRequest } from '../requests/types.js';
 
 export interface PendingFault {
@@ -66,6 +67,5 @@ export class PendingFaults {
 }
 
 function globToRegExp(name: string): RegExp {
-  const parts = name.split('*').map((part) => part.replace(/[.+?^${}()|[\]\\]/g, '\\$&'));
-  return new RegExp(`^${parts.join('.*')}$`, 's');
+  return new RegExp(`^${name.split('*').map(escapeRegExp).join('.*')}$`, 's');
 }

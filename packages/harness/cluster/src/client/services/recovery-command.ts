@@ -1,9 +1,9 @@
 // Runs the user's recovery command on the host, where `corral` then acts on the cluster of the check.
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { constants, accessSync, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { ClusterError, escapeControls, spawnGuarded, tryOrUndefined } from '@corral/kit';
+import { ClusterError, escapeControls, isExecutableFile, spawnGuarded } from '@corral/kit';
 import type { Remedy } from '@corral/kit';
 import { hostEnvironment } from '../../model/installation/installation.js';
 import type { Environment } from '../../model/runtime/provider.js';
@@ -40,9 +40,7 @@ export function requireRecoveryScript({ command, cwd, environment }: RecoveryCom
     if (!existsSync(resolve(cwd, path)))
       reject(`${path} does not exist`, 'name the script relative to the current directory');
   if (isPath) {
-    if (
-      tryOrUndefined(() => (accessSync(resolve(cwd, program), constants.X_OK), true)) === undefined
-    )
+    if (!isExecutableFile(resolve(cwd, program)))
       reject(`${program} is not executable`, 'make it executable with chmod +x');
     return;
   }

@@ -1,8 +1,8 @@
 // Chooses a directory for temporary files that include programs, such as test binaries and shims.
-import { accessSync, constants, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { ClusterError, errorMessage, makeDirs } from '@corral/kit';
+import { ClusterError, errorMessage, isExecutableFile, makeDirs } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
 import { checkHome } from './directory-errors.js';
 
@@ -47,7 +47,7 @@ function allowsPrograms(dir: string, variable: string): boolean {
     const probe = join(probeDir, 'probe');
     // The file has content, so that a full disk is noticed too.
     writeFileSync(probe, '#!/bin/sh\n', { mode: 0o700 });
-    return mayExecute(probe);
+    return isExecutableFile(probe);
   } catch (cause) {
     throw new ClusterError(
       'E_FOLDER_UNFIT',
@@ -60,14 +60,5 @@ function allowsPrograms(dir: string, variable: string): boolean {
     );
   } finally {
     if (probeDir !== undefined) rmSync(probeDir, { recursive: true, force: true });
-  }
-}
-
-function mayExecute(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK);
-    return true;
-  } catch {
-    return false;
   }
 }

@@ -1,10 +1,16 @@
 // Finds a real etcd binary on the host (not Corral's implementation) that is recent enough to run
 // as a cluster member.
 import { execFile } from 'node:child_process';
-import { accessSync, constants, realpathSync, statSync } from 'node:fs';
+import { realpathSync } from 'node:fs';
 import { basename, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
-import { ClusterError, errorMessage, etcdShimDirectory } from '@corral/kit';
+import {
+  ClusterError,
+  errorMessage,
+  etcdShimDirectory,
+  groupBy,
+  isExecutableFile,
+} from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, RealEtcd } from '../../model/plan/cluster-plan.js';
 import { checkSettingNames } from '../../model/store-settings/check-settings.js';
 import { suggestCorralStore, suggestUp } from '../../model/planner/up-command.js';
@@ -57,15 +63,11 @@ export async function checkFlags(spec: ClusterSpec, { file, version }: RealEtcd)
  * using the binary that it was first booted with.
  */
 export function requireEtcd({ name, etcd }: Pick<ClusterPlan, 'name' | 'etcd'>): void {
-  if (etcd === undefined) return;
-  try {
-    accessSync(etcd.file, constants.X_OK);
-  } catch {
-    const message = `"${name}" runs ${describeEtcd(etcd)}, but that binary is missing or not executable`;
-    throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
-      remedies: [`put etcd ${etcd.version} or later, or a symlink to it, at ${etcd.file}`],
-    });
-  }
+  if (etcd === undefined || isExecutableFile(etcd.file)) return;
+  const message = `"${name}" runs ${describeEtcd(etcd)}, but that binary is missing or not executable`;
+  throw new ClusterError('E_UNSUPPORTED_SYSTEM', message, {
+    remedies: [`put etcd ${etcd.version} or later, or a symlink to it, at ${etcd.file}`],
+  });
 }
 
 export function describeEtcd({ file, version }: RealEtcd): string {
@@ -97,18 +99,10 @@ async function inspectEtcd(file: string): Promise<RealEtcd | string> {
  * directories are symlinks to each other.
  */
 function findOnPath(path: string, name: string): readonly string[] {
-  const filesByRealPath = new Map<string, string>();
-  for (const dir of path.split(':').filter(isAbsolute)) {
-    if (basename(dir) === etcdShimDirectory) continue;
-    const file = join(dir, name);
-    try {
-      accessSync(file, constants.X_OK);
-      const realPath = realpathSync(file);
-      if (statSync(realPath).isFile() && !filesByRealPath.has(realPath))
-        filesByRealPath.set(realPath, file);
-    } catch {
-      // This directory has no such executable.
-    }
-  }
-  return [...filesByRealPath.values()];
+  const files = path
+    .split(':')
+    .filter((dir) => isAbsolute(dir) && basename(dir) !== etcdShimDirectory)
+    .map((dir) => join(dir, name))
+    .filter(isExecutableFile);
+  return [...groupBy(files, (file) => realpathSync(file)).values()].map(([first]) => first);
 }

@@ -1,5 +1,5 @@
 // Reads the specs of a report, and builds the flags that select exactly some of them.
-import { escapeRegExp } from '../go/filter.js';
+import { escapeRegExp } from '@corral/kit';
 import type { Report, SpecReport } from './report.js';
 
 /** One level of a spec's path: a container such as `Describe`, or the spec's own `It`. */

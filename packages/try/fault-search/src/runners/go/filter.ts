@@ -1,5 +1,6 @@
 // Implements Go's -run and -skip flags. A filter such as `TestA/x|TestB` consists of alternatives, separated by
 // `|`. Each alternative has one pattern for each level of a test's name, separated by `/`.
+import { escapeRegExp } from '@corral/kit';
 import { TestListingError } from '../runner.js';
 
 export type Filter = {
@@ -36,8 +37,6 @@ export function parseFilter({ run, skip }: { run: string; skip: string }): Filte
     },
   };
 }
-
-export const escapeRegExp = (text: string): string => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 
 /** Splits a filter at `|` and then at `/`. As in Go, separators inside brackets or parentheses are ignored. */
 function parseAlternatives(filter: string): Level[][] {

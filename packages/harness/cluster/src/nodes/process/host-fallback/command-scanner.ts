@@ -3,7 +3,7 @@
 // counts as a path.
 import { readdirSync } from 'node:fs';
 import { basename, isAbsolute } from 'node:path';
-import { programNamesIn } from '@corral/kit';
+import { escapeRegExp, programNamesIn } from '@corral/kit';
 import type { Environment } from '../../../model/runtime/provider.js';
 import { splitCommands, unknownText } from './shell-commands.js';
 
@@ -259,8 +259,4 @@ function expandTopLevelGlob(path: string): readonly string[] {
   });
   const pattern = new RegExp(`^${source}$`);
   return readdirSync('/').flatMap((name) => (pattern.test(name) ? [`/${name}${rest}`] : []));
-}
-
-function escapeRegExp(text: string): string {
-  return text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 }

@@ -6,6 +6,7 @@ import { Transform } from 'node:stream';
 import {
   ClusterError,
   canonicalPath,
+  isExecutableFile,
   programNamesIn,
   shellQuote,
   tryOrUndefined,
@@ -15,7 +16,6 @@ import { resolveInRoot } from '@corral/units';
 import type { Stdio } from '../../access/access.js';
 import {
   findUserDirs,
-  isExecutableFile,
   isReplacedInSession,
   isVisibleInSession,
 } from '../sandbox/session-sandbox.js';

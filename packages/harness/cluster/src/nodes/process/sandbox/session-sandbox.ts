@@ -1,8 +1,8 @@
 // The sandbox for a user's command on a node. The node's directories replace the host's, but the
 // user's home, working directory and PATH entries stay visible.
-import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import { readMountTable, tryOrUndefined } from '@corral/kit';
+import { isExecutableFile, readMountTable, tryOrUndefined } from '@corral/kit';
 import { resolveInRoot } from '@corral/units';
 import type { Environment } from '../../../model/runtime/provider.js';
 import { isReplacedDevice, sessionDeviceMounts } from './devices.js';
@@ -179,13 +179,4 @@ export function isInsideReplacedDir(path: string): boolean {
 
 function isFile(path: string): boolean {
   return tryOrUndefined(() => statSync(path).isFile()) === true;
-}
-
-export function isExecutableFile(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
 }
