@@ -252,7 +252,7 @@ describe.runIf(binaries !== undefined)('API server reuse in `corral try`', () =>
         'deleted ConfigMap a',
         'created Service web',
       ]);
-      const changes = objectChanges?.kind === 'present' ? objectChanges.value : [];
+      const changes = objectChanges.kind === 'present' ? objectChanges.value : [];
       expect(changes[2]?.object).toMatchObject({ data: { step: '2' } });
       expect(changes[2]?.object.metadata).not.toHaveProperty('managedFields');
     },
@@ -315,7 +315,7 @@ async function recordRun(
   const record = await testbed.record({ needsNewServer }, () => testBody().then(() => ({})));
   const { objectChanges } = record;
   const changeSummaries = (
-    objectChanges?.kind === 'present' ? objectChanges.value : undefined
+    objectChanges.kind === 'present' ? objectChanges.value : undefined
   )?.map(({ type, object }) => `${type} ${object.kind} ${object.metadata.name}`);
   return { ...record, changeSummaries };
 }

@@ -96,10 +96,6 @@ export type {
   AuthStatusResponse,
   AuthenticateRequest,
   Permission,
-  RoleGrantPermissionRequest,
-  RoleRevokePermissionRequest,
-  UserAddRequest,
-  UserChangePasswordRequest,
 } from './messages/auth.js';
 export type {
   AlarmMember,

@@ -73,10 +73,10 @@ export async function createExternalTarget(
           hint: `to clean up manually: ${healCommand}${cleanupCommand(info)}`,
         });
         if (flags.quiet !== true) printErr(context, describeCheck(info, params, nemesis));
-      }).finally(() => {
+      }).finally(async () => {
         if (existsSync(log))
           appendFileSync(join(dir, 'nemesis.log'), redactor.redactBytes(readFileSync(log)));
-        removeTempDir(logDir);
+        await removeTempDir(logDir);
       });
       if (run.left !== undefined && clusterInfo !== undefined) {
         printErr(context, `${run.left.message}\n    fix     ${cleanupCommand(clusterInfo)}\n`);

@@ -86,7 +86,7 @@ describe('a check with probes', { timeout: 60_000 }, () => {
       ...createFakeService({ layout: toProjectLayout(['web*2', 'db', 'cache']) }),
       inject(spec) {
         faults.hit.push((faults.down = 'node' in spec ? spec.node : ''));
-        return Promise.resolve({ id: 1, spec: spec as Fault, since: '', until: null });
+        return Promise.resolve({ id: 1, spec, since: '', until: null });
       },
       heal: () => Promise.resolve((faults.down = '')),
       addresses,

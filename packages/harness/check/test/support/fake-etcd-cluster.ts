@@ -47,7 +47,6 @@ export function createFakeEtcdCluster(
   };
   return {
     events,
-    plan: getView(),
     status,
     settle: status,
     waitFor: { healthy: status, converged: skip },

@@ -71,8 +71,8 @@ export function createFakeService(
     events,
     inject: (spec) =>
       Promise.resolve({
-        id: record(describeFault(spec as Fault)),
-        spec: spec as Fault,
+        id: record(describeFault(spec)),
+        spec,
         since: '',
         until: null,
       }),

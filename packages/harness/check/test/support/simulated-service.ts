@@ -54,9 +54,8 @@ export class SimulatedService implements CheckedService {
     this.#options = options;
   }
 
-  inject(faultSpec: FaultSpec): Promise<FaultRecord> {
+  inject(spec: FaultSpec): Promise<FaultRecord> {
     const { bug, failoverMs = 8_000 } = this.#options;
-    const spec = faultSpec as Fault;
     const id = this.injected.push(spec);
     const before = this.#listAvailable();
     if (!('unit' in spec)) this.#active.set(id, spec);

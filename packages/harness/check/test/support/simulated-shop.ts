@@ -1,7 +1,7 @@
 // A shop with two API replicas, a queue, a worker and a database, together with its client program. The client ignores
 // its node. It runs on the fake clock.
 import { systemClock } from '@corral/kit';
-import type { Fault, FaultRecord, FaultSpec } from '../../src/faults.js';
+import type { FaultRecord, FaultSpec } from '../../src/faults.js';
 import type { ClientResponse } from '../../src/service/client-process.js';
 import type { ServiceLayout } from '../../src/service/project.js';
 import type { CheckedService } from '../../src/service/service-check.js';
@@ -54,9 +54,8 @@ export class SimulatedShop implements CheckedService {
     this.layout = options.layout ?? toProjectLayout(shopServices);
   }
 
-  inject(faultSpec: FaultSpec): Promise<FaultRecord | undefined> {
+  inject(spec: FaultSpec): Promise<FaultRecord | undefined> {
     const { bug, redeliveryMs } = this.#options;
-    const spec = faultSpec as Fault;
     const nodes = 'node' in spec ? spec.node.split(',') : [];
     const crashed = spec.kind === 'pause' ? [] : nodes;
     this.#work();

@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { linkSync, symlinkSync } from 'node:fs';
 import net, { createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { shortenSocketPath } from '@corral/kit';
 import type { ManualClock } from '@corral/kit/testing';
@@ -37,10 +37,10 @@ export function disableSockets(): void {
 /** Makes every socket refuse connections, as macOS does when the backlog of a paused process is full. */
 export function refuseConnections(): void {
   replaceBuiltin(net, 'connect', () => () => {
-    const socket = new EventEmitter();
+    const socket = new net.Socket();
     const error = Object.assign(new Error('ECONNREFUSED'), { code: 'ECONNREFUSED' });
     queueMicrotask(() => socket.emit('error', error));
-    return socket as Socket;
+    return socket;
   });
 }
 

@@ -139,7 +139,7 @@ function runTarPack(dir: string, name: string, displayPath: string): Readable {
       const tarError = toTarError(code ?? 128, stderr, displayPath, 'pack', isBsd);
       return tarError === undefined ? out.end() : out.destroy(tarError);
     },
-    (error: Error) => out.destroy(error),
+    (error: unknown) => out.destroy(error as Error),
   );
   out.once('close', () => child.kill());
   return out;

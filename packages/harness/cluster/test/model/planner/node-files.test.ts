@@ -83,7 +83,7 @@ describe('a new cluster', () => {
     const { plan, warnings } = boot(machines);
 
     expect(plan.nodes.map(({ name }) => name).join(' ')).toBe('core-a core-b core-c w1 w2');
-    expect([plan.meeting?.by, warnings]).toEqual(['members', []]);
+    expect([plan.meeting.by, warnings]).toEqual(['members', []]);
   });
 
   it('names each file whose way of finding the members is replaced', () => {
