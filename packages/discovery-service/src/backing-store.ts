@@ -17,7 +17,7 @@ const responseTimeoutMs = 3_000;
 /** An idle long poll ends with an empty body after this time, and the member polls again. */
 const longPollTimeoutMs = 5 * 60_000;
 
-export type StoreResponse = { readonly status: number; readonly body: string };
+type StoreResponse = { readonly status: number; readonly body: string };
 
 export class BackingStore {
   readonly #url: URL;

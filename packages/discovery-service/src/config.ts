@@ -13,7 +13,7 @@ import {
 import { DiscoveryServiceError } from './errors.js';
 import { isToken } from './tokens.js';
 
-export type ListenAddress = { readonly host: string; readonly port: number };
+type ListenAddress = { readonly host: string; readonly port: number };
 
 type TlsConfig = { readonly cert: string; readonly key: string; readonly ciphers?: string };
 

@@ -35,7 +35,7 @@ export function isValidRegistration(value: string): boolean {
   return value.split(',').every((pair) => /^[^=,]+=https?:\/\/[^,/]+:\d+\/?$/.test(pair));
 }
 
-export type SizeResult =
+type SizeResult =
   | { readonly ok: true; readonly size: bigint }
   | { readonly ok: false; readonly message: string };
 

@@ -4,7 +4,7 @@ import { readConfig } from './config/config.js';
 import { ServerError } from './member-listeners.js';
 import { startMember } from './server.js';
 
-export type EmbeddedStore = {
+type EmbeddedStore = {
   readonly clientUrl: string;
   close(): Promise<void>;
 };

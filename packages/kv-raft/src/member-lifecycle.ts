@@ -35,7 +35,7 @@ export function stopGraceMs(failover: FailoverMode, electionTimeoutMs: number): 
   return failover === 'quick' ? quickGraceMs : requestTimeoutMs(electionTimeoutMs);
 }
 
-export type MemberLifecycleOptions = {
+type MemberLifecycleOptions = {
   readonly server: EtcdServerOptions;
   readonly app: Omit<AppOptions, 'backend' | 'clock' | 'v3'>;
   readonly makeV3?: ((backend: Backend) => V3Service) | undefined;

@@ -20,7 +20,7 @@ import type { ServerConfig } from './config/config.js';
 import type { MemberLifecycle } from './member-lifecycle.js';
 import { bindPeerListeners } from './peer/peer-listeners.js';
 
-export type ServerErrorCode =
+type ServerErrorCode =
   /** An address could not be bound. */
   | 'E_LISTEN'
   /** The file descriptor limit is too low. */

@@ -57,7 +57,7 @@ export type RunningMember = {
 };
 
 /** The result of `startMember` if the data directory or discovery says that this process must run as a proxy. */
-export type ProxyFallback = { readonly kind: 'proxy'; readonly peerUrls: readonly string[] };
+type ProxyFallback = { readonly kind: 'proxy'; readonly peerUrls: readonly string[] };
 
 /**
  * Starts a member and resolves when it is ready, or reports that the process must run as a proxy.

@@ -13,7 +13,7 @@ import { readConfig } from './config/config.js';
 import { changedFeatures, featureNames } from './config/features.js';
 import { etcd, etcd2, etcd2WithV3 } from './config/flags.js';
 
-export type SettingCheckResult =
+type SettingCheckResult =
   // The setting is valid and takes effect.
   | { readonly kind: 'counts' }
   /** The value is invalid. `wanted` describes the expected format. */
@@ -25,7 +25,7 @@ export type SettingCheckResult =
   | { readonly kind: 'unknown'; readonly nearest: string | undefined };
 
 /** The store implementation. A real etcd does not know Corral's own settings. */
-export type StoreKind = 'corral' | 'etcd';
+type StoreKind = 'corral' | 'etcd';
 
 /** All flags by their current and former names, including those that have no effect in Corral. */
 const flags = new Map(

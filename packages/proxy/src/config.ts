@@ -118,7 +118,7 @@ export const etcdProxyProgram: ProgramSpec = {
   legacyAddresses: new Map(),
 };
 
-export type ProxyConfig = Readonly<ReturnType<typeof toProxyConfig>>;
+type ProxyConfig = Readonly<ReturnType<typeof toProxyConfig>>;
 
 /** Returns the configuration, or the output and exit code for help, the version and invalid flags. */
 export function readProxyConfig(

@@ -8,7 +8,7 @@ import type { Clock, DialOptions, Timer } from '@corral/kit';
 export const fetchTimeoutMs = 10_000;
 const headStartMs = 1_000;
 
-export type FetchMembersOptions = {
+type FetchMembersOptions = {
   readonly clock: Clock;
   readonly dialling: DialOptions;
   readonly signal: AbortSignal;

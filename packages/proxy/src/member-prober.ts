@@ -46,7 +46,7 @@ const ranks: Readonly<Record<ProbeResult['kind'], number>> = {
   holding: 2,
 };
 
-export type MemberProberOptions = Pick<
+type MemberProberOptions = Pick<
   ConnectionPoolOptions,
   'clock' | 'dialling' | 'onMemberDisconnect'
 > & {

@@ -7,7 +7,7 @@ import {
   renderMetricFamily,
 } from '@corral/kit';
 
-export type DropReason = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
+type DropReason = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
 
 /** The method and URL of a request, which is all that metrics and timeouts need. */
 export type RequestLine = {

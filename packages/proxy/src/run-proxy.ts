@@ -12,7 +12,7 @@ import type { ProxySettings } from './flags.js';
 import { startProxy } from './proxy.js';
 import type { RunningProxy } from './proxy.js';
 
-export type RunProxyOptions = ServerContext & {
+type RunProxyOptions = ServerContext & {
   readonly config: BootstrapConfig & ListenConfig & ProxySettings;
 };
 

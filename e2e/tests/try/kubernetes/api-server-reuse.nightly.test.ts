@@ -314,9 +314,9 @@ async function recordRun(
   await testbed.reset();
   const record = await testbed.record({ needsNewServer }, () => testBody().then(() => ({})));
   const { objectChanges } = record;
-  const changeSummaries = (
-    objectChanges.kind === 'present' ? objectChanges.value : undefined
-  )?.map(({ type, object }) => `${type} ${object.kind} ${object.metadata.name}`);
+  const changeSummaries = (objectChanges.kind === 'present' ? objectChanges.value : undefined)?.map(
+    ({ type, object }) => `${type} ${object.kind} ${object.metadata.name}`,
+  );
   return { ...record, changeSummaries };
 }
 

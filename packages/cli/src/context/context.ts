@@ -10,7 +10,7 @@ import pc from 'picocolors';
 import { toAscii } from './terminal.js';
 import type { Terminal } from './terminal.js';
 
-export type Streams = {
+type Streams = {
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
 };

@@ -12,7 +12,7 @@ type MaybeTerminal = { readonly isTTY?: boolean };
 
 type InterruptCause = 'SIGTERM' | 'SIGHUP' | 'stdout closed' | 'stderr closed';
 
-export type InterruptHandlerOptions = {
+type InterruptHandlerOptions = {
   readonly process: NodeJS.Process;
   /** True if the process was started to outlive its terminal, as with nohup. */
   readonly ignoresHangUp: boolean;

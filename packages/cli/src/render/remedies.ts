@@ -7,7 +7,7 @@ import type { RejectedOption, Remedy, Suggestion } from '@corral/kit';
 import { formatBootFlags } from '@corral/test-environment';
 import type { BootFlags } from '@corral/test-environment';
 
-export type CommandLine = {
+type CommandLine = {
   readonly name: 'run' | 'try';
   readonly flags: BootFlags & { readonly list?: string; readonly fault?: readonly string[] };
   readonly command: readonly string[];

@@ -43,7 +43,7 @@ export async function loadStatusView(
   return { status, faults, wallTime: systemClock.wallTime() };
 }
 
-export type FaultReport = DataReport & {
+type FaultReport = DataReport & {
   readonly description: string;
   readonly reach?: FaultReach | undefined;
 };

@@ -13,7 +13,7 @@ import { validateUserFields } from './accounts.js';
 import { rootTarget } from './root-target.js';
 import type { Target } from './target.js';
 
-export type MachineTargetOptions = {
+type MachineTargetOptions = {
   readonly sshKeyName?: string;
   readonly run?: ProgramRunner;
   /** The machine's root directory. Tests override it. */

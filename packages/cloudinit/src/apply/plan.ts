@@ -63,7 +63,7 @@ type FileField = 'oem' | 'update' | 'flannel' | 'manageEtcHosts';
 /** The fields of `CloudConfig` that `collectUnits` plans. */
 type UnitField = 'units' | 'etcd' | 'etcd2' | 'isForOldEtcd' | 'fleet' | 'locksmith' | 'update';
 
-export type PlanOptions = {
+type PlanOptions = {
   /**
    * Called for each config item that cannot be planned, after which planning continues. If omitted,
    * the first error is thrown.

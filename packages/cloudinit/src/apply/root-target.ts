@@ -34,7 +34,7 @@ import { limits } from '../read/limits.js';
 import { coreosDir } from './coreos-dir.js';
 import type { Target } from './target.js';
 
-export type RootTargetOptions = {
+type RootTargetOptions = {
   /** The root directory. It is created if it does not exist. */
   readonly root: string;
   /** If omitted, units are enabled and masked with symlinks, and unit commands are reported as skipped. */

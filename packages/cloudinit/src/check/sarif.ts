@@ -32,7 +32,7 @@ export type SarifReport = {
   ];
 };
 
-export type SarifResult = {
+type SarifResult = {
   readonly ruleId: string;
   readonly ruleIndex: number;
   readonly level: Level;

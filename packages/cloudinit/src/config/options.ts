@@ -3,7 +3,7 @@
 // The tables follow the config package of coreos-cloudinit 1.9.3. They also include keys from later
 // releases: the username and password keys, enable_pprof and strict_reconfig_check.
 
-export type OptionType = 'string' | 'bool' | 'int' | 'float';
+type OptionType = 'string' | 'bool' | 'int' | 'float';
 
 export type Option = {
   /** The YAML key, spelled with underscores. A config may use hyphens instead. */

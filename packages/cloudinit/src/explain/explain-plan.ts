@@ -51,7 +51,7 @@ export type ExplainedStep = {
   readonly settings?: readonly Setting[];
 };
 
-export type StepWithContent = { readonly step: ExplainedStep; readonly bytes: Buffer | undefined };
+type StepWithContent = { readonly step: ExplainedStep; readonly bytes: Buffer | undefined };
 
 /** Describes what the config does to a node, step by step in execution order. */
 export function explainPlan(config: CloudConfig, addresses: Addresses): readonly ExplainedStep[] {

@@ -1,6 +1,6 @@
 // Determines from a file's path which unit it belongs to. (systemd.unit(5), systemd.network(5))
 
-export type UnitPath = {
+type UnitPath = {
   readonly unit: string;
   /** The name of the drop-in. Undefined for the unit file itself. */
   readonly dropIn: string | undefined;

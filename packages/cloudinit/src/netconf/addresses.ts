@@ -3,7 +3,7 @@ import { isIPv4, isIPv6 } from 'node:net';
 import ipaddr from 'ipaddr.js';
 
 /** A parsed CIDR. For "10.0.0.1/8", `address` is "10.0.0.1/8" and `network` is "10.0.0.0/8". */
-export type Cidr = { readonly address: string; readonly network: string };
+type Cidr = { readonly address: string; readonly network: string };
 
 /** Returns the IP address in its shortest form, or undefined if it is invalid. */
 export function parseAddress(text: string): string | undefined {

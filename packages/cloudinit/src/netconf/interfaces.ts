@@ -2,7 +2,7 @@
 // the kernel modules to load before the units can take effect.
 import { CloudinitError } from '../read/errors.js';
 
-export type NetworkFile = { readonly name: string; readonly content: string };
+type NetworkFile = { readonly name: string; readonly content: string };
 
 export type NetworkdConfig = {
   /** Files for /run/systemd/network, in the order in which they are written. */

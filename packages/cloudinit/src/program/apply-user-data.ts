@@ -12,7 +12,7 @@ import type { Addresses } from '../read/substitute.js';
 import type { Dependencies } from '../sources/data-source.js';
 import type { CloudinitOptions } from './flags.js';
 
-export type ApplyJob = {
+type ApplyJob = {
   readonly config: CloudConfig;
   readonly addresses: Addresses;
   readonly network: NetworkdConfig | undefined;

@@ -23,7 +23,7 @@ export type CloudinitOptions = {
 };
 
 /** The result of parsing: either options to run with, or text to print before exiting. */
-export type CommandLine =
+type CommandLine =
   | { readonly kind: 'run'; readonly arguments: CloudinitOptions }
   | {
       readonly kind: 'exit';

@@ -34,7 +34,7 @@ import { applyUserData } from './apply-user-data.js';
 import { readCommandLine } from './flags.js';
 import type { CloudinitOptions } from './flags.js';
 
-export type ProcessIo = {
+type ProcessIo = {
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
   readonly isTerminal: boolean;

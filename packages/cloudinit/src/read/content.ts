@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { errorMessage, systemErrorCode } from '@corral/kit';
 import { formatMebibytes, limits } from './limits.js';
 
-export type ContentResult =
+type ContentResult =
   | { readonly ok: true; readonly bytes: Buffer }
   | { readonly ok: false; readonly reason: string };
 

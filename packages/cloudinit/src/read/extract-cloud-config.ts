@@ -10,7 +10,7 @@ export type FormatWarning = Position & {
   readonly message: string;
 };
 
-export type ExtractedConfig = {
+type ExtractedConfig = {
   /** The text with LF line endings. The config's content stays at its original lines and columns. */
   readonly text: string;
   readonly notes: readonly FormatWarning[];

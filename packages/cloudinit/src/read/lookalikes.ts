@@ -55,7 +55,7 @@ const invalidInValuePattern = combinePatterns(
  */
 const syntaxPrefixPattern = /^[^\p{L}\p{N}#]*(?:[^ :\uff1a#]*[^:\uff1a#]?[:\uff1a].{0,2})?/u;
 
-export type LookalikeMatch = {
+type LookalikeMatch = {
   readonly character: string;
   /** The 0-based index in the line. */
   readonly index: number;

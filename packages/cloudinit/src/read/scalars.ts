@@ -3,7 +3,7 @@
 // dates remain strings. (yaml.org/type, with libyaml's quirks)
 import type { NullNode, Position, ScalarNode } from './tree-node.js';
 
-export type ScalarValue =
+type ScalarValue =
   | { readonly type: 'null' }
   | { readonly type: 'string'; readonly value: string }
   | { readonly type: 'bool'; readonly value: boolean }

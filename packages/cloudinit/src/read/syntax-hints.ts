@@ -20,7 +20,7 @@ const templatePattern = /\{\{.*?\}\}|\{%.*?%\}/;
 /** The end of the hint for an unfilled template such as `{{ token }}`, whose braces YAML parses as maps. */
 export const unfilledTemplateHint = 'is a template that was never filled in';
 
-export type SyntaxHint = { readonly position: Position; readonly hint: string | undefined };
+type SyntaxHint = { readonly position: Position; readonly hint: string | undefined };
 
 /**
  * Finds the likely cause of a syntax error, and returns its position and a hint. `message` is

@@ -25,7 +25,7 @@ export type MapEntry = {
   readonly value: TreeNode;
 };
 
-export type ListNode = {
+type ListNode = {
   readonly kind: 'list';
   readonly items: readonly TreeNode[];
   readonly position: Position;

@@ -6,7 +6,7 @@ import { formatMebibytes, limits } from './limits.js';
 import type { MapEntry, TreeNode } from './tree-node.js';
 import { YamlError, checkControlCharacters } from './yaml-errors.js';
 
-export type TreeResult =
+type TreeResult =
   | { readonly ok: true; readonly root: TreeNode }
   | { readonly ok: false; readonly problem: YamlError };
 

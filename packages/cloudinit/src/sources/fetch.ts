@@ -9,7 +9,7 @@ import { createDataSource } from './open.js';
 import type { SourceFlag } from './open.js';
 import type { DataSource, Dependencies } from './data-source.js';
 
-export type FetchedUserData = {
+type FetchedUserData = {
   readonly source: DataSource;
   /**
    * Undefined if the user-data could not be read. The error has been logged, and the source's

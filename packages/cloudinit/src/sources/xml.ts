@@ -2,7 +2,7 @@
 // prefixes, and ignores text content.
 import sax from 'sax';
 
-export type XmlElement = {
+type XmlElement = {
   readonly name: string;
   readonly attributes: ReadonlyMap<string, string>;
   readonly children: readonly XmlElement[];

@@ -3,7 +3,7 @@
 import { bridgeAddress } from './subnet-file.js';
 import type { SubnetSettings } from './subnet-file.js';
 
-export type DockerOptionsFormat = {
+type DockerOptionsFormat = {
   /** Whether to write a separate variable for each option. */
   readonly single: boolean;
   /**

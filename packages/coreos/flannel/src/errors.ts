@@ -1,7 +1,7 @@
 // The errors of this package. Messages that also exist in flannel keep its wording.
 import { CodedError } from '@corral/kit';
 
-export type FlannelErrorCode =
+type FlannelErrorCode =
   /** The network configuration is invalid. The message gives the reason. */
   | 'E_NETWORK_CONFIG'
   | 'E_OUT_OF_SUBNETS'

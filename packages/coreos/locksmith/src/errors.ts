@@ -1,7 +1,7 @@
 // Errors thrown by the locksmith package.
 import { CodedError } from '@corral/kit';
 
-export type LocksmithErrorCode =
+type LocksmithErrorCode =
   /**
    * The lock's value in etcd is invalid or inconsistent, so clients must not modify it. The message
    * says how to repair it.

@@ -2,7 +2,7 @@
 // environment variables. The names match locksmith 0.6. No I/O.
 import { goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
 
-export type Option = {
+type Option = {
   readonly name: string;
   readonly kind: 'text' | 'list' | 'switch';
   readonly usage: string;
@@ -28,7 +28,7 @@ export const options: readonly Option[] = [
   { name: 'version', kind: 'switch', usage: 'print the version' },
 ];
 
-export type VariablePrefix = 'LOCKSMITHCTL' | 'LOCKSMITHD';
+type VariablePrefix = 'LOCKSMITHCTL' | 'LOCKSMITHD';
 
 /** The values of the options that are set and not empty. */
 export type Options = ReadonlyMap<string, string>;

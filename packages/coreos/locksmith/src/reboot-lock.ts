@@ -49,13 +49,13 @@ export type LockResult =
   { readonly kind: 'taken' | 'held' } | LockFullResult;
 
 /** The result of a lock attempt when no slot was free. `etcdIndex` is the etcd index at that time. */
-export type LockFullResult = {
+type LockFullResult = {
   readonly kind: 'full';
   readonly available: number;
   readonly etcdIndex: number;
 };
 
-export type LockOptions = CallOptions & Pick<LockHolderMetadata, 'releasedBy'>;
+type LockOptions = CallOptions & Pick<LockHolderMetadata, 'releasedBy'>;
 
 type LockSnapshot = {
   readonly current: Semaphore;

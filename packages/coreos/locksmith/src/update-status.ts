@@ -10,7 +10,7 @@ import { LocksmithError } from './errors.js';
  */
 export const updateStatusFile = '/run/update-engine/status';
 
-export const updateOperations = [
+const updateOperations = [
   'UPDATE_STATUS_IDLE',
   'UPDATE_STATUS_CHECKING_FOR_UPDATE',
   'UPDATE_STATUS_UPDATE_AVAILABLE',

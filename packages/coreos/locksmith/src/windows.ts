@@ -13,7 +13,7 @@ export type RebootWindow = {
 };
 
 /** A time range in milliseconds since the Unix epoch. Both ends are inclusive. */
-export type Period = { readonly begin: number; readonly end: number };
+type Period = { readonly begin: number; readonly end: number };
 
 const dayMs = 24 * 3_600_000;
 const weekdays = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];

@@ -7,9 +7,9 @@ import type { CallOptions, FailoverSender } from './sender.js';
 /** Key patterns. A pattern that ends with "*" matches a prefix, and any other matches one key exactly. */
 export type Permissions = { readonly read: readonly string[]; readonly write: readonly string[] };
 
-export type RoleInfo = { readonly name: string; readonly permissions: Permissions };
+type RoleInfo = { readonly name: string; readonly permissions: Permissions };
 
-export type UserInfo = {
+type UserInfo = {
   readonly name: string;
   readonly roles: readonly string[];
 };

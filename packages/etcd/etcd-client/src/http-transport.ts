@@ -79,7 +79,7 @@ export type ResponseStream = Readable & Pick<IncomingMessage, 'statusCode' | 'he
  * A response whose headers have arrived and whose body is still streaming. The caller must call
  * `done` when it has finished reading.
  */
-export type StreamingResponse = {
+type StreamingResponse = {
   readonly response: ResponseStream;
   readonly done: () => void;
   /** Returns the timeout or abort error if the client canceled the request, and otherwise undefined. */

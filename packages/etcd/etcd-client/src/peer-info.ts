@@ -4,7 +4,7 @@ import type { DialOptions } from '@corral/kit';
 import { ClientError } from './errors.js';
 import { HttpTransport } from './http-transport.js';
 
-export type RemoteMember = {
+type RemoteMember = {
   /** The member ID in hexadecimal, without leading zeros. */
   readonly id: string;
   readonly name: string;
@@ -17,7 +17,7 @@ export type RemoteCluster = {
   readonly members: readonly RemoteMember[];
 };
 
-export type FetchOptions = DialOptions & {
+type FetchOptions = DialOptions & {
   /** Timeout for each peer. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;

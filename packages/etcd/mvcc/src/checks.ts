@@ -23,7 +23,7 @@ import type {
 import { createWatchFilter } from './watch/watch-filter.js';
 
 /** The maximum lease TTL in seconds, about 285 years. */
-export const leaseTtlMax = 9_000_000_000;
+const leaseTtlMax = 9_000_000_000;
 
 export function checkRange(request: RangeRequest): MvccError | undefined {
   if (request.key === '') return 'emptyKey';

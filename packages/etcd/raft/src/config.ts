@@ -4,7 +4,7 @@ import { RaftError } from './errors.js';
 import type { NodeId } from './messages.js';
 
 /** Injected source of random numbers in [0, 1). The kit's `Prng` satisfies this type. */
-export type RandomSource = { next(): number };
+type RandomSource = { next(): number };
 
 export type RaftConfig = {
   readonly id: NodeId;

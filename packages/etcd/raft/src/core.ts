@@ -24,7 +24,7 @@ const noData = new Uint8Array(0);
  * State of a fast election, which does not wait for the election timeout. One starts when the
  * leader's process is known to be gone, or when connectivity returns during a stalled pre-vote.
  */
-export type FastElection = {
+type FastElection = {
   attemptsLeft: number;
   /** This member's position among the remaining voters, sorted by ID. Lower ranks campaign first. */
   readonly rank: number;

@@ -1,7 +1,7 @@
 // Errors thrown by the core. Expected rejections are return values (see ready.ts). These errors
 // indicate a mistake that the node cannot recover from.
 
-export type RaftErrorCode = 'E_RAFT_CONFIG' | 'E_RAFT_INVARIANT';
+type RaftErrorCode = 'E_RAFT_CONFIG' | 'E_RAFT_INVARIANT';
 
 export class RaftError extends Error {
   readonly code: RaftErrorCode;

@@ -7,7 +7,7 @@ import type { ProgressStatus } from './ready.js';
 
 type InflightMessage = { readonly lastIndex: Index; readonly bytes: number };
 
-export type InflightLimits = { readonly messages: number; readonly bytes: number };
+type InflightLimits = { readonly messages: number; readonly bytes: number };
 
 export class Progress {
   /** The highest index known to be durable on the follower. */

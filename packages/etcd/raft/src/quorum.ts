@@ -11,7 +11,7 @@ export function majorityIndex(matches: readonly number[]): number {
   return sorted[quorumSize(sorted.length) - 1] ?? 0;
 }
 
-export type VoteResult = 'won' | 'lost' | 'open';
+type VoteResult = 'won' | 'lost' | 'open';
 
 /** Votes from non-voters are ignored. */
 export function tallyVotes<Id>(voters: Iterable<Id>, votes: ReadonlyMap<Id, boolean>): VoteResult {

@@ -1,7 +1,7 @@
 // The error of a server that cannot find or join its cluster.
 import { CodedError } from '@corral/kit';
 
-export type BootstrapErrorCode =
+type BootstrapErrorCode =
   /** The flags contradict each other. */
   | 'E_BOOTSTRAP_FLAGS'
   /** The running cluster cannot be joined with these settings. */

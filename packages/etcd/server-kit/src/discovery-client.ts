@@ -34,7 +34,7 @@ export type DiscoveryOptions = DiscoveryHttpOptions & {
   readonly signal?: AbortSignal | undefined;
 };
 
-export type DiscoveryResult = {
+type DiscoveryResult = {
   /** `full` means that the cluster was complete before this member arrived. */
   readonly kind: 'cluster' | 'full';
   readonly cluster: ReadonlyMap<string, readonly string[]>;

@@ -17,7 +17,7 @@ export interface DnsResolver {
   address(host: string): Promise<string>;
 }
 
-export type SrvOptions = {
+type SrvOptions = {
   readonly domain: string;
   /** A suffix for the SRV service names. */
   readonly suffix?: string | undefined;

@@ -4,7 +4,7 @@ import { parseGoBoolean } from '@corral/kit';
 import type { TlsFileNames, TlsProtocolOptions } from '@corral/kit';
 import { Refused } from './collect-flags.js';
 
-export type TlsSide = 'client' | 'peer';
+type TlsSide = 'client' | 'peer';
 
 /**
  * Reads the TLS flags for client or peer traffic. The deprecated `-ca-file` both adds a trusted CA

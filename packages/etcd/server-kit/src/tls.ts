@@ -8,7 +8,7 @@ import type { TlsFileNames } from '@corral/kit';
 import type { ServerContext } from './context.js';
 import type { ListenConfig } from './settings.js';
 
-export type TlsOptions = Pick<ServerContext, 'clock' | 'logger' | 'trusted'> & {
+type TlsOptions = Pick<ServerContext, 'clock' | 'logger' | 'trusted'> & {
   readonly config: ListenConfig & { readonly dataDir: string };
 };
 

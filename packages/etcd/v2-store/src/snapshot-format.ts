@@ -16,8 +16,8 @@ export const frameHeaderBytes = 8;
 export const recordTag = { head: 1, event: 2, move: 3, node: 4, end: 5 } as const;
 
 export type HeaderRecord = { readonly index: number; readonly counters: Counters };
-export type EndRecord = { readonly nodes: number; readonly events: number };
-export type NodeRecord = { readonly name: string; readonly content: NodeContent };
+type EndRecord = { readonly nodes: number; readonly events: number };
+type NodeRecord = { readonly name: string; readonly content: NodeContent };
 
 export function writeHeader(writer: ByteWriter, header: HeaderRecord): void {
   writer.byte(recordTag.head);

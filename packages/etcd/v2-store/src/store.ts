@@ -25,7 +25,7 @@ import { HubWatcher, WatchHub, matchesRecord } from './watch/watch-hub.js';
 import type { Change, WriteCommand } from './commands/writes.js';
 import { expireNode, write } from './commands/writes.js';
 
-export type StoreOptions = {
+type StoreOptions = {
   /**
    * Directories that always exist, such as "/0" and "/1". Commands can change their children, but
    * not the directories themselves.
@@ -35,9 +35,9 @@ export type StoreOptions = {
   readonly historyMax?: number;
 };
 
-export type GetOptions = { readonly recursive: boolean; readonly sorted: boolean };
+type GetOptions = { readonly recursive: boolean; readonly sorted: boolean };
 
-export type WatchOptions = {
+type WatchOptions = {
   readonly path: string;
   readonly recursive: boolean;
   /** Whether to keep watching after the first event. */
@@ -54,8 +54,8 @@ export interface Watcher {
 }
 
 type ErrorResult = { readonly ok: false; readonly error: StoreError };
-export type WatchResult = { readonly ok: true; readonly watcher: Watcher } | ErrorResult;
-export type ListResult =
+type WatchResult = { readonly ok: true; readonly watcher: Watcher } | ErrorResult;
+type ListResult =
   | { readonly ok: true; readonly file: NodeView }
   | { readonly ok: true; readonly listing: Listing }
   | ErrorResult;

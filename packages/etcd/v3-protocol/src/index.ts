@@ -92,11 +92,7 @@ export type {
 
 // Maintenance, users and roles. Their message types are reached through `rpcs`.
 export { permission } from './messages/auth.js';
-export type {
-  AuthStatusResponse,
-  AuthenticateRequest,
-  Permission,
-} from './messages/auth.js';
+export type { AuthStatusResponse, AuthenticateRequest, Permission } from './messages/auth.js';
 export type {
   AlarmMember,
   AlarmRequest,

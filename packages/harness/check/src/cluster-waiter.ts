@@ -25,7 +25,7 @@ export type WaitOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
-export type MemberRoles = {
+type MemberRoles = {
   readonly leader: string;
   readonly followers: readonly [string, string, ...string[]];
 };

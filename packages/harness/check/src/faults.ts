@@ -366,7 +366,7 @@ export function linksAmong(names: readonly string[]): readonly DirectedLink[] {
  * The two groups of nodes that a link fault separates. Unless `isMutual` is set, it affects only
  * traffic from `left` to `right`.
  */
-export type PartitionSides = {
+type PartitionSides = {
   readonly left: readonly string[];
   readonly right: readonly string[];
   readonly isMutual: boolean;

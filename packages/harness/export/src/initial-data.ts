@@ -29,7 +29,7 @@ export function copyCommand(cluster: ExportedCluster, dir: string): string {
   return `scp -r ${shellQuote(dir)} MACHINE:${machineDataDir(cluster)}`;
 }
 
-export type RestoreSettings = {
+type RestoreSettings = {
   readonly name: string;
   readonly dataDir: string;
   readonly peerUrl: string;

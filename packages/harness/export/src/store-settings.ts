@@ -7,7 +7,7 @@ import { tlsDir, tlsFileNames } from './tls-files.js';
 export type Environment = Readonly<Record<string, string>>;
 
 /** Returns the host name at which others reach a node, such as `n1` or `n1.store.example`. */
-export type HostResolver = (node: ExportedNode) => string;
+type HostResolver = (node: ExportedNode) => string;
 
 export const volumeDir = '/var/lib/etcd';
 /**

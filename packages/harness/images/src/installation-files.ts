@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { readFilesRecursively } from './sources.js';
 import type { SourceFile } from './sources.js';
 
-export type Symlink = { readonly path: string; readonly target: string };
+type Symlink = { readonly path: string; readonly target: string };
 
 /** Matches files that the image does not need: type declarations, docs and local code caches. */
 const excludedPathPattern = /\.(ts|md)$|\/local-cache\.\d/;

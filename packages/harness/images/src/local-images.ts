@@ -32,9 +32,9 @@ export type StoredImage = {
 export type RemovedImage = { readonly references: readonly string[]; readonly bytes: number };
 
 /** An image loaded from an archive. `current` is true if it matches the current source tree. */
-export type LoadedImage = { readonly reference: string; readonly current: boolean };
+type LoadedImage = { readonly reference: string; readonly current: boolean };
 
-export type InspectedImage = {
+type InspectedImage = {
   readonly id: string;
   readonly bytes: number;
   readonly labels: Readonly<Record<string, string>>;

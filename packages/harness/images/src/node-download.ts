@@ -16,7 +16,7 @@ import { extract } from './tar.js';
 import { startTool } from './tool.js';
 import type { ToolCommand } from './tool.js';
 
-export type NodePackage = {
+type NodePackage = {
   readonly name: string;
   readonly version: string;
   /** The package's checksum, as `npm view NAME@VERSION dist.integrity` prints it. */

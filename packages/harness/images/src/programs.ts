@@ -10,7 +10,7 @@ import { startTool } from './tool.js';
 import type { Environment } from './tool.js';
 
 /** A directory with a `programs` subdirectory, like dist/. Disposing removes it if it is a copy. */
-export type Bundles = { readonly dir: string } & Disposable;
+type Bundles = { readonly dir: string } & Disposable;
 
 type ToolOptions = {
   readonly installDir?: string;

@@ -1,7 +1,7 @@
 // Parses the progress stream that the Docker daemon sends during an image operation. The stream has
 // one JSON object per line, and chunks may end mid-line. An object with an error means that the
 // operation failed, even though the HTTP status was a success.
-export type ProgressMessage = {
+type ProgressMessage = {
   readonly stream?: string;
   readonly status?: string;
   /** Says what `aux` contains. */

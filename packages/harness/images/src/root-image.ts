@@ -40,13 +40,13 @@ const pullRemedy = 'corral image build --pull  # needs a registry';
 /** Subdirectories of /usr/share that no node needs, and that would make up a third of the image. */
 const excludedShareDirs = ['doc', 'man', 'locale', 'info', 'lintian', 'doc-base'];
 
-export type RootSystem = {
+type RootSystem = {
   readonly packages: readonly string[];
   /** The URL of a Debian mirror, or `undefined` for the official mirror including its updates. */
   readonly mirror: string | undefined;
 };
 
-export type BootstrapOptions = {
+type BootstrapOptions = {
   readonly environment: Environment | undefined;
   readonly keyring?: string | undefined;
   readonly signal?: AbortSignal | undefined;

@@ -19,7 +19,7 @@ import { RotatedLog, toLogFiles } from './rotated-log.js';
 export type WriteTime = { readonly end: number; readonly time: number };
 
 /** A line of a log. `end` is the offset after its text, and `timestamp` is the time that the text states. */
-export type LineTiming = { readonly end: number; readonly timestamp: number | undefined };
+type LineTiming = { readonly end: number; readonly timestamp: number | undefined };
 
 type LogState = Pick<RotatedLog, 'currentStart' | 'end' | 'modifiedAt'>;
 

@@ -3,12 +3,12 @@
 // never takes a separate argument. Flags end at "--" or at the first argument that is not a flag.
 
 /** A parsed command line: the flag values in order of appearance, and the arguments after the flags. */
-export type GoFlags = {
+type GoFlags = {
   readonly values: ReadonlyMap<string, string>;
   readonly rest: readonly string[];
 };
 
-export type GoFlagsProblem =
+type GoFlagsProblem =
   | { readonly kind: 'unknown'; readonly flag: string }
   | { readonly kind: 'missing-value'; readonly flag: string }
   | { readonly kind: 'bad-syntax'; readonly flag: string }

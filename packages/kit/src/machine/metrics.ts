@@ -5,7 +5,7 @@ import { readFile, readdir } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
 
 /** The `name="value"` pairs that go between a sample's braces, or '' for no labels. */
-export type Labels = string;
+type Labels = string;
 
 /**
  * A monotonic counter. It can be exported under several names, because dashboards differ in the

@@ -29,7 +29,7 @@ export type HttpOptions = {
   readonly words: { readonly service: string; readonly proxySetting: string };
 };
 
-export type HttpRequest = {
+type HttpRequest = {
   readonly method: 'GET' | 'PUT' | 'DELETE';
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;

@@ -4,7 +4,7 @@
 import { isIP } from 'node:net';
 import { unbracketHost } from './hosts.js';
 
-export type OriginHeaders = {
+type OriginHeaders = {
   readonly host?: string | undefined;
   readonly origin?: string | undefined;
 };

@@ -7,7 +7,7 @@ import { encodeCodeCache, openLocalCache, readCodeCache } from './code-cache.js'
 
 export { encodeCodeCache };
 
-export type LoadedBundle = {
+type LoadedBundle = {
   readonly source: Buffer;
   readonly script: Script;
   /** If the bundle has several entry modules, runs the one named `entry`, and returns a promise of its exports. */

@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks';
 import * as timers from 'node:timers';
 import { scheduler } from 'node:timers/promises';
 
-export type RealTimers = {
+type RealTimers = {
   /** Each method returns a function that cancels the timer. */
   setTimeout(callback: () => void, delayMs: number, isBackground: boolean): () => void;
   setInterval(callback: () => void, periodMs: number, isBackground: boolean): () => void;

@@ -5,7 +5,7 @@ import { canBeSecret, candidateNamePattern, classifyName, isSecretSetting } from
 /** The start and the end of a secret in a text. */
 export type Span = readonly [start: number, end: number];
 
-export type ShapeOptions = {
+type ShapeOptions = {
   /** In a configuration, "token: expired" is a setting. In a log, it is probably a part of a sentence. */
   readonly isConfig: boolean;
   readonly isKnown: (value: string) => boolean;

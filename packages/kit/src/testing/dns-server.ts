@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 
-export type DnsRecords = {
+type DnsRecords = {
   /** `_service._tcp.domain` to its targets. */
   readonly srv?: Readonly<Record<string, readonly { name: string; port: number }[]>>;
   /** Host name to IPv4 address. */

@@ -8,7 +8,7 @@ import { reportNotTested } from './not-tested.js';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-export type Ginkgo = {
+type Ginkgo = {
   /** With these variables, `go` finds Ginkgo and Gomega without a go.mod or a network. */
   readonly env: Variables;
   /** Runs `go test -c` in `directory`, and returns the path of the resulting `suite.test` binary. */

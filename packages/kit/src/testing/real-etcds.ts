@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { basename, delimiter, join } from 'node:path';
 import { etcdShimDirectory } from '../machine/programs.js';
 
-export type RealEtcd = {
+type RealEtcd = {
   readonly version: string;
   /** Whether it serves the v2 API, which etcd 3.6 removed. */
   readonly hasV2: boolean;

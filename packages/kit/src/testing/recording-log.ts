@@ -1,7 +1,7 @@
 // A logger that records its lines for assertions.
 import type { LogFields, LogLevel, Logger } from '../seams/log.js';
 
-export type LogLine = {
+type LogLine = {
   readonly level: LogLevel;
   readonly message: string;
   readonly fields: LogFields;

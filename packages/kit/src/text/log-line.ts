@@ -3,7 +3,7 @@
 import { escapeControls } from './format.js';
 
 /** The parts of a log line, with control characters escaped. */
-export type LogLineParts = {
+type LogLineParts = {
   /** The time of day in UTC: `15:01:39.725`. */
   readonly clock: string;
   /** `info`, `warn` or `error`. etcd also has `fatal`. */

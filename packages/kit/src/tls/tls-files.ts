@@ -37,7 +37,7 @@ export type TlsFileNames = {
   readonly protocol?: TlsProtocolOptions | undefined;
 };
 
-export type TlsFilesOptions = {
+type TlsFilesOptions = {
   readonly names: TlsFileNames;
   /** Returns the PEM certificates to trust when there are no CA files. */
   readonly roots: () => readonly string[];

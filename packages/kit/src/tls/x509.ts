@@ -5,7 +5,7 @@ import type { KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 
 /** The subject or the issuer of a certificate. */
-export type Identity = {
+type Identity = {
   readonly name: string;
   readonly organizations?: readonly string[];
   readonly privateKey: KeyObject;

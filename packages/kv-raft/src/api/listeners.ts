@@ -37,7 +37,7 @@ const connectionsCheckIntervalMs = 5_000;
  */
 const allowHalfOpenOption = { httpAllowHalfOpen: true };
 
-export type ConnectionLimits = {
+type ConnectionLimits = {
   /** The maximum number of connections, summed over all listen addresses. */
   readonly most: number;
   /** Maximum number of connections from one client address; 0 means no limit. */

@@ -7,7 +7,7 @@ import type { Backend } from '../member/common/backend.js';
 import { sendText } from './v2/http/responses.js';
 import type { V3Routes } from './v2/http/v3-service.js';
 
-export type ProbeTarget = {
+type ProbeTarget = {
   readonly backend: Backend;
   readonly v3: V3Routes | undefined;
   /** Whether the member serves clients. It is false until the member first reaches quorum. */

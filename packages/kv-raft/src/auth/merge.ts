@@ -14,7 +14,7 @@ export function authError(status: number, message: string): AuthRejection {
   return { ok: false, status, message: `auth: ${message}` };
 }
 
-export type UserChange = {
+type UserChange = {
   /** The new password hash, or undefined to keep the current one. */
   readonly password: string | undefined;
   readonly grant: readonly string[];

@@ -8,7 +8,7 @@ import { FairQueue } from './fair-queue.js';
 import type { RequesterKey } from './fair-queue.js';
 
 /** 'busy' means that too many passwords are waiting to be verified. */
-export type VerifyResult = 'right' | 'wrong' | 'busy';
+type VerifyResult = 'right' | 'wrong' | 'busy';
 
 /** The size of the cache of verified passwords. The oldest entry is evicted first. */
 const cacheSizeMax = 4096;

@@ -7,7 +7,7 @@
 import { rootName } from './auth-data.js';
 import type { Role } from './auth-data.js';
 
-export type KeyMethodName = 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
+type KeyMethodName = 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
 
 export type KeyAccess = {
   readonly method: KeyMethodName;

@@ -90,6 +90,6 @@ function checkLocalPeerUrls(
   );
 }
 
-export function formatInitialCluster(cluster: ReadonlyMap<string, readonly string[]>): string {
+function formatInitialCluster(cluster: ReadonlyMap<string, readonly string[]>): string {
   return [...cluster].flatMap(([name, urls]) => urls.map((url) => `${name}=${url}`)).join(',');
 }

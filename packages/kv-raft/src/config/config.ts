@@ -33,7 +33,7 @@ import { readV3Settings } from './v3-settings.js';
 /** The `read…` functions below define and document its fields. */
 export type ServerConfig = Readonly<ReturnType<typeof buildConfig>>;
 
-export type ConfigResult = FlagsResult<ServerConfig>;
+type ConfigResult = FlagsResult<ServerConfig>;
 
 /**
  * Returns the configuration, or a message and an exit code: 0 for help and version, 2 for an

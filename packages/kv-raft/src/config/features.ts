@@ -2,7 +2,7 @@
 // pkg/featuregate)
 import { nearestName, parseGoBoolean } from '@corral/kit';
 
-export type Feature = {
+type Feature = {
   readonly name: string;
   readonly isOnByDefault: boolean;
   readonly stage: 'Alpha' | 'Beta';

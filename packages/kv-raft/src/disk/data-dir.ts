@@ -52,7 +52,7 @@ export type DataDirOptions = MemberDirs & {
   readonly confirmHeld?: (() => void) | undefined;
 };
 
-export type DataDirContent = 'empty' | 'member' | 'proxy' | 'both';
+type DataDirContent = 'empty' | 'member' | 'proxy' | 'both';
 
 const defaultSegmentBytes = 8 * 1024 * 1024;
 /** The first segment is small, so that a new member can serve requests without first preallocating 8 MiB. */

@@ -19,7 +19,7 @@ import {
 } from './liveness-marker.js';
 import type { LivenessMarker } from './liveness-marker.js';
 
-export type DirectoryLockOptions = {
+type DirectoryLockOptions = {
   readonly dir: string;
   readonly pid: number;
   readonly clock: Clock;

@@ -2,7 +2,7 @@
 // `StorageFailure` reports a failing disk, and terminates the process immediately.
 import { CodedError, errorMessage, systemErrorCode } from '@corral/kit';
 
-export type DiskErrorCode =
+type DiskErrorCode =
   /** Another process uses the directory. */
   | 'E_DATA_DIR_LOCKED'
   /** The directory cannot be read or written. The message includes the path and errno. */

@@ -24,7 +24,7 @@ import type { Wal } from './wal.js';
 import { requiredLevelForSnapshot } from './format-level.js';
 import { hasExtraSections } from './state-snapshot.js';
 
-export type FileStorageOptions = {
+type FileStorageOptions = {
   readonly fs: DiskFs;
   readonly wal: Wal;
   readonly snapDir: string;

@@ -14,7 +14,7 @@ import { parseSegmentName } from './segment.js';
 import { listSnapshots, readSnapshotFile, snapshotName } from './snapshot-file.js';
 import type { Identity } from './storage.js';
 
-export type TailEvidence = {
+type TailEvidence = {
   readonly logEnd: LogEnd | undefined;
   /** Newest first. */
   readonly snapshots: readonly SnapshotMarker[];

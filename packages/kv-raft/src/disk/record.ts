@@ -22,7 +22,7 @@ export type WalRecord = {
 
 export type SnapshotMarker = { readonly index: number; readonly term: number };
 
-export type BatchContent = {
+type BatchContent = {
   readonly hardState: HardState | undefined;
   readonly installed: SnapshotMeta | undefined;
   readonly runs: readonly (readonly Entry[])[];

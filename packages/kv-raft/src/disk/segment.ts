@@ -15,7 +15,7 @@ const segmentMagic = 0x43524c57;
 /** An etcd WAL starts with a length followed by these bytes: a CRC record (type 4) with the value 0. */
 const etcdWalPrefix = Buffer.from([0x08, 0x04, 0x10, 0x00]);
 
-export type SegmentHeader = {
+type SegmentHeader = {
   /** The format level (see `formatLevel`) needed to read this log. It never decreases. */
   readonly format: number;
   readonly identity: Identity;

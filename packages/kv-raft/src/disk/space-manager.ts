@@ -13,7 +13,7 @@ export type FullDiskPolicy =
 
 const retryIntervalMs = 250;
 
-export type SpaceManagerOptions = {
+type SpaceManagerOptions = {
   readonly clock: Clock;
   readonly reserve: ReserveFile;
   readonly onSpace: (state: 'full' | 'ok') => void;

@@ -28,7 +28,7 @@ type SnapshotHeader = {
   readonly sessions: SessionsData;
 };
 
-export type Section = { readonly tag: MachineTag; readonly source: SnapshotInProgress };
+type Section = { readonly tag: MachineTag; readonly source: SnapshotInProgress };
 
 const formats = { v2Only: 1, sections: 2 } as const;
 const endOfSection = new Uint8Array(0);

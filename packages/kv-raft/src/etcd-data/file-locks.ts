@@ -4,7 +4,7 @@ import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { isOpenElsewhere } from '@corral/kit';
 
 /** An open file's device and inode numbers, and the /proc files needed to look up its locks. */
-export type LockInfo = {
+type LockInfo = {
   readonly dev: number;
   readonly ino: number;
   /** The contents of /proc/self/fdinfo for the file's descriptor. */

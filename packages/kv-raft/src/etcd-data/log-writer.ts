@@ -34,7 +34,7 @@ export function frameRecord(record: Buffer, isPadded = true): Buffer {
   return Buffer.concat([length, record, Buffer.alloc(padding)]);
 }
 
-export type LogRecord = { readonly type: number; readonly data: Buffer };
+type LogRecord = { readonly type: number; readonly data: Buffer };
 
 export function encodeWalFile(records: readonly LogRecord[]): Buffer {
   let crc = 0;

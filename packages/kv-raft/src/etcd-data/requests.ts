@@ -24,7 +24,7 @@ import { EtcdDataError } from './errors.js';
  * A decoded log entry: a v2 store command, a marker for a v3 request, or undefined if the entry
  * changes nothing.
  */
-export type EtcdRequest = Command | { readonly kind: 'v3' } | undefined;
+type EtcdRequest = Command | { readonly kind: 'v3' } | undefined;
 
 const v2Request = new MessageType('Request', {
   method: text(2),

@@ -16,7 +16,7 @@ import { buildInitialMemberState, readInitialData } from './initial-data.js';
 import type { InitialDataOptions } from './initial-data.js';
 import { createMemberFromState } from './new-member.js';
 
-export type RestoreOptions = InitialDataOptions & {
+type RestoreOptions = InitialDataOptions & {
   /** A snapshot, a backup, or a member's data directory, which may be in use. */
   readonly path: string;
   readonly config: Pick<

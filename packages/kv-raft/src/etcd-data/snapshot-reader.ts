@@ -9,7 +9,7 @@ import { parseSnapshotName } from '../disk/snapshot-file.js';
 import { EtcdDataError, describeDecodeError } from './errors.js';
 import { readMemberFile } from './member-file.js';
 
-export type EtcdSnapshot = {
+type EtcdSnapshot = {
   readonly index: number;
   readonly term: number;
   readonly content: PlainContent;

@@ -10,7 +10,7 @@ import { clusterVersion, serverVersion } from '../config/version.js';
 import type { EtcdServerOptions } from './etcd-server-options.js';
 import { formatLevel, supportedFormatLevel } from '../disk/format-level.js';
 
-export type HousekeepingOptions = {
+type HousekeepingOptions = {
   readonly memberId: NodeId;
   readonly clusterId: string;
   readonly options: Pick<

@@ -78,7 +78,7 @@ export type HelloResponse =
     }
   | { readonly ok: false; readonly reason: HelloRejectionReason; readonly message: string };
 
-export type HelloRejectionReason =
+type HelloRejectionReason =
   | 'protocol'
   | 'cluster-mismatch'
   | 'wrong-addressee'

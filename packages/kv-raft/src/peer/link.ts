@@ -9,7 +9,7 @@ import { FrameReader, encodeFrameHeader } from './frame.js';
 import { handshakeTimeoutMs, discardSocket } from './handshake.js';
 import type { PeerMetrics } from './peer-metrics.js';
 
-export type LinkOptions = {
+type LinkOptions = {
   readonly socket: Socket;
   readonly clock: Clock;
   /** The link is closed if nothing is received for this long. */

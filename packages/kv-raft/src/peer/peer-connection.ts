@@ -14,7 +14,7 @@ import { Link } from './link.js';
 import type { LinkCloseInfo } from './link.js';
 import type { PeerMetrics } from './peer-metrics.js';
 
-export type PeerConnectionOptions = {
+type PeerConnectionOptions = {
   readonly id: NodeId;
   readonly self: NodeId;
   readonly clusterId: string;

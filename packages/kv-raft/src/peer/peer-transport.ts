@@ -57,7 +57,7 @@ const unknownPeersMax = 32;
  */
 const connectionsMax = 100;
 
-export type PeerTransportOptions = {
+type PeerTransportOptions = {
   readonly identity: Identity;
   readonly servers: readonly Server[];
   readonly httpHandler: RequestListener;

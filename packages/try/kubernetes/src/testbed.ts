@@ -20,13 +20,13 @@ import { ServerPool } from './pool/server-pool.js';
 import { TestRecorder } from './test-recorder.js';
 
 /** Where a test command looks for the Kubernetes binaries. */
-export type BinaryLocation = {
+type BinaryLocation = {
   readonly cwd?: string | undefined;
   /** The command's own value of KUBEBUILDER_ASSETS. */
   readonly assets?: string | undefined;
 };
 
-export type TestbedOptions = Omit<ControlPlaneOptions, 'programs' | 'secrets'> & {
+type TestbedOptions = Omit<ControlPlaneOptions, 'programs' | 'secrets'> & {
   /**
    * The paths of the Kubernetes binaries. Undefined if the tests have yet to download the binaries. Until then,
    * KUBECONFIG points to no server.
@@ -49,7 +49,7 @@ export type TestbedOptions = Omit<ControlPlaneOptions, 'programs' | 'secrets'> &
   readonly isForSearch?: boolean;
 };
 
-export type RunRecording = {
+type RunRecording = {
   readonly objectChanges: ObservedChanges;
   readonly hasReusedServer: boolean;
 };

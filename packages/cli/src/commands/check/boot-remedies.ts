@@ -6,7 +6,7 @@ import { omitEqualOptions, optionList, toArguments } from '@corral/cluster/optio
 import { ClusterError, attachSuggestions, uncheckedRemedy } from '@corral/kit';
 import type { BootCommand, Remedy, Suggestion } from '@corral/kit';
 
-export type FailedBoot = {
+type FailedBoot = {
   /** Undefined if the error came before the spec was complete. */
   readonly spec?: ClusterSpec;
   /** Whether the cluster comes from a cluster file, in which the user can set further options. */

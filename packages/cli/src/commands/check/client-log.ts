@@ -8,7 +8,7 @@ import type { Redactor } from '@corral/kit';
 const omissionMark = Buffer.from('\n[the middle of the log was omitted]\n');
 const lineBytesMax = 1024 ** 2;
 
-export type ClientLog = {
+type ClientLog = {
   /** Writes only whole lines, because a secret that is split between two chunks could not be masked. */
   readonly append: (chunk: Buffer) => void;
   /** Writes a last line that has no newline. */

@@ -10,7 +10,7 @@ import { verdictReason } from '../../render/verdict.js';
 import { isServiceCheck } from './target.js';
 import type { CheckFlags, CheckOutcome, CheckTarget } from './target.js';
 
-export type Reduction = Partial<Pick<ShrinkResult<CheckOutcome>, 'smallest'>> & {
+type Reduction = Partial<Pick<ShrinkResult<CheckOutcome>, 'smallest'>> & {
   readonly text: string;
 };
 

@@ -7,12 +7,12 @@ import type { EventLine } from './log-events.js';
 type OutputLine = LogLine | EventLine;
 type Print = (line: OutputLine) => void;
 
-export type LogSource = {
+type LogSource = {
   readonly logs: Pick<UnitLogs, 'next' | 'remainder'>;
   readonly matches: (line: LogLine) => boolean;
 };
 
-export type BacklogOptions = LogSource & {
+type BacklogOptions = LogSource & {
   /** The cluster events to print between the log lines, sorted by time. */
   readonly events: readonly EventLine[];
   /** The number of most recent lines to print. May be `Infinity`. */

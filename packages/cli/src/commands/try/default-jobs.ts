@@ -4,7 +4,7 @@ import { availableParallelism, freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
 import type { ProtocolName } from '@corral/fault-proxy';
 
-export type Machine = {
+type Machine = {
   readonly cpuCount: number;
   /** The memory that the whole machine can provide without swapping. */
   readonly availableBytes: number;

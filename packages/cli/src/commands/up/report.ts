@@ -29,7 +29,7 @@ import { describeExistingState } from '../reset.js';
 import { isSingleDockerNode } from '../etcdctl/etcdctl.js';
 import { formatNodeRules } from './node-rules.js';
 
-export type UpResult = {
+type UpResult = {
   readonly cluster: Cluster;
   readonly status: ClusterStatus;
   readonly changes: UpChanges;

@@ -34,7 +34,7 @@ export function compareByPosition(a: Finding, b: Finding): number {
 const identicalFindingsShownMax = 20;
 
 /** A finding to display. `others` holds the line numbers of the identical findings that are folded into it. */
-export type FindingGroup = { readonly finding: Finding; readonly others: readonly number[] };
+type FindingGroup = { readonly finding: Finding; readonly others: readonly number[] };
 
 /**
  * Groups findings for display. If more than `identicalFindingsShownMax` findings have the same

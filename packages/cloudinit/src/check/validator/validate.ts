@@ -30,7 +30,7 @@ type FindingText = { readonly message: string; readonly hint: string | undefined
 
 type NodeLocation = Path & { readonly position: Position };
 
-export type ValidateOptions = {
+type ValidateOptions = {
   readonly release: Release;
   /**
    * Set to false to omit the hints for unknown keys and wrong types. Computing them takes longer

@@ -4,7 +4,7 @@ import { deviceAlias, routeProtocol } from './desired-state.js';
 import type { Device, DesiredState } from './desired-state.js';
 
 /** Batch input for `ip` and `bridge`. The `ip` commands must run first. */
-export type Commands = { readonly ip: readonly string[]; readonly bridge: readonly string[] };
+type Commands = { readonly ip: readonly string[]; readonly bridge: readonly string[] };
 
 export function planChanges(desired: DesiredState, current: KernelState): Commands {
   const { commands, removedDevices } = planDevices(desired.device, current.devices);

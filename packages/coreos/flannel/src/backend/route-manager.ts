@@ -12,7 +12,7 @@ import { syncKernel } from './kernel.js';
 import type { ProgramRunner } from './run-program.js';
 import { emptyState } from './desired-state.js';
 
-export type RouteManagerOptions = {
+type RouteManagerOptions = {
   /** A backend that forwards packets, so its `info` is set. */
   readonly backend: Backend;
   readonly external: ExternalInterface;

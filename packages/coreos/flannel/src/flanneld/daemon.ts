@@ -18,7 +18,7 @@ import { parseSubnetFile, subnetFileBytesMax, formatSubnetFile } from '../subnet
 import type { Subnet } from '../subnet.js';
 import { waitForConfig } from './wait-for-config.js';
 
-export type FlanneldOptions = {
+type FlanneldOptions = {
   readonly registry: LeaseRegistry;
   readonly external: ExternalInterface;
   readonly nodeId: string | undefined;
@@ -46,7 +46,7 @@ export type FlanneldOptions = {
   readonly onConfigTimeout?: () => void;
 };
 
-export type Flanneld = {
+type Flanneld = {
   /** A shell command that removes the routes to other nodes, or undefined if the backend sets none. */
   readonly cleanupCommand: string | undefined;
   /** Leaves the lease, routes and rules in place, so that traffic continues. */

@@ -10,7 +10,7 @@ import { parseSubnet } from '../subnet.js';
 
 type Interfaces = ReturnType<typeof networkInterfaces>;
 
-export type InterfaceSettings = {
+type InterfaceSettings = {
   /** Comma-separated interface names or addresses. The first one that exists is used. */
   readonly iface: string;
   /** A pattern for an interface name or address, used if nothing in `iface` exists. */

@@ -3,7 +3,7 @@ import { goFlagsMessage, parseGoBoolean, parseGoFlags } from '@corral/kit';
 import { FlannelError } from '../errors.js';
 import { defaultPrefix } from '../default-prefix.js';
 
-export type Environment = Readonly<Record<string, string | undefined>>;
+type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The flannel version whose flags are implemented here. */
 const flannelVersion = '0.6.2';
@@ -104,7 +104,7 @@ export type FlanneldSettings = FlagValues & {
   readonly ignoredVariableWarnings: readonly string[];
 };
 
-export type SettingsResult =
+type SettingsResult =
   | { readonly kind: 'run'; readonly settings: FlanneldSettings }
   | { readonly kind: 'exit'; readonly code: number; readonly stderr: string };
 

@@ -21,7 +21,7 @@ import { LoadedUnits } from './loaded-units.js';
 import { unitsToLoad, unitsToStart, unitsToStop, unitsToUnload } from './unit-records.js';
 import { StatePublisher } from './state-publisher.js';
 
-export type AgentOptions = {
+type AgentOptions = {
   readonly machineId: string;
   readonly machine: () => Machine;
   readonly view: Pick<ClusterView, 'latest' | 'readAtMs' | 'onUpdate' | 'refresh'>;

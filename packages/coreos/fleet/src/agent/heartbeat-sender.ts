@@ -8,7 +8,7 @@ import type { Machine } from '../model/snapshot.js';
 
 class DuplicateIdError extends Error {}
 
-export type HeartbeatSenderOptions = {
+type HeartbeatSenderOptions = {
   readonly presence: Pick<AgentRegistry, 'announce' | 'renew' | 'leave'>;
   /** Returns the machine's current description. Its address may change. */
   readonly machine: () => Machine;

@@ -10,7 +10,7 @@ import { DependentUnits, listDefaultTriggers } from './dependent-units.js';
 import { isBatchJob, emptyUnitRecord } from './unit-records.js';
 import type { UnitRecord, StartAction } from './unit-records.js';
 
-export type LoadedUnitsOptions = {
+type LoadedUnitsOptions = {
   readonly units: UnitManager;
   readonly readUnitFile: (path: string) => Promise<string>;
   readonly logger: Logger;

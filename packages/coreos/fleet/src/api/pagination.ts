@@ -1,7 +1,7 @@
 // Pagination for the API's lists. A page token holds the page size and the next page number, as two
 // little-endian 16-bit integers. A daemon with a different page size rejects the token.
 
-export type Page<T> = { readonly items: readonly T[]; readonly next: string | undefined };
+type Page<T> = { readonly items: readonly T[]; readonly next: string | undefined };
 
 /** Returns the page that the query requests, or an error message. The last page has no token. */
 export function paginate<T>(

@@ -12,7 +12,7 @@ import type { Placements } from '../registry/placements.js';
 import { IndexTimeline } from './index-timeline.js';
 import type { LeaderElection } from './leader-election.js';
 
-export type ClaimExpiryOptions = {
+type ClaimExpiryOptions = {
   readonly claims: ClaimStore;
   readonly view: Pick<ClusterView, 'findRemoval'>;
   readonly history: HeartbeatHistory;

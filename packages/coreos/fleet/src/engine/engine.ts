@@ -24,7 +24,7 @@ import type { LivenessOptions, MachineLiveness } from './liveness.js';
 import { EngineMetrics } from './metrics.js';
 import { TaskRunner } from './task-runner.js';
 
-export type EngineOptions = {
+type EngineOptions = {
   readonly machineId: string;
   readonly view: Omit<ClusterView, 'close'>;
   readonly peers: Pick<PeerQuorum, 'ruleOutOutage'>;

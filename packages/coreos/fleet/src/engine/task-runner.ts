@@ -11,7 +11,7 @@ import type { EngineMetrics } from './metrics.js';
 import type { SchedulingTask } from './scheduler.js';
 import type { Claim, ClaimStore } from '../registry/claim-store.js';
 
-export type TaskRunnerOptions = {
+type TaskRunnerOptions = {
   readonly view: Pick<ClusterView, 'refresh'>;
   readonly leadership: Pick<LeaderElection, 'isLeading'>;
   readonly placements: Placements;

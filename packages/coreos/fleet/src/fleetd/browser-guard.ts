@@ -8,7 +8,7 @@ import { checkHostAndOrigin } from '@corral/kit';
 import { errorResponse } from '../api/resource.js';
 
 /** The files and system information from which this machine's names are derived. */
-export type NameSources = {
+type NameSources = {
   readonly hostname: string;
   readonly addresses: readonly string[];
   /** The contents of hosts(5). */

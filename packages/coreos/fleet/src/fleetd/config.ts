@@ -17,7 +17,7 @@ import type { ListenAddress } from './sockets.js';
 /** `parseConfig` defines and documents the fields. */
 export type FleetdConfig = ReturnType<typeof parseConfig>;
 
-export type ConfigResult =
+type ConfigResult =
   | { readonly kind: 'run'; readonly config: FleetdConfig }
   | {
       readonly kind: 'exit';

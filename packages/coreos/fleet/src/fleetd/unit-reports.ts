@@ -8,7 +8,7 @@ import type { LogOptions, UnitLocation, UnitReports } from '../api/extensions.js
 import { FleetApiClient } from '../api/api-client.js';
 import { peerUrl } from '../peers/peer-url.js';
 
-export type MachineReportsOptions = {
+type MachineReportsOptions = {
   readonly machineId: string;
   /** Returns another machine's address, or undefined if that machine is gone. */
   readonly addressOf: (machineId: string) => string | undefined;

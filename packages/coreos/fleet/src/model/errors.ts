@@ -1,7 +1,7 @@
 // The errors of this package. Messages that fleet's clients recognize keep fleet's wording.
 import { CodedError } from '@corral/kit';
 
-export type FleetErrorCode =
+type FleetErrorCode =
   /** The text is not a valid unit file. `details.line` gives the line. */
   | 'E_UNIT_TEXT'
   /** The unit was rejected, and cannot be stored or started. The message gives the reason. */

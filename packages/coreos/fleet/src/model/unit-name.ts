@@ -18,7 +18,7 @@ const unitTypes = [
 const templateTypes = ['path', 'service', 'socket', 'target', 'timer'];
 const nameLengthMax = 256;
 
-export type UnitName = {
+type UnitName = {
   /** The full name, such as `web@1.service`. */
   readonly full: string;
   /** The name without its type, such as `web@1`. */

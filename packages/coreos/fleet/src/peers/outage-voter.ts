@@ -31,7 +31,7 @@ export const outageVotePath = '/ext/v1/outage-vote';
 /** A machine votes after this fraction of the TTL without a heartbeat. By then it has missed two. */
 const voteAfterFraction = 1 / 3;
 
-export type OutageVoterOptions = {
+type OutageVoterOptions = {
   readonly machineId: string;
   readonly clock: Clock;
   readonly ttlMs: number;

@@ -18,7 +18,7 @@ import { RegistryDecoder } from './registry-decoder.js';
 import { UnitFileStore } from './unit-file-store.js';
 import { largeClusterMin } from '../model/cluster-size.js';
 
-export type ClusterViewOptions = {
+type ClusterViewOptions = {
   readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
   readonly prefix: string;
   readonly machineId: string;

@@ -49,7 +49,7 @@ export function readMachines(
 }
 
 /** A job whose unit file has not been looked up yet. */
-export type JobEntry = Omit<Job, 'file' | 'requirements'> & {
+type JobEntry = Omit<Job, 'file' | 'requirements'> & {
   readonly hash: string;
   readonly node: EtcdNode;
 };

@@ -8,7 +8,7 @@ import { errorFields } from '@corral/kit';
 import { RegistryKeys } from './keys.js';
 import type { ReadResult } from './keys.js';
 
-export type DirectoryMirrorOptions = {
+type DirectoryMirrorOptions = {
   readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
   readonly prefix: string;
   readonly name: string;

@@ -6,7 +6,7 @@ import type { Clock } from '@corral/kit';
 import { removalActions } from './directory-mirror.js';
 import { RegistryKeys } from './keys.js';
 
-export type HeartbeatHistoryOptions = {
+type HeartbeatHistoryOptions = {
   readonly etcd: Pick<EtcdClient, 'keys' | 'watch'>;
   readonly prefix: string;
   readonly clock: Clock;

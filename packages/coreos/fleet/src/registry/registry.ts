@@ -17,7 +17,7 @@ import { RegistryDecoder } from './registry-decoder.js';
 /** fleet's default prefix, where its clients look. */
 export const defaultKeyPrefix = '/_coreos.com/fleet/';
 
-export type RegistryOptions = {
+type RegistryOptions = {
   readonly etcd: Pick<EtcdClient, 'keys'>;
   readonly prefix?: string;
   readonly logger: Logger;

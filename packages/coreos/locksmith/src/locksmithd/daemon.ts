@@ -14,7 +14,7 @@ export interface Machine {
   reboot(): Promise<void>;
 }
 
-export type DaemonOptions = RebootSlotOptions & {
+type DaemonOptions = RebootSlotOptions & {
   readonly updates: UpdateSource;
   readonly machine: Machine;
   readonly onStateChange: (state: CoordinatorState) => void;

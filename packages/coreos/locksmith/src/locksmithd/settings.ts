@@ -9,7 +9,7 @@ import type { RebootWindow } from '../windows.js';
 import { version } from '../version.js';
 
 const strategies = ['reboot', 'etcd-lock', 'best-effort', 'off'] as const;
-export type Strategy = (typeof strategies)[number];
+type Strategy = (typeof strategies)[number];
 
 /** The settings that have no flag, with their help. LOCKSMITHD_NAME takes precedence over NAME. */
 export const variables = {
@@ -25,7 +25,7 @@ export type Settings = {
   readonly options: Options;
 };
 
-export type SettingsResult =
+type SettingsResult =
   | { readonly kind: 'run'; readonly settings: Settings }
   | {
       readonly kind: 'exit';

@@ -10,7 +10,7 @@ import {
 import { loadStatus, saveStatus } from '../status-file.js';
 import { idleUpdateStatus, formatUpdateStatus } from '../update-status.js';
 
-export type Io = {
+type Io = {
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
   readonly statusFile: string;

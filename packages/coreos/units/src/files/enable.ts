@@ -13,7 +13,7 @@ export type LinkScope = { readonly runtime: boolean };
 /** A link to `target` that was created. If `target` is absent, the link was removed. */
 export type LinkChange = { readonly link: string; readonly target?: string };
 
-export type EnableResult =
+type EnableResult =
   | {
       readonly kind: 'enabled';
       /** The paths of all links that [Install] specifies. */

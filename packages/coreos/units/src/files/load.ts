@@ -7,7 +7,7 @@ import { readFileWithLimit } from './size-limit.js';
 import { isFileName, pathExists, readLinkTarget, resolveInRoot } from './root-paths.js';
 import { Unit, UnitError, parseUnitFile } from './unit-file.js';
 
-export type LoadedUnit =
+type LoadedUnit =
   /** `path` is the location of the main file, as seen from inside the root. */
   | { readonly kind: 'loaded'; readonly unit: Unit; readonly path: string }
   | { readonly kind: 'masked' }

@@ -8,7 +8,7 @@ import { UnitError } from './unit-file.js';
 import type { Unit } from './unit-file.js';
 import { checkUnitName, isUnitName } from './unit-name.js';
 
-export type UnitFileState =
+type UnitFileState =
   | 'enabled'
   | 'enabled-runtime'
   | 'linked'

@@ -3,7 +3,7 @@
 import { formatStates, notFoundStatus } from './unit-manager.js';
 import type { UnitStatus } from './unit-manager.js';
 
-export type StateSource = {
+type StateSource = {
   /** Maps each unit in systemd's memory to its `formatStates`. This is much cheaper than `states`. */
   readonly list: () => Promise<ReadonlyMap<string, string>>;
   readonly states: (names: readonly string[]) => Promise<readonly UnitStatus[]>;

@@ -6,7 +6,7 @@ import type { Clock, Timer } from '@corral/kit';
 import { decodeMessage, encodeCall } from './dbus-message.js';
 import type { DbusMessage, MethodCall } from './dbus-message.js';
 
-export type DbusListener = {
+type DbusListener = {
   readonly onSignal: (member: string) => void;
   /** Called when the connection ends or cannot be opened. Signals are lost until the next call. */
   readonly onClose: () => void;

@@ -34,9 +34,9 @@ const restartPolicies = [
   'on-abort',
   'on-watchdog',
 ] as const;
-export type RestartPolicy = (typeof restartPolicies)[number];
+type RestartPolicy = (typeof restartPolicies)[number];
 const killModes = ['control-group', 'mixed', 'process', 'none'] as const;
-export type KillMode = (typeof killModes)[number];
+type KillMode = (typeof killModes)[number];
 
 export type Service = {
   readonly type: ServiceType;

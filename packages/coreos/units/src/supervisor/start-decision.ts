@@ -21,7 +21,7 @@ export type StartDecision =
       readonly relations: UnitDependencies;
     };
 
-export type UnitStateLookup = {
+type UnitStateLookup = {
   /** The result of another unit's start job. Undefined if it is still running or there is none. */
   readonly resultOf: (name: string) => JobResult | undefined;
   readonly isActive: (name: string) => boolean;

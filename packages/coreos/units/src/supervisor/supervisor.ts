@@ -21,7 +21,7 @@ import type { Jobs, NodeOptions } from './start-transaction.js';
 import { SupervisedUnits } from './supervised-units.js';
 import { UnitTable } from './unit-table.js';
 
-export type SupervisorOptions = NodeOptions & {
+type SupervisorOptions = NodeOptions & {
   /** Called when a started unit's simplified state changes, for example from activating to active. */
   readonly onChange: (unit: string, state: UnitState['state']) => void;
 };

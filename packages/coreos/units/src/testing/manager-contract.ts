@@ -4,7 +4,7 @@ import { poll, systemClock } from '@corral/kit';
 import { formatStates } from '../manager/unit-manager.js';
 import type { UnitManager, UnitStatus } from '../manager/unit-manager.js';
 
-export type ManagerContractTest = {
+type ManagerContractTest = {
   readonly name: string;
   /** Rejects with an AssertionError if the manager violates the contract. */
   readonly check: (units: UnitManager) => Promise<void>;

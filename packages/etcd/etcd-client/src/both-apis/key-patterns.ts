@@ -3,7 +3,7 @@ import { toByteString, fromByteString } from '../command-line/bytes.js';
 import { endOfPrefix } from '../v3/bytes.js';
 
 /** A v3 key range. Both fields are byte strings, with one character per byte. */
-export type KeyRange = { readonly key: string; readonly rangeEnd: string };
+type KeyRange = { readonly key: string; readonly rangeEnd: string };
 
 export const openRangeEnd = '\0';
 

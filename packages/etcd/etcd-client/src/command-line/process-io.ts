@@ -13,7 +13,7 @@ import {
 import type { Io, ProgramOptions } from './io.js';
 import { resolveProgram } from './etcd2-executable.js';
 
-export type ProcessIo = Pick<Io, 'stdout' | 'stderr' | 'runProgram'> & {
+type ProcessIo = Pick<Io, 'stdout' | 'stderr' | 'runProgram'> & {
   /**
    * Returns the command-line arguments. If they cannot be recovered exactly, prints an error
    * followed by `advice` and returns undefined.

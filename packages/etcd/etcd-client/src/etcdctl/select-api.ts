@@ -10,7 +10,7 @@ import { globalFlags, helpFlag } from '../etcdctl3/cli/global-flags.js';
 import { requestedHelp } from './help.js';
 
 /** Values of ETCDCTL_API. */
-export type Api = '2' | '3';
+type Api = '2' | '3';
 
 /**
  * Selects the API for a command line. The first rule that applies decides:

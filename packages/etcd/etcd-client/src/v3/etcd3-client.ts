@@ -12,19 +12,19 @@ import type { OperationResult, Transaction } from './transaction.js';
 import { watchRange } from './watch.js';
 import type { WatchEvent, WatchOptions } from './watch.js';
 
-export type ReadOptions = CallOptions & {
+type ReadOptions = CallOptions & {
   /** Reads the keys as of this revision. Defaults to the latest revision. */
   readonly revision?: number;
   /** Reads from the member's local state, which may be stale but works without a leader. */
   readonly serializable?: boolean;
 };
 
-export type MutationOptions = CallOptions & {
+type MutationOptions = CallOptions & {
   /** Includes the previous key-value pairs in the response. This requires read permission. */
   readonly previous?: boolean;
 };
 
-export type ListOptions = ReadOptions & {
+type ListOptions = ReadOptions & {
   readonly limit?: number;
   /** The field to sort by, in ascending order. Defaults to the key. */
   readonly sortBy?: 'key' | 'version' | 'createRevision' | 'modRevision' | 'value';
@@ -34,18 +34,18 @@ export type ListOptions = ReadOptions & {
  * A result, together with the endpoint that responded and the store revision. For a write,
  * `revision` is the store revision after the write.
  */
-export type WithMetadata<Result> = Result & {
+type WithMetadata<Result> = Result & {
   readonly revision: number;
   readonly endpoint: string;
 };
 
-export type ListResult = {
+type ListResult = {
   readonly kvs: readonly KeyValue[];
   /** The number of keys in the range, regardless of `limit`. */
   readonly count: number;
 };
 
-export type Lock = AsyncDisposable & {
+type Lock = AsyncDisposable & {
   readonly key: string;
   readonly lease: Lease;
   /** Aborts as soon as another client may hold the lock. */

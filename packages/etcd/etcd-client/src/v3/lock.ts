@@ -6,7 +6,7 @@ import type { Etcd3Caller } from './caller.js';
 import type { Lease } from './lease.js';
 import { waitForChange } from './watch.js';
 
-export type QueueEntry = {
+type QueueEntry = {
   /** The contender's key, with one character per byte. */
   readonly key: string;
   readonly createRevision: number;

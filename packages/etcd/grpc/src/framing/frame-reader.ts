@@ -2,7 +2,7 @@
 import { ConnectionError, frameBytesMax, frameHeadBytes, http2Error } from './frames.js';
 
 /** Receives one frame, whose payload is `bytes` from `start` to `end`. */
-export type FrameHandler = (
+type FrameHandler = (
   type: number,
   flags: number,
   id: number,

@@ -4,7 +4,7 @@ import type { Metadata, Method, MethodsByPath } from '../api/methods.js';
 import { grpcStatus } from '../api/status.js';
 
 /** The error for a gRPC request whose headers alone show that it cannot be served. */
-export type Rejection = {
+type Rejection = {
   readonly httpStatus: number;
   readonly code: number;
   readonly message: string;

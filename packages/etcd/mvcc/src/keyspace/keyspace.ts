@@ -258,7 +258,7 @@ export class Keyspace {
 
 const leaseBytes = 64;
 
-export type DeleteRangeOptions = {
+type DeleteRangeOptions = {
   readonly revision: number;
   readonly stepsMax: number;
   /** If set, only the keys attached to this lease are deleted. */
@@ -267,7 +267,7 @@ export type DeleteRangeOptions = {
   readonly prevKvs?: Version[] | undefined;
 };
 
-export type DeleteRangeProgress = {
+type DeleteRangeProgress = {
   readonly deleted: number;
   /** The key to continue from, or undefined if the deletion is complete. */
   readonly next: Bytes | undefined;

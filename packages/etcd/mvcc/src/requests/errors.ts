@@ -16,7 +16,7 @@ export type MvccError =
   | 'tooManyOperations'
   | 'valueProvided';
 
-export type ErrorResult<Reason = MvccError> = { readonly ok: false; readonly error: Reason };
+type ErrorResult<Reason = MvccError> = { readonly ok: false; readonly error: Reason };
 export type Result<Response, Reason = MvccError> =
   | { readonly ok: true; readonly response: Response }
   | ErrorResult<Reason>;

@@ -11,8 +11,8 @@ export const frameHeaderBytes = 8;
 
 export const recordTag = { head: 1, lease: 2, version: 3, end: 4 } as const;
 
-export type HeaderRecord = { readonly revision: number; readonly compactRevision: number };
-export type LeaseRecord = Omit<Lease, 'keys'>;
+type HeaderRecord = { readonly revision: number; readonly compactRevision: number };
+type LeaseRecord = Omit<Lease, 'keys'>;
 export type EndRecord = { readonly versions: number; readonly bytes: number };
 
 export function writeHeader(writer: ByteWriter, header: HeaderRecord): void {

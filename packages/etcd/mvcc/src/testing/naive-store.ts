@@ -191,7 +191,7 @@ export class NaiveStore {
   }
 }
 
-export function isKeyInRange(range: { key: string; rangeEnd: string }, key: string): boolean {
+function isKeyInRange(range: { key: string; rangeEnd: string }, key: string): boolean {
   if (range.rangeEnd === '') return key === range.key;
   return key >= range.key && (range.rangeEnd === '\0' || key < range.rangeEnd);
 }

@@ -5,7 +5,7 @@ import type { Event } from '../requests/requests.js';
 import type { WatchFilter } from './watch-filter.js';
 import { createEvent, matchesFilter } from './watch-filter.js';
 
-export type HistoryBatch = {
+type HistoryBatch = {
   readonly events: readonly Event[];
   /** All revisions before this one have been scanned. */
   readonly nextRevision: number;

@@ -28,7 +28,7 @@ export const storeErrorMessages: Readonly<Record<StoreErrorCode, string>> = {
  * `E_SNAPSHOT_DAMAGED`: the data is not a complete snapshot in a supported version.
  * `E_SNAPSHOT_BUSY`: a snapshot was started while another was still being written.
  */
-export type StoreSnapshotErrorCode = 'E_SNAPSHOT_DAMAGED' | 'E_SNAPSHOT_BUSY';
+type StoreSnapshotErrorCode = 'E_SNAPSHOT_DAMAGED' | 'E_SNAPSHOT_BUSY';
 
 export class StoreSnapshotError extends Error {
   readonly code: StoreSnapshotErrorCode;

@@ -22,12 +22,12 @@ export type Change = {
   /** The names of the removed directory's descendants. */
   readonly removedNames: RemovedNames | undefined;
 };
-export type Rejection = {
+type Rejection = {
   readonly kind: 'rejection';
   readonly code: StoreErrorCode;
   readonly cause: string;
 };
-export type WriteOutcome = Change | Rejection;
+type WriteOutcome = Change | Rejection;
 
 /** Applies one command, which takes `index` if it succeeds. */
 export function write(tree: Tree, index: number, command: WriteCommand): WriteOutcome {

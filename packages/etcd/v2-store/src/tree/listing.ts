@@ -7,7 +7,7 @@ import type { ReadView, ReadViewRegistry } from './read-views.js';
 import { SortedNodes } from './sorted-nodes.js';
 import { toNodeView } from './node-views.js';
 
-export type ListingOptions = { readonly recursive: boolean; readonly sorted: boolean };
+type ListingOptions = { readonly recursive: boolean; readonly sorted: boolean };
 
 /**
  * One step of a listing. `at` is `begin` before a directory's children and `end` after them. It is

@@ -2,7 +2,7 @@
 // constructor gives all nodes the same object shape. Only tree.ts mutates nodes, because open read
 // views must be notified first.
 
-export type Children = Map<string, TreeNode>;
+type Children = Map<string, TreeNode>;
 
 /**
  * The epoch of the root and the namespace roots. It is lower than any view's epoch, so every read

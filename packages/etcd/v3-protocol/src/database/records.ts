@@ -129,7 +129,7 @@ export function decodeProgress(pairs: Iterable<KeyValuePair>): DatabaseProgress 
 }
 
 /** The content of the three auth buckets. */
-export type AuthPairs = {
+type AuthPairs = {
   readonly [bucket in 'auth' | 'authRoles' | 'authUsers']: readonly KeyValuePair[];
 };
 

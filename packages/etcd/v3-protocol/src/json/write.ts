@@ -69,7 +69,7 @@ export function httpStatusOf(code: number): { readonly status: number; readonly 
   return { status, text };
 }
 
-export type JsonProperty = { readonly name: string; readonly field: Field; readonly label: string };
+type JsonProperty = { readonly name: string; readonly field: Field; readonly label: string };
 const jsonPropertiesCache = new WeakMap<MessageTable, readonly JsonProperty[]>();
 
 export function jsonProperties(table: MessageTable): readonly JsonProperty[] {

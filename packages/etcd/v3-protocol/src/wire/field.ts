@@ -7,7 +7,7 @@
  * - `bytes`: a latin1 string with one character per byte
  * - `text`: a UTF-8 string
  */
-export type Kind =
+type Kind =
   | 'int'
   | 'uint'
   | 'uint32'

@@ -21,7 +21,7 @@ export type OptionKeys<Options> = {
   readonly [Key in keyof Required<Options>]: Rule<Options[Key], Partial<Options>>;
 };
 
-export type ArgumentRules<Args extends readonly unknown[]> = RulesOf<Required<Args>, Args>;
+type ArgumentRules<Args extends readonly unknown[]> = RulesOf<Required<Args>, Args>;
 type RulesOf<Values, Args> = { readonly [Index in keyof Values]: Rule<Values[Index], Args> };
 
 /** The argument rules of an object's methods. The type requires an entry for every method of `Target`. */

@@ -25,7 +25,7 @@ export type V2Body = {
 };
 
 /** The response of a request that the store has evaluated. `body` is undefined if the key does not exist. */
-export type V2Response = { readonly index: number; readonly body: V2Body | undefined };
+type V2Response = { readonly index: number; readonly body: V2Body | undefined };
 
 /** Expiry follows the leader's wall clock, which may drift a little against this process's monotonic clock. */
 export const clockSlackMs = 100;

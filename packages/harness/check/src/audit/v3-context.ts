@@ -10,7 +10,7 @@ import { describeChange, findDifference } from './ledger.js';
 import { describeResponse, evaluateTxn, toEntry, toPrefixRange } from './v3-model.js';
 import type { Txn, TxnResponse } from './v3-model.js';
 
-export type Header = NonNullable<ResponseOf<'txn'>['header']>;
+type Header = NonNullable<ResponseOf<'txn'>['header']>;
 
 export class V3Context extends AuditContext {
   /** The highest revisions for which a compaction has been requested, and acknowledged. */

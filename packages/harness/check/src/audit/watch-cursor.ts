@@ -3,7 +3,7 @@
 import { describeChange, describeEntry, findDifference } from './ledger.js';
 import type { Change, Ledger } from './ledger.js';
 
-export type WatchScope = {
+type WatchScope = {
   /** A text such as "a v3 watch of /a without puts". */
   readonly name: string;
   readonly matches: (change: Change) => boolean;

@@ -24,7 +24,7 @@ import type { EtcdRun, PrepareTarget } from './run.js';
 import type { SequenceCluster } from './sequences/sequence.js';
 import { workloads } from './workloads.js';
 
-export type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
+type DefaultCheckOptions = Omit<CheckOptions, 'workload' | 'api'> &
   Pick<WorkloadOptions, 'leaseTtlSeconds' | 'toleratesSnapshotBugs'> &
   ScheduleOptions & {
     readonly apis: readonly ApiName[];

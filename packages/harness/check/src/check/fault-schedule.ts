@@ -114,6 +114,6 @@ export function toRound({ kind, victims, restMs, holdMs, degree }: PlannedFault)
   };
 }
 
-export function* mapLazily<T, U>(items: Iterable<T>, convert: (item: T) => U): Generator<U> {
+function* mapLazily<T, U>(items: Iterable<T>, convert: (item: T) => U): Generator<U> {
   for (const item of items) yield convert(item);
 }

@@ -1,6 +1,6 @@
 // Detects violations of Raft's election safety: a term has at most one leader (Raft thesis, figure 3.2).
 
-export type ContestedTerm = {
+type ContestedTerm = {
   readonly term: number;
   /** The term's leaders, in the order in which they were recorded. */
   readonly leaders: readonly string[];

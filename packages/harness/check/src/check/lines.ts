@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises';
 import { HistoryFormatError } from '@corral/history-checker';
 import { TooLargeError, describeLimit } from '@corral/kit';
 
-export type LineLimits = { readonly bytesMax: number; readonly lineBytesMax: number };
+type LineLimits = { readonly bytesMax: number; readonly lineBytesMax: number };
 
 /**
  * Calls `onLine` with each line of the file. Throws `TooLargeError` if the file is too large,

@@ -64,7 +64,7 @@ export type PrepareTarget = (context: TargetContext) => {
   readonly plan: RoundPlan;
 };
 
-export type CheckClients = {
+type CheckClients = {
   /** The workloads to run. They must not have been started yet. */
   readonly workloads: readonly Workload[];
   /** The APIs whose data must converge. `undefined` stands for the cluster's default. */

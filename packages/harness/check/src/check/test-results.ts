@@ -22,7 +22,7 @@ const ownDirPattern = /^((report|attempt|workload)-\d+|v[23]-client|events)$/;
 
 const headlineLengthMax = 500;
 
-export type TestFailure = {
+type TestFailure = {
   readonly message: string;
   /** The result of checking the history after `shiftToZero`, if it is already known. */
   readonly result?: CheckResult;

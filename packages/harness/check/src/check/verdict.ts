@@ -22,7 +22,7 @@ import type {
   WriteGap,
 } from '@corral/history-checker';
 
-export type CheckName = 'set' | 'linearizability' | 'durability' | 'watches' | 'locks';
+type CheckName = 'set' | 'linearizability' | 'durability' | 'watches' | 'locks';
 
 /**
  * The result of checking one property. `skipped` is separate from `passed`, so that missing evidence cannot
@@ -37,11 +37,11 @@ export type CheckStatus =
  * The status of each check, by name. A check that does not apply is absent, such as `locks` if no client
  * tried to take a lock.
  */
-export type CheckStatuses = Readonly<
+type CheckStatuses = Readonly<
   Record<'linearizability' | 'durability', CheckStatus> & Partial<Record<CheckName, CheckStatus>>
 >;
 
-export type SkippedCheck = { readonly check: CheckName; readonly reason: string };
+type SkippedCheck = { readonly check: CheckName; readonly reason: string };
 
 export type CheckResult = {
   /** `undecided` means that the history proves neither correctness nor a violation. It counts as a failure. */

@@ -8,7 +8,7 @@ import { isVerificationDue, shortHistoryMax } from '../engine/verification-budge
 import { quickSearchOptions } from '../workload/options.js';
 import type { Workload } from '../workload/workload.js';
 
-export type ViolationSources = {
+type ViolationSources = {
   readonly workloads: readonly Pick<Workload, 'counts' | 'settledHistory'>[];
   /**
    * Functions that return the histories of clients outside `workloads`, cut off before any request in flight.

@@ -4,7 +4,7 @@ import type { Step } from '@corral/kit';
 
 export type StepOutcome = Extract<Step, { state: 'done' }>['outcome'];
 
-export type RunningStep = {
+type RunningStep = {
   /** Says what the step is doing or waiting for. */
   readonly update: (progress: string) => void;
   readonly finish: (text: string, outcome?: StepOutcome) => void;

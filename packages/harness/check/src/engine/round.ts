@@ -18,9 +18,9 @@ const headStartMsMax = 30_000;
 const missedWritesMin = 10;
 const downKinds: ReadonlySet<ScheduledKind> = new Set(['kill', 'pause', 'stop', 'power-loss']);
 /** Faults heal by themselves this long after their planned end, in case this process dies first. */
-export const autoHealMarginMs = { etcd: 20_000, service: 120_000 };
+const autoHealMarginMs = { etcd: 20_000, service: 120_000 };
 
-export type RoundContext = Pick<Target, 'layout' | 'clients'> & {
+type RoundContext = Pick<Target, 'layout' | 'clients'> & {
   readonly control: NodeControl;
   readonly seed: number;
   readonly isReplay: boolean;

@@ -8,7 +8,7 @@ import { isInstant } from './schedule.js';
 import type { Round } from './schedule.js';
 
 /** An undecided rerun shows neither that its rounds cause the anomaly, nor that they do not. */
-export type RerunResult<Evidence> = { readonly evidence: Evidence } | 'absent' | 'undecided';
+type RerunResult<Evidence> = { readonly evidence: Evidence } | 'absent' | 'undecided';
 
 export type ShrinkOptions<Evidence> = {
   readonly rounds: readonly Round[];
@@ -26,7 +26,7 @@ export type ShrinkOptions<Evidence> = {
   readonly signal: AbortSignal;
 };
 
-export type Reproduction<Evidence> = {
+type Reproduction<Evidence> = {
   readonly rounds: readonly Round[];
   readonly evidence: Evidence;
   /** How many reruns of these rounds were decided, and how many of those showed the anomaly. */

@@ -25,7 +25,7 @@ import { CommandNemesis } from './command-nemesis.js';
  * The default number of requests per second for an external cluster. It is low because others may be using
  * the cluster.
  */
-export const externalClusterRate = 50;
+const externalClusterRate = 50;
 
 export type ExternalCheckOptions = Omit<
   CheckOptions,

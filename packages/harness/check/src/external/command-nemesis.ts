@@ -14,7 +14,7 @@ import type { Action, CommandOptions, CommandResult } from './command.js';
 /** The minimum time that the nemesis command gets for its `start` action, even if the check is about to end. */
 const startTimeoutMsMin = 1_000;
 
-export type NemesisEnvironment = {
+type NemesisEnvironment = {
   readonly waitFor: Pick<ClusterWaiter<ClusterView>, 'healthy'>;
   readonly fetchStatus: () => Promise<ClusterView>;
   readonly addEvent: (event: TimelineEvent) => void;

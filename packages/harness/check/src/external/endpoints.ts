@@ -1,7 +1,7 @@
 // Parses the endpoints of an external cluster, as the user types them.
 import { ClusterError, withoutPassword } from '@corral/kit';
 
-export const endpointsRemedy =
+const endpointsRemedy =
   'use one URL for each member: --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379';
 
 /**

@@ -1,7 +1,7 @@
 // The shapes of the partitions in a service's schedule.
 import type { ServiceLayout } from './project.js';
 
-export type Partition = {
+type Partition = {
   readonly kind: 'partition';
   readonly nodes: readonly string[];
   readonly peers: readonly string[];
@@ -14,7 +14,7 @@ export type Partition = {
  */
 const shapes = ['isolation', 'split', 'one-way', 'bridge', 'central'] as const;
 
-export type PartitionShape = (typeof shapes)[number];
+type PartitionShape = (typeof shapes)[number];
 
 /** Lists the shapes that the cluster has enough nodes for. */
 export function listShapes(layout: ServiceLayout): readonly PartitionShape[] {

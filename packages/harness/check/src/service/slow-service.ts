@@ -2,7 +2,7 @@
 import { availableParallelism, loadavg } from 'node:os';
 import { ClusterError, pluralize } from '@corral/kit';
 
-export type HostLoad = {
+type HostLoad = {
   /** The average number of runnable processes in the last minute. */
   readonly load: number;
   readonly cores: number;

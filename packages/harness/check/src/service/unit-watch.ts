@@ -3,7 +3,7 @@ import { systemClock } from '@corral/kit';
 import { hold } from '../engine/waits.js';
 import type { UnexpectedExits } from './unexpected-exits.js';
 
-export type UnitWatchOptions = {
+type UnitWatchOptions = {
   /** Returns the problem of a unit that is down. */
   readonly restore: () => Promise<string | undefined>;
   /** Returns the exits so far of the units that have to run. */

@@ -61,7 +61,7 @@ export async function checkLockKey(
   return { exists: kvs[0]?.createRevision === createRevision, revision };
 }
 
-export type GuardedWriteResult = OperationResult & {
+type GuardedWriteResult = OperationResult & {
   /** Whether the lock key existed. Undefined if the request failed. */
   readonly lockKeyExists: boolean | undefined;
   readonly revision: number;

@@ -51,7 +51,7 @@ export type WorkloadOptions = {
   readonly toleratesSnapshotBugs?: boolean | undefined;
 };
 
-export type WorkloadKeys = KeyCount | 'queue' | 'lock';
+type WorkloadKeys = KeyCount | 'queue' | 'lock';
 
 export type StoreAddress = { readonly name: string; readonly url: string };
 

@@ -26,7 +26,7 @@ export type RecordingClientOptions = {
 };
 
 /** Sends requests through one node. Keys are plain names, without slashes. */
-export type NodeClient = {
+type NodeClient = {
   /**
    * Writes `key`, and resolves when the write is acknowledged. Like an application, it retries a failed
    * request for up to 20 s.

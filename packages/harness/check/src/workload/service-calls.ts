@@ -28,7 +28,7 @@ export class ContractError extends ClusterError {}
 /** A call has failed, and certainly had no effect. */
 export class NoEffectError extends Error {}
 
-export type CallResult<T> =
+type CallResult<T> =
   | { readonly kind: 'ok'; readonly value: T }
   | { readonly kind: 'error' | 'no-effect' | 'timeout'; readonly failure: string };
 

@@ -21,7 +21,7 @@ export type SetSource = {
   readonly onMissing?: ((count: number) => void) | undefined;
 };
 
-export type SetFinding = {
+type SetFinding = {
   readonly hasAnomaly: boolean;
   /** How many missing IDs arrived per second, if enough of them did. */
   readonly arrivalRate: number | undefined;

@@ -27,7 +27,7 @@ export type OperationMix = Readonly<Partial<Record<OperationKind, number>>>;
 /** The number of keys that clients share, or `fresh` to write a new key each time and read earlier ones. */
 export type KeyCount = number | 'fresh';
 
-export type Task = { readonly key: string; readonly action: Action };
+type Task = { readonly key: string; readonly action: Action };
 
 /**
  * The maximum number of `fresh` keys in one directory. Each directory is listed in a single request when the

@@ -10,7 +10,7 @@ import type { StoreApi } from '../store/store-api.js';
 const switchIntervalMsMax = 3_000;
 const retryDelayMs = 50;
 
-export type WatcherGroupOptions = {
+type WatcherGroupOptions = {
   readonly api: Pick<StoreApi, 'connect'>;
   readonly directory: string;
   readonly endpoints: () => readonly string[];

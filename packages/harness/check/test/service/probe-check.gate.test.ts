@@ -4,7 +4,6 @@ import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Fault } from '../../src/faults.js';
 import { formatProbe, parseProbe, sendProbe } from '../../src/service/http-probe.js';
 import { runProbeCheck } from '../../src/service/probe-check.js';
 import type { ProbeCheckOptions } from '../../src/service/probe-check.js';

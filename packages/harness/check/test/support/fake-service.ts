@@ -2,7 +2,6 @@
 import type { History, Operation } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import type { Round, ScheduledFault } from '../../src/engine/schedule.js';
-import type { Fault } from '../../src/faults.js';
 import type { ServiceLayout } from '../../src/service/project.js';
 import type { FaultableService } from '../../src/service/service-target.js';
 import { describeFault } from '../../src/timeline.js';

@@ -16,7 +16,7 @@ import {
 } from '../nodes/docker/engine/labels.js';
 import type { UpOptions } from '../model/planner/up-options.js';
 
-export type ClientNetwork = {
+type ClientNetwork = {
   /** The name of the Docker network. */
   readonly network: string;
   readonly endpoints: readonly string[];
@@ -25,7 +25,7 @@ export type ClientNetwork = {
 };
 
 /** One of the user's own containers that is connected to a cluster's Docker network. */
-export type JoinedContainer = {
+type JoinedContainer = {
   readonly name: string;
   readonly aliases: readonly string[];
   /** The address that the user chose with `--ip`, if any. */

@@ -15,7 +15,7 @@ import { requireHostImages } from '../nodes/docker/images/host-images.js';
 import { withImageExports } from '../nodes/docker/images/partial-export.js';
 import type { SendImage } from '../nodes/docker/images/partial-export.js';
 
-export type ImageLoad = {
+type ImageLoad = {
   readonly image: string;
   readonly node: string;
   readonly result: 'loaded' | 'up-to-date' | 'not-running';

@@ -5,7 +5,7 @@ import { storeUnit } from '../model/store-settings/store-unit.js';
 import type { LogLine } from '../nodes/access/log-lines.js';
 import { UnitLogs } from './unit-logs.js';
 
-export type Crash = {
+type Crash = {
   readonly node: string;
   /** How the process ended, such as `code=exited, status=1/FAILURE`. */
   readonly exit: string;

@@ -23,7 +23,7 @@ import type { ChosenRuntime } from '../nodes/choose-runtime.js';
 import { formatRule } from '../model/plan/rule-syntax.js';
 import type { ComposeOptions } from './compose/project.js';
 
-export type SpecInputs = {
+type SpecInputs = {
   /** The command or API that needs the spec, which determines the defaults. `corral try` also passes `run`. */
   readonly caller: 'up' | 'check' | 'run' | 'fixture' | 'library';
   readonly request: SpecRequest;

@@ -16,7 +16,7 @@ import {
 } from '../model/state/dashboard-address.js';
 import type { Environment } from '../model/runtime/provider.js';
 
-export type DashboardListenerOptions = {
+type DashboardListenerOptions = {
   /** The cluster's state directory. */
   readonly dir: string;
   readonly command: readonly [string, ...string[]];

@@ -21,14 +21,14 @@ import type { ClusterState } from '../model/state/cluster-state.js';
 import { listEntries } from '../model/state/state-files.js';
 import { DirChanges } from './dir-changes.js';
 
-export type LogLimits = {
+type LogLimits = {
   /** A log that exceeds this limit is cut to half of it. */
   readonly logBytes: number;
   readonly nodeBytes: number;
   readonly logsPerNode: number;
 };
 
-export type LogLimiterOptions = {
+type LogLimiterOptions = {
   readonly state: ClusterState;
   readonly clock: Clock;
   readonly logger: Logger;

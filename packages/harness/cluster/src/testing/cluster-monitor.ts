@@ -21,7 +21,7 @@ import type { Environment } from '../model/runtime/provider.js';
 import type { LogLine } from '../nodes/access/log-lines.js';
 import { LeaderTracker } from './leader-tracker.js';
 
-export type MonitorOptions = {
+type MonitorOptions = {
   /** The etcd APIs that the monitor's recording client uses. Workloads use the last API in the list by default. */
   readonly apis: readonly ApiName[];
   readonly seed: number;

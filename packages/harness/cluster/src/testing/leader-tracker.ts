@@ -5,7 +5,7 @@ import { parseElectionLog } from '../daemon/monitor/elections.js';
 import type { ClusterStatus } from '../model/status/status.js';
 import type { LogLine } from '../nodes/access/log-lines.js';
 
-export type LeaderTerm = {
+type LeaderTerm = {
   /** When this leader was first seen in this term, as a `systemClock.now()` time. */
   readonly observedAt: number;
   readonly node: string;

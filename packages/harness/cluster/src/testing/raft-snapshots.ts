@@ -20,7 +20,7 @@ const timeoutMs = 60_000;
 const installedPattern =
   /restored snapshot of the leader|finished applying incoming snapshot|applied snapshot/;
 
-export type SnapshotOptions = {
+type SnapshotOptions = {
   /** The members that must save a snapshot. By default, all of them. */
   readonly members?: readonly NodeRef[];
   /** A user who may write any key, if authentication is enabled. */

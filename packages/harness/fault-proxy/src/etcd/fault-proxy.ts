@@ -18,7 +18,7 @@ import type { EtcdRunOptions } from './injection/etcd-run.js';
 import { StoreAdmin } from './injection/store-admin.js';
 import type { KillLeader } from './injection/store-admin.js';
 
-export type FaultProxyOptions = {
+type FaultProxyOptions = {
   readonly members: readonly string[];
   readonly clock: Clock;
   /** Kills the cluster's leader. The `leader-killed` fault requires this option. */

@@ -12,7 +12,7 @@ import { EtcdRun } from './injection/etcd-run.js';
 import { StoreAdmin } from './injection/store-admin.js';
 import type { KillLeader } from './injection/store-admin.js';
 
-export type InlineFaultProxyOptions = {
+type InlineFaultProxyOptions = {
   readonly clock: Clock;
   /** Returns the current client URLs of all members. */
   readonly members: () => readonly string[];

@@ -3,7 +3,7 @@
 import type { ClientRegistry, Connection } from './client-registry.js';
 import type { RequestEntry } from './request-entry.js';
 
-export type KillFaultKind = 'killed-before' | 'killed-after';
+type KillFaultKind = 'killed-before' | 'killed-after';
 
 export class ProcessKiller {
   readonly #clients: ClientRegistry | undefined;

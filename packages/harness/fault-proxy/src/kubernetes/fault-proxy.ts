@@ -10,7 +10,7 @@ import { KubernetesRun } from './injection/kubernetes-run.js';
 import type { KubernetesRunOptions, TestOptions } from './injection/kubernetes-run.js';
 
 /** A proxy port in front of one API server. */
-export type OpenProxyPort = { readonly url: string; close(): void };
+type OpenProxyPort = { readonly url: string; close(): void };
 
 export class KubernetesFaultProxy {
   readonly #clock: Clock;

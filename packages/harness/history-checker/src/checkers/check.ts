@@ -34,7 +34,7 @@ export type CheckOptions = {
 
 export type Verdict = Linearizable | Violation | Undecided;
 
-export type Linearizable = {
+type Linearizable = {
   readonly kind: 'linearizable';
   readonly operations: number;
   readonly keys: number;
@@ -65,7 +65,7 @@ export type Violation = {
 };
 
 /** The verdict if the search hit its step limit. Linearizability was not proven, so the run counts as failed. */
-export type Undecided = { readonly kind: 'unknown'; readonly key: string; readonly steps: number };
+type Undecided = { readonly kind: 'unknown'; readonly key: string; readonly steps: number };
 
 /**
  * Checks linearizability: whether the operations can be put in one sequence that respects their

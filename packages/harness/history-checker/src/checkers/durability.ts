@@ -3,7 +3,7 @@
 import type { History, KeyVersion, Operation } from '../history/history.js';
 import { findLostWrites } from '../history/writes.js';
 
-export type Durability = {
+type Durability = {
   readonly lost: readonly Operation[];
   /** The number of acknowledged writes whose keys were not read afterward. */
   readonly unread: number;

@@ -16,7 +16,7 @@ import {
 import { search, type SearchResult } from './search.js';
 import type { KeyState } from './step.js';
 
-export type Explanation = {
+type Explanation = {
   readonly reason: string;
   /** The smallest contradicting subset found, in invocation order. */
   readonly operations: readonly Operation[];

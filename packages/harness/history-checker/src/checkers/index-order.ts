@@ -4,7 +4,7 @@
 import type { Operation } from '../history/history.js';
 import { observedIndex } from '../history/describe.js';
 
-export type OutOfOrder = { readonly earlier: Operation; readonly stale: Operation };
+type OutOfOrder = { readonly earlier: Operation; readonly stale: Operation };
 
 /**
  * Finds the first operation that reported a stale index. An index is stale if another operation had

@@ -118,6 +118,6 @@ function countVersionsUpTo(versions: readonly ObservedVersion[], index: number):
   return low;
 }
 
-export function isNonQuorumRead({ action, outcome }: Operation): boolean {
+function isNonQuorumRead({ action, outcome }: Operation): boolean {
   return action.kind === 'get' && !action.quorum && outcome.kind !== 'unknown';
 }

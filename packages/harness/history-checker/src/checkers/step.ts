@@ -11,7 +11,7 @@ export const unobservedIndex = -1;
  * - `rewrite` writes a value and keeps the createdIndex.
  * - `put` writes a value, and keeps the createdIndex if the key exists.
  */
-export type Effect = 'none' | 'renew' | 'rewrite' | 'put' | 'remove';
+type Effect = 'none' | 'renew' | 'rewrite' | 'put' | 'remove';
 
 /** A version of the key that some response revealed, identified by its index. Versions occur in index order. */
 export type ObservedVersion = {

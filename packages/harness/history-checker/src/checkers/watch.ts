@@ -17,7 +17,7 @@ export type WatchVerdict =
  */
 export const eventHistorySize = 1_000;
 
-export type WatchOptions = {
+type WatchOptions = {
   /** Set if one index may contain changes to several keys, as with v3 transactions. */
   readonly transactions?: boolean;
 };

@@ -4,7 +4,7 @@ import type { History, Operation } from './history.js';
 /** Lost writes this close together belong to one loss, even if another node's writes between them survived. */
 const lossGapMsMax = 1_000;
 
-export type Loss = {
+type Loss = {
   readonly count: number;
   /** When the first lost write was acknowledged. */
   readonly from: number;

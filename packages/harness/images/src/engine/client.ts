@@ -12,7 +12,7 @@ import { readDockerCliFile } from './docker-cli-files.js';
 import type { EngineEndpoint, EngineSettings } from './endpoints.js';
 import { loadDockerode } from './load-dockerode.js';
 
-export type ClientFactory = {
+type ClientFactory = {
   /** Returns a client for the first requests, which rejects with system errors. */
   createProbe(timeoutMs: number): Docker;
   /** Returns a client without a timeout. If its connection fails, it rejects with ClusterError E_NO_DOCKER. */

@@ -16,7 +16,7 @@ export function needsVm(): boolean {
 }
 
 /** What a user without a usable Docker daemon can do instead. */
-export const processRuntimeRemedy: Remedy = isLinuxHost()
+const processRuntimeRemedy: Remedy = isLinuxHost()
   ? 'corral up --runtime process  # does not need Docker'
   : 'use "corral run" or "corral try" without --runtime docker: they then need no Docker';
 

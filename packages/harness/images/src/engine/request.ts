@@ -1,7 +1,7 @@
 // Sends requests for which dockerode's methods lack a parameter or a signal.
 import type { Engine } from './engine.js';
 
-export type EngineRequest = {
+type EngineRequest = {
   readonly method: 'GET' | 'POST';
   readonly path: string;
   readonly query?: Readonly<Record<string, unknown>>;

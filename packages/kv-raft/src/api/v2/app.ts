@@ -345,7 +345,7 @@ function toOriginForm(url: string): string {
 }
 
 /** Like Go's path.Clean, but keeps a trailing slash. */
-export function cleanUrlPath(path: string): string {
+function cleanUrlPath(path: string): string {
   if (!path.includes('//') && !path.includes('/.')) return path === '' ? '/' : path;
   const parts: string[] = [];
   for (const part of path.split('/')) {

@@ -19,7 +19,7 @@ import { electionCalls, lockCalls } from './locks/queue-calls.js';
 import { LockQueue } from './locks/queue.js';
 import type { LockQueueDependencies } from './locks/queue.js';
 
-export type CallDependencies = {
+type CallDependencies = {
   readonly member: V3Member;
   readonly watches: WatchRegistry;
   readonly leaseManager: LeaseManager;

@@ -31,11 +31,7 @@ type OnError = (error: unknown, path: string) => void;
 /** A JSON body may exceed the protobuf size limit by this factor, because JSON and base64 take more space. */
 const jsonOverheadFactor = 2;
 
-export type Gateway = (
-  request: IncomingMessage,
-  response: ServerResponse,
-  path: string,
-) => Promise<void>;
+type Gateway = (request: IncomingMessage, response: ServerResponse, path: string) => Promise<void>;
 
 /**
  * Creates the gateway's request handler, which resolves once the response is sent or the stream has

@@ -16,7 +16,7 @@ type AnyUnary = UnaryCall<object, object>;
 type AnyStream = StreamCall<object, object>;
 type NamedCalls<Call> = [RpcName, Call][];
 
-export type ServiceDependencies = {
+type ServiceDependencies = {
   readonly calls: CallTable;
   readonly admission: Admission;
   readonly encoder: MessageEncoder;

@@ -42,7 +42,7 @@ import { WatchRegistry } from './calls/watches.js';
 /** Headroom above the request size limit, because a message can be larger than the log entry it produces. */
 const grpcOverheadBytes = 512 * 1024;
 
-export type V3ApiOptions = {
+type V3ApiOptions = {
   readonly backend: Backend;
   readonly machine: V3Machine;
   /** Undefined if simple tokens are used instead. */

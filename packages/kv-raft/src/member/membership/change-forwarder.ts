@@ -7,7 +7,7 @@ import type { ChangeRequest, MemberChanges } from './member-changes.js';
 import { RequestCodecError } from '../../disk/request-codec.js';
 import type { HostMessage, Transport } from '../../peer/transport.js';
 
-export type ChangeForwarderOptions = {
+type ChangeForwarderOptions = {
   readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
   readonly changes: Pick<MemberChanges, 'enqueue' | 'onRejected'>;
 };

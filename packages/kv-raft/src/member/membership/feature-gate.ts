@@ -11,7 +11,7 @@ import type { Applier } from '../state/applier.js';
 import type { Member } from '../common/backend.js';
 import { requiredLevelForEntries, formatLevel, v3Requirement } from '../../disk/format-level.js';
 
-export type FeatureGateOptions = {
+type FeatureGateOptions = {
   readonly self: NodeId;
   /** The highest entry level that this member supports. */
   readonly level: number;

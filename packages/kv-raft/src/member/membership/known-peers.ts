@@ -10,7 +10,7 @@ import { readSetPathUnder } from '../../disk/request-codec.js';
 
 const attributesPathPattern = new RegExp(`^${attributesPath('([0-9a-f]+)')}$`);
 
-export type KnownPeersOptions = {
+type KnownPeersOptions = {
   readonly self: NodeId;
   readonly members: Members;
   readonly seeds: readonly PeerAddress[];

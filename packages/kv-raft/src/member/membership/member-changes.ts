@@ -44,7 +44,7 @@ type QueuedChange = {
   readonly reject: (rejection: MemberRejection) => void;
 };
 
-export type MemberChangesOptions = {
+type MemberChangesOptions = {
   readonly self: NodeId;
   readonly core: Pick<RaftNode, 'role' | 'leader' | 'voters' | 'learners' | 'proposeMembership'> &
     LogProgress;

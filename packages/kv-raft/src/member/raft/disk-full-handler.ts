@@ -5,7 +5,7 @@ import type { Logger } from '@corral/kit';
 import type { RaftHost } from './raft-host.js';
 import type { Storage } from '../../disk/storage.js';
 
-export type DiskFullHandlerOptions = {
+type DiskFullHandlerOptions = {
   readonly storage: Pick<Storage, 'onSpace'>;
   readonly logger: Logger;
   readonly host: Pick<RaftHost, 'isSaving'>;

@@ -66,7 +66,7 @@ export type HostApplier = Pick<
   'appliedIndex' | 'isBusy' | 'apply' | 'continue' | 'restoreInParts'
 >;
 
-export type RaftHostOptions = {
+type RaftHostOptions = {
   readonly self: NodeId;
   readonly core: HostRaftNode;
   readonly storage: Pick<Storage, 'save' | 'isSyncing' | 'stats' | 'readSnapshot'>;

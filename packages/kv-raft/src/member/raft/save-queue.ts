@@ -12,7 +12,7 @@ type Batch = {
   readonly messages: Message[];
 };
 
-export type SaveQueueOptions = {
+type SaveQueueOptions = {
   readonly storage: Pick<Storage, 'save'>;
   /**
    * Called when every `Ready` up to `readyNumber` is durable. `messages` were waiting for that, and

@@ -14,7 +14,7 @@ import {
 import { catchUpBytesMax } from '../../disk/storage.js';
 import type { SnapshotWriter, Storage } from '../../disk/storage.js';
 
-export type SnapshotterOptions = {
+type SnapshotterOptions = {
   readonly applier: Pick<
     Applier,
     'appliedIndex' | 'appliedBytes' | 'isBusy' | 'snapshotMeta' | 'beginSnapshot'

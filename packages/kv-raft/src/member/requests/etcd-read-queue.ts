@@ -27,7 +27,7 @@ type ReadIndexRequest = {
   index: number | undefined;
 };
 
-export type EtcdReadQueueOptions = {
+type EtcdReadQueueOptions = {
   readonly clock: Clock;
   /**
    * The timeout of a ReadIndex request, from when it is first sent. Time that a read spends in the

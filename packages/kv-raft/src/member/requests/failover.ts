@@ -39,7 +39,7 @@ export type FailoverDependencies = {
   readonly reads: ReadBarrier;
 };
 
-export type FailoverTiming = {
+type FailoverTiming = {
   readonly elections: Partial<Pick<RaftConfig, 'quickAttempts'>>;
   /** How long a proposal waits for a response before it is resent to the leader. */
   readonly resendMs: number;

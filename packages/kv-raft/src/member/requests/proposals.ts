@@ -28,7 +28,7 @@ type TrackedProposal = PendingProposal & {
   mayBeInSnapshot: boolean;
 };
 
-export type ProposalLimits = {
+type ProposalLimits = {
   readonly timeoutMs: number;
   /** How long a proposal waits for a response before it is resent to the leader. Infinity disables resending. */
   readonly resendMs: number;
@@ -44,7 +44,7 @@ export type ProposalLimits = {
   readonly pendingBytesMax: number;
 };
 
-export type ProposalsOptions = {
+type ProposalsOptions = {
   readonly session: number;
   readonly clock: Clock;
   readonly limits: ProposalLimits;

@@ -8,7 +8,7 @@ import { FeatureGate } from '../membership/feature-gate.js';
 import { pendingBytesMax } from '../common/limits.js';
 import type { Transport } from '../../peer/transport.js';
 
-export type ProposerOptions = {
+type ProposerOptions = {
   readonly core: Pick<RaftNode, 'role' | 'leader' | 'commit' | 'isLeaving' | 'propose'>;
   readonly proposals: Proposals;
   readonly gate: Pick<FeatureGate, 'checkClusterSupport' | 'supports' | 'formatRejection'>;

@@ -45,7 +45,7 @@ export type PendingRead = {
 type Round = { reads: PendingRead[]; readonly sentAt: number };
 type ConfirmedRound = { readonly index: number; reads: readonly PendingRead[] };
 
-export type ReadBarrierOptions = {
+type ReadBarrierOptions = {
   readonly clock: Clock;
   readonly timeoutMs: number;
   /** How long to wait for a ReadIndex response before retrying. Undefined disables retries. */

@@ -4,7 +4,7 @@ import type { NodeId, RaftNode } from '@corral/raft';
 import type { ReadQueue } from './read-barrier.js';
 import type { Transport } from '../../peer/transport.js';
 
-export type ReadIndexRouterOptions = {
+type ReadIndexRouterOptions = {
   readonly core: Pick<RaftNode, 'leader' | 'role' | 'requestRead'>;
   readonly transport: Pick<Transport, 'connected' | 'sendHost'>;
   readonly reads: Iterable<Pick<ReadQueue, 'confirm' | 'fail'>>;

@@ -26,7 +26,7 @@ export interface ApplyListener {
   onClusterData(): void;
 }
 
-export type ApplierOptions = V2MachineOptions & {
+type ApplierOptions = V2MachineOptions & {
   /** The v3 state machine, which runs alongside the v2 one. */
   readonly v3?: StateMachine | undefined;
 };

@@ -10,7 +10,7 @@ import { formatLevel } from '../../disk/format-level.js';
 import { compareIds } from '../common/ids.js';
 
 /** The payload of a membership entry, apart from the member ID. */
-export type ChangeContext = {
+type ChangeContext = {
   readonly peerUrls: readonly string[];
   /** With `sequence`, identifies the request that waits for the change. Both are 0 at bootstrap. */
   readonly session: number;
@@ -33,7 +33,7 @@ export function decodeChangeContext(bytes: Uint8Array): ChangeContext {
 
 export const membersPath = `${clusterPrefix}/members`;
 const removedPath = `${clusterPrefix}/removed_members`;
-export const versionPath = `${clusterPrefix}/version`;
+const versionPath = `${clusterPrefix}/version`;
 
 /** The term of a new cluster's bootstrap entries. No leader is elected in this term. */
 export const bootstrapTerm = 1;

@@ -16,7 +16,7 @@ export type Edit = {
  *   interleavings sooner.
  * - `tests` runs a test file, for bugs that no simulation reaches.
  */
-export type CheckerName = 'cluster' | 'core' | 'tests';
+type CheckerName = 'cluster' | 'core' | 'tests';
 
 export type Bug = Edit & {
   readonly name: string;

@@ -25,7 +25,7 @@ export type LiveCommand = LiveSettings &
     readonly hasControl: boolean;
   };
 
-export type ParseResult =
+type ParseResult =
   | { readonly kind: 'live-command'; readonly command: LiveCommand }
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'coverage'; readonly seeds: readonly number[] }

@@ -16,7 +16,7 @@ import { checkPlantable, exitCodes, mapConcurrently } from './command.js';
 import type { CommandContext } from './command.js';
 import { median } from './table.js';
 
-export type LiveVerdict = Pick<LiveRun, 'found' | 'message'> & {
+type LiveVerdict = Pick<LiveRun, 'found' | 'message'> & {
   readonly name: string;
   readonly judge: LiveCommand['against'];
   readonly outcome: Outcome | ControlOutcome;

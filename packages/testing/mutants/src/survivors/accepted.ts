@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import type { FileMutation } from './run-mutation-tests.js';
 
 /** The fields that identify a mutation across source edits, which change its ID and line number. */
-export type MutationIdentity = Pick<FileMutation, 'file' | 'lineText' | 'from' | 'to'>;
+type MutationIdentity = Pick<FileMutation, 'file' | 'lineText' | 'from' | 'to'>;
 
 export type AcceptedSurvivor = {
   readonly key: string;

@@ -11,7 +11,7 @@ import type { FileMutation, MutationReport, MutationOptions } from './run-mutati
 
 const acceptedDir = 'packages/testing/mutants/accepted-survivors';
 
-export const usage = `Mutation testing: make hundreds of small changes to source files, and list those that no test detects
+const usage = `Mutation testing: make hundreds of small changes to source files, and list those that no test detects
 
 Usage:
   npx nx run mutants:mutation -- FILE...     such as packages/etcd/raft/src/follower.ts

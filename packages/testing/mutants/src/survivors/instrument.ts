@@ -14,7 +14,7 @@ export type Mutation = {
   readonly example: string | undefined;
 };
 
-export type InstrumentedSource = { readonly mutations: readonly Mutation[]; readonly code: string };
+type InstrumentedSource = { readonly mutations: readonly Mutation[]; readonly code: string };
 
 type AstNode = { readonly type: string; readonly start: number; readonly end: number } & Readonly<
   Record<string, unknown>

@@ -5,7 +5,7 @@ import type { Action, Outcome, KeyVersion } from '@corral/history-checker';
 import type { CheckResults } from '@corral/raft/testing';
 import type { StoreChecker } from './store-checker.js';
 
-export type Invocation = {
+type Invocation = {
   readonly clientName: string;
   /** The key's full path in the store. */
   readonly key: string;

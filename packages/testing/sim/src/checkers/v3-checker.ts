@@ -11,7 +11,7 @@ import type { CheckResults } from '@corral/raft/testing';
  * The v3 RPCs whose responses are checked. The reference model, `NaiveStore`, has a method of the
  * same name for each.
  */
-export type CheckedCall = 'put' | 'deleteRange' | 'range' | 'txn';
+type CheckedCall = 'put' | 'deleteRange' | 'range' | 'txn';
 type RequestOf<Name extends CheckedCall> = ReturnType<(typeof rpcs)[Name]['request']['decode']>;
 export type AnyRequest = { [Name in CheckedCall]: readonly [Name, RequestOf<Name>] }[CheckedCall];
 export type AnyResponse = { readonly header: { readonly revision: number } | undefined };

@@ -4,7 +4,7 @@ import type { App } from '@corral/kv-raft/parts';
 import type { SimContext, Machine } from '../machine/machine.js';
 import type { SimProcess } from '../time/process.js';
 
-export type RequestTarget = { readonly app: App | undefined; readonly process: SimProcess };
+type RequestTarget = { readonly app: App | undefined; readonly process: SimProcess };
 
 /**
  * Why there was no response. `nobody`: the member was down, so the request was not applied. `lost`:

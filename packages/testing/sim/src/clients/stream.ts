@@ -5,7 +5,7 @@ import type { SimContext } from '../machine/machine.js';
 import { request } from '../network/http.js';
 import type { HttpResponseHead, HttpRequest } from '../network/http.js';
 
-export type StreamHandler = {
+type StreamHandler = {
   readonly buildRequest: () => HttpRequest;
   readonly onText: (text: string) => void;
   /** Called when the server ends the response. */

@@ -27,7 +27,7 @@ export type Command = {
   readonly members: number;
 };
 
-export type ParseResult =
+type ParseResult =
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'help' }
   | { readonly kind: 'usage-error'; readonly message: string };

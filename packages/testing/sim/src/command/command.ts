@@ -12,7 +12,7 @@ import { describeScale, measureScale } from '../runs/scale.js';
 import { shrink } from '../runs/shrink.js';
 import type { Command } from './args.js';
 
-export type CommandContext = {
+type CommandContext = {
   readonly clock: Clock;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;

@@ -8,16 +8,9 @@ import type { SimProcess } from '../time/process.js';
 import { FileNode, DirectoryNode } from './disk-tree.js';
 import type { DamageKind, DiskNode } from './disk-tree.js';
 
-export type OperationKind =
-  | 'create'
-  | 'write'
-  | 'sync'
-  | 'rename'
-  | 'remove'
-  | 'mkdir'
-  | 'syncDirectory';
+type OperationKind = 'create' | 'write' | 'sync' | 'rename' | 'remove' | 'mkdir' | 'syncDirectory';
 
-export type Operation = { readonly kind: OperationKind; readonly path: string };
+type Operation = { readonly kind: OperationKind; readonly path: string };
 
 export type DiskConfig = {
   readonly writeMs: number;

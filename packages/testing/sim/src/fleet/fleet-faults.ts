@@ -12,7 +12,7 @@ const restartMs = 300;
 
 type Host = Machine | FleetMachine;
 
-export type FleetFaultOptions = {
+type FleetFaultOptions = {
   readonly sim: SimContext;
   readonly machines: readonly FleetMachine[];
   /** The fault kinds to inject. If undefined, the seed picks some. */

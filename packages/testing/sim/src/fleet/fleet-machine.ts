@@ -19,7 +19,7 @@ const unitLatencyMaxMs = 100;
 /** How long a slow fleetd runs between two stalls. */
 const timeSliceMs = 20;
 
-export type FleetMachineOptions = {
+type FleetMachineOptions = {
   readonly host: string;
   readonly metadata: ReadonlyMap<string, string>;
   readonly ttlMs: number;

@@ -7,7 +7,7 @@ import type { SimProcess } from '../time/process.js';
 
 export type SimDaemon = { readonly fleetd: Fleetd; readonly process: SimProcess };
 
-export type PeerTransportOptions = {
+type PeerTransportOptions = {
   readonly host: string;
   readonly process: SimProcess;
   readonly findDaemon: (host: string) => SimDaemon | undefined;

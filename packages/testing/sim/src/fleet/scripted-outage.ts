@@ -6,7 +6,7 @@ import type { SimContext } from '../machine/machine.js';
 import type { FleetOutageKind } from '../options/options.js';
 import type { FleetMachine } from './fleet-machine.js';
 
-export type ScriptedOutageOptions = {
+type ScriptedOutageOptions = {
   readonly sim: SimContext;
   readonly machines: readonly FleetMachine[];
   readonly kind: FleetOutageKind;

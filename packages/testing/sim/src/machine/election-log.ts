@@ -3,7 +3,7 @@
 import type { Message, NodeId, RaftNode, VoteRequest } from '@corral/raft';
 
 /** A voter's state when it receives a vote request. */
-export type VoterState = Pick<RaftNode, 'term' | 'role' | 'leader' | 'inLease'> & {
+type VoterState = Pick<RaftNode, 'term' | 'role' | 'leader' | 'inLease'> & {
   readonly vote: NodeId | undefined;
   readonly lastIndex: number;
   readonly lastTerm: number;

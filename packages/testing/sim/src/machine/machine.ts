@@ -80,7 +80,7 @@ export interface MachineSupervisor extends SimContext {
   onRemoved(machine: Machine, process: SimProcess): void;
 }
 
-export type MemberSpec = {
+type MemberSpec = {
   readonly id: NodeId;
   readonly initialState: NewMember;
   readonly seedPeers: readonly PeerAddress[];

@@ -22,7 +22,7 @@ import type { Network, Socket } from '../network/network.js';
 import type { SimProcess } from '../time/process.js';
 import { sendSnapshot } from './snapshot-transfer.js';
 
-export type TransportOptions = {
+type TransportOptions = {
   readonly self: NodeId;
   readonly host: string;
   readonly process: SimProcess;

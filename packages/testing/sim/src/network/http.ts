@@ -18,7 +18,7 @@ export type HttpResponseHead = {
   readonly headers: ReadonlyMap<string, string>;
 };
 
-export type ResponseHandler = {
+type ResponseHandler = {
   readonly onChunk?: (text: string) => void;
   readonly onEnd: (head: HttpResponseHead, body: string) => void;
   /**

@@ -16,7 +16,7 @@ export type LinkTimes = {
 };
 
 /** Temporary faults that affect individual frames. They go beyond what a real TCP connection can do. */
-export type FrameFault = 'drop' | 'duplicate' | 'reorder';
+type FrameFault = 'drop' | 'duplicate' | 'reorder';
 
 /** The fraction of frames that an active frame fault affects. */
 const frameFaultRatio = 0.2;

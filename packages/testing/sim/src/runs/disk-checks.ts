@@ -14,7 +14,7 @@ import { EventLoop } from '../time/event-loop.js';
 import { SimProcess } from '../time/process.js';
 import { Simulation } from '../simulation/simulation.js';
 
-export type DiskCheckResult = {
+type DiskCheckResult = {
   /** The number of disk operations or corruptions tested. */
   points: number;
   recoveries: number;

@@ -30,7 +30,7 @@ export type Outcome = {
   readonly failure: Failure | undefined;
 };
 
-export type RunOptions = {
+type RunOptions = {
   /** Adjusts the settings that the seed has chosen. */
   readonly change?: SimulationOptions['change'];
   /** Called for each line of the event log. */

@@ -6,14 +6,14 @@ import type { ResponseRecord } from '../fleet/client-transport.js';
 import type { FleetOptions, SimOptions } from '../options/options.js';
 import { Simulation } from '../simulation/simulation.js';
 
-export type ScaleOptions = {
+type ScaleOptions = {
   readonly workers: number;
   readonly members: number;
   readonly seed: number;
 };
 
 /** The average number of responses per second, summed over all members. */
-export type Load = {
+type Load = {
   readonly writes: number;
   readonly reads: number;
   /** Long-polling reads, which are sent again after each change. */
@@ -23,7 +23,7 @@ export type Load = {
   readonly busiest: number;
 };
 
-export type ScaleReport = ScaleOptions & {
+type ScaleReport = ScaleOptions & {
   /** The load while all workers start at once. */
   readonly start: Load;
   /** The load in the steady state. */

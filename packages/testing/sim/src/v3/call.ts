@@ -6,7 +6,7 @@ import type { NoResponse } from '../clients/round-trip.js';
 import type { SimContext, Machine } from '../machine/machine.js';
 import { request } from '../network/http.js';
 
-export type CallResult<Response> =
+type CallResult<Response> =
   | { readonly kind: 'ok'; readonly response: Response }
   /** The server responded with this error message. */
   | { readonly kind: 'refused'; readonly message: string }

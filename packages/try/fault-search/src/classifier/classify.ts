@@ -9,7 +9,7 @@ import type { Evidence, FollowUp, Rule, RuleMatch } from './rule.js';
 import { isConfirmed, planConfirmation } from './statistics.js';
 import type { RunCounts, Tally } from './statistics.js';
 
-export type BaselineTallies = {
+type BaselineTallies = {
   /** All baseline runs of the test. */
   readonly all: Tally;
   /** The runs without a fault that were made to check that this fault causes the failure. */

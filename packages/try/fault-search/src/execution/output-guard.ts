@@ -41,7 +41,7 @@ export function guardOutputs(commands: readonly Command[], storage: FileStorage)
   return saveFiles([...commands.flatMap(findReportFiles), ...scriptOutputs], storage);
 }
 
-export type WrapperReports = {
+type WrapperReports = {
   /**
    * Restores all saved reports. Call it if the wrapper has run as a whole, and may therefore have written any of
    * them.

@@ -8,7 +8,7 @@ import { errorMessage, tryOrUndefined } from '@corral/kit';
 import type { DisplacedFiles } from './displaced-files.js';
 import { isSameFile, listCorralOutputFiles } from './file-stats.js';
 
-export type FileState = Stats | 'missing';
+type FileState = Stats | 'missing';
 
 export type FileStorage = {
   /** The directory for the saved versions of the files. It is removed after the search. */

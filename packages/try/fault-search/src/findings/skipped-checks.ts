@@ -11,7 +11,7 @@ import type { Findings } from './findings.js';
 const headlineReasonsMax = 3;
 
 /** A skipped check, with the number of faults for which it was skipped. */
-export type SkippedCheckCount = SkippedCheck & { readonly faults: number };
+type SkippedCheckCount = SkippedCheck & { readonly faults: number };
 
 export function getSkippedChecks(
   outcome: Outcome & Partial<ClassifiedOutcome>,

@@ -23,7 +23,7 @@ export type TriedRow = {
   readonly explain?: ((outcome: Outcome) => string | undefined) | undefined;
 };
 
-export type UntriedRow = { readonly reason: string; readonly faults: readonly UntriedFault[] };
+type UntriedRow = { readonly reason: string; readonly faults: readonly UntriedFault[] };
 
 /** Groups the tried faults by their result. Empty rows are omitted. */
 export function listTriedRows(result: Findings): readonly TriedRow[] {
@@ -95,7 +95,7 @@ function describeUndecided({ undecided = [] }: Findings): string {
  * Returns the message of the rule that matched, and the skipped checks. An outcome that was built by a caller of the
  * API may have neither.
  */
-export function getRuleMessage(outcome: Outcome & Partial<ClassifiedOutcome>): string | undefined {
+function getRuleMessage(outcome: Outcome & Partial<ClassifiedOutcome>): string | undefined {
   const message = outcome.classification?.said;
   const skippedChecks = describeSkippedChecks(getSkippedChecks(outcome));
   return skippedChecks ? `${message} ${skippedChecks}.`.trimStart() : message;

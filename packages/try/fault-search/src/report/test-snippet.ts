@@ -5,7 +5,7 @@ import type { RequestFault } from '@corral/fault-proxy';
 import type { TestRun } from '../runs/test-run.js';
 import { getProtocolWording } from './wording.js';
 
-export type TestSnippet = {
+type TestSnippet = {
   /** For example `In a Go test`. */
   readonly heading: string;
   readonly lines: readonly string[];

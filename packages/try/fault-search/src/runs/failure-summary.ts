@@ -5,7 +5,7 @@ import type { TestRun } from './test-run.js';
 
 const messageLinesMax = 10;
 
-export type FailureSummary = {
+type FailureSummary = {
   /** The ID of the test that ran. If the whole command ran, these are the names of the failed tests in its output. */
   readonly tests: readonly string[];
   /** The lines of the failure message. Empty if the run passed. */

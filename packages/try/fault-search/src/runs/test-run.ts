@@ -22,7 +22,7 @@ export type StoredKey = {
  * The contents of etcd at the end of a run. If the test started its own etcd, only the keys that the run wrote
  * are included.
  */
-export type FinalState = {
+type FinalState = {
   readonly keys: readonly StoredKey[];
   /** The key ranges whose contents are unknown. `reason` says why, and is inserted into a message for the user. */
   readonly gaps: readonly { readonly range: KeyRange; readonly reason: string }[];

@@ -106,7 +106,7 @@ export function passedAfterRetry({ code, result }: TestRun): boolean {
 }
 
 /** Counts the runs and their failures. A paused run that failed is left out, because the pause may be the cause. */
-export function countFailures(runs: readonly TestRun[]): Tally {
+function countFailures(runs: readonly TestRun[]): Tally {
   const counted = runs.filter(({ code, pause }) => code === 0 || pause === undefined);
   return { total: counted.length, failed: counted.filter(({ code }) => code !== 0).length };
 }

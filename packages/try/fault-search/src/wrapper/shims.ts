@@ -7,7 +7,7 @@ import { findTool, shellQuote, listDirOrEmpty } from '@corral/kit';
 import { readPlugin } from '../runners/plugins.js';
 import type { RunnerContext } from '../runners/runner.js';
 
-export type ShimOptions = Pick<RunnerContext, 'env'> & {
+type ShimOptions = Pick<RunnerContext, 'env'> & {
   readonly port: number;
   readonly secret: string;
 };

@@ -17,7 +17,7 @@ import type { ShimCall, ShimResponse, WaitingShim } from './shim-server.js';
 import { diffVariables } from './variables.js';
 import type { WrapperVariables } from './variables.js';
 
-export type WrapperOptions = Pick<RunnerContext, 'env' | 'scratch'> & {
+type WrapperOptions = Pick<RunnerContext, 'env' | 'scratch'> & {
   readonly isTestCommand: (call: ShimCall) => boolean;
 };
 

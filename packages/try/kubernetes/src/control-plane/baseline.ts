@@ -26,7 +26,7 @@ export type RestoredObject = {
   readonly revision: number;
 };
 
-export type RestoreOptions = {
+type RestoreOptions = {
   /** Returns true to leave an object unchanged although it differs from the baseline. */
   readonly shouldKeep?: (key: string, value: string, isNew: boolean) => boolean;
 };

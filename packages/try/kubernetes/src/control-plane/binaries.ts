@@ -12,7 +12,7 @@ export type KubernetesBinaries = {
   readonly controllers: { readonly manager: string; readonly scheduler: string } | undefined;
 };
 
-export type BinarySearch = {
+type BinarySearch = {
   readonly hasControllers: boolean;
   /** A directory in the user's project. If set, the project's bin/k8s is searched too. */
   readonly cwd?: string;

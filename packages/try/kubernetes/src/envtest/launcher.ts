@@ -24,7 +24,7 @@ export type ShimFiles = {
   readonly etcd: string;
 };
 
-export type LauncherOptions = {
+type LauncherOptions = {
   /** Returns the path of the real kube-apiserver. Throws if there is none. */
   readonly findApiServer: (request: ShimRequest) => string;
   readonly files: ShimFiles;

@@ -13,7 +13,7 @@ import { errorMessage, shellQuote } from '@corral/kit';
 import type { ShimResponse, ShimRequest } from './messages.js';
 import type { ShimFiles } from './launcher.js';
 
-export type ShimOptions = {
+type ShimOptions = {
   readonly files: ShimFiles;
   /** Decides what a shim should do. `signal` aborts when the shim exits. */
   readonly handleRequest: (request: ShimRequest, signal: AbortSignal) => Promise<ShimResponse>;

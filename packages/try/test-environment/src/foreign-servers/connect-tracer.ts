@@ -16,7 +16,7 @@ import {
 import type { ProcessIdentity, SocketAddress } from '@corral/kit';
 import { makeTempDir } from '@corral/kit/temporary';
 
-export type ConnectCall = SocketAddress & { readonly pid: number };
+type ConnectCall = SocketAddress & { readonly pid: number };
 
 /**
  * `-DDD` detaches strace, so that the command keeps its PID, its parent and its signals. `-yy` prints each

@@ -6,7 +6,7 @@ import type { SocketAddress, TcpSocket } from '@corral/kit';
 import type { ForeignServer, ForeignServers } from './foreign-servers.js';
 import { formatAddress, isLocal, mapOwnSockets } from './sockets.js';
 
-export type Connection = {
+type Connection = {
   readonly server: ForeignServer;
   /**
    * The PID of the test run's process that connected. Undefined if the connection closed before its owner was

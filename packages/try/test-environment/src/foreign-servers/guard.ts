@@ -11,7 +11,7 @@ import type { ForeignServer } from './foreign-servers.js';
 import { formatAddress } from './sockets.js';
 import { UntracedProcesses } from './untraced-processes.js';
 
-export type GuardOptions = {
+type GuardOptions = {
   readonly command: readonly string[];
   /** Whether the command may run more than once. A single run is not traced, and only gets a warning. */
   readonly mayRepeat: boolean;

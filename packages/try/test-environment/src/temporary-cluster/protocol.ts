@@ -20,7 +20,7 @@ export type RunSetup = {
   readonly createHarness: (cluster: Cluster) => Promise<RunHarness>;
 };
 
-export type SearchSetup = {
+type SearchSetup = {
   readonly protocol: Protocol;
   /** Opens a test environment. Each call boots a new cluster. */
   readonly openTestEnvironment: () => Promise<TestEnvironment>;

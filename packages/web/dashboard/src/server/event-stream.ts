@@ -14,7 +14,7 @@ export type StreamMessage = {
   readonly coalesceKey?: string;
 };
 
-export type StreamOptions = {
+type StreamOptions = {
   readonly clock: Clock;
   /**
    * What to do when a slow client lets the queue fill up. `wait` pauses the source. `end` closes

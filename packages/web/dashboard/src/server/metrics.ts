@@ -82,7 +82,7 @@ class FailoverHistogram {
 
 type MetricFamily = { metadata: Map<string, string>; samples: string[] };
 
-export type NodeMetrics = { readonly node: string; readonly text: string };
+type NodeMetrics = { readonly node: string; readonly text: string };
 
 /**
  * Merges the metrics of several nodes. Each metric family appears once with its HELP and TYPE

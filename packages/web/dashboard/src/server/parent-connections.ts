@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import type { DashboardIdleMessage } from '@corral/cluster';
 import type { Clock, Timer } from '@corral/kit';
 
-export type ParentChannel = {
+type ParentChannel = {
   on(event: 'message', listener: (message: unknown, handle: unknown) => void): unknown;
   readonly send?: ((message: DashboardIdleMessage) => unknown) | undefined;
 };

@@ -19,7 +19,7 @@ import { panelRoutes } from './panels.js';
 import { bodyBytesMax } from './errors.js';
 import type { ClusterSource } from './cluster-source.js';
 
-export type DashboardOptions = {
+type DashboardOptions = {
   readonly source: ClusterSource;
   /** The access token, which may contain letters, digits, `-` and `_`. */
   readonly token: string;

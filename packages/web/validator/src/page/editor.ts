@@ -8,7 +8,7 @@ import { toUnderline } from './segments.js';
 import type { Underline } from './segments.js';
 import { indentAfter, indentLines, outdentLines } from './indentation.js';
 
-export type TextLocation = {
+type TextLocation = {
   readonly line: number;
   readonly column?: number;
   readonly endColumn?: number;

@@ -1,6 +1,6 @@
 // Example cloud-configs that the empty page offers.
 
-export type Example = { readonly title: string; readonly name: string; readonly text: string };
+type Example = { readonly title: string; readonly name: string; readonly text: string };
 
 export const examples: readonly Example[] = [
   {

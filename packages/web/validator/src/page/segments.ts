@@ -4,9 +4,9 @@
 import type { ResponseFinding, Severity } from '../check-response.js';
 
 /** A styled range of a line, in 0-based UTF-16 code units. `name` is its CSS class. */
-export type StyledRange = { readonly from: number; readonly to: number; readonly name: string };
+type StyledRange = { readonly from: number; readonly to: number; readonly name: string };
 export type Underline = StyledRange & { readonly name: Severity };
-export type Segment = { readonly text: string; readonly classNames: readonly string[] };
+type Segment = { readonly text: string; readonly classNames: readonly string[] };
 
 /**
  * Matches a YAML key, and captures the indentation and list hyphens before it. A lookbehind could

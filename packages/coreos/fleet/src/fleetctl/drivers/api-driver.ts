@@ -16,7 +16,7 @@ import type { MachineView, UnitView } from '../../model/views.js';
 import type { BufferedResponse, FleetApiClient } from '../../api/api-client.js';
 import type { FleetDriver, ReportRequest } from './driver.js';
 
-export type ApiDriverEvents = {
+type ApiDriverEvents = {
   /** Called once, for the first response with stale data. `age` is in seconds. */
   readonly onStale: (age: string) => void;
   readonly onClose: () => void;

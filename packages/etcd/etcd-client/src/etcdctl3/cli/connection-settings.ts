@@ -11,7 +11,7 @@ import type { Flags } from './flags.js';
 /** An endpoint's URL and its `name`. The name is the endpoint as the user wrote it, and is used in output. */
 export type Endpoint = { readonly name: string; readonly url: string };
 
-export type ClientSettings = Omit<EtcdClientOptions, 'endpoints'>;
+type ClientSettings = Omit<EtcdClientOptions, 'endpoints'>;
 
 export async function readConnection(
   flags: Flags,

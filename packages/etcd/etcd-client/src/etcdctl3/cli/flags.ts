@@ -6,7 +6,7 @@ import { fromByteString } from '../../command-line/bytes.js';
 import { ExitError, badArguments } from './exit-error.js';
 import { unquote } from '../go-format/go-text.js';
 
-export type FlagKind = 'bool' | 'text' | 'int' | 'duration';
+type FlagKind = 'bool' | 'text' | 'int' | 'duration';
 
 export type Flag = {
   readonly name: string;

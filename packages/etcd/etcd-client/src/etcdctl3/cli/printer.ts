@@ -8,7 +8,7 @@ import { formatHex, quote } from '../go-format/go-text.js';
 type KeyValue = MessageOf<typeof keyValue>;
 
 const outputFormats = ['simple', 'fields', 'json', 'protobuf', 'table'] as const;
-export type OutputFormat = (typeof outputFormats)[number];
+type OutputFormat = (typeof outputFormats)[number];
 
 /**
  * One function per supported output format, which renders the complete output as a byte string.

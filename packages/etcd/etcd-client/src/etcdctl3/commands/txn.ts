@@ -68,7 +68,7 @@ export async function runTxn(context: CommandContext): Promise<void> {
 const operators = ['=', '>', '<', '!='];
 
 /** Parses a comparison such as `mod("key") > "3"`. */
-export function parseCompare(line: string): Compare {
+function parseCompare(line: string): Compare {
   const [, target = '', rest] = /^([^(]*)\(([^]*)$/.exec(line) ?? [];
   if (rest === undefined) throw invalidInput(`malformed comparison: ${line}`);
   const quotedPattern = '"(?:[^"\\\\]|\\\\.)*"';

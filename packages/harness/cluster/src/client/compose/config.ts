@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 
 type Dictionary<Value> = Readonly<Record<string, Value>>;
 /** Compose prints sizes as strings, and other numbers as either type, depending on its version. */
-export type Numeric = number | string;
+type Numeric = number | string;
 
 export type ComposeConfig = {
   readonly name: string;
@@ -17,7 +17,7 @@ export type ComposeConfig = {
   readonly secrets?: Dictionary<FileResource>;
 };
 
-export type Resource = {
+type Resource = {
   /** The name in Docker, which may differ from the key in the file. */
   readonly name?: string;
   readonly external?: boolean;
@@ -34,7 +34,7 @@ export type FileResource = {
   readonly environment?: string;
 };
 
-export type FileReference = {
+type FileReference = {
   readonly source: string;
   readonly target?: string;
   readonly uid?: string;
@@ -52,7 +52,7 @@ export type Volume = {
   readonly tmpfs?: { readonly size?: Numeric; readonly mode?: number };
 };
 
-export type Port = {
+type Port = {
   readonly target: number;
   readonly published?: Numeric;
   readonly protocol?: string;

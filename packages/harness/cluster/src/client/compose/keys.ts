@@ -2,7 +2,7 @@
 // newer Compose cannot add one that is dropped silently. The reference's list is generated from this table.
 
 /** The part of Docker's "create container" request that a key is copied to. */
-export type RequestPart = 'config' | 'host' | 'numeric-host';
+type RequestPart = 'config' | 'host' | 'numeric-host';
 
 export type KeyTreatment =
   /** The value needs no conversion, and becomes the request's `field`. */

@@ -20,7 +20,7 @@ import { planStorage } from './storage.js';
 import type { Storage } from './storage.js';
 import { renderCloudConfig, toContainerName } from './units.js';
 
-export type Translation = Pick<ComposeProject, 'workers' | 'warnings' | 'sharesMounts'> &
+type Translation = Pick<ComposeProject, 'workers' | 'warnings' | 'sharesMounts'> &
   Pick<ClusterSpec, 'cloudConfigs'> &
   Readonly<Record<'mount' | 'loadImage', readonly string[]>> & {
     readonly ports: readonly PortRequest[];

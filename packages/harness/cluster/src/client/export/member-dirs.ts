@@ -28,7 +28,7 @@ export type DataSource = {
   readonly signal?: AbortSignal | undefined;
 };
 
-export type MemberDirs = { readonly dataDir: string; readonly walDir: string | undefined };
+type MemberDirs = { readonly dataDir: string; readonly walDir: string | undefined };
 
 /**
  * Returns the members' data directories as paths on the host. Data in containers is copied into `workDir`.

@@ -36,7 +36,7 @@ export type FleetWaitOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
-export type FleetCluster = {
+type FleetCluster = {
   readonly plan: ClusterPlan;
   status(options: { readonly units: boolean }): Promise<ClusterStatus>;
 };

@@ -12,7 +12,7 @@ import { createClusterRedactor } from '../cluster-secrets.js';
 import { readNodeLogs } from './node-logs.js';
 import { formatDaemonLine, formatRecord, formatStatus } from './records.js';
 
-export type LogExportOptions = {
+type LogExportOptions = {
   readonly home: string;
   readonly environment: Environment;
   readonly signal: AbortSignal;

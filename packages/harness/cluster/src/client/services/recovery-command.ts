@@ -8,7 +8,7 @@ import type { Remedy } from '@corral/kit';
 import { hostEnvironment } from '../../model/installation/installation.js';
 import type { Environment } from '../../model/runtime/provider.js';
 
-export type RecoveryCommand = {
+type RecoveryCommand = {
   /** A command line for `sh`. */
   readonly command: string;
   readonly cwd: string;

@@ -19,7 +19,7 @@ import { describeUnit, unitStates } from '../fleet/units.js';
 import { findPortProblem } from './port-probe.js';
 import { UnitProbe } from './unit-probe.js';
 
-export type UnitWaitOptions = WaitOptions & {
+type UnitWaitOptions = WaitOptions & {
   /**
    * The nodes on which the unit must reach the state, such as `['w1', 'w2']` or `'w1,w2'`. A listed node is
    * waited for even if it is down. Default: every running node that has started the unit or lists it in its

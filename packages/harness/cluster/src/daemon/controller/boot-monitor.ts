@@ -6,7 +6,7 @@ import { isUserService } from '../../model/reach/user-programs.js';
 import type { NodeHandle, NodeUnitInfo } from '../../model/runtime/runtime.js';
 import { formatNodeRanges } from '../../model/status/node-names.js';
 
-export type BootMonitorOptions = {
+type BootMonitorOptions = {
   readonly clock: Clock;
   readonly nodes: {
     readonly starting: readonly NodeHandle[];

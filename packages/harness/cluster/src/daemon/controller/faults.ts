@@ -41,7 +41,7 @@ type ActiveFault = {
   timer: Timer | undefined;
 };
 
-export type FaultManagerOptions = {
+type FaultManagerOptions = {
   readonly runtime: NodeRuntime;
   readonly getPlan: () => ClusterPlan;
   readonly hasRecovered: MachineFaultsOptions['hasRecovered'];

@@ -165,7 +165,7 @@ export async function waitUnlessDiskFails(
   }
 }
 
-export type DiskWatchOptions = {
+type DiskWatchOptions = {
   /** Returns the current status of the nodes that the work needs. */
   readonly nodes: () => Promise<readonly NodeStatus[]>;
   readonly getHandle: (name: string) => NodeHandle;

@@ -25,7 +25,7 @@ export type NodeObservation = {
   readonly result: PollResult;
 };
 
-export type ProblemFinderOptions = {
+type ProblemFinderOptions = {
   readonly store: Pick<StoreAdapter, 'getRaftStatus' | 'listMembers'>;
   readonly clock: Clock;
   readonly getPlan: () => ClusterPlan;

@@ -24,7 +24,7 @@ type TrackedFault = {
  */
 const trackedMax = 1_000;
 
-export type RequestFaultTrackerOptions = {
+type RequestFaultTrackerOptions = {
   readonly requests: RequestFaultInjector;
   readonly clock: Clock;
   readonly killLeader: KillLeader;

@@ -5,7 +5,7 @@ import type { Clock, Timer } from '@corral/kit';
 import { bootTimeoutMs } from '../../model/runtime/boot-timeout.js';
 import { concurrentStartsMin } from '../../model/runtime/capacity.js';
 
-export type StartPacerOptions = {
+type StartPacerOptions = {
   readonly clock: Clock;
   /** Returns the number of CPU cores. It is called only once a node has to wait for a slot. */
   readonly countCores: () => Promise<number>;

@@ -7,7 +7,7 @@ import type { Role } from '../../model/plan/cluster-plan.js';
 import type { WithValidators } from '../../model/plan/validators.js';
 import type { NodeHandle } from '../../model/runtime/runtime.js';
 
-export type InheritedCode = WithValidators & { copyTo(node: NodeHandle): void };
+type InheritedCode = WithValidators & { copyTo(node: NodeHandle): void };
 
 /**
  * Returns the code that a new node inherits from its peers. The peers are the running nodes with `role`, or

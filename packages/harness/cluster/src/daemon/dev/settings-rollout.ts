@@ -19,7 +19,7 @@ import { findComponent, runsOn } from '../../model/installation/components.js';
 import { restartDiscovery } from './restart-discovery.js';
 import { SettingsChange, describeSettings } from './settings-change.js';
 
-export type SettingsEnvironment = RolloutEnvironment & {
+type SettingsEnvironment = RolloutEnvironment & {
   readonly discovery: DiscoveryHandle;
   readonly getPlan: () => ClusterPlan;
   readonly setPlan: (plan: ClusterPlan) => Promise<void>;

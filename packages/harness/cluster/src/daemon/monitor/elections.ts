@@ -3,7 +3,7 @@ import { blockedLinks, takesDown } from '@corral/check/faults';
 import { eventEndTime } from '../../model/events/event-times.js';
 import type { ClusterEvent, ElectionStep, ClusterEventData } from '../../model/events/events.js';
 
-export type Election = Extract<ClusterEventData, { readonly kind: 'election' }> & {
+type Election = Extract<ClusterEventData, { readonly kind: 'election' }> & {
   readonly at: number;
 };
 

@@ -23,7 +23,7 @@ import type {
 import { computeRates, parseCounters } from './rates.js';
 import type { Counters } from './rates.js';
 
-export type MonitorSource = {
+type MonitorSource = {
   status(options: InspectOptions): Promise<ClusterStatus>;
   faults(): readonly FaultRecord[];
   /** Whether nodes are being started and stopped because of a deliberate change to the cluster. */

@@ -13,7 +13,7 @@ import type { CloseListener } from '../../nodes/relay/port-listener.js';
 import { RelayedConnection } from '../../nodes/relay/relayed-connection.js';
 import type { Endpoint } from '../../nodes/relay/shaped-pipe.js';
 
-export type PortForwarderOptions = {
+type PortForwarderOptions = {
   readonly hostPort: number;
   readonly connect: () => Duplex;
   readonly admit: AdmitConnection;

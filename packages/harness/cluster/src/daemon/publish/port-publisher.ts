@@ -22,7 +22,7 @@ import { assignHostPorts } from './assign-ports.js';
 import { PortForwarder, healthyPortRules } from './port-forwarder.js';
 import type { PortRules } from './port-forwarder.js';
 
-export type PortPublisherOptions = {
+type PortPublisherOptions = {
   readonly runtime: Pick<NodeRuntime, 'openTunnel'>;
   readonly getPlan: () => ClusterPlan;
   readonly setPlan: (plan: ClusterPlan) => Promise<void>;

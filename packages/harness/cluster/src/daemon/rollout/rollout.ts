@@ -17,7 +17,7 @@ import { waitUntilHealthy } from './wait-until-healthy.js';
 import { healthTimeoutMs, pollIntervalMs } from './environment.js';
 import type { RolloutEnvironment } from './environment.js';
 
-export type RolloutNodeResult = {
+type RolloutNodeResult = {
   readonly node: string;
   /** The node's version before the rollout. `now` is its version afterwards. */
   readonly was: Version;
@@ -33,7 +33,7 @@ export type RolloutResult = {
   readonly ms: number;
 };
 
-export type RolloutScope = {
+type RolloutScope = {
   /** The nodes to change. Undefined means all nodes that the change applies to. */
   readonly names: readonly string[] | undefined;
   /** Changes nodes whatever their state, even if the result cannot be verified. */

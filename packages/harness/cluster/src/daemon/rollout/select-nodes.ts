@@ -7,7 +7,7 @@ import { canCheckHealth } from './health.js';
 import type { NodeChange } from './node-change.js';
 import { isCentral } from '../../model/status/status.js';
 
-export type NodeSelection = {
+type NodeSelection = {
   /** The selected nodes, in rollout order. */
   readonly nodes: readonly NodeStatus[];
   /** The nodes that are skipped because they are not running, or because the change does not apply to them. */

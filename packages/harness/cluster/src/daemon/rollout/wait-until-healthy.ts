@@ -24,7 +24,7 @@ import { isCentral } from '../../model/status/status.js';
  */
 const abortTimeoutMs = 2_000;
 
-export type HealthExpectation = {
+type HealthExpectation = {
   /** The cluster's status before the change. */
   readonly before: ClusterStatus;
   /** The unit whose process must keep running. */

@@ -26,7 +26,7 @@ export type NewSystem = System & {
   readonly folder: string | undefined;
 };
 
-export type SystemChangeOptions = {
+type SystemChangeOptions = {
   readonly system: NewSystem;
   /** The system that each node has before the upgrade, by node name. */
   readonly currentSystems: ReadonlyMap<string, System>;

@@ -12,7 +12,7 @@ import type { ClusterPlan } from '../plan/cluster-plan.js';
  * - `orphaned`: the cluster's original file is gone, and it is unknown whether the given file is the same.
  * - `unrelated`: the cluster was created from another file, or without a file.
  */
-export type FileRelation = 'same' | 'renamed' | 'orphaned' | 'unrelated';
+type FileRelation = 'same' | 'renamed' | 'orphaned' | 'unrelated';
 
 export function relateToFile({ clusterFile, project }: ClusterPlan, path: string): FileRelation {
   if (clusterFile === undefined) return 'unrelated';

@@ -63,7 +63,7 @@ export function selectComponents(nameOrAlias: string): readonly Component[] {
 }
 
 /** Returns the first component with this name or alias. */
-export function lookUpComponent(nameOrAlias: string): Component | undefined {
+function lookUpComponent(nameOrAlias: string): Component | undefined {
   return selectComponents(nameOrAlias)[0];
 }
 

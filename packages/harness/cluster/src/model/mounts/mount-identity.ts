@@ -5,7 +5,7 @@ import type { BigIntStats } from 'node:fs';
 import { tryOrUndefined } from '@corral/kit';
 
 /** What `stat` reports for the mount point inside the node. */
-export type MountedStats = Pick<BigIntStats, 'dev' | 'ino' | 'nlink' | 'mtimeMs'>;
+type MountedStats = Pick<BigIntStats, 'dev' | 'ino' | 'nlink' | 'mtimeMs'>;
 
 export function tryStat(path: string): BigIntStats | undefined {
   return tryOrUndefined(() => statSync(path, { bigint: true }));

@@ -54,7 +54,7 @@ export function linkHost({
   return address.startsWith('127.') ? linkHostname(name) : address;
 }
 
-export type ClusterNetwork = {
+type ClusterNetwork = {
   /** The first three octets of the nodes' addresses. */
   readonly prefix: string;
   readonly subnet: string;

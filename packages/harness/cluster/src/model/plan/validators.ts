@@ -33,7 +33,7 @@ export const installedValidators: Validators = {
   'discovery-service': discoveryOptions,
 };
 
-export type ClusterValidators = {
+type ClusterValidators = {
   /** The validators for the discovery service, and for nodes that do not exist yet. */
   readonly shared: Validators;
   /** The validators of existing nodes, by node name. */

@@ -10,7 +10,7 @@ import { formatRule } from '../plan/rule-syntax.js';
 import type { RuleField } from '../plan/rule-syntax.js';
 import { planAddableRules, planNodeRules } from './node-rules.js';
 
-export type ComposeChange = { readonly text: string; readonly needsNewNodes: boolean };
+type ComposeChange = { readonly text: string; readonly needsNewNodes: boolean };
 
 /** The texts name no value, because it may be a secret. */
 export function listComposeChanges(spec: ClusterSpec, plan: ClusterPlan): readonly ComposeChange[] {

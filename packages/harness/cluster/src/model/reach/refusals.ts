@@ -9,7 +9,7 @@ import { formatDiskRemedy } from './disk-remedy.js';
 import { containerNodesRemedy, decideReach, isWrittenBack, noVolumeReason } from './reach.js';
 import type { NodeFacts, ReachFacts } from './reach.js';
 
-export type Refusal = { readonly reason: string; readonly remedies: readonly Remedy[] };
+type Refusal = { readonly reason: string; readonly remedies: readonly Remedy[] };
 
 /** Returns why the fault must not be injected, or undefined if it reaches something that it is aimed at. */
 export function findRefusal(spec: Fault, facts: ReachFacts): Refusal | undefined {

@@ -2,7 +2,7 @@
 // operation that only some runtimes offer is an optional member of the interfaces in runtime.ts instead.
 import type { RuntimeKind } from '../plan/cluster-plan.js';
 
-export type RuntimeCapabilities = {
+type RuntimeCapabilities = {
   /** Whether nodes keep running when the daemon exits, so that the next daemon can adopt them. */
   readonly outlivesDaemon: boolean;
   /** Whether nodes run Corral's programs from an image, and not from the host's installation. */

@@ -7,7 +7,7 @@ import type { RequestFaultKind } from '@corral/fault-proxy';
  * request. `killed-before` and `killed-after` are excluded because only `corral try` knows which
  * processes it may kill.
  */
-export type SupportedRequestFaultKind = Exclude<
+type SupportedRequestFaultKind = Exclude<
   RequestFaultKind<'etcd'>,
   'late-start' | 'killed-before' | 'killed-after'
 >;

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { daemonLock, systemErrorCode } from '@corral/kit';
 
-export type ProcessLock = {
+type ProcessLock = {
   /** Returns false if the lock is held. */
   readonly tryAcquire: () => Promise<boolean>;
   readonly release: () => Promise<void>;

@@ -6,7 +6,7 @@ import type { ClusterStatus, DiskProblem, NodeStatus } from './status.js';
 
 export type NodeDisk = Pick<NodeStatus, 'name' | 'disk'>;
 
-export type DiskReport = {
+type DiskReport = {
   /** For example "the disk of n1 n2 is full". */
   readonly summary: string;
   /** Where the problem is: the injected fault, the mount point of a full disk, or else the member's directory. */

@@ -30,7 +30,7 @@ export type Membership = {
 
 export const unknownMembership: Membership = { nodes: {}, others: [] };
 
-export type CentralNode = Pick<NodeStatus, 'memberId' | 'peerUrls' | 'raft'> & {
+type CentralNode = Pick<NodeStatus, 'memberId' | 'peerUrls' | 'raft'> & {
   readonly plan: NodePlan;
 };
 

@@ -11,7 +11,7 @@ import { unreachableRemedy } from './problems.js';
 import { currentRole, hasQuorum, votersOf, withExternalVoters } from './status.js';
 import type { ClusterStatus, NodeStatus } from './status.js';
 
-export type MissingNode = {
+type MissingNode = {
   readonly node: string;
   /** Why the node is missing, such as "killed 12 s ago by fault #2". */
   readonly why: string;

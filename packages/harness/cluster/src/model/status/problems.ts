@@ -5,7 +5,7 @@ import type { MissingObservation } from '@corral/kit';
 import type { ClusterStatus, NodeProblem, NodeStatus } from './status.js';
 import { formatNodeList } from './node-names.js';
 
-export type ProblemReport = {
+type ProblemReport = {
   readonly nodes: readonly string[];
   readonly service: string;
   /** For example "fleet.service on n1 n2 is stopped". */

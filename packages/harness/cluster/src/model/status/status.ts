@@ -204,7 +204,7 @@ export type Alarm = {
   readonly node: string | null;
 };
 
-export type PublishedPortStatus = PublishedPort & {
+type PublishedPortStatus = PublishedPort & {
   /** Why the port is not served although its node is up. */
   readonly problem?: string;
 };

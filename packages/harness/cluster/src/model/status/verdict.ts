@@ -15,14 +15,14 @@ import type { ClusterStatus } from './status.js';
 import { hasQuorumOnlyWithoutUnstarted } from './unstarted-members.js';
 import { affectsOnlyWorkers, describeWorkers } from './workers.js';
 
-export type VerdictView = {
+type VerdictView = {
   readonly status: ClusterStatus;
   readonly faults: readonly FaultRecord[];
   /** Milliseconds since the epoch. */
   readonly wallTime: number;
 };
 
-export type Verdict = {
+type Verdict = {
   readonly title:
     | 'HEALTHY'
     | 'DEGRADED'

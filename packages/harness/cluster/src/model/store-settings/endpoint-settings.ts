@@ -6,7 +6,7 @@ import { parseEndpointList } from '@corral/etcd-client';
 import { getUserData } from '../plan/cloud-config.js';
 import type { NodePlan } from '../plan/cluster-plan.js';
 
-export type EndpointSetting = {
+type EndpointSetting = {
   readonly program: string;
   /** The option, variable or flag, as the user wrote it. */
   readonly name: string;

@@ -5,7 +5,7 @@ import type { Remedy } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, Failover, NodePlan } from '../plan/cluster-plan.js';
 import { storeVariables } from './store-settings.js';
 
-export const failoverModes: readonly Failover[] = ['etcd', 'quick'];
+const failoverModes: readonly Failover[] = ['etcd', 'quick'];
 
 const failoverVariable = 'ETCD_FAILOVER';
 

@@ -10,7 +10,7 @@ import type { Variables } from './store-settings.js';
 import { listenUrls, mapLocalHosts, nodeUrls } from './store-urls.js';
 
 /** How an etcd process was started. */
-export type StoreCommand = {
+type StoreCommand = {
   /** The command line, including the program. */
   readonly args: readonly string[];
   /** The environment variables, each as NAME=VALUE. */
@@ -24,7 +24,7 @@ export type StoreProcess = StoreCommand & {
   readonly dataDirs: readonly string[];
 };
 
-export type NodeLayout = {
+type NodeLayout = {
   /** Whether a server that listens on localhost can only be reached from inside the node. */
   readonly hasOwnLoopback: boolean;
   /** Translates a path in the process's settings to the node's file system. */

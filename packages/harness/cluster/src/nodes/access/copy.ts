@@ -5,7 +5,7 @@ import { ClusterError } from '@corral/kit';
 import type { FileAccess } from './access.js';
 import { mapArchive } from './tar-transform.js';
 
-export type FileLocation = {
+type FileLocation = {
   /** The file system that contains `path`: a node's or the host's. */
   readonly side: FileAccess;
   /** An absolute path. A trailing `/.` means the contents of the directory. */

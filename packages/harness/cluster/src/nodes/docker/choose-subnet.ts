@@ -16,7 +16,7 @@ import {
 import type { HostNetwork } from '../host/host-networks.js';
 import type { EngineNetwork } from './engine/network.js';
 
-export type SubnetInputs = {
+type SubnetInputs = {
   /** The cluster numbers, in order of preference. */
   readonly numbers: readonly number[];
   readonly engineNetworks: readonly EngineNetwork[];
@@ -28,7 +28,7 @@ export type SubnetInputs = {
   readonly otherPlans: readonly Pick<ClusterPlan, 'name' | 'runtime' | 'number' | 'subnet'>[];
 };
 
-export type ChosenSubnet = {
+type ChosenSubnet = {
   readonly number: number;
   readonly subnet: string;
   readonly warnings: readonly PlanWarning[];

@@ -33,7 +33,7 @@ import { createPodmanVolumes } from './container/podman.js';
 import { execInContainer } from './exec/exec.js';
 import { toNodeError, removeContainer } from './engine/removal.js';
 
-export type DockerDiscoveryOptions = {
+type DockerDiscoveryOptions = {
   readonly engine: Engine;
   readonly key: ClusterKey;
   readonly plan: ClusterPlan;

@@ -58,7 +58,7 @@ import type { Capacity } from '../../model/runtime/capacity.js';
 import { readEngineCapacity } from './engine/capacity.js';
 import { updateCpuShares } from './container/cpu-shares.js';
 
-export type DockerRuntimeOptions = {
+type DockerRuntimeOptions = {
   readonly engine: Engine;
   readonly key: ClusterKey;
   readonly plan: ClusterPlan;

@@ -27,7 +27,7 @@ const freeBytesMin = 256 * 1024 * 1024;
 /** How long another Corral command may bind a port while it looks for free ones. */
 const probeTimeoutMs = 200;
 
-export type HostSystem = {
+type HostSystem = {
   readonly platform: string;
   freeBytes(path: string): number;
 };

@@ -8,7 +8,7 @@ import { startNodeRemedy } from '../../model/status/boot-errors.js';
  * A function that starts the node. After each await it must call `throwIfCanceled`, which throws ClusterError
  * E_FAILED if the node was stopped in the meantime.
  */
-export type StartFunction = (throwIfCanceled: () => void) => Promise<void>;
+type StartFunction = (throwIfCanceled: () => void) => Promise<void>;
 
 type StartAttempt = {
   readonly done: Promise<void>;

@@ -12,7 +12,7 @@ import type { DiskLocation } from './preload/power-loss.js';
 import { confirmationFileName, confirmationSignal, ruleFileName } from './preload/rule-file.js';
 import { UndoLog } from './preload/undo-log.js';
 
-export type HostMachineOptions = MachineOptions & {
+type HostMachineOptions = MachineOptions & {
   readonly root: string;
   readonly getState: () => NodeState;
   readonly getStorePid: () => number | undefined;

@@ -20,7 +20,7 @@ import type { ProcessNodeOptions } from './node-options.js';
 import { fleetDropIn, fleetDropInPath } from './environment/node-environment.js';
 import { writeInRoot, writeShippedFiles, writeShippedUnits } from './system-files.js';
 
-export type ConfigureResult = {
+type ConfigureResult = {
   readonly commands: readonly UnitCommand[];
   /** The parts of the cloud-config that could not be applied, and warnings about ignored development code. */
   readonly failures: readonly string[];

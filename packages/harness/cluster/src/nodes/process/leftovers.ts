@@ -5,7 +5,7 @@ import { listProcessesWithVariable, signalProcesses } from '@corral/kit';
 import type { ProcessIdentity } from '@corral/kit';
 import { nodeMarkerVariable } from './environment/node-environment.js';
 
-export type Leftover = ProcessIdentity & {
+type Leftover = ProcessIdentity & {
   readonly clusterDir: string;
   readonly node: string;
 };

@@ -12,7 +12,7 @@ import type { LogFile } from './log-file.js';
  * A position at which to start reading. `offset` is the start of a line. `time` is the last
  * timestamp before it, which is the earliest time that a line without a timestamp can get.
  */
-export type LogStart = { readonly offset: number; readonly time: string };
+type LogStart = { readonly offset: number; readonly time: string };
 
 /**
  * The very beginning of a log. If rotation has dropped old lines, this offset is before the file's `start`,

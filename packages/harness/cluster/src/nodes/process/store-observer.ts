@@ -12,7 +12,7 @@ import {
 import type { StoreProcess } from '../../model/store-settings/observed-store.js';
 import { findFirstChild } from './sandbox/namespaces.js';
 
-export type StoreObserverOptions = {
+type StoreObserverOptions = {
   /** Returns the host PID of the unit's main process. */
   readonly getPid: () => number | undefined;
   readonly onObserved: (store: StoreProcess) => void;

@@ -15,7 +15,7 @@ const host = '127.0.0.1';
 /** How often to check whether a member that is down has come back. */
 const pollIntervalMs = 20;
 
-export type MemberProxyOptions = {
+type MemberProxyOptions = {
   readonly clock: Clock;
   readonly member: Address;
   readonly onConnection: (connection: ProxiedConnection) => void;

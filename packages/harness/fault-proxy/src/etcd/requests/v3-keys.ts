@@ -123,7 +123,7 @@ function getOperationChanges(
 }
 
 /** A key range as it appears in v3 messages. */
-export type WireRange = { readonly key: string; readonly rangeEnd: string };
+type WireRange = { readonly key: string; readonly rangeEnd: string };
 
 export function toKeyRange({ key, rangeEnd }: WireRange): KeyRange {
   if (rangeEnd === '') return singleKeyRange(key);

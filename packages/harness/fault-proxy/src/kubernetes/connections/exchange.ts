@@ -22,7 +22,7 @@ import type { Transport } from './transport.js';
 /** The maximum size of a request body. It is generous, since an API server accepts objects of only up to 3 MiB. */
 const bodyBytesMax = 64 * 1024 * 1024;
 
-export type ExchangeContext = Pick<ApiCall, 'connection' | 'user' | 'isDirect'> & {
+type ExchangeContext = Pick<ApiCall, 'connection' | 'user' | 'isDirect'> & {
   readonly run: KubernetesRun;
   readonly server: ApiServerClient;
   readonly transport: Transport;

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import type { Clock } from '@corral/kit';
 import type { CallKind, DirectCall } from '../injection/direct-calls.js';
 
-export type ReconcileServerOptions = {
+type ReconcileServerOptions = {
   readonly clock: Clock;
   readonly startCall: (kind: CallKind) => DirectCall;
   /** Awaited before a foreground call returns to the test. */

@@ -15,7 +15,7 @@ export type AttemptOutcome = 'done' | 'requeue';
  */
 export type CallKind = 'foreground' | 'background';
 
-export type AttemptDecision = {
+type AttemptDecision = {
   readonly wasFaulted: boolean;
   /** How long to wait before the next attempt. Undefined if the call returns to the test. */
   readonly retryAfterMs: number | undefined;

@@ -23,7 +23,7 @@ export type Roles = {
   readonly isInTest?: boolean;
 };
 
-export type RoleHints = {
+type RoleHints = {
   /** Whether the test has used the direct, fault-free port. */
   readonly usesDirect: boolean;
   /** If set, callers whose name contains this text belong to the operator. */

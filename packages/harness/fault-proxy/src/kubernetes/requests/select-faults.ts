@@ -16,7 +16,7 @@ import {
 import type { KubernetesRequestRecord } from './request-record.js';
 import { isInformerRequest } from './timeline.js';
 
-export type FaultSelection = {
+type FaultSelection = {
   /** The faults to try first. */
   readonly cases: readonly RequestFault[];
   /**

@@ -80,7 +80,7 @@ async function awaitReadBarrier(backend: Backend, response: ServerResponse): Pro
   return outcome.ok;
 }
 
-export function renderMember(member: Member): string {
+function renderMember(member: Member): string {
   return toGoJson({
     id: member.id,
     name: member.name,

@@ -16,7 +16,7 @@ import {
   sendText,
 } from '../http/responses.js';
 
-export type PprofOptions = {
+type PprofOptions = {
   readonly gate: RootAuthorizer;
   readonly clock: Clock;
   readonly commandLine: readonly string[];

@@ -4,7 +4,7 @@
 import type { Patterns } from '../../../auth/auth-data.js';
 import type { UserRequest } from './auth-changes.js';
 
-export type RoleRequest = {
+type RoleRequest = {
   readonly role: string;
   readonly permissions: Patterns;
   readonly grant: Patterns;

@@ -23,7 +23,7 @@ import type { MergeResult, AuthRejection, RoleChange } from '../../../auth/merge
 import type { PasswordVerifier } from '../../../auth/passwords.js';
 
 /** The request failed in the cluster, for example with a timeout. */
-export type ClusterFailure = { readonly ok: false; readonly failure: RequestFailure };
+type ClusterFailure = { readonly ok: false; readonly failure: RequestFailure };
 export type ChangeResult<T> =
   | { readonly ok: true; readonly value: T }
   | AuthRejection

@@ -2,7 +2,7 @@
 // separates pairs, "+" is a space, an invalid escape is an error, and the first value of a name
 // wins.
 
-export type FormResult =
+type FormResult =
   | { readonly ok: true; readonly values: ReadonlyMap<string, string> }
   | { readonly ok: false; readonly message: string };
 

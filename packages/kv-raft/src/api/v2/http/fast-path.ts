@@ -30,7 +30,7 @@ export interface FastPathHandler {
 
 type Fallback = (bytes: Buffer) => void;
 
-export type FastPathOptions = {
+type FastPathOptions = {
   /**
    * Called when a connection becomes busy, because its response is still being computed or has not
    * been flushed.

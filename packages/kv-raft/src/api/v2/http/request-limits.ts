@@ -6,7 +6,7 @@ import { sendApiError, sendMessage } from './responses.js';
 import type { ApiError } from './responses.js';
 import type { RequestLimits } from '../../../config/limits.js';
 
-export function exceedsLimit(value: number, limit: number): boolean {
+function exceedsLimit(value: number, limit: number): boolean {
   return limit > 0 && value > limit;
 }
 

@@ -125,7 +125,7 @@ export class SocketSink implements ResponseSink {
   }
 }
 
-export type SocketSinkCallbacks = {
+type SocketSinkCallbacks = {
   readonly formatHead: (headers: readonly string[]) => string;
   /** Called after the final chunk has been written. */
   readonly onEnd: () => void;

@@ -45,7 +45,7 @@ export const keyParamNames: ReadonlySet<string> = new Set([
   'noValueOnSuccess',
 ]);
 
-export type KeyParamsResult =
+type KeyParamsResult =
   | { readonly ok: true; readonly params: KeyParams }
   | { readonly ok: false; readonly error: ApiError };
 

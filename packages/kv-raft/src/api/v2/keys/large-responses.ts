@@ -21,7 +21,7 @@ const responsesMax = 64;
 /** How long a client may stop reading before its response can be aborted to make room for a new one. */
 const stalledMs = 10_000;
 
-export type LargeResponsesOptions = {
+type LargeResponsesOptions = {
   readonly clock: Clock;
   /** Runs a function after pending I/O has been processed. Default: `setImmediate`. */
   readonly defer?: ((run: () => void) => void) | undefined;

@@ -23,7 +23,7 @@ const nameLengthMax = 32;
  */
 const comparedNamesMax = 32;
 
-export type RequestLinterOptions = {
+type RequestLinterOptions = {
   /** Whether to reject suspicious requests (-strict-requests). Otherwise they are logged and handled as in etcd. */
   readonly strict: boolean;
   readonly clock: Clock;

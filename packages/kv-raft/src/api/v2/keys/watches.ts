@@ -46,7 +46,7 @@ const chunkBytes = 128 * 1024;
 /** A streaming watch whose client lags by more than this is closed. The client can resume from its last index. */
 const backlogBytesMax = 4 * 1024 * 1024;
 
-export type WatchManagerOptions = {
+type WatchManagerOptions = {
   readonly backend: Backend;
   readonly clock: Clock;
   /** Maximum number of concurrent watches; 0 means no limit. */

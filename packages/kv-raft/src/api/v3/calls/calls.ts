@@ -40,7 +40,7 @@ export type StreamCall<Request, Response> = (
 ) => StreamHandler<Request>;
 
 /** The calls in which at least one side streams messages. */
-export type StreamName = 'watch' | 'leaseKeepAlive' | 'snapshot' | 'observe';
+type StreamName = 'watch' | 'leaseKeepAlive' | 'snapshot' | 'observe';
 
 type MessagesOf<Name extends RpcName> =
   (typeof rpcs)[Name] extends Rpc<infer Request, infer Response> ? [Request, Response] : never;

@@ -15,7 +15,7 @@ import { throwIfRejected } from './errors.js';
 import { requireNoCorruption, requireSpace, leaseBytes } from './quota.js';
 import type { V3Member } from './v3-member.js';
 
-export type LeaseOptions = {
+type LeaseOptions = {
   readonly prng: Prng;
   /** The minimum TTL in seconds. Shorter TTLs are raised to it, so that a lease survives an election. */
   readonly ttlMin: number;

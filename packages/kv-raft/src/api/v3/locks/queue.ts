@@ -14,7 +14,7 @@ import type { WatchRegistry } from '../calls/watches.js';
 const defaultLeaseTtlSeconds = 60;
 const noBytes = new Uint8Array(0);
 
-export type QueueEntry = { readonly key: string; readonly rev: number; readonly lease: bigint };
+type QueueEntry = { readonly key: string; readonly rev: number; readonly lease: bigint };
 
 export type LockQueueDependencies = {
   readonly member: V3Member;

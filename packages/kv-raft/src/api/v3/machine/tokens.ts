@@ -4,7 +4,7 @@
 import type { Clock } from '@corral/kit';
 
 /** The default of `--auth-token-ttl`. */
-export const defaultTokenTtlSeconds = 300;
+const defaultTokenTtlSeconds = 300;
 
 type Login = { readonly name: string; readonly expiresAt: number };
 

@@ -21,7 +21,7 @@ const holdMs = recoveryMs + 1_000;
  */
 export const exitMs = 300;
 
-export type RecoveryCheck = {
+type RecoveryCheck = {
   readonly hasRecovered: (trace: FaultTrace) => boolean;
   /** When the application could have started to recover in the first run. */
   readonly recoverableAt: number;
@@ -37,7 +37,7 @@ export type RecoveryCheck = {
   readonly isRunning?: (control: TestRun, at: number) => boolean;
 };
 
-export type Recovery =
+type Recovery =
   | { readonly status: 'never' | 'late' }
   /**
    * `next` requests a run that delays the test to allow more time. It is undefined if the test cannot be delayed

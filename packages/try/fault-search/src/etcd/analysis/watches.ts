@@ -26,7 +26,7 @@ export type Change = {
   readonly request?: EtcdRequestRecord;
 };
 
-export type UndeliveredChanges = {
+type UndeliveredChanges = {
   readonly changes: readonly Change[];
   /**
    * A hypothetical change that the client may have missed. It is set if the final contents of etcd are unknown,

@@ -16,7 +16,7 @@ import {
 } from './pauses.js';
 import { listSkippedChecks } from './skipped-checks.js';
 
-export type FailedRunAnalysis = {
+type FailedRunAnalysis = {
   /** The repeated run in which Corral paused the test before its final checks, to let the operator recover. */
   readonly pausedRun: TestRun | undefined;
   /** The run without a fault in which Corral paused the test at the same step. */

@@ -20,7 +20,7 @@ import {
 import { findOmissionReason } from './recorded-changes.js';
 import { findCheckTime, measureQuietMs } from './timeline.js';
 
-export type PassedRunAnalysis = {
+type PassedRunAnalysis = {
   /** How the objects differ from those of the baseline runs. The list is never empty. */
   readonly differences: readonly ObjectDifference[];
   /** Of the runs that show the differences, the one that gave the operator the most time. */

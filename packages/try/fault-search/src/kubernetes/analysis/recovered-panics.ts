@@ -6,7 +6,7 @@ import { maskIds } from '../../runs/request-shapes.js';
 import type { OutputLine, TestRun } from '../../runs/test-run.js';
 import { memoize } from './memoize.js';
 
-export type RecoveredPanic = {
+type RecoveredPanic = {
   readonly at: number;
   readonly message: string;
   /** The line that panicked. Undefined if the log has no stack trace. */

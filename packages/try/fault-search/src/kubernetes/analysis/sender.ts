@@ -14,7 +14,7 @@ import { getRequests } from './timeline.js';
 
 type Sender = 'operator' | 'test' | 'unknown';
 
-export type Attribution = {
+type Attribution = {
   readonly sender: Sender;
   /** If the sender is unknown, a further run with a different fault that could identify it. */
   readonly probe?: FollowUp;

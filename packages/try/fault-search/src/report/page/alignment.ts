@@ -5,7 +5,7 @@ import type { Entry } from './timeline.js';
 /** One row of the side-by-side view. A side is undefined if only the other run has the entry. */
 export type Row = { readonly faulted?: Entry | undefined; readonly baseline?: Entry | undefined };
 
-export type Divergence = { readonly row: Row; readonly text: string };
+type Divergence = { readonly row: Row; readonly text: string };
 
 /** A request that both runs sent, with its index in each. Matches form a linked list through `previous`. */
 type Match = {

@@ -5,7 +5,7 @@ import type { Exit, TestFailure, TestResult } from '../runner.js';
 import { toSourceLocation } from '../toolchain.js';
 
 /** The root of the Cargo workspace, and the working directory of the user's command. */
-export type SourceRoots = { readonly workspace: string; readonly cwd: string };
+type SourceRoots = { readonly workspace: string; readonly cwd: string };
 
 type Panic = {
   readonly thread: string;

@@ -12,7 +12,7 @@ import { toSuiteResult } from './result.js';
 import { focusOnNothing, isSpec, toSpec } from './specs.js';
 import type { Spec } from './specs.js';
 
-export type BatchOptions = {
+type BatchOptions = {
   readonly launcher: Launcher;
   /** Returns the flags that make Ginkgo run only `specs`. */
   readonly select: (specs: readonly Spec[]) => readonly string[];

@@ -11,7 +11,7 @@ import { readTestSources } from './packages.js';
 const runSpecsSymbol = 'github.com/onsi/ginkgo/v2.RunSpecs';
 const typicalEntryName = /Suite|Ginkgo|Specs|Controllers?$|APIs?$|E2[Ee]/;
 
-export type Candidates = {
+type Candidates = {
   /** The Go tests that may call RunSpecs, the most likely one first. */
   readonly names: readonly string[];
   /** Whether the call of RunSpecs was found in the source of these tests. Otherwise, the names are guesses. */

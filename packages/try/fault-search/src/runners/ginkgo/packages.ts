@@ -7,7 +7,7 @@ import { listTestFiles } from '../go/source.js';
 import { TestListingError } from '../runner.js';
 import type { Command } from './command.js';
 
-export type Package = { readonly directory: string; readonly binary?: string };
+type Package = { readonly directory: string; readonly binary?: string };
 
 export function findPackages(command: Command, cwd: string): Package[] {
   const packages = command.targets.flatMap((target): Package[] => {

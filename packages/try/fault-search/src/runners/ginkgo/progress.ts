@@ -3,7 +3,7 @@ import { isInTestFile } from '../go-panic.js';
 import type { Frame } from '../go-panic.js';
 import type { ProgressReport } from './report.js';
 
-export type Goroutine = {
+type Goroutine = {
   readonly id: string;
   readonly isSpec: boolean;
   /** The stack frames, innermost first. The frame that created the goroutine is not included. */

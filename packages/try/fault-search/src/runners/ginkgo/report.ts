@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { readOutput, rethrowIfTooLarge } from '../files.js';
 
-export type Location = {
+type Location = {
   readonly FileName?: string;
   readonly LineNumber?: number;
   readonly FullStackTrace?: string;

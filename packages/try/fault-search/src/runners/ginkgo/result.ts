@@ -11,7 +11,7 @@ import type { Report, SpecReport } from './report.js';
 import { isSpec, toSpec } from './specs.js';
 import type { Spec } from './specs.js';
 
-export type SpecSelection = {
+type SpecSelection = {
   /** The Go test that calls RunSpecs. */
   readonly entry: string;
   readonly specs: readonly Spec[];

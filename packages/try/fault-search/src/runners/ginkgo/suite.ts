@@ -16,12 +16,12 @@ import { toSuiteResult } from './result.js';
 import { focusOnNothing, joinTexts, listSpecs, matchNothing, toSelectionFlags } from './specs.js';
 import type { Spec } from './specs.js';
 
-export type SuiteOptions = LauncherOptions & {
+type SuiteOptions = LauncherOptions & {
   /** The prefix of every test ID and group. */
   readonly prefix: string;
 };
 
-export type Suite = {
+type Suite = {
   /** The Go test that calls RunSpecs. */
   readonly entry: string;
   readonly tests: readonly Test[];

@@ -1,7 +1,7 @@
 // Splits the arguments of a test binary into its test filters, and the arguments to pass on when running one test.
 import { TestListingError } from '../runner.js';
 
-export type Flags = {
+type Flags = {
   readonly run: string;
   readonly skip: string;
   readonly forwarded: readonly string[];

@@ -13,7 +13,7 @@ type Overlay = Readonly<Record<string, string>>;
  * A function that rewrites source files, and returns the new content of each by its path. `readSource` returns
  * an empty string for a file that the user's overlay has deleted.
  */
-export type Rewrite = (readSource: (path: string) => string) => ReadonlyMap<string, string>;
+type Rewrite = (readSource: (path: string) => string) => ReadonlyMap<string, string>;
 
 /** Reads the file of an `-overlay` flag. Its paths are relative to `cwd`, the directory in which Go runs. */
 export function readOverlay(file: string, cwd: string): Overlay {

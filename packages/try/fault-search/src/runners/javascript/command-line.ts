@@ -13,7 +13,7 @@ const valueFlagPattern = new RegExp(
   ].join('|')}))$`,
 );
 
-export type NodeCommand = {
+type NodeCommand = {
   readonly node: string;
   /** Each entry is a flag, followed by its value if that is a separate argument. */
   readonly flags: readonly (readonly string[])[];
@@ -36,7 +36,7 @@ export function parseNodeCommand([node = '', ...args]: readonly string[]): NodeC
   return { node, flags, operands: args };
 }
 
-export type ProgramCommand = {
+type ProgramCommand = {
   /** The command up to and including the program: `mocha`, or `node --inspect node_modules/mocha/bin/mocha.js`. */
   readonly program: readonly string[];
   readonly args: readonly string[];

@@ -6,14 +6,14 @@ import type { ListedTest, PluginEvent, PluginOptions } from './events.js';
 import { toRelativePath } from './paths.js';
 import { toTestResult } from './results.js';
 
-export type Listing = {
+type Listing = {
   readonly events: readonly PluginEvent[];
   readonly tests: readonly ListedTest[];
   readonly exit: Exit;
 };
 
 /** How a runner runs a single test. */
-export type RunConfig = {
+type RunConfig = {
   buildCommand(test: ListedTest): readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly pluginOptions?: PluginOptions;

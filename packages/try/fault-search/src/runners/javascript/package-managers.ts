@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { listAncestors, readProjectFile, rethrowIfTooLarge } from '../files.js';
 
-export type Package = {
+type Package = {
   readonly root: string;
   readonly scripts: Readonly<Record<string, string | undefined>>;
   readonly manifest: Readonly<Record<string, unknown>>;

@@ -8,7 +8,7 @@ import { isCoverageTool, findNycPreloads } from './coverage-tools.js';
 import { findBinDirs, parseManagerCall, createScriptEnv } from './package-managers.js';
 import type { ManagerCall } from './package-managers.js';
 
-export type ShellState = {
+type ShellState = {
   readonly cwd: string;
   /** The variables that npm sets. */
   readonly env: Readonly<Record<string, string>>;
@@ -35,7 +35,7 @@ export type Step = ShellState & {
   readonly preloads?: readonly string[];
 };
 
-export type RunnerPredicate = (words: readonly string[], cwd: string) => boolean;
+type RunnerPredicate = (words: readonly string[], cwd: string) => boolean;
 
 const assignmentPattern = /^[A-Za-z_]\w*=/;
 

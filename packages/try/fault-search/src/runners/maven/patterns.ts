@@ -2,7 +2,7 @@
 import { TestListingError } from '../runner.js';
 import type { Execution } from './build.js';
 
-export type Selection = {
+type Selection = {
   hasClass(): boolean;
   hasMethod(method: string): boolean;
   /** The value of -Dtest that runs the selected methods of only this class. */

@@ -7,7 +7,7 @@ import type { SourceLocation } from '../toolchain.js';
 import type { Classes } from './class-file.js';
 import type { TestCase, Problem } from './report.js';
 
-export type TestSource = {
+type TestSource = {
   readonly className: string;
   readonly classes: Classes;
   readonly testSourceDirectory: string;

@@ -3,7 +3,7 @@ import type { Execution } from './build.js';
 import type { ClassFile, Classes, Member } from './class-file.js';
 import { selectTests } from './patterns.js';
 
-export type TestClass = {
+type TestClass = {
   readonly name: string;
   /** The names of the test methods. Undefined if they can only be found by running the class. */
   readonly methods: readonly string[] | undefined;

@@ -1,7 +1,7 @@
 // Finds the Python module that a command line runs.
 import { basename } from 'node:path';
 
-export type ModuleCommand = {
+type ModuleCommand = {
   /** The part of the command before `-m`: an optional launcher, the interpreter and its flags. */
   readonly interpreter: readonly string[];
   /** True with `-I` or `-E`, which make the interpreter ignore PYTHONPATH. */

@@ -38,7 +38,7 @@ export type PluginEvent =
   /** The runner has completed all attempts and all teardown. */
   | { readonly event: 'finished' };
 
-export type Session = {
+type Session = {
   readonly env: Readonly<Record<string, string>>;
   readEvents(): readonly PluginEvent[];
 };

@@ -15,7 +15,7 @@ export type UserAction =
   | { readonly kind: 'act'; readonly node: string; readonly action: NodeAction }
   | { readonly kind: 'heal'; readonly target: HealTarget };
 
-export type ApiRequest = { readonly path: string; readonly body?: unknown };
+type ApiRequest = { readonly path: string; readonly body?: unknown };
 
 export function toApiRequest(action: UserAction): ApiRequest {
   switch (action.kind) {

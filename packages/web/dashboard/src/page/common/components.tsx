@@ -5,7 +5,7 @@ import type { ComponentChildren, RefObject } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError } from './api.js';
 
-export type ButtonProps = {
+type ButtonProps = {
   readonly children: ComponentChildren;
   /** If this returns a promise, the button is busy until it settles. A rejection is passed to `onError`. */
   readonly onPress: () => unknown;

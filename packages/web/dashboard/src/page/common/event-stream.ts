@@ -6,7 +6,7 @@ import { browserClock } from './clock.js';
 
 const retryMs = 1_000;
 
-export type StreamListener = {
+type StreamListener = {
   readonly onOpen?: () => void;
   readonly onMessage: (json: string) => void;
   /**

@@ -2,7 +2,7 @@
 
 export type Point = { readonly x: number; readonly y: number };
 
-export type Layout = {
+type Layout = {
   readonly height: number;
   readonly positions: ReadonlyMap<string, Point>;
 };

@@ -13,7 +13,7 @@ export function LinkLine({ a, b }: { readonly a: Point; readonly b: Point }) {
   return <line class="wire" x1={a.x} y1={a.y} x2={b.x} y2={b.y} />;
 }
 
-export type FaultyLinkLineProps = {
+type FaultyLinkLineProps = {
   readonly link: FaultyLink;
   readonly from: Point;
   readonly to: Point;

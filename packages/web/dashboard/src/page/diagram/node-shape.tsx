@@ -6,7 +6,7 @@ import { describeRole } from '../format/condition.js';
 import type { Condition } from '../format/condition.js';
 import type { Point } from './layout.js';
 
-export type NodeShapeProps = {
+type NodeShapeProps = {
   readonly node: NodeStatus;
   readonly position: Point;
   readonly condition: Condition;

@@ -5,7 +5,7 @@ import { clientEndpoint } from '@corral/check/faults';
 import { computed, signal } from '@preact/signals';
 import { clusterState } from '../common/state.js';
 
-export type Selection =
+type Selection =
   | { readonly kind: 'node'; readonly name: string }
   | { readonly kind: 'link'; readonly from: string; readonly to: string };
 

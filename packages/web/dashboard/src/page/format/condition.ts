@@ -70,7 +70,7 @@ function classifyNode(node: NodeStatus, absenceReason: string | undefined): Cond
   return hasProblem(node) ? 'impaired' : 'well';
 }
 
-export type Headline = {
+type Headline = {
   readonly title: string;
   /** The text that follows `title`, such as ", can lose 1" or ": n2 killed". */
   readonly suffix: string;

@@ -9,7 +9,7 @@ import { toSeries, computeTimeRange } from './series.js';
 
 const height = 110;
 
-export type ChartProps = {
+type ChartProps = {
   readonly color: 'accent' | 'warning';
   /** Returns null if the sample has no value for this chart. */
   readonly getValue: (rates: WriteRates) => number | null;

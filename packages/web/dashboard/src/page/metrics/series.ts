@@ -5,7 +5,7 @@ import type { WriteRates } from '@corral/cluster';
 export const sampleAgeMaxMs = 10_000;
 const timeRangeMinSeconds = 60;
 
-export type Series = [seconds: number[], values: (number | null)[]];
+type Series = [seconds: number[], values: (number | null)[]];
 
 /** Inserts a null to break the line where samples are missing, for example because the tab was hidden. */
 export function toSeries(

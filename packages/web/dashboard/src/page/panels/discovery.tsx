@@ -66,7 +66,7 @@ export function DiscoveryPanel() {
   );
 }
 
-export type Slot = {
+type Slot = {
   readonly number: number;
   /** Undefined for a free slot. */
   readonly name: string | undefined;

@@ -7,7 +7,7 @@ import { whileVisible } from '../common/event-stream.js';
 
 const pollIntervalMs = 2_000;
 
-export type PollResult<T> = {
+type PollResult<T> = {
   /** The last successful response, or undefined before the first one. */
   readonly value: T | undefined;
   /** The error from the last request, if it failed. */

@@ -14,7 +14,7 @@ export type LaneItem = {
   readonly eventId: number;
 };
 
-export type Lane = {
+type Lane = {
   /** Empty if the lane is an extra row of the lane above. */
   readonly title: string;
   /** Later layers are drawn on top of earlier ones. */
@@ -24,7 +24,7 @@ export type Lane = {
 /** Overlapping faults beyond this many share the last row. */
 const faultRowsMax = 3;
 
-export type CurrentState = {
+type CurrentState = {
   /** The IDs of the active faults. Other faults are over, even if their end was not recorded. */
   readonly activeFaultIds: readonly number[];
   readonly hasLeader: boolean;

@@ -39,7 +39,7 @@ const tickIntervals = [
   ...[1, 2, 7].map((count) => count * day),
 ];
 
-export type Tick = { readonly x: number; readonly text: string };
+type Tick = { readonly x: number; readonly text: string };
 
 /** Returns ticks at round local times, far enough apart for their labels. */
 export function computeTicks({ from, to }: TimeRange, width: number): readonly Tick[] {

@@ -17,7 +17,7 @@ import {
 import { storeDropIn, storeDropInPath } from '../../../model/store-settings/store-unit.js';
 import type { ArchiveFile } from '../archive/tar.js';
 
-export type NodeFilesOptions = {
+type NodeFilesOptions = {
   readonly plan: ClusterPlan;
   readonly node: NodePlan;
   /** The command that starts etcd, if the node does not run Corral's builtin store. */

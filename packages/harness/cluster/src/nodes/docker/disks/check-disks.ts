@@ -4,7 +4,7 @@ import type { ClusterPlan, DiskRule, PlanWarning } from '../../../model/plan/clu
 import { defaultDiskBytes, formatDiskSize } from '../../../model/plan/disk-size.js';
 import { selectRules } from '../../../model/plan/node-rules.js';
 
-export type DiskHost = {
+type DiskHost = {
   readonly kernelVersion: string | undefined;
   readonly freeBytes: number | undefined;
 };

@@ -17,7 +17,7 @@ import type { DiskCommand } from '../engine/disk-tool.js';
 import type { ClusterKey } from '../engine/labels.js';
 import { waitAtMost } from '../../../model/runtime/wait-at-most.js';
 
-export type NodeDisksOptions = {
+type NodeDisksOptions = {
   readonly engine: Engine;
   readonly key: ClusterKey;
   readonly clock: Clock;

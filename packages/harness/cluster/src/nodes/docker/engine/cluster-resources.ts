@@ -97,7 +97,7 @@ function listNodes({ docker }: Engine, key: ClusterKey): Promise<Docker.Containe
 
 const destroyTimeoutMs = 15_000;
 
-export type ClusterResources = {
+type ClusterResources = {
   readonly containers: readonly string[];
   readonly volumes: readonly string[];
   readonly networks: readonly string[];

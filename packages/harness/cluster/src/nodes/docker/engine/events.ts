@@ -9,7 +9,7 @@ import type { ClusterKey } from './labels.js';
 
 const reconnectDelayMs = 500;
 
-export type NodeEventHandlers = {
+type NodeEventHandlers = {
   readonly onStart: (node: string) => void;
   readonly onExit: (node: string) => void;
   readonly onPause: (node: string) => void;
@@ -17,7 +17,7 @@ export type NodeEventHandlers = {
   readonly onShutdown: (node: string) => void;
 };
 
-export type EngineEventHandlers = NodeEventHandlers & {
+type EngineEventHandlers = NodeEventHandlers & {
   /** Called when the Docker daemon responds again after the connection was lost. */
   readonly onReconnect: () => void;
 };

@@ -10,7 +10,7 @@ import type { ExecResult } from './exec.js';
 /** A connection to the shell in the container. Destroying `socket` ends the program's input. */
 type Connection = { readonly socket: Duplex; readonly stdout: Readable };
 
-export type CommandSessionOptions = {
+type CommandSessionOptions = {
   readonly command: string;
   readonly connect: (args: readonly string[]) => Promise<Connection>;
   readonly clock: Clock;

@@ -21,7 +21,7 @@ const messageBytesMax = 16_384;
 const [modeDirectory, modeSymlink] = [2 ** 31, 2 ** 27];
 const modeSpecialFile = 2 ** 26 + 2 ** 25 + 2 ** 24 + 2 ** 21 + 2 ** 19;
 
-export type DockerFilesOptions = {
+type DockerFilesOptions = {
   readonly node: string;
   readonly isRunning: boolean;
   /** The paths from `--disk`. */

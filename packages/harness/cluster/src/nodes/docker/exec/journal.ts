@@ -11,7 +11,7 @@ import { readSingleFile } from '../archive/tar.js';
 import { collectOutput } from './exec.js';
 import { execStreaming } from './streaming-exec.js';
 
-export type JournalOptions = {
+type JournalOptions = {
   readonly node: string;
   readonly isRunning: boolean;
   readonly container: () => Promise<Docker.Container>;

@@ -9,7 +9,7 @@ import type { MountRule } from '../../../model/plan/cluster-plan.js';
 import type { ExecResult } from './exec.js';
 import { waitAtMost } from '../../../model/runtime/wait-at-most.js';
 
-export type MountProbeOptions = {
+type MountProbeOptions = {
   readonly mounts: readonly MountRule[];
   readonly isEngineInVm: boolean;
   readonly exec: (args: readonly string[]) => Promise<ExecResult>;

@@ -7,7 +7,7 @@ import { Duplex, PassThrough } from 'node:stream';
 import type { Readable, Writable } from 'node:stream';
 
 /** Runs a Node script in the container, and settles when it has exited. */
-export type RunScript = (script: string, stdin: Readable, stdout: Writable) => Promise<unknown>;
+type RunScript = (script: string, stdin: Readable, stdout: Writable) => Promise<unknown>;
 
 /**
  * The memory limit of the HTTP/2 session. With the default of 10 MB, the session rejects new streams once a

@@ -7,7 +7,7 @@ import type Docker from 'dockerode';
 import { poll, systemClock, systemErrorCode } from '@corral/kit';
 import type { Stdio } from '../../access/access.js';
 
-export type StreamingExecOptions = {
+type StreamingExecOptions = {
   readonly environment: Readonly<Record<string, string>>;
   readonly cwd: string;
   readonly tty: boolean;

@@ -32,7 +32,7 @@ export type StoreAccess = {
 };
 
 /** Runs a command of the layer program. Throws ClusterError E_FAILED if the command fails. */
-export type RunLayerCommand = <Command extends keyof LayerCommands>(
+type RunLayerCommand = <Command extends keyof LayerCommands>(
   command: Command,
   request: Parameters<LayerCommands[Command]>[0],
   input?: NodeJS.ReadableStream,

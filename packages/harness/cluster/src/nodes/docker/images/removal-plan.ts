@@ -4,7 +4,7 @@ import type { Removal, StoreContents, StoredImage } from '../layer-program/proto
 /** The most space that the store may take for layers that no cluster uses. */
 export const unusedBytesMax = 4 * 1024 ** 3;
 
-export type RemovalPlan = Removal & {
+type RemovalPlan = Removal & {
   readonly removedImages: readonly StoredImage[];
   readonly keptImages: readonly StoredImage[];
   readonly freedBytes: number;

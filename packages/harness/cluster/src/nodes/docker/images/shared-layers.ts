@@ -25,7 +25,7 @@ export type SharedImage = {
 /** `bytes` is the size of the whole store. `images` starts with the most recently used one. */
 export type SharedLayers = { readonly bytes: number; readonly images: readonly SharedImage[] };
 
-export type LayerRemoval = {
+type LayerRemoval = {
   readonly freedBytes: number;
   readonly removed: readonly SharedImage[];
   readonly kept: readonly SharedImage[];
@@ -35,7 +35,7 @@ export type LayerRemoval = {
  * Which of the images that no cluster uses are removed. `excess` selects those above the store's limit, and
  * `stale` also selects those that the host no longer has.
  */
-export type RemovalScope = 'excess' | 'stale' | 'all';
+type RemovalScope = 'excess' | 'stale' | 'all';
 
 /** The cluster names by lease holder. */
 type Holders = ReadonlyMap<string, string>;

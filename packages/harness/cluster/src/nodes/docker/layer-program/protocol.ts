@@ -10,7 +10,7 @@ export const storeDir = '/usr/lib/corral/layers';
 export const idMapDirName = 'corral-image-ids';
 
 /** The platform object of the OCI image specification. */
-export type ImagePlatform = {
+type ImagePlatform = {
   readonly os: string;
   readonly architecture: string;
   readonly variant?: string | undefined;

@@ -13,7 +13,7 @@ import { DataRoot, digest, parseLayers, toHex, toLayers } from './data-root.js';
 import type { Layer } from './data-root.js';
 import type { HostImage, Lease, Removal, StoreContents, StoredImage } from './protocol.js';
 
-export type FillSteps = {
+type FillSteps = {
   /** Makes a Docker daemon load the image into `root`, which has the layers that are already stored. */
   readonly load: (root: DataRoot) => void;
   /** Writes all files in the file system of `dir` to the disk. */

@@ -18,7 +18,7 @@ type WriteFileOptions = {
   readonly signal?: AbortSignal;
 };
 
-export type Timers = {
+type Timers = {
   /** Reads the monotonic clock. */
   readonly now: () => number;
   readonly setTimer: (callback: () => void, delayMs: number) => unknown;

@@ -46,7 +46,7 @@ export type UndoRecord = {
   readonly subjects: readonly string[];
 };
 
-export type NewRecord = Pick<UndoRecord, 'owners' | 'subjects'> & {
+type NewRecord = Pick<UndoRecord, 'owners' | 'subjects'> & {
   readonly change: DataChange | EntryChange;
   readonly before?: Buffer;
   /** The path of a file or tree that the change deletes. The log saves a backup of it with hard links. */

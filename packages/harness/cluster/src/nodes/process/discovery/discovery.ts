@@ -24,7 +24,7 @@ import type { DiscoveryProxy } from './discovery-proxy.js';
 import { startServiceProcess } from './service-process.js';
 import type { DiscoveryService } from './service-process.js';
 
-export type ClusterDiscoveryOptions = {
+type ClusterDiscoveryOptions = {
   readonly plan: ClusterPlan;
   readonly clusterDir: string;
   readonly clock: Clock;

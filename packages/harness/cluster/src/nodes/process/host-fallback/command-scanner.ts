@@ -13,7 +13,7 @@ export type Reference =
   /** `isElevated` is set under sudo or a similar program, which resets PATH. */
   | { readonly kind: 'program'; readonly name: string; readonly isElevated: boolean };
 
-export type ScannerOptions = {
+type ScannerOptions = {
   readonly cwd: string;
   readonly environment: Environment;
   /** Directories whose names are never split, even if they contain a space or another delimiter. */

@@ -24,7 +24,7 @@ import { powerPrograms, sandboxPrograms } from '../sandbox/shims.js';
 import { CommandScanner, readsScriptFromStdin } from './command-scanner.js';
 import type { Reference } from './command-scanner.js';
 
-export type HostFallback = {
+type HostFallback = {
   readonly node: string;
   /** The node's root directory, in which the command starts. */
   readonly root: string;

@@ -1,7 +1,7 @@
 // Splits shell text into simple commands, to find out which paths and programs it names. Nothing is
 // expanded, and invalid syntax is skipped, because the shell reports it.
 
-export type SimpleCommand = {
+type SimpleCommand = {
   /** The words without their quotes. */
   readonly words: readonly string[];
   /** The targets of the command's redirections. */

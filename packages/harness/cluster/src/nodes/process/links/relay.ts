@@ -29,7 +29,7 @@ const relayLatencyFactor = 3;
 const directTimeoutMs = 1_000;
 const versionRequest = 'GET /version HTTP/1.1\r\nHost: probe\r\nConnection: close\r\n\r\n';
 
-export type RelayOptions = {
+type RelayOptions = {
   readonly listenHost: string;
   readonly targetHost: string;
   readonly ports: readonly number[];

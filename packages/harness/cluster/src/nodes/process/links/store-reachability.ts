@@ -9,7 +9,7 @@ import { hasListener } from '../../host/socket-owner.js';
 
 const pollIntervalMs = 20;
 
-export type StoreReachabilityOptions = {
+type StoreReachabilityOptions = {
   /**
    * Returns the URLs that the store listens on. They may change during its start, when its real settings
    * become known.

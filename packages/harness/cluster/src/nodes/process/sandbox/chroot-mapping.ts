@@ -13,7 +13,7 @@ import { runtimeDir } from './mount-points.js';
 /** The default PATH of systemd on CoreOS, with Corral's programs prepended. */
 export const sandboxPath = `${runtimeDir}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin`;
 
-export type ChrootMappingOptions = {
+type ChrootMappingOptions = {
   readonly root: string;
   readonly programs: ProgramPaths;
   readonly sandbox: NodeSandbox;

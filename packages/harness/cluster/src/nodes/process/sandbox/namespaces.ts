@@ -21,7 +21,7 @@ import { planToSpec, suggestCorralStore } from '../../../model/planner/up-comman
 /** The PATH for helper programs. The user's PATH must not take precedence over the system's tools. */
 export const systemPath = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(delimiter);
 
-export type NamespaceOptions = {
+type NamespaceOptions = {
   /**
    * `unit` is for a node's units, and isolates files, the host name and processes. `session` is for
    * a user's command, and does not isolate processes.

@@ -59,7 +59,7 @@ do
 done
 `;
 
-export type NodeSandboxOptions = {
+type NodeSandboxOptions = {
   readonly plan: () => RootPlan;
   /** Environment variables that mark the sandbox's processes, so that leftovers can be found. */
   readonly environment: Readonly<Record<string, string>>;

@@ -37,7 +37,7 @@ import { ServerProcess } from './server-process.js';
 import { readEtcdSettings } from './settings.js';
 import type { SettingOverrides, Settings } from './settings.js';
 
-export type ShimOptions = {
+type ShimOptions = {
   readonly cluster: Cluster;
   readonly context: Context;
   readonly templates: readonly EnvTemplate[];

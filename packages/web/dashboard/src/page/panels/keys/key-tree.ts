@@ -176,7 +176,7 @@ export class KeyTree {
   }
 }
 
-export function isRemoval({ action }: StoreEvent): boolean {
+function isRemoval({ action }: StoreEvent): boolean {
   return ['delete', 'expire', 'compareAndDelete'].includes(action);
 }
 

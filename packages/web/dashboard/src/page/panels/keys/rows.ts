@@ -42,7 +42,7 @@ export function flattenTree(
  * What a key press does in the tree: select a path (`go`), expand it (`open`) or collapse it
  * (`close`). Follows the ARIA tree view pattern.
  */
-export type Navigation =
+type Navigation =
   | { readonly go: string }
   | { readonly open: string }
   | { readonly close: string }

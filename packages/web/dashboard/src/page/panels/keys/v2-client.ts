@@ -4,7 +4,7 @@ import type { ErrorResponse } from '../../../server/api-types.js';
 import type { ChangeRequest } from './change.js';
 import type { StoreEvent, StoreNode } from './key-tree.js';
 
-export type ReadResult = {
+type ReadResult = {
   readonly node: StoreNode;
   /** The store's index at the time of the read. */
   readonly index: number;

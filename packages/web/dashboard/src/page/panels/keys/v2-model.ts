@@ -242,7 +242,7 @@ export class V2KeysModel {
  * Returns the path to watch for changes to `path`. Hidden keys (`_name`) do not notify watches on
  * their parents, so this is `path` up to its last hidden component, or `/` if it has none.
  */
-export function findWatchRoot(path: string): string {
+function findWatchRoot(path: string): string {
   const names = path.split('/');
   const lastHidden = names.findLastIndex((name) => name.startsWith('_'));
   return lastHidden === -1 ? '/' : names.slice(0, lastHidden + 1).join('/');

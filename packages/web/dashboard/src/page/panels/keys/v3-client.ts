@@ -18,7 +18,7 @@ export type V3Key = {
   readonly lease?: string;
 };
 
-export type RangeResult = {
+type RangeResult = {
   readonly keys: readonly V3Key[];
   /** The total number of keys in the range, including those beyond the limit. */
   readonly count: number;

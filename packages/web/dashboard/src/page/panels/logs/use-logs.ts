@@ -12,13 +12,13 @@ import type { LogBuffer } from './log-buffer.js';
 const linesPerFrame = 500;
 const historyMs = 10 * 60_000;
 
-export type LogSelection = {
+type LogSelection = {
   /** Empty means all nodes. */
   readonly nodes: readonly string[];
   readonly unit: string;
 };
 
-export type LogStream = {
+type LogStream = {
   readonly lines: ReadonlySignal<LogBuffer>;
   /** The number of lines that arrived during a pause and are not shown yet. */
   readonly pendingCount: ReadonlySignal<number>;

@@ -3,7 +3,7 @@
 import type { Clock, Prng, Timer } from '@corral/kit';
 import type { QueueDelay } from './protocol.js';
 
-export type PacketSchedulerOptions = {
+type PacketSchedulerOptions = {
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly prng: Pick<Prng, 'next'>;
   /** Releases all packets of `queue` up to `lastId`. */
