@@ -22,7 +22,7 @@ type ProcessOptions<Stdio> = {
    * SIGTERM to the group, and SIGKILL after `graceMs` or when the program has ended. Without an abort, the
    * program's background processes keep running.
    */
-  readonly group?: { readonly graceMs: number };
+  readonly group?: { readonly graceMs?: number };
 };
 
 type ProcessExit = {
@@ -61,7 +61,7 @@ export function startProcess<
   let killTimer: Timer | undefined;
   const terminate = (): void => {
     signalGroup('SIGTERM');
-    killTimer = systemClock.setTimer(group.graceMs, () => signalGroup('SIGKILL'));
+    killTimer = systemClock.setTimer(group.graceMs ?? 0, () => signalGroup('SIGKILL'));
   };
   if (signal.aborted) terminate();
   else signal.addEventListener('abort', terminate, { once: true });

@@ -21,22 +21,14 @@ export function checkHostAndOrigin(
   allowedHosts: readonly string[],
   formatHint: (name: string) => string = defaultAllowHostHint,
 ): string | undefined {
-  const requestedUrl = parseUrl(`http://${host ?? ''}`);
-  if (requestedUrl === undefined) return 'the request has no valid Host header';
+  const requestedUrl = URL.parse(`http://${host ?? ''}`);
+  if (requestedUrl === null) return 'the request has no valid Host header';
   const name = unbracketHost(requestedUrl.hostname);
   const isAlwaysAllowed = isIP(name) !== 0 || /(^|\.)localhost$/.test(name);
   if (!isAlwaysAllowed && !allowedHosts.some((allowed) => allowed.toLowerCase() === name)) {
     return `the host name ${name} is not allowed by this server: ${formatHint(name)}`;
   }
   // The scheme is ignored, because a reverse proxy may terminate TLS.
-  if (origin === undefined || parseUrl(origin)?.host === requestedUrl.host) return undefined;
+  if (origin === undefined || URL.parse(origin)?.host === requestedUrl.host) return undefined;
   return 'cross-origin requests are not allowed';
-}
-
-function parseUrl(text: string): URL | undefined {
-  try {
-    return new URL(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -141,8 +141,8 @@ export function toFaultSpecs(
       .filter(({ node }) => node !== '');
   }
   if (hitsNodes(kind)) {
-    // A fault of a whole node's processes is injected once for each node. Faults of units, disks, clocks and
-    // power take a list of nodes.
+    // A fault of a whole node's processes is injected once for each node, as in the histories that saved schedules
+    // replay. Faults of units, disks, clocks and power take a list of nodes.
     const lists = unit === undefined && !needsMachineControl(kind) ? nodes : [nodes.join(',')];
     return lists.map(
       (node) =>

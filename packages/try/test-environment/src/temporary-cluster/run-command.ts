@@ -57,8 +57,8 @@ export async function runCommandUnderTest(
   const { child, exited } = startProcess(markedCommand.args, {
     cwd,
     env: markedCommand.env,
-    // A new session keeps the terminal's signals away from the command.
-    group: { graceMs: terminationGraceMs },
+    // A new session keeps the terminal's signals away from the command. `processes` ends it.
+    group: {},
     stdio: ['ignore', stdout, 'pipe'],
   });
   if (child.pid !== undefined) {

@@ -171,7 +171,7 @@ export async function dispatchCall<C extends CallName>(
   context: CallContext,
 ): Promise<DaemonCalls[C]['answer']> {
   const definitions: { readonly [Name in CallName]: CallDefinition<DaemonCalls[Name]> } = calls;
-  // Other versions of Corral send null for a parameter that they omit.
+  // JSON has no undefined, so null also stands for an omitted parameter.
   const params = Object.entries(rawParams).filter(([, value]) => value !== null);
   return handlers[call](definitions[call].parse(Object.fromEntries(params), call), context);
 }

@@ -128,7 +128,7 @@ export function listStoreAddresses(
 
 /**
  * Returns the client proxy's URLs, so that link faults on `client` affect applications on the host.
- * Falls back to the node's own URL if an older daemon reports no proxy, and for https, because
+ * Falls back to the node's own URL if it has no proxy, and for https, because
  * certificates name the node and not its proxy.
  */
 export function urlsForClients({

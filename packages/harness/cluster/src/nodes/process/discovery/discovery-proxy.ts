@@ -26,7 +26,7 @@ export async function startDiscoveryProxy(options: {
   let tlsServer: Server | undefined;
   const sockets = new Set<Socket>();
   const proxy: Server = createServer((request, response) => {
-    const url = tryParseUrl(request.url ?? '');
+    const url = URL.parse(request.url ?? '');
     if (url?.protocol !== 'http:') {
       response
         .writeHead(400)
@@ -93,12 +93,4 @@ function parseTarget(text: string): { readonly host: string; readonly port: numb
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3] ?? 443);
   return host === undefined || port > 65_535 ? undefined : { host, port };
-}
-
-function tryParseUrl(text: string): URL | undefined {
-  try {
-    return new URL(text);
-  } catch {
-    return undefined;
-  }
 }

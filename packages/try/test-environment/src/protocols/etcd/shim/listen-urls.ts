@@ -9,7 +9,7 @@ const wildcardHosts = ['0.0.0.0', '[::]'];
 
 export function readClientPorts(settings: Settings): readonly number[] {
   const urls = settings.get('listen-client-urls') ?? defaultClientUrl;
-  return urls.split(',').map((url) => Number(tryParseUrl(url)?.port));
+  return urls.split(',').map((url) => Number(URL.parse(url)?.port));
 }
 
 /**
@@ -37,7 +37,7 @@ export async function rewriteBlockedWildcards(settings: Settings): Promise<Setti
  */
 export function toProxyAddresses(urls: string): readonly ListenAddress[] {
   const addresses = urls.split(',').flatMap((text) => {
-    const url = tryParseUrl(text);
+    const url = URL.parse(text);
     if (url?.protocol === 'https:') throw new Error(`${text} uses TLS`);
     const port = Number(url?.port);
     const host = unbracketHost(url?.hostname ?? '');
@@ -57,15 +57,11 @@ export function toProxyAddresses(urls: string): readonly ListenAddress[] {
 }
 
 async function rewriteIfBlocked(text: string): Promise<string> {
-  const url = tryParseUrl(text);
-  if (url === undefined || !wildcardHosts.includes(url.hostname)) return text;
+  const url = URL.parse(text);
+  if (url === null || !wildcardHosts.includes(url.hostname)) return text;
   const port = Number(url.port);
   const isBlocked = !(await canBind('0.0.0.0', port)) && (await canBind('127.0.0.1', port));
   return isBlocked ? `${url.protocol}//127.0.0.1:${port}` : text;
-}
-
-function tryParseUrl(text: string): URL | undefined {
-  return URL.canParse(text) ? new URL(text) : undefined;
 }
 
 async function canBind(host: string, port: number): Promise<boolean> {
