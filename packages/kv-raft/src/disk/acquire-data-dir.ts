@@ -64,10 +64,13 @@ async function lockDirs(
   let dir = dataDir;
   try {
     const dirsByInode = new Map([dataDir, walDir].map((path) => [ensureDir(path), path]));
+    // Check this first too, because a takeover would delete the marker of an older holder that is paused.
+    rejectOlderHolder(dataDir);
     for (dir of dirsByInode.values())
       locks.push(await acquireDirectoryLock(lockName, { ...options, dir, onLost }));
     dir = dataDir;
-    removeStalePidFile(dataDir);
+    rejectOlderHolder(dataDir);
+    rmSync(join(dataDir, lockName), { force: true });
     warnIfAccessible(options);
   } catch (error) {
     release();
@@ -91,16 +94,13 @@ function ensureDir(dir: string): string {
   }
 }
 
-/** Older releases record their process in this file. Throws E_DATA_DIR_LOCKED if that process still runs. */
-function removeStalePidFile(dataDir: string): void {
-  const path = join(dataDir, lockName);
-  const holder = readPidFile(path);
-  if (holder?.bootId === readBootId()) {
-    const { pid, startTime } = holder;
-    if (isRunning({ pid, startTime: Number(startTime) }))
-      throw inUseError(dataDir, `process ${pid}`, pid);
-  }
-  rmSync(path, { force: true });
+/** Throws E_DATA_DIR_LOCKED if the process still runs that an older release has recorded in its PID file. */
+function rejectOlderHolder(dataDir: string): void {
+  const holder = readPidFile(join(dataDir, lockName));
+  if (holder?.bootId !== readBootId()) return;
+  const { pid, startTime } = holder;
+  if (isRunning({ pid, startTime: Number(startTime) }))
+    throw inUseError(dataDir, `process ${pid}`, pid);
 }
 
 /** Returns undefined if the file is missing or damaged. Other errors are thrown, because the holder may be alive. */

@@ -46,7 +46,7 @@ const pollIntervalMs = 250;
  * Matches the scope and the start time in a marker's name, which `createOwnerId` writes. The name of an older
  * release's marker has neither.
  */
-const ownerIdPattern = /\.[\da-f]{8}([\da-f]{6})([\da-z]+)\.\w+$/;
+const ownerIdPattern = /\.[\da-f]{6}([\da-f]{6})([\da-z]+)\.\w+$/;
 /**
  * statfs(2) types of file systems that are local to one machine: ext, XFS, Btrfs, F2FS, ZFS,
  * bcachefs, tmpfs, overlay.
@@ -133,10 +133,10 @@ export function readBootId(): string {
   );
 }
 
-/** Joins a random number, the scope and this process's start time. The result must fit into a socket address. */
+/** Joins a random number, the scope and this process's start time. The marker's name must stay below 60 bytes, so that ext4 needs no block for a link to it. */
 function createOwnerId(dir: string): string {
   const { startTime } = identifyProcess(process.pid);
-  return `${randomBytes(4).toString('hex')}${hashScope(dir)}${startTime.toString(36)}`;
+  return `${randomBytes(3).toString('hex')}${hashScope(dir)}${startTime.toString(36)}`;
 }
 
 /** Whether this process can see the marker's owner running. The start time guards against PID reuse. */
