@@ -6,7 +6,14 @@ import { join, relative, resolve } from 'node:path';
 import type { Cluster } from '@corral/cluster';
 import { describeOmission, requireMountablePath, writers } from '@corral/export';
 import type { ExportedCluster, ExportedFile, Omission } from '@corral/export';
-import { ClusterError, errorMessage, escapeControls, makeDirs, shellQuote } from '@corral/kit';
+import {
+  ClusterError,
+  errorMessage,
+  escapeControls,
+  makeDirs,
+  shellQuote,
+  tryOrUndefined,
+} from '@corral/kit';
 import { parseOptions, pickOptions } from '@corral/cluster/options';
 import type { Context } from '../context/context.js';
 import { printOut, printErr } from '../context/context.js';
@@ -88,10 +95,15 @@ export async function runExport(
   if (flags.quiet !== true) printOmissions(omissions, context);
 }
 
-/** Makes the file private to which the shell redirects stdout, because the export has the cluster's secrets. */
+/**
+ * Makes the file private to which the shell redirects stdout, because the export has the cluster's secrets. A file
+ * that has other contents, or that belongs to someone else, keeps its mode.
+ */
 function protectStdout({ ends: { stdout } }: Context): void {
-  if ('fd' in stdout && typeof stdout.fd === 'number' && fstatSync(stdout.fd).isFile())
-    fchmodSync(stdout.fd, 0o600);
+  if (!('fd' in stdout) || typeof stdout.fd !== 'number') return;
+  const { fd } = stdout;
+  const stats = fstatSync(fd);
+  if (stats.isFile() && stats.size === 0) tryOrUndefined(() => fchmodSync(fd, 0o600));
 }
 
 async function exportDataOnly(flags: ExportFlags, context: Context): Promise<void> {

@@ -12,11 +12,11 @@ const passwordPattern =
 const tokenPattern =
   /(token|(^|_)(pass|o?auth|creds|salt)|credentials?|erlang_cookie|(api|access|private|master|signing|encryption|license|secret)_?key)s?$/;
 /** Names of variables join their words, as in DBPASS, or end in a qualifier, as in API_KEY_PROD. */
-const joinedPasswordPattern = /^[A-Z\d_]+(?<!BY|COM)(PASS|PW)$/;
+const joinedPasswordPattern = /^[A-Z\d_]+(?<!BY|COM|ASK)(PASS|PW)$/;
 const qualifiedTokenPattern = /(_PASS|_TOKEN|API_KEY)_[A-Z\d_]+$/;
 /** Matches names that only describe a secret, such as DB_PASSWORD_FILE. */
 const descriptionPattern =
-  /_(file|path|dir|url|uri|name|id|ref|ttl|length|min|max|method|type|enabled|required|policy|timeout|authentication|encryption|stdin|issuer|audience|header|prefix|expiry|lifetime|endpoint|user)s?$|^(no|skip)_/;
+  /_(file|path|dir|url|uri|name|id|ref|ttl|length|min|max|method|type|enabled|required|policy|timeout|authentication|encryption|stdin|issuer|audience|header|prefix|expiry|lifetime|endpoint|user)s?$|^(no|skip)_[a-z]+$/;
 /** Matches the keys of the user's data, as opposed to cryptographic keys. */
 const dataKeyPattern =
   /(public|pub|partition|routing|cache|primary|foreign|sort|shard|hash|lock|leader|idempotency|queue|etcd|redis)_key$/;

@@ -14,6 +14,7 @@ describe('without known values', () => {
     'DB_PASSWORD=«{a9Xk2mQ» PGPASSWORD=«[a9Xk2mQ»',
     'DBPASS=«a» ROOTPW=«b» DB_PASS_ADMIN=«c» API_KEY_PROD=«d» STRIPE_TOKEN_LIVE=«e»',
     'password: «hunter2»',
+    'NO_REPLY_PASSWORD=«a»',
     'cannot reach postgres://app:«p@ss»@db/app, redis://:«a/b»@cache or app:«x»@tcp(db)/app',
     String.raw`{"url":"amqp:\/\/me:«pw»@mq","password":"«a \"b\"»","apiKey":"«c»","n":1}`,
     String.raw`{"msg":"{\"password\":\"«a»\"}"}`,
@@ -44,7 +45,7 @@ describe('without known values', () => {
     'GET http://web:8080?email=me@example.com',
     '--- PASS: TestLeaderElectionWorks',
     'POST /login failed, run mkdir -p /data',
-    'CACHE_BYPASS=always JWT_TOKEN_ISSUER=accounts',
+    'CACHE_BYPASS=always GIT_ASKPASS=echo JWT_TOKEN_ISSUER=accounts',
     'client --auth basic --skip-auth orders --no-password orders',
     'docker run --name login -p 80:80 -u app:app mysql -p 3306',
   ])('leaves the log line %s', (text) => {

@@ -51,6 +51,7 @@ export async function createExternalTarget(
       // The nemesis writes outside the results, so that a killed check leaves no secrets there.
       const logDir = makeTempDir();
       const log = join(logDir, 'nemesis.log');
+      const savedLog = join(dir, 'nemesis.log');
       const options = {
         ...checkParams,
         signal,
@@ -61,6 +62,7 @@ export async function createExternalTarget(
             : {
                 command: nemesis,
                 log,
+                savedLog,
                 folder: context.folder,
                 environment: withUserPath(environment),
               },
@@ -74,8 +76,7 @@ export async function createExternalTarget(
         });
         if (flags.quiet !== true) printErr(context, describeCheck(info, params, nemesis));
       }).finally(async () => {
-        if (existsSync(log))
-          appendFileSync(join(dir, 'nemesis.log'), redactor.redactBytes(readFileSync(log)));
+        if (existsSync(log)) appendFileSync(savedLog, redactor.redactBytes(readFileSync(log)));
         await removeTempDir(logDir);
       });
       if (run.left !== undefined && clusterInfo !== undefined) {

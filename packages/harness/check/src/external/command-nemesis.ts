@@ -129,9 +129,9 @@ export class CommandNemesis {
 
   get #logHint(): string {
     if (this.#faultCount === 0) return '';
-    const { command, log, folder: cwd = '.' } = this.#command;
-    const relativePath = relative(resolve(cwd), log);
-    return `; the output of "${command}" is in ${relativePath.startsWith('..') ? log : relativePath}`;
+    const { command, log, savedLog = log, folder: cwd = '.' } = this.#command;
+    const relativePath = relative(resolve(cwd), savedLog);
+    return `; the output of "${command}" is in ${relativePath.startsWith('..') ? savedLog : relativePath}`;
   }
 
   #run(

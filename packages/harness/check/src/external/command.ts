@@ -18,6 +18,8 @@ export type CommandOptions = {
   readonly command: string;
   /** The file that receives the command's output. */
   readonly log: string;
+  /** Where the user finds that output afterwards. Default: `log`. */
+  readonly savedLog?: string;
   /** The working directory. Default: that of this process. */
   readonly folder?: string | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;

@@ -353,7 +353,7 @@ export class Cluster extends FaultShorthands {
       prepare: () => {
         if (!outlivesDaemon()) {
           requirePrograms();
-          requireRestartable(this.plan);
+          requireRestartable(this.plan, `cannot replace the daemon of "${this.name}"`);
         }
         requireEtcd(this.plan);
         const removedPath = findRemovedDaemonPath(this.#state);
@@ -611,7 +611,7 @@ export class Cluster extends FaultShorthands {
   async #resetToInitialData(): Promise<ClusterStatus> {
     requireOriginalMembers(this.plan);
     rejectKeptAddresses(this.plan);
-    requireRestartable(this.plan);
+    requireRestartable(this.plan, `cannot reset "${this.name}"`);
     const containers = await listJoinedContainers(this.plan);
     await this.#daemon.callIfRunning('shutdown', { remove: false, orderly: false });
     await this.#daemon.waitForExit();

@@ -1,6 +1,6 @@
 // Fails `up`, `start` and `reset` if they would leave, or have left, something down. The rest of the cluster keeps running, so that
 // the user can reach the data and repair it.
-import { ClusterError } from '@corral/kit';
+import { ClusterError, errorMessage } from '@corral/kit';
 import { requireMounts } from '../model/mounts/check-mounts.js';
 import type { ClusterPlan } from '../model/plan/cluster-plan.js';
 import { reloadNodeConfig } from '../model/planner/reload.js';
@@ -9,11 +9,16 @@ import { summarizeServices } from '../model/status/services.js';
 import type { ClusterStatus, NodeStatus } from '../model/status/status.js';
 import { requireNoHostEtcd } from '../nodes/host/host-etcd-units.js';
 
-/** Throws the ClusterError with which the next start would be refused. Call this before stopping the nodes. */
-export function requireRestartable(plan: ClusterPlan): void {
+/** Throws ClusterError if the next start would be refused. Call this before stopping the nodes. */
+export function requireRestartable(plan: ClusterPlan, summary: string): void {
   requireMounts(plan);
   requireNoHostEtcd(plan);
-  for (const node of plan.nodes) reloadNodeConfig(plan, node, { rejectsInvalid: true });
+  try {
+    for (const node of plan.nodes) reloadNodeConfig(plan, node, { rejectsInvalid: true });
+  } catch (cause) {
+    const message = `${summary}, because its nodes would not start again: ${errorMessage(cause)}`;
+    throw new ClusterError('E_CLOUD_CONFIG', message, { cause, remedies: ['correct the file'] });
+  }
 }
 
 /** Throws ClusterError. What a fault affects does not count, because the user has requested that. */

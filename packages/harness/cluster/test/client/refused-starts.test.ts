@@ -73,5 +73,5 @@ it('finds an invalid edit before a reset or a new daemon stops the nodes', () =>
   const { path, plan } = planWithWorker('');
   writeFileSync(path, '#cloud-config\nhostnam: a\n');
 
-  expect(() => requireRestartable(plan)).toThrow('hostnam');
+  expect(() => requireRestartable(plan, 'cannot reset')).toThrow(/^cannot reset, .*hostnam/);
 });
