@@ -5,9 +5,10 @@ import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { ClusterError } from '@corral/kit';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { createCheckRedactor } from '../../src/commands/check/redaction.js';
 import { evaluateEtcdOutcome } from '../../src/commands/check/results.js';
 import type { CheckOutcome, CheckTarget } from '../../src/commands/check/target.js';
-import { createTempHome, runInProcess } from '../run-cli.js';
+import { createContext, createTempHome, runInProcess } from '../run-cli.js';
 import { emptyOutcome, writeAndRead } from './etcd-outcome.js';
 
 const secret = 'made-up-7f3a';
@@ -56,6 +57,14 @@ describe('secrets', () => {
     run = () => Promise.reject(new ClusterError('E_FAILED', `cannot use ${secret}`, { details }));
 
     expect((await check()).stderr).toContain('cannot use (not shown)\n  | got (not shown)\n');
+  });
+
+  it.each(['client', 'recoveryCommand', 'nemesis'])('are learned from the option %s', (option) => {
+    const flags = { [option]: './run --password made-up-9' };
+
+    const redactor = createCheckRedactor(flags, createContext({ home }).context);
+
+    expect(redactor.redact('got made-up-9')).toBe('got (not shown)');
   });
 
   it('stay in the values that the checker reads', async () => {

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { startProcess } from '../../src/machine/start-process.js';
+import { identifyProcess, isRunning } from '../../src/processes/process-table.js';
 
 /** Starts a script that prints a line once it is ready. Its pipe stays open while any of its processes is alive. */
 async function startScript(script: string, group?: { readonly graceMs: number }) {
@@ -55,4 +56,23 @@ it('kills an aborted group that ignores SIGTERM', async () => {
   abort();
 
   expect(await exited).toEqual({ code: null, status: 137 });
+});
+
+it('kills a background process that ignores SIGTERM and holds no pipe', async () => {
+  const controller = new AbortController();
+  const script = `sh -c 'trap "" TERM; echo $$; exec sleep 600 >/dev/null' & wait`;
+  const { child, exited } = startProcess(['/bin/sh', '-c', script], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+    signal: controller.signal,
+    group: { graceMs: 600_000 },
+  });
+  const background = identifyProcess(Number(String(await once(child.stdout, 'data'))));
+  onTestFinished(() => {
+    if (isRunning(background)) process.kill(background.pid, 'SIGKILL');
+  });
+
+  controller.abort();
+  await exited;
+
+  await expect.poll(() => isRunning(background), { timeout: 10_000 }).toBe(false);
 });
