@@ -305,6 +305,7 @@ describe('the source code', () => {
     // Before you add a delete here, read "What Corral deletes" in docs/reference/cli.md.
     const deleteCounts = {
       // The target comes from mkdtemp or an exclusive mkdir in the same command.
+      'cli/src/commands/check/external-target.ts': 1,
       'cli/src/commands/up/dev-code.ts': 1,
       'try/test-environment/src/foreign-servers/connect-tracer.ts': 1,
       'harness/cluster/src/client/dev/type-check.ts': 1,

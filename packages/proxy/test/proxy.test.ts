@@ -21,7 +21,9 @@ import {
   waitUntil,
 } from './support/fixture.js';
 
-const localIpv4Addresses = Object.values(networkInterfaces())
+// Docker's bridges are left out, because they come and go while the tests run.
+const localIpv4Addresses = Object.entries(networkInterfaces())
+  .map(([name, list]) => (/^(docker|br-)/.test(name) ? [] : list))
   .flatMap((list) => list ?? [])
   .filter(({ family }) => family === 'IPv4')
   .map(({ address }) => address);
