@@ -19,7 +19,8 @@ const separatorPattern = /(\\?["'])?[ \t]*(=>|:=|=(?!=)|:(?!:))[ \t]*|[ \t]+(?:i
 /** An unquoted value ends before the next setting of a query or a connection string. */
 const valuePattern =
   /\\"((?:(?!\\").)*)|"(?![,}])((?:[^"\\\n]|\\.)*)|'([^'\n]*)|((?:(?![;&,][\w.-]+(?: I[Dd])?=|\\["n]|[,;&)}\]]+(?:[\s"']|$))[^\s"']){1,4096})/dy;
-const wordPattern = /(\S{1,4096})/dy;
+/** The rest of an unquoted word, without a shell's operator at its end. */
+const wordEndPattern = /\S{0,4096}[^\s;&]/y;
 
 export function findSecretShapes(text: string, options: ShapeOptions): readonly Span[] {
   patterns ??= compilePatterns();
@@ -77,7 +78,13 @@ function findSettings(text: string, options: ShapeOptions): readonly Span[] {
     const name = head + tail;
     const end = index + match.length;
     const span = classifyName(name) && findValue(text, [end - name.length, end], options);
-    if (span !== undefined) spans.push(span);
+    if (span === undefined) continue;
+    spans.push(span);
+    // In a file of variables, a quote or a semicolon belongs to the value. In a script it may not, so both count.
+    const before = text.slice(Math.max(0, end - name.length - 200), span[0]);
+    const isVariable = options.isConfig && /(^|\n)[ \t]*(Environment=)?\w+=$/.test(before);
+    const wordEnd = isVariable ? matchAt(wordEndPattern, text, span[1]) : null;
+    if (wordEnd !== null) spans.push([span[0], span[1] + wordEnd[0].length]);
   }
   return spans;
 }
@@ -90,12 +97,7 @@ function findValue(text: string, [start, end]: Span, options: ShapeOptions): Spa
   const [, closingQuote, operator] = separator;
   const isQuoted = match[4] === undefined;
   const before = text.slice(Math.max(0, start - 200), start);
-  // In a file of variables, a quote or a semicolon inside the value belongs to it.
-  const isVariable =
-    options.isConfig && operator === '=' && /(^|\n)[ \t]*(Environment=)?$/.test(before);
-  const span = locateGroup(
-    (isVariable && !isQuoted && matchAt(wordPattern, text, match.index)) || match,
-  );
+  const span = locateGroup(match);
   const value = text.slice(...span);
   if (options.isKnown(value)) return span;
   const isPassword = classifyName(name) === 'password';

@@ -94,6 +94,12 @@ describe('with known values', () => {
     expect(redactor.redact(unmark(text))).toBe(mask(text));
   });
 
+  it('learns a value that ends at the next command of a script', () => {
+    const redactor = new Redactor().addConfig('TOKEN=made-up-1; a\nPGPASSWORD=made-up-2;B=1 b');
+
+    expect(redactor.redact('made-up-1 made-up-2')).toBe('(not shown) (not shown)');
+  });
+
   it.each(['postgres', 'app', '1234', 'shop_dev'])('masks %s only as a password', (word) => {
     const redactor = new Redactor().addVariables({ DB_PASSWORD: word, DB_USER: 'shop_dev' });
     const text = `${word} is ready; x://${word}:«${word}»@${word}; password: «${word}»; the password is «${word}»`;
