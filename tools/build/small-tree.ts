@@ -57,7 +57,7 @@ export class SmallTree {
     );
     tree.write('node_modules/uplot/dist/uPlot.min.css', '');
     tree.write('node_modules/uplot/package.json', '{ "name": "uplot" }');
-    for (const name of ['rolldown', 'typescript', '@types'])
+    for (const name of ['rolldown', 'typescript', 'valibot', '@types'])
       fs.symlinkSync(join(root, 'node_modules', name), tree.path(`node_modules/${name}`));
     fs.mkdirSync(tree.path('node_modules/@corral'));
     tree.installLibrary('1');

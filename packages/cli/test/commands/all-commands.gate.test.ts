@@ -326,7 +326,7 @@ describe('injecting and healing faults', () => {
     expect(cut.stdout).toMatch(/^ n1 -> w1 cut\n/);
     expect(cut.stderr, 'a spinner is shown while the cluster settles').toContain(' settling ');
     expect(cut.stdout).toContain('cut:n1>w1');
-    expect(faultList.stdout).toMatch(/\n\d+ +cut +n1:w1 +\d+ s +in \d+ s +the traffic .*\n$/);
+    expect(faultList.stdout).toMatch(/\n\d+ +cut +n1:w1 +\d+ s +in \d+ s +only the traffic .*\n$/);
   });
 
   it('injects client faults at the addresses that `corral env` prints', async () => {
@@ -388,7 +388,7 @@ describe('injecting and healing faults', () => {
       /^ cut all links between central nodes · no leader\n reached .*\nNO QUORUM [^]*\n {2}#\d+ +no-leader +all central nodes /,
     );
     expect(faultList.stdout).toMatch(
-      /\n\d+ +no-leader +all central nodes +\d+ s +in \d+ s +the traffic .*\n$/,
+      /\n\d+ +no-leader +all central nodes +\d+ s +in \d+ s +only the traffic .*\n$/,
     );
     expect(healed.stdout).toMatch(/^ healed n2\nHEALTHY /);
   });
@@ -416,7 +416,7 @@ describe('injecting and healing faults', () => {
 
     expect(slowed.stdout).toMatch(/^ n1 -> n3 slowed: 20ms, 1mbit\n/);
     expect((JSON.parse(refused.stdout) as Status).nodes[3]?.faults).toEqual(['refuse:w1>n1']);
-    expect(reset.stdout).toMatch(/^ n1 -> n2 reset\n reached the traffic of etcd /);
+    expect(reset.stdout).toMatch(/^ n1 -> n2 reset\n reached only the traffic of etcd /);
     expect(faults.map(({ spec }) => spec)).toEqual([
       {
         kind: 'slow',

@@ -31,10 +31,15 @@ export function requireStarted(plan: ClusterPlan, status: ClusterStatus): void {
     nodes.some((node) => node.name === entry.node && isDown(node)),
   );
   if (missing.length > 0) {
-    const lines = missing.map(({ node, why }) => `\n  ${node} ${why}`).join('');
-    throw new ClusterError('E_FAILED', `"${name}" is running, but not all its nodes are:${lines}`, {
+    // An error's remedies are alternatives, so several nodes have theirs in their own lines.
+    const isOne = missing.length === 1;
+    const lines = missing.map(
+      ({ node, why, remedy }) => `\n  ${node} ${why}${isOne ? '' : `; to fix it: ${remedy}`}`,
+    );
+    const message = `"${name}" is running, but not all its nodes are:${lines.join('')}`;
+    throw new ClusterError('E_FAILED', message, {
       details: { missing },
-      remedies: [...new Set(missing.map(({ remedy }) => remedy))],
+      remedies: isOne ? missing.map(({ remedy }) => remedy) : [],
     });
   }
   const portProblems = (status.publishedPorts ?? []).flatMap(({ problem }) => problem ?? []);

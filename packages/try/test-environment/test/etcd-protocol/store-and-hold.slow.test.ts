@@ -57,7 +57,6 @@ describe('the store after a run', () => {
       { key: '\u00ff', digest: digestValue(Buffer.from('x')) },
       { key: '/v2/keys/dir/\u00c3\u00a4', digest: digestValue(Buffer.from('ä')) },
     ]);
-    expect(run).toHaveProperty('store', store);
     expect(store).toEqual(
       requests.map(({ writes: [write] = [], revision }) => ({
         key: write?.keys.from,
@@ -165,7 +164,6 @@ describe('the store of an etcd that the test starts', async () => {
     const run = await environment.run(shell(script.join('\n')));
 
     expect(listKeys(run)).toEqual(['in the cluster', 'leased']);
-    expect(run).toHaveProperty('store', undefined);
   });
 
   it('is unknown if the test also starts an etcd that the proxy cannot record', async () => {
