@@ -46,10 +46,9 @@ export function defineContainerLifecycleTests(it: typeof sharedTest): void {
 
     const startError = await cluster.act('n3', 'start').catch((error: unknown) => error);
     // Kill the daemon, so that `start` launches a new one. The new daemon adopts the running
-    // containers, and must warn about the missing one.
+    // containers, and must report the missing one.
     await killDaemon(cluster.folder);
-    const progress: unknown[] = [];
-    await cluster.start((event) => progress.push(event));
+    const clusterError = await cluster.start().catch((error: unknown) => error);
     const status = await cluster.status();
     await client.keys.set('/kept', 'by two');
     await expectReplicated(cluster, '/kept', 'by two');
@@ -63,10 +62,7 @@ export function defineContainerLifecycleTests(it: typeof sharedTest): void {
       ) as unknown,
     };
     expect(startError).toMatchObject(missingContainerError);
-    expect(progress).toContainEqual({
-      kind: 'warning',
-      text: expect.stringContaining('n3 is damaged (its container no longer exists)') as unknown,
-    });
+    expect(String(clusterError)).toContain('n3 is damaged (its container no longer exists)');
     expect(status.nodes.map(({ name, state }) => [name, state])).toEqual([
       ['n1', 'running'],
       ['n2', 'running'],

@@ -46,10 +46,10 @@ export function describeNewCloudConfigKey(runtime: RuntimeKind): void {
       expect(await readFiles()).toBe('goodbye!');
 
       saveFile('test_modt: typo');
-      await cluster.act('w1', 'restart');
-      expect((await cluster.resolve('w1')).warnings).toEqual([
-        expect.stringMatching(/^worker.yaml:2:1 .*did you mean .*test.motd.*keeps its previous/),
-      ]);
+      await expect(cluster.act('w1', 'restart')).rejects.toThrow(
+        /^worker.yaml:2:1 .*did you mean .*test.motd/,
+      );
+      expect(await readFiles()).toBe('goodbye!');
     });
   });
 }

@@ -5,9 +5,7 @@ import { expect, it } from 'vitest';
 it('reports a lack of file descriptors instead of a wrong result', () => {
   const script = `
     import { openSync } from 'node:fs';
-    import * as exported from '${import.meta.dirname}/../../dist/index.js';
-    import * as internal from '${import.meta.dirname}/../../dist/internal.js';
-    const kit = { ...exported, ...internal };
+    import * as kit from '${import.meta.dirname}/../../dist/index.js';
     const { stdout } = process;
     const results = { hadFree: kit.hasFreeDescriptors(4) };
     kit.tryOrUndefined(() => { for (;;) openSync('/dev/null'); });

@@ -14,7 +14,9 @@ const engine = { address: `unix:///${randomUUID()}`, isLocal: true } as Engine;
 const builds: BuildOptions[] = [];
 let finishBuild = (): Promise<void> => Promise.resolve();
 
-vi.mock('@corral/images', () => ({
+vi.mock('@corral/images', async (importOriginal) => ({
+  ...(await importOriginal<object>()),
+  readEngineInfo: () => Promise.resolve({ CgroupDriver: 'systemd' }),
   findNodeImage: () => Promise.resolve(undefined),
   listImages: () => Promise.resolve([{ name: 'node', references: ['corral/node:0123456789ab'] }]),
   buildImages(_engine: Engine, options: BuildOptions) {
@@ -27,10 +29,6 @@ vi.mock('@corral/images/engine', async (importOriginal) => ({
   ...(await importOriginal<object>()),
   connectEngine: () => Promise.resolve(engine),
   findEngine: () => Promise.resolve({ engine }),
-}));
-vi.mock('@corral/images', async (importOriginal) => ({
-  ...(await importOriginal<object>()),
-  readEngineInfo: () => Promise.resolve({ CgroupDriver: 'systemd' }),
 }));
 vi.mock('../../../../src/nodes/docker/engine/reachability.js', () => ({
   explainUnreachableNodes: () => Promise.resolve(undefined),
