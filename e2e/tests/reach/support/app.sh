@@ -35,7 +35,8 @@ handle() {
     download) printf "%0$2d" 0 ;;
     get) curl -so /dev/null --noproxy '*' -m 3 -w '%{http_code}' "$2" ;;
     put) curl -so /dev/null --noproxy '*' -m 3 -w '%{http_code}' -X PUT "$2" ;;
-    write) dd if=/dev/zero "of=$data/${2:-$INSTANCE}" bs=4096 count=1 oflag=append conv=notrunc,fsync status=none && echo ok ;;
+    # Programs of different users write one file, and any of them may create it.
+    write) umask 0 && dd if=/dev/zero "of=$data/${2:-$INSTANCE}" bs=4096 count=1 oflag=append conv=notrunc,fsync status=none && echo ok ;;
     start-appending) append_forever "$2" &>/dev/null & ;;
     data-size) cat "$data/$2" 2>/dev/null | wc -c ;;
     nonzero-bytes) tr -d '\0' <"$data/$2" | wc -c ;;
