@@ -7,7 +7,7 @@ import { ClusterError } from '@corral/kit';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { createCheckRedactor } from '../../src/commands/check/redaction.js';
 import { evaluateEtcdOutcome } from '../../src/commands/check/results.js';
-import type { CheckOutcome, CheckTarget } from '../../src/commands/check/target.js';
+import type { CheckFlags, CheckOutcome, CheckTarget } from '../../src/commands/check/target.js';
 import { createContext, createTempHome, runInProcess } from '../run-cli.js';
 import { emptyOutcome, writeAndRead } from './etcd-outcome.js';
 
@@ -60,7 +60,7 @@ describe('secrets', () => {
   });
 
   it.each(['client', 'recoveryCommand', 'nemesis'])('are learned from the option %s', (option) => {
-    const flags = { [option]: './run --password made-up-9' };
+    const flags = { [option]: './run --password made-up-9' } as unknown as CheckFlags;
 
     const redactor = createCheckRedactor(flags, createContext({ home }).context);
 

@@ -69,7 +69,10 @@ export const checkEndpoints = withArgumentCheck(
       username: true,
       password: true,
     },
-    { ...commonCheckKeys, nemesis: { command: true, log: true, folder: true, environment: true } },
+    {
+      ...commonCheckKeys,
+      nemesis: { command: true, log: true, savedLog: true, folder: true, environment: true },
+    },
     true,
   ],
   checkExternalCluster,
