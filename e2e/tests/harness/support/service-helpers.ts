@@ -83,6 +83,12 @@ export function describeExec(runtime: RuntimeKind): void {
       expect((await cluster.exec('w1', 'flock -w 30 /run/busy true')).code).toBe(0);
     });
 
+    it('runs several commands at once', async () => {
+      const runs = Array.from({ length: 24 }, (_, i) => cluster.exec('w1', `touch /run/file-${i}`));
+
+      for (const result of await Promise.all(runs)) expect(result).toMatchObject({ code: 0 });
+    });
+
     it('limits the output', async () => {
       await expect(cluster.exec('w1', ['yes'])).rejects.toThrow('printed more than 64 MB');
     });

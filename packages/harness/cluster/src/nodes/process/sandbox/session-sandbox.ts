@@ -1,5 +1,6 @@
 // The sandbox for a user's command on a node. The node's directories replace the host's, but the
 // user's home, working directory and PATH entries stay visible.
+import { randomUUID } from 'node:crypto';
 import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { isExecutableFile, readMountTable, tryOrUndefined } from '@corral/kit';
@@ -124,7 +125,8 @@ export async function createSessionSandbox(
     mounts.push(bindReadWrite(ensureDirInRoot(root, dir), dir));
   }
   const mountTable = readMountTable();
-  const fstabFile = join(plan.nodeDir, 'inside', `person-${process.pid}`);
+  // One process may open several sessions at once.
+  const fstabFile = join(plan.nodeDir, 'inside', `session-${randomUUID()}`);
   const fstabs = {
     [fstabFile]: mounts,
     [`${fstabFile}.wanted`]: [...rootMounts.optional, ...devices.optional],
