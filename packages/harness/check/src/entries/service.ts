@@ -25,3 +25,5 @@ export { summarizeError } from '../service/error-summary.js';
 export { formatProbe, parseProbe } from '../service/http-probe.js';
 export type { HttpProbe } from '../service/http-probe.js';
 export { runProbeCheck, toUnknownHostError } from '../service/probe-check.js';
+export { RecoveryError, describeGaps } from '../report/facts.js';
+export type { Gap, Note } from '../report/facts.js';
