@@ -10,7 +10,8 @@ import { createTempHome } from '../run-cli.js';
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 120_000 });
 
 const ownResources = '--filter label=io.corral.home=$CORRAL_HOME';
-const ofNode = (node: string): string => `${ownResources} --filter label=io.corral.node=${node}`;
+const nodeFilter = (node: string): string =>
+  `${ownResources} --filter label=io.corral.node=${node}`;
 /** Does to one cluster what `docker system prune` does. */
 const prune = `corral stop && docker rm $(docker ps -aq ${ownResources}) && docker network rm $(docker network ls -q ${ownResources})`;
 
@@ -39,12 +40,12 @@ describe.runIf(await hasDocker())('a container cluster', () => {
     expect(await run('corral etcdctl get key')).toContain('kept');
     await run('corral node add');
 
-    await run(`docker rm -f $(docker ps -q ${ofNode('n1')})`);
-    await run(`docker pause $(docker ps -q ${ofNode('w1')}) && corral up --runtime docker`);
+    await run(`docker rm -f $(docker ps -q ${nodeFilter('n1')})`);
+    await run(`docker pause $(docker ps -q ${nodeFilter('w1')}) && corral up --runtime docker`);
     expect(await run('corral exec w1 -- etcdctl get key')).toContain('kept');
 
-    await run(`docker rm -f $(docker ps -q ${ofNode('w1')})`);
-    await run(`docker volume rm $(docker volume ls -q ${ofNode('w1')})`);
+    await run(`docker rm -f $(docker ps -q ${nodeFilter('w1')})`);
+    await run(`docker volume rm $(docker volume ls -q ${nodeFilter('w1')})`);
     expect(await run('corral start', 1)).toContain('w1 is damaged');
   });
 

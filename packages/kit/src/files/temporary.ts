@@ -12,11 +12,6 @@ import { listMountsWithin, removeTree } from './remove-tree.js';
 const namePattern = /^corral-work\.(\d+)\.[a-zA-Z\d]{6}$/;
 const markerName = '.corral-work';
 
-/** Earlier releases wrote no marker. Except for a search, they created only these entries. */
-const releasedEntryPattern =
-  /^(connections|probe|programs|root|tsconfig\.json|tsbuildinfo|mmdebstrap\..+|etcd2|etcdctl|[\w-]+\.mjs)$/;
-const releasedSearchEntryPattern =
-  /^(corral-plugins|(cargo|corral|ginkgo|go|list|plugin|python|tests|wrapper)-[a-zA-Z\d]{6}|(events|npm|report|words)-[\da-f-]{36}.*)$/;
 /** The mode of the directory for a run of Corral's own tests, which may contain anything. */
 const testRunMode = 0o1777;
 
@@ -49,14 +44,7 @@ export function listAbandonedTempDirs(
 function isOwnTempDir(path: string): boolean {
   const stats = lstatSync(path);
   if (!stats.isDirectory() || stats.uid !== process.getuid?.()) return false;
-  const names = readdirSync(path);
-  const mode = stats.mode & 0o1777;
-  return (
-    names.includes(markerName) ||
-    mode === testRunMode ||
-    names.every((name) => releasedEntryPattern.test(name)) ||
-    (mode === 0o700 && names.some((name) => releasedSearchEntryPattern.test(name)))
-  );
+  return existsSync(join(path, markerName)) || (stats.mode & 0o1777) === testRunMode;
 }
 
 /**

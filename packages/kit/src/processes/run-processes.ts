@@ -53,7 +53,7 @@ export class RunProcesses {
     return new RunProcesses(owner, formatRunId(owner));
   }
 
-  /** Lists the processes of all runs on this machine, whoever owns them. */
+  /** Lists the processes of all runs on this machine, regardless of their owners. */
   static listAll(): readonly ProcessEntry[] {
     return new RunProcesses({ pid: process.pid, startTime: 0 }, runIdPrefix).list();
   }

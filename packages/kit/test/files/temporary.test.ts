@@ -26,16 +26,9 @@ it('lists a directory from `makeTempDir` once its creator has exited, whatever i
 });
 
 it.each([
-  ['a command that wrote nothing', 0o700, [], true],
-  ['a type check', 0o700, ['tsconfig.json', 'tsbuildinfo'], true],
-  ['a build context', 0o700, ['programs'], true],
-  ['the first build contexts', 0o700, ['etcd2.mjs', 'etcd2', 'fleetd.mjs'], true],
-  ['debootstrap', 0o755, ['root'], true],
-  ['mmdebstrap', 0o755, ['mmdebstrap.k3Jx81LmQz'], true],
-  ['a search', 0o700, ['tests-aB3xY9', 'other'], true],
   ['a test run', 0o1777, ['anything'], true],
   ['the user', 0o700, ['notes'], false],
-  ['the user, with a name that Corral uses too', 0o755, ['root', 'notes'], false],
+  ['the user, with a name that Corral uses too', 0o755, ['root'], false],
 ])('without a marker, recognizes the directory of %s', (_creator, mode, names, isListed) => {
   const parent = createParent();
   const dir = join(parent, abandonedName);

@@ -3,5 +3,5 @@
 /** Returns undefined if the machine has published no valid address. */
 export function peerUrl(publicIp: string, port: number): URL | undefined {
   const text = `http://${publicIp.includes(':') ? `[${publicIp}]` : publicIp}:${port}`;
-  return URL.canParse(text) ? new URL(text) : undefined;
+  return URL.parse(text) ?? undefined;
 }

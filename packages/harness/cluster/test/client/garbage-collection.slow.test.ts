@@ -112,7 +112,10 @@ describe('garbage collection of unfinished work', () => {
       `corral-work.${livePid}.bbbbbb`,
       `other.${deadPid}.cccccc`,
     ];
-    for (const name of names) mkdirSync(join(home, name, 'root'), { recursive: true });
+    for (const name of names) {
+      mkdirSync(join(home, name, 'root'), { recursive: true });
+      writeFileSync(join(home, name, '.corral-work'), '');
+    }
     const environment = { TMPDIR: home };
 
     await collectGarbage(home, { dryRun: true, environment });
@@ -136,6 +139,7 @@ describe('garbage collection of unfinished work', () => {
     ];
     const children = spawnSpecs.map(({ dir = '', env, args }) => {
       mkdirSync(dir, { recursive: true });
+      writeFileSync(join(dir, '.corral-work'), '');
       const shellArgs = ['-c', 'echo up; read end', 'sh', ...args];
       const child = spawn('/bin/sh', shellArgs, { env, stdio: ['pipe', 'pipe', 'ignore'] });
       onTestFinished(() => void child.kill('SIGKILL'));

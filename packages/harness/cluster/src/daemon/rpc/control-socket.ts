@@ -184,8 +184,7 @@ async function sendWhenReachable(
 
 /**
  * Identifies the listening socket if its process is verified to be this cluster's daemon, and otherwise
- * returns undefined. This is the fallback for daemons that are too old or too busy to authenticate
- * themselves.
+ * returns undefined. This is the fallback for a daemon that is too busy to authenticate itself.
  */
 function findTrustedDaemonSocket({ dir }: ClusterState): string | undefined {
   return daemonLock(dir).verifyListener((pid) => readProcessArgs(pid)?.[2] === dir);

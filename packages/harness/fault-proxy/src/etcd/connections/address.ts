@@ -5,7 +5,7 @@ export type Address = { readonly url: string; readonly host: string; readonly po
 
 /** Parses a member's client URL. Throws `WitnessError` if `member` is not an http URL. */
 export function parseMemberAddress(member: string): Address {
-  const url = URL.canParse(member) ? new URL(member) : undefined;
+  const url = URL.parse(member);
   if (url?.protocol === 'http:') {
     return {
       url: member,
