@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { History } from '@corral/history-checker';
 import { listEvidence } from '../src/check/evidence.js';
-import { evaluateHistory } from '../src/check/verdict.js';
+import { evaluateHistory } from '../src/report/report.js';
 import { RecordingClient } from '../src/workload/recording-client.js';
 import { FakeStore } from './support/fake-store.js';
 

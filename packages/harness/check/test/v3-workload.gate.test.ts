@@ -12,7 +12,7 @@ import { Etcd3Client } from '@corral/etcd-client/v3';
 import { poll, seededPrng, systemClock } from '@corral/kit';
 import { freePorts, reportNotTested } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { evaluateHistory, explainFailure } from '../src/check/verdict.js';
+import { evaluateHistory, explainFailure } from '../src/report/report.js';
 import { workloadNames, workloads } from '../src/check/workloads.js';
 import { storeApis } from '../src/store/store-apis.js';
 import { createLockKey } from '../src/store/v3-lock.js';

@@ -1,7 +1,7 @@
 // Formats the few requests that prove a violation, for a terminal or the message of a failed test.
 import { describeAction, describeOutcome } from '@corral/history-checker';
 import type { History, Operation, Violation } from '@corral/history-checker';
-import type { CheckResult } from './verdict.js';
+import type { CheckResult } from '../report/report.js';
 
 const requestsMax = 8;
 

@@ -8,10 +8,10 @@ import type { History } from '@corral/history-checker';
 import { Redactor, errorMessage, tryOrUndefined } from '@corral/kit';
 import type { RunnerTestCase } from 'vitest';
 import { shiftToZero } from './histories.js';
-import { historyFileName, writeResults } from './results-dir.js';
+import { historyFileName, writeResults } from '../report/results-dir.js';
 import { locateTestResults, seed } from './test-location.js';
-import { evaluateHistory } from './verdict.js';
-import type { CheckResult } from './verdict.js';
+import { evaluateHistory } from '../report/report.js';
+import type { CheckResult } from '../report/report.js';
 
 /**
  * Matches the files that this module and the test's cluster monitor write. Any other file belongs to the

@@ -18,8 +18,8 @@ import {
   evaluateHistory,
   explainFailure,
   getCheckStatuses,
-} from './verdict.js';
-import type { CheckResult } from './verdict.js';
+} from '../report/report.js';
+import type { CheckResult } from '../report/report.js';
 
 /**
  * Vitest's `test` with a `seed` fixture for workloads. Set CORRAL_SEED to reproduce a run. A failed

@@ -7,7 +7,7 @@ export {
   tryClaimResultsDir,
   writeReport,
   writeResults,
-} from '../check/results-dir.js';
+} from '../report/results-dir.js';
 export type { CheckOptions } from '../check/options.js';
 export type { CheckRun, EtcdRun } from '../check/run.js';
 export {
@@ -25,8 +25,8 @@ export {
   explainFailure,
   getCheckStatuses,
   mergeResults,
-} from '../check/verdict.js';
-export type { CheckResult, CheckStatus } from '../check/verdict.js';
+} from '../report/report.js';
+export type { CheckResult, CheckStatus } from '../report/report.js';
 export { defaultWorkloads, v3Workloads, workloadNames } from '../check/workloads.js';
 export type { WorkloadName } from '../check/workloads.js';
 // External clusters
@@ -65,4 +65,4 @@ export type { ShrinkResult } from '../engine/shrink.js';
 export { compactHistory } from '../check/sequences/compaction.js';
 export { installSnapshotUnderWatch } from '../check/sequences/snapshot-install.js';
 export { compareMemberState, writeLongLivedState } from '../check/member-state.js';
-export { formatFaultTable, parseFaultTable } from '../check/fault-table.js';
+export { formatFaultTable, parseFaultTable } from '../report/fault-table.js';

@@ -40,11 +40,12 @@ export type Gap = {
    * - `missed`: a planned fault did not reach its target, or never ran. The check is UNDECIDED.
    * - `unproven`: a correct history would prove nothing, for example because the application did not work before the
    *   first fault. The check is UNDECIDED, and `reason` is its headline.
-   * - `left-out`: an option, a replay or the end of a failed run left it out.
+   * - `out-of-time`: the time that the user has set was too short for it. The headline of a PASS says so.
+   * - `left-out`: another option, a replay or the end of a failed run left it out.
    * - `limit`: the client or the cluster cannot show it. That includes a situation that did not arise although its
    *   faults were injected, because the target's reaction is not in Corral's hands.
    */
-  readonly kind: 'missed' | 'unproven' | 'left-out' | 'limit';
+  readonly kind: 'missed' | 'unproven' | 'out-of-time' | 'left-out' | 'limit';
   /** What was not tested, such as "power-loss db". The report joins the subjects that have the same reason. */
   readonly subject: string;
   readonly reason: string;

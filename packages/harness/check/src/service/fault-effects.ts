@@ -4,7 +4,7 @@ import type { Operation } from '@corral/history-checker';
 import type { RoundsRun } from '../engine/runner.js';
 import { isInstant } from '../engine/schedule.js';
 import type { Round, ScheduledFault } from '../engine/schedule.js';
-import type { FaultRow } from '../check/fault-table.js';
+import type { FaultRow } from '../report/fault-table.js';
 import type { Service, ServiceLayout } from './project.js';
 import type { ReadSample } from './read-sampler.js';
 import { backlogSuffix } from './single-failures.js';

@@ -3,7 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { ClusterError, errorMessage, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
-import { evaluateProbes } from '../check/verdict.js';
+import { evaluateProbes } from '../report/report.js';
 import { startStep } from '../engine/progress.js';
 import { recoveryTimeoutMs } from '../engine/target.js';
 import { hold } from '../engine/waits.js';

@@ -1,5 +1,5 @@
 // Finds the services whose failures the probes did not notice, so that a PASS does not seem to cover them.
-import type { FaultRow } from '../check/fault-table.js';
+import type { FaultRow } from '../report/fault-table.js';
 import type { ProjectSummary } from './project-run.js';
 import { listFamilies, listNodes } from './project.js';
 import type { ServiceLayout } from './project.js';

@@ -8,7 +8,7 @@ import type { CheckOptions } from '../../src/check/options.js';
 import { runWorkloads } from '../../src/check/run.js';
 import { abortWaitsOn } from '../../src/check/sequences/sequence.js';
 import type { SequenceCluster } from '../../src/check/sequences/sequence.js';
-import { evaluateHistory } from '../../src/check/verdict.js';
+import { evaluateHistory } from '../../src/report/report.js';
 import type { WaitOptions } from '../../src/cluster-waiter.js';
 import { RecordingClient } from '../../src/workload/recording-client.js';
 import { Workload } from '../../src/workload/workload.js';

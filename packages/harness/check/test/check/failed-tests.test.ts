@@ -8,7 +8,7 @@ import { afterAll, aroundEach, beforeAll, describe, it } from 'vitest';
 import type { RunnerTestCase } from 'vitest';
 import { locateTestResults, seed } from '../../src/check/test-location.js';
 import { trackWorkloads } from '../../src/check/test-workloads.js';
-import { evaluateHistory } from '../../src/check/verdict.js';
+import { evaluateHistory } from '../../src/report/report.js';
 import { expect, test } from '../../src/check/vitest.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import type { SetWorkloadOptions } from '../../src/workload/service-options.js';

@@ -1,6 +1,6 @@
 // Tests which services the table of a check with probes calls independent.
 import { expect, it } from 'vitest';
-import type { FaultRow } from '../../src/check/fault-table.js';
+import type { FaultRow } from '../../src/report/fault-table.js';
 import { markIndependentServices } from '../../src/service/probe-dependencies.js';
 import type { ProjectSummary } from '../../src/service/project-run.js';
 import { toProjectLayout } from '../support/project-layout.js';

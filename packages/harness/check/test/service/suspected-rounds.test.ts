@@ -1,6 +1,6 @@
 // Tests which rounds are blamed for an anomaly that no verification has tied to one round.
 import { expect, it } from 'vitest';
-import { evaluateHistory } from '../../src/check/verdict.js';
+import { evaluateHistory } from '../../src/report/report.js';
 import { describeSuspectedRounds } from '../../src/service/suspected-rounds.js';
 import type { AnomalousRun } from '../../src/service/suspected-rounds.js';
 import { createWrite, toRound } from '../support/fake-service.js';

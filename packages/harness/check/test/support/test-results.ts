@@ -3,7 +3,7 @@ import { readFileSync, rmSync, rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { tryOrUndefined } from '@corral/kit';
 import { afterAll } from 'vitest';
-import { readResults } from '../../src/check/results-dir.js';
+import { readResults } from '../../src/report/results-dir.js';
 import { locateTestResults } from '../../src/check/test-location.js';
 
 export function removeResultsAfterAll(testPath: string): void {

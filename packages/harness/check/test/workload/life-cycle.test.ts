@@ -2,7 +2,7 @@
 import type { TimelineEvent } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { evaluateHistory } from '../../src/check/verdict.js';
+import { evaluateHistory } from '../../src/report/report.js';
 import type { WorkloadEnvironment, WorkloadOptions } from '../../src/workload/options.js';
 import { onWorkloadStart } from '../../src/workload/started-workloads.js';
 import { Workload } from '../../src/workload/workload.js';

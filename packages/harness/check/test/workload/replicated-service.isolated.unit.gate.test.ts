@@ -1,7 +1,7 @@
 // Tests the register workload, and the parts of the set workload that know the service's nodes.
 import { systemClock } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
-import { evaluateHistory, explainFailure } from '../../src/check/verdict.js';
+import { evaluateHistory, explainFailure } from '../../src/report/report.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import { RegisterWorkload } from '../../src/workload/register-workload.js';
 import { NoEffectError } from '../../src/workload/service-calls.js';

@@ -2,7 +2,7 @@
 import type { TimelineEvent } from '@corral/history-checker';
 import { systemClock } from '@corral/kit';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { evaluateHistory } from '../../src/check/verdict.js';
+import { evaluateHistory } from '../../src/report/report.js';
 import { IdSequence } from '../../src/workload/id-sequence.js';
 import type { SetWorkloadOptions } from '../../src/workload/service-options.js';
 import { SetWorkload } from '../../src/workload/set-workload.js';

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { readResults } from '../../src/check/results-dir.js';
-import { readLines } from '../../src/check/lines.js';
+import { readResults } from '../../src/report/results-dir.js';
+import { readLines } from '../../src/report/lines.js';
 
 function createResultsDir(history: string): { readonly directory: string; readonly file: string } {
   const directory = mkdtempSync(join(tmpdir(), 'corral-lines-'));

@@ -8,15 +8,15 @@ import {
   readResults,
   writeReport,
   writeResults,
-} from '../../src/check/results-dir.js';
+} from '../../src/report/results-dir.js';
 import { shiftToZero } from '../../src/check/histories.js';
 import {
   describeLost,
   evaluateHistory,
   explainFailure,
   mergeResults,
-} from '../../src/check/verdict.js';
-import type { CheckResult } from '../../src/check/verdict.js';
+} from '../../src/report/report.js';
+import type { CheckResult } from '../../src/report/report.js';
 import { recordHistory } from '../support/record-history.js';
 
 function createTempDir(): string {

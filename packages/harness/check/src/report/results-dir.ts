@@ -14,8 +14,8 @@ import { ClusterError, claimDir, errorMessage, makeDirs } from '@corral/kit';
 import type { DirClaim } from '@corral/kit';
 import { formatFaultTable, parseFaultTable } from './fault-table.js';
 import { readLines } from './lines.js';
-import { getCheckStatuses } from './verdict.js';
-import type { CheckResult } from './verdict.js';
+import { getCheckStatuses } from './report.js';
+import type { CheckResult } from './report.js';
 
 const reportFileName = 'timeline.html';
 export const historyFileName = 'history.ndjson';
