@@ -1,9 +1,12 @@
 // Checks the table of the reach matrix against the registry of faults and the docs, without a cluster.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { faultKinds, missCauses } from '@corral/check/faults';
+import { faultKinds as allKinds, missCauses } from '@corral/check/faults';
 import { expect, it } from 'vitest';
 import { rows } from './support/table.js';
+
+/** `ip-change` needs a Compose project, which the matrix does not boot. */
+const faultKinds = allKinds.filter((kind) => kind !== 'ip-change');
 
 it('has a row for every kind of fault', () => {
   expect(new Set(rows.map(({ kind }) => kind))).toEqual(new Set(faultKinds));

@@ -83,8 +83,9 @@ async function undoFault(
     const forMs = until === null ? 0 : Date.parse(until) - systemClock.wallTime();
     if (!('node' in spec) || nodes.length === 0 || (until !== null && forMs <= 0)) return;
     const node = nodes.join(',');
-    // Restore a `corrupt` fault as a kill, because injecting it again would damage a second file.
-    await cluster.inject(spec.kind === 'corrupt' ? { kind: 'kill', node } : { ...spec, node }, {
+    // Restore these faults as a kill, because they would otherwise damage a second file or move the node again.
+    const hasLastingEffect = spec.kind === 'corrupt' || spec.kind === 'ip-change';
+    await cluster.inject(hasLastingEffect ? { kind: 'kill', node } : { ...spec, node }, {
       forMs,
       onReach: () => undefined,
       allowMisses: true,

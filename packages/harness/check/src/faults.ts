@@ -159,12 +159,12 @@ export const blockingKinds = linkFaultKinds.filter((kind) => linkFaults[kind].bl
 
 /**
  * The fault kinds that a check of etcd can inject. They are the node and link faults of `corral fault` except
- * `corrupt`, and two kinds take the place of `cut`: `partition` isolates the target nodes from all others,
- * and `one-way` does so in one direction only. If all central nodes are targets, they are isolated from each
- * other.
+ * `corrupt` and `ip-change`, and two kinds take the place of `cut`: `partition` isolates the target nodes from
+ * all others, and `one-way` does so in one direction only. If all central nodes are targets, they are isolated
+ * from each other.
  */
 export type CheckFaultKind =
-  | Exclude<NodeFaultKind, 'corrupt'>
+  | Exclude<NodeFaultKind, 'corrupt' | 'ip-change'>
   | 'partition'
   | 'one-way'
   | Exclude<LinkFaultKind, 'cut'>;
@@ -174,7 +174,9 @@ export const checkLinkFaultKinds: readonly CheckFaultKind[] = linkFaultKinds.fla
   kind === 'cut' ? (['partition', 'one-way'] as const) : [kind],
 );
 
-const checkNodeFaultKinds = nodeFaultKinds.filter((kind) => kind !== 'corrupt');
+const checkNodeFaultKinds = nodeFaultKinds.filter(
+  (kind) => kind !== 'corrupt' && kind !== 'ip-change',
+);
 
 /**
  * The fault kinds that a check can inject with any store. This list must not change, because users' programs

@@ -16,7 +16,13 @@ export const writeGapMsMax = 1_000;
 /** A node that returns before the others may be unable to start alone, so the round continues after this time. */
 const headStartMsMax = 30_000;
 const missedWritesMin = 10;
-const downKinds: ReadonlySet<ScheduledKind> = new Set(['kill', 'pause', 'stop', 'power-loss']);
+const downKinds: ReadonlySet<ScheduledKind> = new Set([
+  'kill',
+  'pause',
+  'stop',
+  'power-loss',
+  'ip-change',
+]);
 /** Faults heal by themselves this long after their planned end, in case this process dies first. */
 const autoHealMarginMs = { etcd: 20_000, service: 120_000 };
 

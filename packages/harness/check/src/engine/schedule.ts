@@ -2,12 +2,13 @@
 import { allCheckFaultKinds, isNodeKind } from '../faults.js';
 import type { CheckFaultKind, Fault, NodeFaultKind } from '../faults.js';
 
-export type ScheduledKind = CheckFaultKind | 'kill-unit' | 'corrupt';
+export type ScheduledKind = CheckFaultKind | 'kill-unit' | 'corrupt' | 'ip-change';
 
 export const scheduledKinds: readonly ScheduledKind[] = [
   ...allCheckFaultKinds,
   'kill-unit',
   'corrupt',
+  'ip-change',
 ];
 
 type ParametersOf<Kind> = Kind extends Fault['kind']

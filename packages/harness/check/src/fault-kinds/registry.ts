@@ -5,6 +5,7 @@ import { cut } from './cut.js';
 import { discovery } from './discovery.js';
 import { disk } from './disk.js';
 import { drop } from './drop.js';
+import { ipChange } from './ip-change.js';
 import { kill } from './kill.js';
 import { noLeader } from './no-leader.js';
 import { pause } from './pause.js';
@@ -20,6 +21,7 @@ export const faultDescriptors = {
   stop,
   'power-loss': powerLoss,
   corrupt,
+  'ip-change': ipChange,
   disk,
   clock,
   discovery,

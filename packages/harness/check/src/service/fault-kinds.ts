@@ -18,7 +18,7 @@ export const defaultServiceFaults = [
 
 export const serviceFaultKinds: readonly ServiceFaultKind[] = [
   ...new Set([...defaultServiceFaults, ...scheduledKinds]),
-].filter((kind) => kind !== 'clock' && kind !== 'one-way');
+].filter((kind) => kind !== 'clock' && kind !== 'one-way' && kind !== 'ip-change');
 
 /** Returns why no fault of this kind can be generated for the service, or undefined if one can. */
 export function explainExcluded(kind: ServiceFaultKind, layout: ServiceLayout): string | undefined {

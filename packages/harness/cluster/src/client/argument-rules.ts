@@ -197,6 +197,7 @@ export const clusterRules = {
   pause: [true, { ...fault, unit: true }],
   powerLoss: [true, { ...fault, seed: true }],
   corrupt: [true, { ...fault, files: true, mode: true, seed: true }],
+  changeIp: [true, fault],
   slowDisk: [true, { ...fault, delayMs: true }],
   fillDisk: [true, fault],
   failDisk: [true, fault],

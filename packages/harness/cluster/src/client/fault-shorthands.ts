@@ -104,6 +104,11 @@ export abstract class FaultShorthands {
     );
   }
 
+  /** Kills the node of a Compose container. Healing starts it with a new IP address, which it keeps. */
+  async changeIp(node: NodeRefs, options: FaultOptions = {}): Promise<FaultRecord | undefined> {
+    return this.#injectWith({ kind: 'ip-change', node: joinTargets(node) }, options);
+  }
+
   /** Makes each sync on a node take `delayMs`, which is approximate on a real disk. */
   async slowDisk(
     node: NodeRefs,

@@ -31,6 +31,7 @@ const calls: Readonly<Record<string, Call>> = {
   pause: (cluster, node) => cluster.pause([node, 'n3']),
   powerLoss: (cluster, node) => cluster.powerLoss(node, { seed: 1 }),
   corrupt: (cluster, node) => cluster.corrupt(node, { seed: 1 }),
+  changeIp: (cluster, node) => cluster.changeIp(node),
   slowDisk: (cluster, node) => cluster.slowDisk(node, { delayMs: 1 }),
   fillDisk: (cluster, node) => cluster.fillDisk(node),
   failDisk: (cluster, node) => cluster.failDisk(node),

@@ -70,17 +70,24 @@ export async function openService(
     : new UnitRecovery(cluster, layout, options.signal);
   const requiredUnits = layout.services.flatMap(({ unit, mustRun }) => (mustRun ? unit : []));
   const exits = new UnitExitReader(cluster, layout, options.environment ?? {});
+  // The clients keep this object, so it is updated in place when a fault has changed an address.
+  const nodeAddresses: Record<string, string> = {};
+  const readAddresses = (): void => {
+    for (const { name, address } of cluster.plan.nodes) nodeAddresses[name] = address;
+  };
+  readAddresses();
   const service: CheckedService = {
     layout,
     addresses,
     flushMs: layout.diskTargets.length === 0 ? 0 : flushMs,
-    nodeAddresses: Object.fromEntries(plan.nodes.map(({ name, address }) => [name, address])),
+    nodeAddresses,
     ...(await findUserPrograms(cluster)),
     findUnitFailure: () => failures.find(requiredUnits),
     findClues: (since, hitNodes) => logs.listErrors(since, hitNodes),
     endRound: () => recovery.endRound?.(),
     syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),
-    inject: (spec, injectOptions) => exits.during(spec, () => recovery.inject(spec, injectOptions)),
+    inject: (spec, injectOptions) =>
+      exits.during(spec, () => recovery.inject(spec, injectOptions)).finally(readAddresses),
     heal: (faults) => recovery.heal(faults),
     workload: (workloadOptions) => cluster.workload(workloadOptions),
     restoreUnit: (...args) => recovery.restoreUnit(...args),

@@ -62,6 +62,7 @@ export class Controller implements ControllerParts {
       logger,
       getHandle: (name) => this.nodes.getHandle(name),
       start: (name) => this.healings.track(name, () => this.lifecycle.heal(name)),
+      changeAddresses: (names) => this.nodes.changeAddresses(names),
       getPlan: () => this.nodes.plan,
       hasRecovered: async (name) => hasWorkingDisk(await this.nodes.status({ units: false }), name),
       chooseSeed: () => options.prng.below(2 ** 31),

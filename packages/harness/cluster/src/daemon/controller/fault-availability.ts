@@ -9,6 +9,7 @@ import {
   needsMachineControl,
 } from '@corral/check/faults';
 import { formatList } from '../../model/events/describe-fault.js';
+import { listSpareAddresses } from '../../model/plan/addresses.js';
 import type { ClusterPlan } from '../../model/plan/cluster-plan.js';
 import { selectRules } from '../../model/plan/node-rules.js';
 import { slotOf } from '../../model/plan/node-slots.js';
@@ -31,6 +32,7 @@ export async function requireAvailable(
   if (spec.kind === 'corrupt')
     return Promise.all(handles.map((handle) => requireDisk(spec, handle, cluster)));
   rejectIfUnsupported(spec, getUnsupportedReason(spec, cluster.runtime));
+  if (spec.kind === 'ip-change') requireSpareAddresses(spec, handles, cluster);
   if ('links' in spec && spec.published === true) {
     const peers = listClientPeers(spec.links);
     const hasPorts = handles.some(
@@ -50,6 +52,23 @@ export async function requireAvailable(
 export function requireReach(spec: Fault, facts: ReachFacts): void {
   const refusal = findRefusal(spec, facts);
   rejectIfUnsupported(spec, refusal?.reason, refusal?.remedies);
+}
+
+/** Other nodes cannot move, because their cloud-configs and etcd's member list contain their addresses. */
+function requireSpareAddresses(
+  spec: Fault,
+  handles: readonly NodeHandle[],
+  cluster: ClusterPlan,
+): void {
+  const fixed = handles.find(({ plan }) => plan.compose === undefined);
+  rejectIfUnsupported(spec, fixed && `${fixed.plan.name} runs no container of a Compose project`, [
+    'choose a service of a cluster from --compose',
+  ]);
+  const { length } = listSpareAddresses(cluster);
+  if (length < handles.length)
+    throw createUnavailableError(spec, `the cluster has only ${length} unused addresses left`, [
+      'choose fewer nodes, or recreate the cluster',
+    ]);
 }
 
 async function requireDisk(

@@ -51,6 +51,7 @@ type FaultManagerOptions = {
   readonly getHandle: (node: string) => NodeHandle;
   /** Starts a node, subject to the boot timeout. */
   readonly start: (node: string) => Promise<void>;
+  readonly changeAddresses: (nodes: readonly string[]) => Promise<void>;
   /** Returns the links between all central nodes. Throws ClusterError E_FAULT_UNAVAILABLE if there are none. */
   readonly listMemberLinks: () => readonly DirectedLink[];
   readonly clock: Clock;
@@ -375,6 +376,7 @@ export class FaultManager {
       corruption && { damage: corruption.damage },
     );
     try {
+      if (spec.kind === 'ip-change') await this.#options.changeAddresses(succeeded);
       if (losses !== undefined) {
         const counts = (await losses).filter(({ node }) => simulated.includes(node));
         const report = {

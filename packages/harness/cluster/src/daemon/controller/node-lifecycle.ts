@@ -214,10 +214,7 @@ export class NodeLifecycle {
     const before = this.#nodes.getHandle(name).plan;
     if (reloaded !== undefined) warnings.set(name, reloaded.warnings);
     const node = withCurrentMembers(plan, membership.current, reloaded?.node ?? before);
-    if (node === before) return;
-    this.#nodes.handles.set(name, this.#options.runtime.create(node));
-    const nodes = this.#nodes.plan.nodes.map((other) => (other.name === name ? node : other));
-    await this.#nodes.setPlan({ ...this.#nodes.plan, nodes });
+    if (node !== before) await this.#nodes.replaceNodes([node]);
   }
 
   async #isDown(name: string): Promise<boolean> {

@@ -11,6 +11,7 @@ import { findStoreDiskFault, withDiskWatch } from './node-disks.js';
 import type { DiskFault } from './node-disks.js';
 import { StatusCollector } from './status-collector.js';
 import { MembershipTracker } from '../../model/status/membership-tracker.js';
+import { listSpareAddresses } from '../../model/plan/addresses.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type {
   InspectOptions,
@@ -125,6 +126,24 @@ export class NodeSet {
     this.#plan = plan;
     this.#options.writePlan(plan);
     await this.#options.runtime.setPlan(plan);
+  }
+
+  /** Gives nodes that are down a new plan each, which applies from their next start. */
+  replaceNodes(changed: readonly NodePlan[]): Promise<void> {
+    for (const node of changed) this.handles.set(node.name, this.#options.runtime.create(node));
+    const nodes = this.#plan.nodes.map(
+      (node) => changed.find(({ name }) => name === node.name) ?? node,
+    );
+    return this.setPlan({ ...this.#plan, nodes });
+  }
+
+  /** Moves nodes that are down to addresses that no node has. */
+  changeAddresses(names: readonly string[]): Promise<void> {
+    const addresses = listSpareAddresses(this.#plan);
+    const nodes = names.map((name) => this.getHandle(name).plan);
+    return this.replaceNodes(
+      nodes.map((node, i) => ({ ...node, address: addresses[i] ?? node.address })),
+    );
   }
 
   /** Pass `units: false` for a status that is cheap enough to poll. */

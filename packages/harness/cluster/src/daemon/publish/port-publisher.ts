@@ -168,18 +168,19 @@ export class PortPublisher implements PublishedRelays {
   }
 
   #createForwarder(handle: NodeHandle, { port, hostPort }: PublishedPort): PortForwarder {
-    const { runtime, clock, prng } = this.#options;
+    const { runtime, findHandle, clock, prng } = this.#options;
     this.#reserve ??= new DescriptorReserve(this.#options);
     return new PortForwarder({
       hostPort,
-      connect: () =>
-        runtime.openTunnel?.(handle.plan, port) ??
-        connect({
-          host: handle.plan.address,
-          port: toEntryPort(handle.plan, port),
-          allowHalfOpen: true,
-          noDelay: true,
-        }),
+      connect: () => {
+        // Look the node up for each connection, because its address may have changed.
+        const { plan } = findHandle(handle.plan.name) ?? handle;
+        const address = { host: plan.address, port: toEntryPort(plan, port) };
+        return (
+          runtime.openTunnel?.(plan, port) ??
+          connect({ ...address, allowHalfOpen: true, noDelay: true })
+        );
+      },
       admit: this.#reserve.admit,
       clock,
       prng: prng.fork(`published port ${hostPort}`),

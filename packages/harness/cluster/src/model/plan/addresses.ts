@@ -1,7 +1,10 @@
 // Computes node addresses. A cluster has a number C from 2 to 250, and each node a number D from 1
 // to 240. Process nodes use 127.C.0.D. A Docker cluster has a /23 subnet and reserves
 // its lower half for nodes, so that no other container can take a stopped node's address.
-import type { ClusterPlan, RuntimeKind } from './cluster-plan.js';
+import type { ClusterPlan, NodePlan, RuntimeKind } from './cluster-plan.js';
+
+/** An `ip-change` fault moves nodes to the octets below the workers'. A Compose project has one central node. */
+const spareOctets = Array.from({ length: 90 }, (_, i) => 100 - i);
 
 export function nodeAddress(
   runtime: RuntimeKind,
@@ -12,6 +15,28 @@ export function nodeAddress(
   return runtime === 'docker'
     ? `${clusterNetwork({ number: cluster, subnet }).prefix}.${node}`
     : `127.${cluster}.0.${node}`;
+}
+
+/**
+ * Lists the addresses to which an `ip-change` fault can move nodes. Those after the last one in use come first,
+ * so that an address that a program has cached is given out again as late as possible.
+ */
+export function listSpareAddresses(plan: ClusterPlan): readonly string[] {
+  const spare = spareOctets.map((octet) => `${clusterNetwork(plan).prefix}.${octet}`);
+  const isFree = (address: string): boolean => plan.nodes.every((node) => node.address !== address);
+  const next = spare.findLastIndex((address) => !isFree(address)) + 1;
+  return [...spare.slice(next), ...spare.slice(0, next)].filter(isFree);
+}
+
+/** Whether an `ip-change` fault has moved the node. */
+export function hasSpareAddress({ compose, address, number }: NodePlan): boolean {
+  return compose !== undefined && !address.endsWith(`.${number}`);
+}
+
+export function listMovedNodes(before: ClusterPlan, after: ClusterPlan): readonly NodePlan[] {
+  return after.nodes.filter(({ name, address }) =>
+    before.nodes.some((node) => node.name === name && node.address !== address),
+  );
 }
 
 /** Derives a MAC address from an IP address, as Docker did before version 28. */

@@ -95,6 +95,8 @@ export function decideReach(spec: Fault, facts: ReachFacts): FaultReach {
     case 'pause':
     case 'stop':
       return { reached: [processes], missed: [] };
+    case 'ip-change':
+      return { reached: [processes, `the IP address of ${formatNames(nodes)}`], missed: [] };
     case 'corrupt':
       return {
         reached: [processes, ...nodes.map(({ name }) => `one file on a disk of ${name}`)],

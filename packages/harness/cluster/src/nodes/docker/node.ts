@@ -38,6 +38,7 @@ import { CommandSession, connectExec } from './exec/command-session.js';
 import { execInContainer } from './exec/exec.js';
 import type { ExecResult } from './exec/exec.js';
 import { containerInspectorAccess } from './exec/inspector-access.js';
+import { applyAddress } from './container/change-address.js';
 import { changeImage, requireNodeImage, recoverImageChange } from './container/change-image.js';
 import type { ContainerRef } from './container/change-image.js';
 import { belongsToCluster, pinnedImageLabel, reportsBootLabel } from './engine/labels.js';
@@ -546,6 +547,9 @@ export class DockerNode implements NodeHandle {
       await (this.#creation = this.#factory.recreate(info, undefined, images?.files));
       if (neverRan || this.machine.hasRule) await this.syncMachineRule();
     } else {
+      await applyAddress(this.#options, info).catch((error: unknown) => {
+        throw this.#wrapError('given its new address', error);
+      });
       await this.#setRestartPolicy('on-failure');
       const files = [...(await this.#factory.renderRestartFiles()), ...(images?.files ?? [])];
       await this.machine.writeRule(files).catch((error: unknown) => {

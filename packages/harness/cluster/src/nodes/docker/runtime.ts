@@ -11,6 +11,7 @@ import { ClusterError, errorMessage } from '@corral/kit';
 import type { Clock, Logger } from '@corral/kit';
 import type { DirectedLink } from '@corral/check';
 import type { RequestFaultInjector } from '../../model/runtime/request-faults.js';
+import { listMovedNodes } from '../../model/plan/addresses.js';
 import { hasIsolatedNetwork } from '../../model/plan/cluster-plan.js';
 import type { ClusterPlan, NodePlan } from '../../model/plan/cluster-plan.js';
 import type {
@@ -213,11 +214,12 @@ export class DockerRuntime implements NodeRuntime {
       listNodeRecords(plan.nodes),
       listNodeRecords(this.#plan.nodes),
     );
+    const hasNewAddress = listMovedNodes(this.#plan, plan).length > 0;
     this.#plan = plan;
     await Promise.all([this.#links.setPlan(plan), this.#clientProxies.setPlan(plan)]);
     if (hasNewRoutes)
       await Promise.all([...this.#nodes.values()].map((node) => node.updateMemberRoutes()));
-    if (hasNewNames) await this.#updateDnsRecords();
+    if (hasNewNames) await this.#updateDnsRecords(hasNewAddress);
   }
 
   hasClientContainers(): Promise<boolean> {
@@ -306,15 +308,17 @@ export class DockerRuntime implements NodeRuntime {
 
   /**
    * Updates the DNS records on all nodes. Failures are only logged, because one broken node must not prevent
-   * adding or removing another. The broken node gets the records at its next start.
+   * adding or removing another. The broken node gets the records at its next start. With `isRequired`, a failure
+   * is thrown, because a program that gets an old address would seem to have cached it.
    */
-  async #updateDnsRecords(): Promise<void> {
+  async #updateDnsRecords(isRequired: boolean): Promise<void> {
     await Promise.all(
       this.#plan.nodes.map(async ({ name: node }) =>
         this.#nodes
           .get(node)
           ?.updateDnsRecords()
           .catch((error: unknown) => {
+            if (isRequired) throw error;
             this.#options.logger.warn('cannot update the DNS records of a node', {
               node,
               error: errorMessage(error),

@@ -260,6 +260,7 @@ function predictEffects(specs: readonly Fault[]): readonly string[] {
     kill: 'killed',
     'power-loss': 'killed',
     corrupt: 'killed',
+    'ip-change': 'killed',
     pause: 'paused',
     stop: 'stopped',
   };

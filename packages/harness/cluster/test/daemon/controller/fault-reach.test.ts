@@ -25,6 +25,7 @@ async function createFixture(overrides: Partial<ClusterPlan> = {}) {
     chooseSeed: () => 1,
     logger: new RecordingLog(),
     start: (name) => getHandle(name).start(),
+    changeAddresses: () => expect.unreachable(),
     listMemberLinks: () => [],
   });
   return { runtime, clock, faults, plan, n1: getHandle('n1') };

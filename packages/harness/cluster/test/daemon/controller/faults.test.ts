@@ -45,6 +45,7 @@ async function createFixture(): Promise<{
     logger: log,
     getHandle: getNode,
     start,
+    changeAddresses: () => expect.unreachable(),
     listMemberLinks: () => listMemberLinks(plan),
   });
   return {

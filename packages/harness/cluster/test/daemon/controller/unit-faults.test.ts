@@ -43,6 +43,7 @@ async function createFixture() {
     chooseSeed: () => 1,
     logger: new RecordingLog(),
     start: (name) => getHandle(name).start(),
+    changeAddresses: () => expect.unreachable(),
     listMemberLinks: () => [],
   });
   return { faults, n1: controls[0]!, n2: controls[1]! };

@@ -32,6 +32,7 @@ import { listCode } from '../../../model/installation/code-files.js';
 import type { NodeSettings } from '../../../model/plan/cluster-plan.js';
 import { listOptionDropIns } from '../../../model/store-settings/component-options.js';
 import { requireMounts } from '../../../model/mounts/check-mounts.js';
+import { addressFiles } from './change-address.js';
 import { requireNodeImage } from './change-image.js';
 
 /**
@@ -164,6 +165,7 @@ export class NodeContainerFactory {
       ...files,
       ...machineFiles,
       ...this.renderDnsFiles(),
+      ...addressFiles(node),
       ...(hasIsolatedNetwork(plan) ? routeFiles(nodes()) : controlPortFiles(node)),
     ];
   }

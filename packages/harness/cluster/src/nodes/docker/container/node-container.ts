@@ -157,15 +157,17 @@ export function nodeContainerOptions(spec: NodeContainerSpec): Docker.ContainerC
       ),
     },
     NetworkingConfig: {
-      EndpointsConfig: {
-        [resourceName(key, undefined)]: {
-          IPAMConfig: { IPv4Address: node.address },
-          // Request a fixed MAC address, so that the peers' link rules still match after a restart.
-          MacAddress: macAddress(node.address),
-          Aliases: [node.name, node.hostname, ...(node.compose?.aliases ?? [])],
-        },
-      },
+      EndpointsConfig: { [resourceName(key, undefined)]: toEndpointConfig(node) },
     },
+  };
+}
+
+export function toEndpointConfig(node: NodePlan): Docker.EndpointSettings {
+  return {
+    IPAMConfig: { IPv4Address: node.address },
+    // Request a fixed MAC address, so that the peers' link rules still match after a restart.
+    MacAddress: macAddress(node.address),
+    Aliases: [node.name, node.hostname, ...(node.compose?.aliases ?? [])],
   };
 }
 

@@ -4,7 +4,7 @@ import type Docker from 'dockerode';
 import type { Engine } from '@corral/images/engine';
 import { ClusterError, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
-import type { ClusterPlan } from '../../../model/plan/cluster-plan.js';
+import type { ClusterPlan, NodePlan } from '../../../model/plan/cluster-plan.js';
 import {
   clusterFilter,
   clusterLabel,
@@ -29,13 +29,23 @@ export async function recoverPlans(
   const filters = JSON.stringify(homeFilter(home));
   const networks = await docker.listNetworks({ filters });
   const containers = await docker.listContainers({ all: true, filters });
-  const nodes = containers.map((item) => item.Labels).filter((item) => nodeLabel in item);
-  return networks.flatMap(({ Labels: labels = {} }) => {
+  const nodes = containers.filter(({ Labels }) => nodeLabel in Labels);
+  return networks.flatMap(({ Name: network, Labels: labels = {} }) => {
     const name = labels[clusterLabel] ?? '';
-    const clusterNodes = nodes.filter((node) => node[clusterLabel] === name);
+    const clusterNodes = nodes.filter(({ Labels }) => Labels[clusterLabel] === name);
     if (clusterNodes.length === 0) return [];
     try {
-      return [planFromLabels(labels, clusterNodes)];
+      const plan = planFromLabels(
+        labels,
+        clusterNodes.map(({ Labels }) => Labels),
+      );
+      // A label cannot change, so it has the address from before any `ip-change` fault.
+      const withCurrentAddress = (node: NodePlan): NodePlan => {
+        const container = clusterNodes.find(({ Labels }) => Labels[nodeLabel] === node.name);
+        const endpoint = node.compose && container?.NetworkSettings.Networks[network];
+        return { ...node, address: endpoint?.IPAMConfig?.IPv4Address ?? node.address };
+      };
+      return [{ ...plan, nodes: plan.nodes.map(withCurrentAddress) }];
     } catch (error) {
       if (error instanceof ClusterError) return [{ name }];
       throw error;

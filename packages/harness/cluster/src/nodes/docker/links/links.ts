@@ -6,7 +6,7 @@ import { ClusterError, KeyedSerialQueue, advise, listTcpSockets } from '@corral/
 import type { DirectedLink } from '@corral/check';
 import { clientEndpoint } from '@corral/check/faults';
 import type { Suggestion } from '@corral/kit';
-import { clusterNetwork, macAddress } from '../../../model/plan/addresses.js';
+import { clusterNetwork, listMovedNodes, macAddress } from '../../../model/plan/addresses.js';
 import { listFaultedPorts } from '../../../model/plan/control-ports.js';
 import { suggestFault } from '../../../model/status/suggest-fault.js';
 import { currentClientPorts, currentUrls } from '../../../model/store-settings/observed-store.js';
@@ -74,6 +74,9 @@ export class DockerLinks {
       (node) =>
         !isDeepStrictEqual(listPublishedPorts(plan, node), listPublishedPorts(this.#plan, node)),
     );
+    const peersOfMovedNodes = listMovedNodes(this.#plan, plan).flatMap(({ name }) =>
+      this.#listPeers(name),
+    );
     this.#plan = plan;
     const names = new Set([
       ...plan.nodes.map((node) => node.name),
@@ -83,7 +86,10 @@ export class DockerLinks {
     for (const key of this.#rules.keys()) {
       if (key.split('>').some((name) => !names.has(name))) this.#rules.delete(key);
     }
-    await Promise.all(nodesWithNewPorts.map(({ name }) => this.reapply(name)));
+    await Promise.all([
+      ...nodesWithNewPorts.map(({ name }) => this.reapply(name)),
+      ...peersOfMovedNodes.map((peer) => this.apply(peer)),
+    ]);
   }
 
   /**
@@ -148,17 +154,22 @@ export class DockerLinks {
    * the rules of its peers.
    */
   async reapply(node: string): Promise<void> {
-    const links = [...this.#rules.keys()]
-      .map((key) => key.split('>'))
-      .filter((ends) => ends.includes(node));
-    if (links.length === 0) return;
+    const peers = this.#listPeers(node);
+    if (peers.length === 0) return;
     try {
       await this.apply(node);
     } finally {
-      const peers = new Set(links.flat().filter((name) => name !== node));
       if (this.#nodesWithRandomMac.has(node))
-        await Promise.all([...peers].map((peer) => this.apply(peer)));
+        await Promise.all(peers.map((peer) => this.apply(peer)));
     }
+  }
+
+  /** Lists the other ends of the node's links that have a rule. */
+  #listPeers(node: string): readonly string[] {
+    const links = [...this.#rules.keys()]
+      .map((key) => key.split('>'))
+      .filter((ends) => ends.includes(node));
+    return [...new Set(links.flat().filter((name) => name !== node))];
   }
 
   /**

@@ -311,3 +311,18 @@ it("updates the receiver of a one-way cut, even if the restarted sender's own ru
 
   expect(scripts.get('n1')).toContain('6e:00:00:00:00:02');
 });
+
+it("updates the rules of a node's peers when its address changes", async () => {
+  const scripts = new Map<string, string>();
+  const run: DockerLinksOptions['run'] = (node, script) => {
+    scripts.set(node, script);
+    return Promise.resolve(undefined);
+  };
+  const links = new DockerLinks({ plan, getDelayProgram, readMacAddresses, run });
+  await links.setRule({ from: 'n1', to: 'n2' }, { ...healthyLinkRule, cut: true });
+
+  const moved = { ...plan.nodes[1]!, address: '10.212.14.100' };
+  await links.setPlan({ ...plan, nodes: [plan.nodes[0]!, moved] });
+
+  expect(scripts.get('n1')).toContain('-d 10.212.14.100/32 -j DROP');
+});
