@@ -18,7 +18,13 @@ export type { CheckedService, ServiceCheckOptions, ServiceRun } from '../service
 export { describeSlowness } from '../service/slow-service.js';
 export { describeSuspectedRounds } from '../service/suspected-rounds.js';
 export { listStoppedNodes } from '../service/stopped-nodes.js';
-export { listFamilies, listGroups, listNodes, listWatchedUnits } from '../service/project.js';
+export {
+  listFamilies,
+  listGroups,
+  listNodes,
+  listWatchedUnits,
+  markGuessedGroups,
+} from '../service/project.js';
 export type { Service } from '../service/project.js';
 export { ServiceDownError } from '../service/unit-watch.js';
 export { summarizeError } from '../service/error-summary.js';

@@ -2,7 +2,7 @@
 import { explainUnavailable } from '../engine/layout.js';
 import { scheduledKinds } from '../engine/schedule.js';
 import type { ScheduledKind } from '../engine/schedule.js';
-import { listNodes, listReplicaSets } from './project.js';
+import { listGroups, listNodes, listTargetServices } from './project.js';
 import type { ServiceLayout } from './project.js';
 
 /** A `clock` fault does not reach the user's programs, and one-way cuts are among the shapes of `partition`. */
@@ -22,7 +22,7 @@ export const serviceFaultKinds: readonly ServiceFaultKind[] = [
 
 /** Returns why no fault of this kind can be generated for the service, or undefined if one can. */
 export function explainExcluded(kind: ServiceFaultKind, layout: ServiceLayout): string | undefined {
-  const groups = listReplicaSets(layout, layout.targets);
+  const groups = listGroups(listTargetServices(layout));
   const lacksMinority = kind === 'corrupt' && groups.every((group) => listNodes(group).length < 3);
   return (
     explainUnavailable(kind, layout) ??

@@ -10,7 +10,7 @@ import { explainExcluded } from './fault-kinds.js';
 import { generateRounds, listCrashesOfAll, listSituations } from './generate-schedule.js';
 import type { GeneratorOptions, PrimaryKnowledge } from './generate-schedule.js';
 import { generateCycles } from './mixed-rounds.js';
-import { hasData, listNodes, listReplicaSets, withoutJobs } from './project.js';
+import { hasData, listGroups, listNodes, listTargetServices, withoutJobs } from './project.js';
 import type { Service, ServiceLayout } from './project.js';
 import { listCrashesWithBacklog, listSingleFailures } from './single-failures.js';
 import type { SingleFailure } from './single-failures.js';
@@ -86,7 +86,7 @@ export class ProjectPlan {
 
   #listReplicaSets(): readonly ReplicaSet[] {
     const { primaries, hasNoPrimary } = this.#observer;
-    const sets = listReplicaSets(this.#layout, this.#dataNodes);
+    const sets = listGroups(listTargetServices(this.#layout));
     return sets.map((services) => {
       const group = listNodes(services);
       const hasPrimary = group.some((node) => primaries.includes(node));

@@ -7,10 +7,10 @@ export type Service = {
   readonly name: string;
   readonly unit: string;
   readonly nodes: readonly string[];
-  /** Equal for the services that may be replicas of each other. */
+  /** Equal for the services that a check treats as replicas of each other. */
   readonly group: string;
-  /** Set if the user has named the service. Those with the same image may be a primary and its replicas. */
-  readonly image?: string;
+  /** Set if neither the user nor the file says that the group's nodes are replicas. No FAIL may then depend on that. */
+  readonly isGroupGuessed?: boolean;
   /** Set for a Compose service with a volume or a writable bind mount. */
   readonly hasVolume?: boolean;
   /** Set if it can write to a volume that other services use too, which no power loss reaches. */
@@ -65,18 +65,18 @@ export function listFamilies(services: readonly Service[]): readonly (readonly S
   return [...groups.values()];
 }
 
-/** Returns the groups of the targets, in which the named services that share an image and all have data are one. */
-export function listReplicaSets(
-  layout: ServiceLayout,
-  dataNodes: readonly string[],
-): readonly (readonly Service[])[] {
-  const services = listTargetServices(layout);
-  const isJoined = (image: string): boolean =>
-    services.every((service) => service.image !== image || hasData([service], dataNodes));
-  const groups = groupBy(services, ({ image, group }) =>
-    image !== undefined && isJoined(image) ? `image ${image}` : group,
+/** The nodes of a group are certainly replicas if its units are among `namedUnits`, or if one service runs on them all. */
+export function markGuessedGroups(
+  services: readonly Service[],
+  namedUnits: readonly string[],
+): readonly Service[] {
+  const guessed = listGroups(services).filter((group) => {
+    const { length: size } = listNodes(group);
+    return group.every(({ unit, nodes }) => !namedUnits.includes(unit) && nodes.length < size);
+  });
+  return services.map((service) =>
+    guessed.flat().includes(service) ? { ...service, isGroupGuessed: true } : service,
   );
-  return [...groups.values()];
 }
 
 export function hasData(services: readonly Service[], dataNodes: readonly string[]): boolean {

@@ -205,20 +205,6 @@ describe('the aimed rounds', () => {
     ]);
   });
 
-  it.for([
-    [['main', 'standby'], true],
-    [['main'], false],
-  ] as const)(
-    'join named services with the same image if all have data, as %j: %s',
-    async ([data, expected]) => {
-      const rounds = await plan(toProjectLayout(['main', 'standby', 'web'], ['main', 'standby']), {
-        data,
-      });
-
-      expect(listSituations(rounds).includes('stale-node-first of main,standby')).toBe(expected);
-    },
-  );
-
   it('apply to the only group, even without data, whose crash is then not repeated', async () => {
     const rounds = await plan(toProjectLayout(['web:npm', 'worker:npm']));
 

@@ -3,7 +3,7 @@ import type { Service, ServiceLayout } from '../../src/service/project.js';
 
 /**
  * Each text is a service with its optional group and number of replicas, such as "db", "api*2" or "replica:db". With
- * `named`, only those services are targets, and they all have the same image.
+ * `named`, only those services are targets.
  */
 export function toProjectLayout(
   texts: readonly string[],
@@ -15,8 +15,7 @@ export function toProjectLayout(
       count === undefined
         ? [name]
         : Array.from({ length: Number(count) }, (_, i) => `${name}-${i + 1}`);
-    const image = named?.includes(name) === true ? { image: 'image' } : {};
-    return { name, unit: `${name}.service`, nodes, group, mustRun: true, ...image };
+    return { name, unit: `${name}.service`, nodes, group, mustRun: true };
   });
   const selected = services.filter(({ name }) => named?.includes(name) ?? true);
   const targets = selected.flatMap(({ nodes }) => nodes);

@@ -9,9 +9,14 @@ const shellPattern = /^(ba|da|a|z)?sh$/;
 const wrapperPattern = /entrypoint|^(exec|env|tini|dumb-init|--|\w+=.*)$/;
 const userSwitchPattern = /^(gosu|su-exec)$/;
 const interpreterPattern = /^(python[\d.]*|node|deno|bun|ruby|perl|php|java|dotnet)$/;
+/** Like an interpreter, a task runner is named before the script or task that tells its containers apart. */
+const runnerPattern = /^(np[mx]|pnpm|yarn|bundle|poetry|pipenv|uv|go|cargo|make|celery)$/;
+const runnerArgumentPattern = /^(-.*|run|run-script|exec|task)$/;
+/** Only the directory of such a file tells the programs of one image apart. */
+const entryFilePattern = /[^/.]+\/(index|main|app|server)\.\w+$/;
 /** A subcommand counts as part of the program, unless it is only the role of a replica. */
 const subcommandPattern =
-  /^(?!(leader|follower|primary|secondary|replica|master|slave|standby|join)$)[a-z][a-z-]{2,}$/;
+  /^(?!(leader|follower|primary|secondary|replica|master|slave|standby|join)$)([a-z][a-z-]{2,}|[a-z_.]+:[a-z_:-]+)$/;
 
 export function guessProgram({ entrypoint, command }: Service, { config }: ServiceImage): string {
   const imageEntrypoint = [config.Entrypoint ?? []].flat();
@@ -24,8 +29,9 @@ export function guessProgram({ entrypoint, command }: Service, { config }: Servi
   const mode = words.includes('--sentinel')
     ? 'sentinel'
     : (subcommandPattern.exec(subcommand)?.[0] ?? '');
+  const name = entryFilePattern.exec(program)?.[0] ?? posix.basename(program);
   // Replicas may each have their own script, such as node1.sh.
-  return `${posix.basename(program).replaceAll(/\d+/g, '')} ${mode}`.trim();
+  return `${name.replaceAll(/\d+/g, '')} ${mode}`.trim();
 }
 
 /** Removes the programs that only start the next one. A shell script usually stands for its last command. */
@@ -34,13 +40,10 @@ function unwrap(words: readonly string[]): readonly string[] {
   const name = first.includes('=') ? first : posix.basename(first);
   if (wrapperPattern.test(name)) return unwrap(rest);
   if (userSwitchPattern.test(name)) return unwrap(rest.slice(1));
-  if (interpreterPattern.test(name))
-    return rest.slice(
-      Math.max(
-        0,
-        rest.findIndex((word) => !word.startsWith('-')),
-      ),
-    );
+  if (interpreterPattern.test(name) || runnerPattern.test(name)) {
+    const index = rest.findIndex((word) => !runnerArgumentPattern.test(word));
+    return index < 0 ? rest : unwrap(rest.slice(index));
+  }
   if (!shellPattern.test(name)) return words;
   const flagIndex = rest.findIndex((word) => /^-[a-z]*c[a-z]*$/.test(word));
   if (flagIndex < 0) return unwrap(rest);

@@ -1,5 +1,6 @@
 // Chooses the services of a Compose project that a check injects its faults into, and the nodes that its
 // client gets. Does no I/O.
+import { listGroups, listNodes, markGuessedGroups } from '@corral/check/service';
 import type { Service } from '@corral/check/service';
 import { ClusterError } from '@corral/kit';
 import type { ClusterPlan, ClusterSpec, NodePlan } from '../../model/plan/cluster-plan.js';
@@ -57,22 +58,43 @@ export function selectComposeServices(
     });
   };
   const units = [...new Set((requested?.map(find) ?? candidates).map(({ unit }) => unit))].sort();
+  const named = requested?.map(find) ?? [];
   const services = listNames(candidates).map((name): Service => {
-    const { unit, group, image, diskPaths, sharedPaths } = find(name);
+    const container = find(name);
+    const { unit, sharedPaths } = container;
     const hosts = nodes.filter((node) => node.compose?.unit === unit && !jobs.includes(node.name));
-    const isNamed = requested !== undefined && units.includes(unit);
     return {
       name,
       unit,
       nodes: hosts.map((node) => node.name),
-      group,
-      ...(isNamed && { image }),
-      hasVolume: Object.keys(diskPaths).length > 0,
+      group: chooseGroup(container, named),
+      hasVolume: hasVolume(container),
       sharesVolume: sharedPaths !== undefined,
       mustRun: true,
     };
   });
-  return { services, units };
+  return {
+    services: markGuessedGroups(
+      services,
+      named.map(({ unit }) => unit),
+    ),
+    units,
+  };
+}
+
+/**
+ * The services that the user has `named` are replicas only of each other. Those with one image and a volume each
+ * are replicas even if their programs differ, as those of a primary and its standby may.
+ */
+function chooseGroup(container: ComposeContainer, named: readonly ComposeContainer[]): string {
+  const { group, image } = container;
+  if (!named.includes(container)) return group;
+  const isJoined = named.every((other) => other.image !== image || hasVolume(other));
+  return `named ${isJoined ? image : group}`;
+}
+
+function hasVolume({ diskPaths }: ComposeContainer): boolean {
+  return Object.keys(diskPaths).length > 0;
 }
 
 /**
@@ -80,23 +102,18 @@ export function selectComposeServices(
  * groups, it prefers one that a client can reach, and then one with a volume.
  */
 export function chooseClientNodes(
-  { nodes, publishedPorts = [] }: Pick<ClusterPlan, 'nodes' | 'publishedPorts'>,
+  { publishedPorts = [] }: Pick<ClusterPlan, 'publishedPorts'>,
   services: readonly Service[],
 ): readonly string[] {
-  const lasting = nodes.filter(({ name }) =>
-    services.some((service) => service.nodes.includes(name)),
-  );
-  const groups = [...new Set(services.map(({ group }) => group))].map((group) =>
-    lasting.filter(({ compose }) => compose?.group === group),
-  );
-  const isReachable = (group: Nodes): number =>
-    Number(group.some(({ name }) => publishedPorts.some(({ node }) => node === name)));
-  const hasVolume = (group: Nodes): number =>
-    Number(group.some(({ compose }) => Object.keys(compose?.diskPaths ?? {}).length > 0));
-  const [largest = []] = groups.sort(
-    (a, b) => b.length - a.length || isReachable(b) - isReachable(a) || hasVolume(b) - hasVolume(a),
-  );
-  return largest.map(({ name }) => name);
+  const groups = listGroups(services).map((group) => {
+    const nodes = listNodes(group);
+    const isReachable = publishedPorts.some(({ node }) => nodes.includes(node));
+    return {
+      nodes,
+      rank: 2 * Number(isReachable) + Number(group.some((service) => service.hasVolume)),
+    };
+  });
+  return groups.sort((a, b) => b.nodes.length - a.nodes.length || b.rank - a.rank)[0]?.nodes ?? [];
 }
 
 /** Finds a wrong name before the cluster boots. Throws ClusterError E_CONFIG. */

@@ -1,4 +1,5 @@
 // Finds the units that make up the user's service, and the nodes that run them.
+import { markGuessedGroups } from '@corral/check/service';
 import type { CheckedService, Service, ServiceLayout } from '@corral/check/service';
 import { withUnitType } from '@corral/fleet/client';
 import { ClusterError } from '@corral/kit';
@@ -88,7 +89,7 @@ async function selectUnitServices(
     group: units.includes(unit) ? '' : unit,
     mustRun: units.includes(unit),
   }));
-  return { services, units };
+  return { services: markGuessedGroups(services, requested === undefined ? [] : units), units };
 }
 
 /** The result is sorted, so that the faults of a seed do not depend on the order of the options. */

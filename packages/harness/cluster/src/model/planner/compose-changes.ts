@@ -69,9 +69,12 @@ export function listComposeChanges(spec: ClusterSpec, plan: ClusterPlan): readon
   ];
 }
 
-/** A field that an older release did not store is no edit. Any optional field that matters also changes `version`. */
+/**
+ * A field that an older release did not store is no edit, and neither is a better guess of the group. Any of them
+ * that matters also changes `version`.
+ */
 function isEdited(stored?: ComposeContainer, requested?: ComposeContainer): boolean {
-  return !isDeepStrictEqual({ ...requested, ...stored }, requested);
+  return !isDeepStrictEqual({ ...requested, ...stored, group: requested?.group }, requested);
 }
 
 /** Gives the nodes of `plan` the containers, ports and images of `spec`, if it has a Compose project. */

@@ -1,6 +1,7 @@
 // Tests the translation of Compose's output, and what Corral rejects. compose.gate.test.ts compares real containers.
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { listGroups } from '@corral/check/service';
 import { describe, expect, it } from 'vitest';
 import { ComposeCli } from '../../../src/client/compose/compose-cli.js';
 import type { ComposeConfig, Service } from '../../../src/client/compose/config.js';
@@ -357,6 +358,15 @@ describe('the targets of a check', () => {
     [{ command: ['sh', '-c', 'a && db-server 2>&1 & db-cli join; wait'] }, 'db-server'],
     [{ command: ['python3', '-u', 'client.py'] }, 'client.py'],
     [{ entrypoint: ['bash', '/node1.sh'] }, 'node.sh'],
+    [{ command: ['npm', 'run', 'api'] }, 'api'],
+    [{ command: ['npm', 'run', '--silent', 'worker', '--', '--id', 'a'] }, 'worker'],
+    [{ command: ['yarn', 'start:api'] }, 'start:api'],
+    [{ command: ['bundle', 'exec', 'rails', 'server'] }, 'rails server'],
+    [{ command: ['uv', 'run', 'python', '-u', 'jobs.py'] }, 'jobs.py'],
+    [{ command: ['celery', '-A', 'shop', 'beat'] }, 'shop beat'],
+    [{ command: ['php', 'artisan', 'queue:work'] }, 'artisan queue:work'],
+    [{ command: ['node', 'dist/apps/worker/main.js'] }, 'worker/main.js'],
+    [{ command: ['node', './main.js'] }, 'main.js'],
   ])('regard %j as the program "%s"', (service, program) => {
     expect(guessProgram(service, toImage())).toBe(program);
   });
@@ -391,10 +401,44 @@ describe('the targets of a check', () => {
     expect(select({ a, down: {} }).units).toEqual(units);
   });
 
-  it('include the image only of the named services', () => {
-    const { services } = select({ a: {}, b: {} }, ['b']);
+  const withVolume = (name: string, command: readonly string[]) => ({
+    command,
+    volumes: [{ type: 'volume', source: name, target: '/data' }],
+  });
 
-    expect(services.map(({ image }) => image !== undefined)).toEqual([false, true]);
+  it.each([
+    [undefined, ['a b (guessed)', 'c', 'd']],
+    [
+      ['a', 'b'],
+      ['a b', 'c', 'd'],
+    ],
+    [['a'], ['a', 'b', 'c', 'd']],
+    [
+      ['a', 'c'],
+      ['a c', 'b', 'd'],
+    ],
+    [
+      ['a', 'd'],
+      ['a', 'b', 'c', 'd'],
+    ],
+  ])('with the named services %j form the groups %j', (requested, groups) => {
+    const { services } = select(
+      {
+        a: withVolume('a', ['db']),
+        b: withVolume('b', ['db']),
+        c: withVolume('c', ['standby']),
+        d: { command: ['monitor'], scale: 2 },
+      },
+      requested,
+    );
+
+    expect(
+      listGroups(services).map((group) =>
+        [...group.map(({ name }) => name), ...(group[0]?.isGroupGuessed ? ['(guessed)'] : [])].join(
+          ' ',
+        ),
+      ),
+    ).toEqual(groups);
   });
 });
 

@@ -285,12 +285,12 @@ it('warns about files outside volumes, but not about a stateless service', async
 
 it('gives the client the largest group, or in a tie one that it can reach, preferably with a volume', () => {
   const choose = (published: readonly string[], names = ['a', 'b', 'c']) => {
-    const nodes = names.map((name) => ({
-      name,
-      compose: { group: name[0], diskPaths: name === 'c' ? { '/d': '/d' } : {} },
+    const services = names.map((name) => ({
+      nodes: [name],
+      group: name[0],
+      hasVolume: name === 'c',
     }));
-    const services = nodes.map(({ name, compose }) => ({ nodes: [name], group: compose.group }));
-    const plan = { nodes, publishedPorts: published.map((node) => ({ node })) };
+    const plan = { publishedPorts: published.map((node) => ({ node })) };
     return chooseClientNodes(plan as never, services as never).join();
   };
 
