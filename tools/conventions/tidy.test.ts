@@ -263,6 +263,7 @@ describe('the source code', () => {
       'cloudinit/',
       'coreos/flannel/',
       'coreos/units/',
+      'harness/cluster/src/model/plan/compose-restart.ts',
       'harness/cluster/src/nodes/docker/archive/migration-plan.ts',
       'harness/cluster/src/nodes/docker/container/member-routes.ts',
       'harness/cluster/src/nodes/docker/disks/reset-scripts.ts',

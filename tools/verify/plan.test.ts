@@ -43,7 +43,7 @@ it.each([
   ['cluster/src/nodes/docker/images/layer-store.ts', 'commands/compose.gate.test.ts'],
   ['cluster/src/nodes/docker/node.ts', 'harness/containers.gate.test.ts'],
   ['check/src/service/service-check.ts', 'commands/check-client.gate.test.ts'],
-  ['cluster/src/client/services/unit-recovery.ts', 'commands/check-units.gate.test.ts'],
+  ['cluster/src/client/services/service-recovery.ts', 'commands/check-units.gate.test.ts'],
 ])('for harness/%s runs %s in place of the steps that never execute it', (path, test) => {
   expect(listSteps(`packages/harness/${path}`)).toEqual(['build', 'unit tests', 'feature tests']);
   expect(listCommands(`packages/harness/${path}`)).toContain(test);

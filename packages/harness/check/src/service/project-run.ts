@@ -2,7 +2,6 @@
 // what they have shown about each service.
 import type { ClusterError } from '@corral/kit';
 import type { RoundsRun } from '../engine/runner.js';
-import { hitsNodes } from '../engine/schedule.js';
 import { hasSucceeded, listSentSince } from '../engine/traffic.js';
 import { probe } from '../workload/service-workload.js';
 import { listFaultRows, noRecovery } from './fault-effects.js';
@@ -94,9 +93,6 @@ export class ProjectRun implements AsyncDisposable {
     const singleFailures = this.plan.singleFailures.filter(({ services }) =>
       services.every(({ nodes }) => !nodes.some((node) => jobNodes.includes(node))),
     );
-    const hitNodes = (injected.at(-1)?.faults ?? []).flatMap(({ kind, nodes }) =>
-      hitsNodes(kind) ? nodes : [],
-    );
     const throttled = clients.find((workload) => workload[probe].verifier?.isThrottled);
     return {
       table: [
@@ -126,9 +122,7 @@ export class ProjectRun implements AsyncDisposable {
             ),
       clues:
         hasAnomaly || runError?.code === 'E_TIMEOUT'
-          ? ((await this.#service
-              .findClues?.(periods.at(-1)?.from ?? 0, hitNodes)
-              .catch(() => [])) ?? [])
+          ? ((await this.#service.findClues?.(periods.at(-1)?.from ?? 0).catch(() => [])) ?? [])
           : [],
       reducedRate: throttled?.[probe].pace?.rate,
     };

@@ -15,6 +15,10 @@ export type Service = {
   readonly hasVolume?: boolean;
   /** Set if it can write to a volume that other services use too, which no power loss reaches. */
   readonly sharesVolume?: boolean;
+  /** Set for a Compose service: whether Docker starts it after a reboot. */
+  readonly hasRestartPolicy?: boolean;
+  /** Set for a Compose service: the nodes of the services in its `depends_on`, and in theirs. */
+  readonly dependencies?: readonly string[];
   /** Whether the project has not recovered while the service is down. Otherwise, its exits are only reported. */
   readonly mustRun: boolean;
 };

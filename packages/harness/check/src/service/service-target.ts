@@ -5,6 +5,7 @@ import { recoveryTimeoutMs } from '../engine/target.js';
 import type { FaultInjector, NodeControl, Target } from '../engine/target.js';
 import { hasSucceeded, isAcknowledgedWrite, listSentSince } from '../engine/traffic.js';
 import { isVerificationDue } from '../engine/verification-budget.js';
+import type { Note } from '../report/facts.js';
 import { probe } from '../workload/service-workload.js';
 import type { Verification } from '../workload/set-verifier.js';
 import { Workload } from '../workload/workload.js';
@@ -34,8 +35,17 @@ export interface FaultableService extends FaultInjector, ExitSource {
   listLateJobs?(): readonly string[];
   /** Called when the service has recovered from a round. */
   endRound?(): void;
-  /** Returns what points to the service that has broken since `since`, other than one on `hitNodes`. */
-  findClues?(since: number, hitNodes: readonly string[]): Promise<readonly string[]>;
+  /** Returns what points to the service that has broken since `since`. */
+  findClues?(since: number): Promise<readonly string[]>;
+  /**
+   * Ends the restart delays of the containers that have kept exiting in this round, and returns whether there are any.
+   * Docker's delay grows to a minute, so a recovery that has timed out then deserves one more wait.
+   */
+  skipRestartDelays?(): Promise<boolean>;
+  /** Describes the containers that were healthy before the first fault, and are still unhealthy after `withinMs`. */
+  findUnhealthy?(withinMs: number, signal?: AbortSignal): Promise<readonly string[]>;
+  /** Returns what a report has to say about the containers, and about how the cluster differs from their description. */
+  listNotes?(): readonly Note[];
   /**
    * Starts the node's units if they are down, and waits until they stay up. Describes those that do not. Rejects with
    * `ServiceDownError` if one is down, and must not be started.

@@ -229,7 +229,7 @@ describe('a bug', () => {
     );
 
     expect(run.result.lost).toHaveLength(1);
-    expect(run.project?.clues).toEqual(['not db']);
+    expect(run.project?.clues).toEqual(['a clue']);
   });
 
   it.for([

@@ -94,8 +94,7 @@ export class SimulatedShop implements CheckedService {
   readonly readExits = (): Promise<[]> => Promise.resolve([]);
   readonly findUnitFailure = (): Promise<undefined> => Promise.resolve(undefined);
   readonly syncDisks = (): Promise<void> => Promise.resolve();
-  readonly findClues = (_since: number, hitNodes: readonly string[]) =>
-    Promise.resolve([`not ${hitNodes.join()}`]);
+  readonly findClues = () => Promise.resolve(['a clue']);
 
   listDataNodes(): Promise<readonly string[]> {
     return Promise.resolve(this.#options.bug === 'volatile-queue' ? ['db'] : ['db', 'queue']);

@@ -1,6 +1,7 @@
 // Writes the cloud-config of a node that runs a container. It has none of the user's values, so it is safe to print.
 // Does no I/O.
 import { composeScriptPath, composeSetupUnit } from '../../model/plan/compose-plan.js';
+import { restartDelayScript, restartDelaySettings } from '../../model/plan/compose-restart.js';
 import type { Service } from './config.js';
 import { getStopSeconds } from './container.js';
 
@@ -29,7 +30,7 @@ export function renderCloudConfig(
     `ExecStop=${composeScriptPath} stop`,
     `TimeoutStopSec=${getStopSeconds(service) + 10}`,
     `Restart=${policy}`,
-    'RestartSec=1',
+    ...restartDelaySettings,
     `SyslogIdentifier=${node}`,
     'SyslogLevelPrefix=no',
     'LogRateLimitIntervalSec=0',
@@ -51,7 +52,10 @@ export function renderCloudConfig(
     { name: unit, content: `${serviceUnit.join('\n')}\n` },
     { name: composeSetupUnit, command: 'start', content: `${setupUnit.join('\n')}\n` },
   ];
-  const files = [{ path: '/etc/docker/daemon.json', content: JSON.stringify(dockerSettings) }];
+  const files = [
+    { path: '/etc/docker/daemon.json', content: JSON.stringify(dockerSettings) },
+    restartDelayScript,
+  ];
   return `#cloud-config\n${JSON.stringify({ write_files: files, coreos: { units } }, null, 2)}\n`;
 }
 
@@ -60,7 +64,6 @@ export function toContainerName(node: string): string {
   return node.length > 1 ? node : `${node}-1`;
 }
 
-/** systemd restarts the container in place of Docker, so that the status and a check see each exit. */
 function getRestartPolicy({ restart = 'no', deploy }: Service): {
   readonly policy: string;
   readonly attemptsMax: number;

@@ -5,16 +5,17 @@ import type { CheckedService, ServiceLayout, UnitFailure } from '@corral/check/s
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { selectRules } from '../../model/plan/node-rules.js';
 import type { Environment } from '../../model/runtime/provider.js';
-import { guardComposeService } from './compose-guard.js';
-import { ComposeRecovery } from './compose-recovery.js';
+import { ComposeOperator } from './compose-operator.js';
+import { toComposeService } from './compose-service.js';
 import { ComposeStates } from './compose-states.js';
 import { requirePublishedAddress } from './published-address.js';
 import type { HostCluster } from './service-cluster.js';
 import { findLayout, findUserPrograms } from './service-layout.js';
 import { ServiceLogs } from './service-logs.js';
+import { ServiceRecovery } from './service-recovery.js';
 import { UnitExitReader } from './unit-exits.js';
 import { UnitFailures } from './unit-failures.js';
-import { UnitRecovery } from './unit-recovery.js';
+import { UnitOperator } from './unit-operator.js';
 
 export type ServiceSelection = {
   /**
@@ -65,9 +66,12 @@ export async function openService(
     (addresses[node] ??= {})[port] = requirePublishedAddress(plan, node, port).address;
   const logs = new ServiceLogs(cluster, layout, options.environment ?? {});
   const states = plan.compose && new ComposeStates(cluster, layout, logs);
-  const recovery: Pick<CheckedService, 'inject' | 'heal' | 'restoreUnit' | 'endRound'> = states
-    ? new ComposeRecovery(cluster, states, logs, options.signal)
-    : new UnitRecovery(cluster, layout, options.signal);
+  const operator = states && new ComposeOperator(cluster, layout, states, options);
+  const recovery = new ServiceRecovery(
+    cluster,
+    operator ?? new UnitOperator(cluster, layout),
+    options.signal,
+  );
   const requiredUnits = layout.services.flatMap(({ unit, mustRun }) => (mustRun ? unit : []));
   const exits = new UnitExitReader(cluster, layout, options.environment ?? {});
   // The clients keep this object, so it is updated in place when a fault has changed an address.
@@ -83,8 +87,7 @@ export async function openService(
     nodeAddresses,
     ...(await findUserPrograms(cluster)),
     findUnitFailure: () => failures.find(requiredUnits),
-    findClues: (since, hitNodes) => logs.listErrors(since, hitNodes),
-    endRound: () => recovery.endRound?.(),
+    findClues: (since) => logs.listErrors(since),
     syncDisks: () => Promise.all(layout.diskTargets.map((node) => syncDisks(cluster, node))),
     inject: (spec, injectOptions) =>
       exits.during(spec, () => recovery.inject(spec, injectOptions)).finally(readAddresses),
@@ -93,7 +96,7 @@ export async function openService(
     restoreUnit: (...args) => recovery.restoreUnit(...args),
     readExits: (node) => exits.read(node),
   };
-  return states ? guardComposeService(cluster, service, states, logs) : service;
+  return states && operator ? toComposeService(cluster, service, states, operator) : service;
 }
 
 /** The default selection can change during the wait, as when a setup job completes and lets other units start. */

@@ -1,24 +1,27 @@
-// Observes the containers of a Compose project during a check: their states, the jobs among them, and their data.
-import { listFamilies, listNodes } from '@corral/check/service';
+// Observes the containers of a Compose project during a check: their states, their health and their data.
 import type { ServiceLayout } from '@corral/check/service';
 import { ClusterError } from '@corral/kit';
 import type { ComposeContainer } from '../../model/plan/compose-plan.js';
 import { composeDiskMarker } from '../../model/plan/compose-plan.js';
+import { hasRestartPolicy } from '../../model/plan/compose-restart.js';
 import type { NodeStatus, UserUnit } from '../../model/status/status.js';
 import type { HostCluster } from './service-cluster.js';
 import type { ServiceLogs } from './service-logs.js';
-import { failTo } from './unit-recovery.js';
+import { failTo } from './service-recovery.js';
 
 /** Prints the first file below the paths in the arguments that has changed since the container was created. */
 const findDataScript = `find "$@" -type f -cnewer ${composeDiskMarker} -print -quit`;
 
 export class ComposeStates {
+  /** The result of the last `inspect`. */
+  lastSeen: ReadonlyMap<string, UserUnit> = new Map();
   readonly #cluster: HostCluster;
   readonly #layout: ServiceLayout;
   readonly #logs: ServiceLogs;
-  readonly #jobs = new Set<string>();
-  /** The jobs that had completed before the first fault. Undefined until that fault. */
-  #earlyJobs: readonly string[] | undefined;
+  /** The nodes whose containers have exited with 0, and were not restarted. */
+  readonly #completed = new Set<string>();
+  /** The states just before the first fault. Undefined until that fault. */
+  #baseline: ReadonlyMap<string, UserUnit> | undefined;
   readonly #dataNodes = new Set<string>();
   /** The query in progress. It runs a command on every node, so concurrent callers share it. */
   #query: Promise<readonly NodeStatus[]> | undefined;
@@ -35,6 +38,11 @@ export class ComposeStates {
     return container;
   }
 
+  hasRestartPolicy(node: string): boolean {
+    const plan = this.#cluster.plan.nodes.find(({ name }) => name === node);
+    return hasRestartPolicy(plan?.cloudConfig.text ?? '');
+  }
+
   /** Returns the state of each container's unit by its node. A node that is down has none. */
   async inspect(): Promise<ReadonlyMap<string, UserUnit>> {
     this.#query ??= this.#cluster
@@ -42,7 +50,7 @@ export class ComposeStates {
       .then(({ nodes }) => nodes, failTo('inspect the containers'))
       .finally(() => (this.#query = undefined));
     const statuses = await this.#query;
-    return new Map(
+    this.lastSeen = new Map(
       this.#layout.services.flatMap(({ unit, nodes }) =>
         nodes.flatMap((node) => {
           const { userUnits = [] } = statuses.find(({ name }) => name === node) ?? {};
@@ -52,37 +60,54 @@ export class ComposeStates {
         }),
       ),
     );
+    for (const [node, { state }] of this.lastSeen)
+      if (state === 'completed') this.#completed.add(node);
+    return this.lastSeen;
   }
 
-  /** The jobs that were seen to complete after the first fault. */
+  /** The containers that were seen to complete after the first fault, which may therefore have ended them. */
   get lateJobs(): readonly string[] {
-    return [...this.#jobs].filter((node) => this.#earlyJobs?.includes(node) === false);
+    return [...this.#completed].filter(
+      (node) => this.#baseline !== undefined && this.#baseline.get(node)?.state !== 'completed',
+    );
   }
 
   isJob(node: string): boolean {
-    return this.#jobs.has(node);
+    return this.#completed.has(node);
   }
 
   /** Call this before each fault. */
   async expectFault(): Promise<void> {
-    this.#earlyJobs ??= await this.listJobs();
+    this.#baseline ??= await this.inspect();
   }
 
-  /** A replica that has completed beside a running one of the same service is not a job. */
+  /** Lists the containers that have completed. The layout already leaves out those that the file shows to be jobs. */
   async listJobs(): Promise<readonly string[]> {
-    const states = await this.inspect();
-    for (const nodes of listFamilies(this.#layout.services).map(listNodes)) {
-      if (!nodes.every((node) => states.get(node)?.state === 'completed')) continue;
-      if ((await Promise.all(nodes.map((node) => this.isFaultExit(node)))).includes(true)) continue;
-      for (const node of nodes) this.#jobs.add(node);
-    }
-    return [...this.#jobs];
+    await this.inspect();
+    return [...this.#completed];
   }
 
-  /** Whether the log of a container that has exited with 0 shows that a fault has caused that. */
-  async isFaultExit(node: string): Promise<boolean> {
-    if (this.#earlyJobs === undefined || this.#jobs.has(node)) return false;
-    return this.#logs.endsWithConnectionError(node, this.getContainer(node).unit);
+  /** Lists the containers that were healthy before the first fault, and that run without being healthy now. */
+  async listNoLongerHealthy(): Promise<readonly string[]> {
+    const healthy = [...(this.#baseline ?? [])].filter(([, { health }]) => health === 'healthy');
+    if (healthy.length === 0) return [];
+    const states = await this.inspect();
+    return healthy.flatMap(([node]) =>
+      (states.get(node)?.health ?? 'healthy') === 'healthy' ? [] : node,
+    );
+  }
+
+  /** Describes a container that has exited, and that stays down. */
+  async describeExit(node: string): Promise<string> {
+    const { code, log } = await this.#logs.readExit(node, this.getContainer(node).unit);
+    const reason =
+      code !== 0 && this.hasRestartPolicy(node)
+        ? 'its "restart" policy has used up its attempts'
+        : 'no "restart" policy starts it again';
+    return (
+      `${node} exited with code ${code} and stays down, because ${reason}; ` +
+      (log === '' ? 'its log is empty' : `its log ends with: ${log}`)
+    );
   }
 
   async listDataNodes(): Promise<readonly string[]> {

@@ -10,6 +10,7 @@ const exitLogLines = 500;
 const quotedLinesMax = 5;
 const errorsMax = 3;
 const errorLengthMax = 200;
+/** Only chooses the lines to quote. No verdict may depend on it. */
 const errorPattern = /error|exception|fatal|panic|fail|refused/i;
 const systemdPattern = /^\S+ systemd\[1\]: /;
 /** The time, and the program with its process ID. */
@@ -26,46 +27,35 @@ export class ServiceLogs {
     this.#environment = environment;
   }
 
-  /** Describes a container that has exited, and that its restart policy has left down. */
-  async describeExit(node: string, unit: string): Promise<string> {
+  /** Returns the code of the unit's last exit, and the end of its log. */
+  async readExit(
+    node: string,
+    unit: string,
+  ): Promise<{ readonly code: number; readonly log: string }> {
     const lines = await (await this.#access(node)).lastLines(unit, exitLogLines);
     const status = lines.findLast((line) =>
       /Main process exited|Deactivated successfully/.test(line),
     );
-    const code = /status=(\d+)/.exec(status ?? '')?.[1] ?? 0;
+    const code = Number(/status=(\d+)/.exec(status ?? '')?.[1] ?? 0);
     const log = escapeControls(summarizeError(toMessages(lines).slice(-quotedLinesMax).join('\n')));
-    return (
-      `${node} exited with code ${code} and stays down, because no "restart" policy starts it again; ` +
-      (log === '' ? 'its log is empty' : `its log ends with: ${log}`)
-    );
-  }
-
-  async endsWithConnectionError(node: string, unit: string): Promise<boolean> {
-    const lines = await (await this.#access(node)).lastLines(unit, exitLogLines);
-    const line = toMessages(lines).at(-1) ?? '';
-    return (
-      /conn|socket|broken pipe/i.test(line) &&
-      (errorPattern.test(line) || /lost|unexpected|reset|terminated/i.test(line))
-    );
+    return { code, log };
   }
 
   /** Returns the last error that each service has logged since `since`, the newest first. */
-  async listErrors(since: number, excludedNodes: readonly string[]): Promise<readonly string[]> {
+  async listErrors(since: number): Promise<readonly string[]> {
     const from = new Date(systemClock.wallTime() - (systemClock.now() - since)).toISOString();
     const searches = this.#layout.services.map(async ({ unit, nodes }) => {
-      const errors = nodes
-        .filter((node) => !excludedNodes.includes(node))
-        .map(async (node) => {
-          const log = (await this.#access(node)).log({ unit, since: from, follow: false });
-          const lines = await log.more().finally(() => log.close());
-          return lines
-            .filter(({ time }) => time >= from)
-            .flatMap(({ time, text: line }) =>
-              toMessages([line]).map((text) => ({ node, time, text })),
-            )
-            .filter(({ text }) => errorPattern.test(text))
-            .slice(-1);
-        });
+      const errors = nodes.map(async (node) => {
+        const log = (await this.#access(node)).log({ unit, since: from, follow: false });
+        const lines = await log.more().finally(() => log.close());
+        return lines
+          .filter(({ time }) => time >= from)
+          .flatMap(({ time, text: line }) =>
+            toMessages([line]).map((text) => ({ node, time, text })),
+          )
+          .filter(({ text }) => errorPattern.test(text))
+          .slice(-1);
+      });
       return newestFirst((await Promise.all(errors)).flat()).slice(0, 1);
     });
     return newestFirst((await Promise.all(searches)).flat())

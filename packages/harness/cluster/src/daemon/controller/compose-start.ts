@@ -5,6 +5,7 @@ import type { Clock } from '@corral/kit';
 import { sortByDependencies } from '../../model/plan/compose-order.js';
 import { composeScriptPath, composeSetupUnit } from '../../model/plan/compose-plan.js';
 import type { ComposeContainer, DependencyCondition } from '../../model/plan/compose-plan.js';
+import { endRestartDelayScript } from '../../model/plan/compose-restart.js';
 import type { NodeHandle, NodeUnitInfo } from '../../model/runtime/runtime.js';
 import { viewLogsRemedy } from '../../model/status/boot-errors.js';
 import { formatNodeList } from '../../model/status/node-names.js';
@@ -20,6 +21,8 @@ type Member = {
   runningSince: number;
   /** After this time, a container that is down has failed. */
   deadline: number;
+  /** Whether the container has been restarted once more at its deadline. */
+  hadLastAttempt?: boolean;
   /** Until this time, an unhealthy container may still be helped by another one, such as a setup job. */
   excusedUntil: number;
 };
@@ -31,6 +34,7 @@ const stableMs = 1_000;
 const graceMs = 60_000;
 /** From this many restarts on, a run no longer extends the container's deadline. */
 const loopRestartsMin = 3;
+const lastAttemptMs = 5_000;
 const logLineCount = 15;
 
 export class ComposeStart {
@@ -125,6 +129,7 @@ export class ComposeStart {
         ? units.find(({ name }) => name === member.container.unit)
         : undefined,
     );
+    await this.#grantLastAttempt(member);
     const isCreated = !units.some(
       ({ name, state }) => name === composeSetupUnit && state === 'failed',
     );
@@ -137,6 +142,15 @@ export class ComposeStart {
     return isOptional
       ? undefined
       : toError(member, problem, isCreated ? member.container.unit : composeSetupUnit);
+  }
+
+  /** The restart delay has grown to about the grace period by its end, so the last attempt may be long ago. */
+  async #grantLastAttempt(member: Member): Promise<void> {
+    const { node, container, unit, deadline, hadLastAttempt = false } = member;
+    if (hadLastAttempt || unit?.detail !== 'restarting' || this.#clock.now() < deadline) return;
+    await node.run?.(`sh -c ${shellQuote(endRestartDelayScript)} ${shellQuote(container.unit)}`);
+    member.hadLastAttempt = true;
+    member.deadline = this.#clock.now() + lastAttemptMs;
   }
 
   #update(member: Member, unit: NodeUnitInfo | undefined): void {

@@ -1,5 +1,6 @@
 // Orders work on the nodes of a Compose project by `depends_on`. Compose has already rejected cycles.
 import type { NodePlan } from './cluster-plan.js';
+import type { DependencyCondition } from './compose-plan.js';
 
 type Node = { readonly plan: Pick<NodePlan, 'compose'> };
 
@@ -29,6 +30,26 @@ export async function stopDependentsFirst<T extends Node>(
     );
   }
   await Promise.all(stops.values());
+}
+
+/** Lists the nodes of the containers that the node's container depends on, also through others such as a job. */
+export function listDependencies(
+  nodes: readonly Pick<NodePlan, 'name' | 'compose'>[],
+  node: string,
+): readonly { readonly node: string; readonly condition: DependencyCondition }[] {
+  const visited = new Set([node]);
+  const dependencies = [];
+  // The loop also visits the names that it adds.
+  for (const dependent of visited) {
+    const { dependsOn: uses = [] } = nodes.find(({ name }) => name === dependent)?.compose ?? {};
+    for (const { service, condition } of uses) {
+      for (const { name } of nodes.filter(({ compose }) => compose?.service === service)) {
+        visited.add(name);
+        dependencies.push({ node: name, condition });
+      }
+    }
+  }
+  return dependencies;
 }
 
 function dependsOn(node: Node, other: Node): boolean {

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ClusterPlan, ClusterSpec, NodePlan } from '../plan/cluster-plan.js';
 import { listSharedVolumes } from '../plan/compose-plan.js';
 import type { ComposeContainer } from '../plan/compose-plan.js';
+import { readRestartPolicy } from '../plan/compose-restart.js';
 import { selectRules } from '../plan/node-rules.js';
 import { slotOf } from '../plan/node-slots.js';
 import { formatRule } from '../plan/rule-syntax.js';
@@ -64,7 +65,9 @@ export function listComposeChanges(spec: ClusterSpec, plan: ClusterPlan): readon
       false,
       (node, i) =>
         isEdited(node.compose, workers[i]?.container) ||
-        node.cloudConfig.text !== spec.cloudConfigs[slotOf(node)]?.text,
+        // The rest of the cloud-config follows from the definition, and differs between releases.
+        readRestartPolicy(node.cloudConfig.text) !==
+          readRestartPolicy(spec.cloudConfigs[slotOf(node)]?.text ?? ''),
     ),
   ];
 }

@@ -221,13 +221,21 @@ export class DockerNode implements NodeHandle {
   async pause(): Promise<void> {
     const { state } = await this.#readState();
     if (state !== 'running') throw notPausableError(this, state);
-    const pause = (): Promise<void> => this.#disks.withoutLimit(() => this.#container.pause());
-    await this.stateCache.bypassDuring(pause).catch(async (error: unknown) => {
-      // On a node with disks, the error may have occurred after the container was paused. Unpause it here,
-      // because there will be no fault whose healing does so.
-      if (this.#disks.paths.length > 0) await this.#container.unpause().catch(() => undefined);
-      throw this.#wrapError('paused', error);
-    });
+    const pause = (): Promise<void> =>
+      this.#disks
+        .withoutLimit(() => this.#container.pause())
+        .catch(async (error: unknown) => {
+          // The error may have occurred after the container was paused. Unpause it here, because there will be no
+          // fault whose healing does so.
+          await this.#container.unpause().catch(() => undefined);
+          throw error;
+        });
+    // On a busy host, the engine sometimes gives up before it has frozen every process.
+    await this.stateCache
+      .bypassDuring(() => pause().catch(pause))
+      .catch((error: unknown) => {
+        throw this.#wrapError('paused', error);
+      });
   }
 
   async useImage(image: string): Promise<void> {

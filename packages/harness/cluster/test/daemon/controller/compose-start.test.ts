@@ -49,6 +49,7 @@ function start(
       inspect: () => Promise.resolve({ units: [{ name: 'x.service', ...states[name] }] }),
       run: (script: string) => {
         if (script.endsWith('start')) started.push(name);
+        if (script.includes('systemctl kill')) started.push(`${name} again`);
         return Promise.resolve({ stdout: '' });
       },
       lastLogLines: () => Promise.resolve([]),
@@ -141,6 +142,21 @@ it('gives up on a container that only runs for moments', async () => {
   }
 
   expect(project.outcome).toBe('the service db-1 keeps exiting with code 3');
+});
+
+it('ends the restart delay of a container before it gives up on it', async () => {
+  const project = start(
+    'started',
+    { ...failed, state: 'activating', detail: 'restarting', restarts: 10 },
+    running(),
+  );
+
+  await project.clock.advance(61_000);
+  expect([project.started.at(-1), project.outcome]).toEqual(['db-1 again', 'pending']);
+  project.states['db-1'] = { ...running(), restarts: 10 };
+  await project.clock.advance(2_000);
+
+  expect(project.outcome).toBe('ready');
 });
 
 it('gives up on a container that runs for long, but always exits before it is healthy', async () => {

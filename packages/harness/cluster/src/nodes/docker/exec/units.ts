@@ -52,7 +52,13 @@ export function parseUnits(text: string): readonly NodeUnitInfo[] {
     const [state, exitCode, health] = details.get(`container ${unit.name}`)?.split(',') ?? [];
     const restarts = details.get(`restarts ${unit.name}`);
     const uptime = details.get(`uptime ${unit.name}`);
+    // The unit of a container sleeps through its restart delay while it is activating.
+    const isDelayed = unit.state === 'activating' && state === 'exited' && Number(restarts) > 0;
     return {
+      ...(isDelayed && {
+        detail: 'restarting' as const,
+        reason: `it exited with code ${exitCode}`,
+      }),
       ...unit,
       ...(state !== undefined && {
         container: {

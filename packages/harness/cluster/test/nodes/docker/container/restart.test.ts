@@ -1,4 +1,4 @@
-// Tests restarting a node or one of its units, using a fake Docker daemon.
+// Tests pausing a node, and restarting a node or one of its units, using a fake Docker daemon.
 import { silentLogger, systemClock } from '@corral/kit';
 import type { Clock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
@@ -196,3 +196,23 @@ it("does not take Docker's error for stopping units or log lines", async () => {
 
   expect([await node.listStoppingUnits(), await node.lastLogLines(5)]).toEqual([[], []]);
 });
+
+it.for([
+  [1, ['pause', 'unpause', 'pause'], 'paused'],
+  [2, ['pause', 'unpause', 'pause', 'unpause'], expect.stringContaining('unable to freeze')],
+] as const)(
+  'tries a pause twice if the engine fails it %i times',
+  async ([failures, calls, outcome]) => {
+    const actual: string[] = [];
+    const record = (call: string) => () => {
+      actual.push(call);
+      const fails = call === 'pause' && actual.length < 2 * failures;
+      return fails ? Promise.reject(new Error('unable to freeze')) : Promise.resolve();
+    };
+    const methods = { pause: record('pause'), unpause: record('unpause') };
+    const node = new DockerNode(createNodeOptions({ Status: 'running', Running: true }, methods));
+
+    expect(await node.pause().then(() => 'paused', String)).toEqual(outcome);
+    expect(actual).toEqual(calls);
+  },
+);

@@ -74,3 +74,20 @@ it('adds a time and source prefix only to journal messages that are not JSON', (
     { node: 'n1', time, cursor: 'd', text: `${time} app: ä` },
   ]);
 });
+
+it.for([
+  ['exited', 3, 'restarting'],
+  ['exited', 0, undefined],
+  ['created', 0, undefined],
+] as const)(
+  'a starting unit whose container has %s, after %i restarts, is %s',
+  ([state, restarts, detail]) => {
+    const lines = [
+      'db.service\tactivating\tstart-pre\tsuccess\tyes\t0\tsimple\t',
+      `unit-restarts db.service ${restarts} 0`,
+      `unit-container db.service ${state},1,`,
+    ];
+
+    expect(parseUnits(lines.join('\n'))[0]?.detail).toBe(detail);
+  },
+);

@@ -5,8 +5,10 @@ import { ClusterError, systemClock } from '@corral/kit';
 import { ManualClock } from '@corral/kit/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { openService } from '../../../src/client/services/checked-service.js';
+import { renderCloudConfig } from '../../../src/client/compose/units.js';
 import { chooseClientNodes } from '../../../src/client/services/compose-targets.js';
 import type { HostCluster } from '../../../src/client/services/service-cluster.js';
+import { forgetRestartsScript } from '../../../src/model/plan/compose-restart.js';
 
 const dependencies: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   web: { migrate: 'completed' },
@@ -17,7 +19,8 @@ const dependencies: Readonly<Record<string, Readonly<Record<string, string>>>> =
   seed: {},
 };
 
-async function openProject() {
+/** `policies` has the restart policy of each service that has one. */
+async function openProject(policies: Readonly<Record<string, string>> = {}) {
   const clock = new ManualClock();
   const spies = [
     vi.spyOn(systemClock, 'now').mockImplementation(() => clock.now()),
@@ -27,10 +30,14 @@ async function openProject() {
   ];
   onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
   const events: string[] = [];
+  const resets: string[] = [];
   const logs: Record<string, readonly string[]> = {};
   const nodes = Object.entries(dependencies).map(([name, needs]) => ({
     name,
     state: 'running',
+    cloudConfig: {
+      text: renderCloudConfig({ restart: policies[name] ?? 'no' }, name, name, false),
+    },
     compose: {
       service: name,
       unit: `${name}.service`,
@@ -40,7 +47,7 @@ async function openProject() {
       diskPaths: name === 'db' || name === 'web' ? { '/data': '/volumes/data' } : {},
       dependsOn: Object.entries(needs).map(([service, condition]) => ({ service, condition })),
     },
-    userUnits: [{ name: `${name}.service`, state: 'running', health: 'healthy' }],
+    userUnits: [{ name: `${name}.service`, state: 'running', health: 'healthy', restarts: 0 }],
   }));
   const unitOf = (node: string) => nodes.find(({ name }) => name === node)!.userUnits[0]!;
   const start = (node: string, event: string) => {
@@ -52,7 +59,7 @@ async function openProject() {
   const cluster = {
     plan: { runtime: 'docker', nodes, compose: {}, disk: [{ target: 'worker', path: '/volumes' }] },
     timeline: new Timeline(),
-    status: () => Promise.resolve({ nodes }),
+    status: () => Promise.resolve(structuredClone({ nodes })),
     resolve: (name: string) => Promise.resolve(name),
     fleet: () => ({ unit: () => Promise.reject(new Error('no such unit')) }),
     access: (node: string) => ({
@@ -63,21 +70,9 @@ async function openProject() {
         close: () => undefined,
       }),
     }),
-    inject(
-      spec: FaultSpec & { readonly node: string },
-      { onReach }: { onReach: (reach: object) => void },
-    ) {
+    inject(spec: FaultSpec & { readonly node: string }) {
       for (const node of ['pause', 'cut'].includes(spec.kind) ? [] : spec.node.split(','))
-        unitOf(node).state = 'failed';
-      const missed = ['it has no volume', 'it has written /f, which is in no volume'].map(
-        (reason, i) => ({
-          node: ['web', 'db'][i],
-          cause: 'outside-disk',
-          message: `the fault misses some files: ${reason}`,
-          remedy: 'add a volume',
-        }),
-      );
-      onReach({ missed: spec.kind === 'power-loss' ? missed : [] });
+        unitOf(node).state = policies[node] === undefined ? 'failed' : 'running';
       return Promise.resolve('unit' in spec ? undefined : { id: 1, spec });
     },
     heal: (faults: readonly FaultRecord[]) =>
@@ -85,6 +80,7 @@ async function openProject() {
     act: (node: string) => Promise.resolve(start(node, 'boot')),
     exec(node: string, command: readonly string[]) {
       if (command.join().includes('systemctl start')) start(node, 'start');
+      if (command.includes(forgetRestartsScript)) resets.push(node);
       return Promise.resolve({
         code: 0,
         stdout: node === 'db' ? '/volumes/data/file' : '',
@@ -101,20 +97,19 @@ async function openProject() {
   };
   for (const node of nodes) Object.assign(node, { role: 'worker', number: 101 });
   const service = await openService(cluster as unknown as HostCluster, {});
-  const reaches: unknown[] = [];
   const inject = async (spec: FaultSpec): Promise<readonly FaultRecord[]> => {
     const record = await service.inject(spec, {
       forMs: 1,
-      onReach: ({ missed }) => reaches.push(...missed.map(({ node }) => node)),
+      onReach: () => undefined,
     });
     return record === undefined ? [] : [record];
   };
-  return { cluster, service, inject, clock, events, logs, unitOf, reaches };
+  return { cluster, service, inject, clock, events, logs, unitOf, resets };
 }
 
 it.for([
   ['as soon as it is healthy', 3_000, 'boot web at 3'],
-  ['after a limit if it never gets healthy', Infinity, 'boot web at 30'],
+  ['after a limit if it never gets healthy', Infinity, 'boot web at 60'],
 ] as const)(
   'boots a node after the one that it needs through a job, %s',
   async ([, healthyAtMs, expected]) => {
@@ -123,7 +118,7 @@ it.for([
       clock.setTimer(healthyAtMs, () => (unitOf('db').health = 'healthy'));
 
     const healing = service.heal(await inject({ kind: 'kill', node: 'web,db,seed' }));
-    await clock.advance(40_000);
+    await clock.advance(70_000);
     await healing;
 
     expect(events.map((event) => event.replace(/\.\d+$/, ''))).toEqual([
@@ -135,13 +130,120 @@ it.for([
   },
 );
 
-it('boots the replicas of one group at once, although one depends on another', async () => {
-  const { service, inject, events } = await openProject();
+it.for(['always', 'unless-stopped', 'on-failure:3'])(
+  'boots a container with the policy %s without waiting for its dependencies',
+  async (policy) => {
+    const { service, inject, events } = await openProject({ web: policy });
 
-  await service.heal(await inject({ kind: 'kill', node: 'api-1,api-2' }));
+    await service.heal(await inject({ kind: 'power-loss', node: 'web,db' }));
 
+    expect(events).toEqual(['heal']);
+    expect(service.listNotes?.()).toEqual([{ kind: 'operator-start', names: ['db'] }]);
+  },
+);
+
+it('follows depends_on between containers that it has taken for replicas', async () => {
+  const { service, inject, clock, events } = await openProject();
+
+  void service.heal(await inject({ kind: 'kill', node: 'api-1,api-2' }));
+  await clock.advance(10_000);
+
+  expect(events).toEqual(['boot api-2 at 0']);
+});
+
+it("adds each service's policy, and its dependencies through a job, to the layout", async () => {
+  const { service } = await openProject({ web: 'always' });
+
+  expect(service.layout.services.slice(0, 2)).toMatchObject([
+    { name: 'web', hasRestartPolicy: true, dependencies: ['migrate', 'db'] },
+    { name: 'db', hasRestartPolicy: false, dependencies: [] },
+  ]);
+});
+
+it('does not start a container whose policy has given up, and lets the round end first', async () => {
+  const { service, inject, events, logs, unitOf } = await openProject({ web: 'on-failure:3' });
+  const faults = await inject({ kind: 'cut', links: [{ from: 'web', to: 'db' }] });
+  await inject({ kind: 'kill', node: 'web', unit: 'web.service' });
+  unitOf('web').state = 'failed';
+  logs['web'] = ['systemd[1]: Main process exited, status=1/FAILURE'];
+  const problem = 'web exited with code 1 and stays down, because its "restart" policy has used up';
+
+  expect(await service.restoreUnit('web', 0)).toContain(problem);
+  await service.heal(faults);
+  await expect(service.restoreUnit('web', 60_000)).rejects.toThrow(problem);
   expect(events).toEqual(['heal']);
 });
+
+it('forgets the restarts of earlier rounds, and those before a kill', async () => {
+  const { service, inject, resets, unitOf } = await openProject({
+    web: 'on-failure:3',
+    db: 'always',
+  });
+  await inject({ kind: 'pause', node: 'db' });
+  unitOf('web').restarts = 2;
+  await service.restoreUnit('web', 0);
+  await inject({ kind: 'pause', node: 'db' });
+  expect(resets).toEqual([]);
+
+  service.endRound?.();
+  await inject({ kind: 'kill', node: 'db', unit: 'db.service' });
+
+  expect(resets).toEqual(['web', 'db']);
+});
+
+it('skips the restart delay only of a container that has kept exiting, and has not given up', async () => {
+  const { service, resets, unitOf } = await openProject();
+  unitOf('db').restarts = 1;
+  Object.assign(unitOf('seed'), { state: 'failed', restarts: 10 });
+  expect(await service.skipRestartDelays?.()).toBe(false);
+
+  Object.assign(unitOf('web'), { state: 'restarting', restarts: 9 });
+
+  expect([await service.skipRestartDelays?.(), resets]).toEqual([true, ['web']]);
+});
+
+it('counts a kill between two runs of a container only if its policy restarts it', async () => {
+  const { cluster, inject } = await openProject({ web: 'always' });
+  cluster.inject = () => Promise.reject(new Error('found no process or container of that unit'));
+
+  expect(await inject({ kind: 'kill', node: 'web', unit: 'web.service' })).toEqual([]);
+  await expect(inject({ kind: 'kill', node: 'db', unit: 'db.service' })).rejects.toThrow(
+    'found no',
+  );
+});
+
+it.for([
+  ['fails its next check too', 'unhealthy', 3, [expect.stringMatching(/^web was .* 1: no task$/)]],
+  ['passes its next check, long after the limit', 'healthy', 0, []],
+] as const)(
+  'confirms the state of an unhealthy container that %s',
+  async ([, next, streak, expected]) => {
+    const { cluster, service, inject, clock, unitOf } = await openProject();
+    unitOf('seed').health = 'unhealthy';
+    expect(await service.findUnhealthy?.(0)).toEqual([]);
+    await inject({ kind: 'pause', node: 'db' });
+    unitOf('web').health = 'unhealthy';
+    cluster.exec = () => {
+      const isLate = clock.now() >= 30_000;
+      const Log = [{ End: String(isLate), ExitCode: 1, Output: 'no task\n' }];
+      const Health = {
+        Status: isLate ? next : 'unhealthy',
+        FailingStreak: isLate ? streak : 2,
+        Log,
+      };
+      return Promise.resolve({
+        code: 0,
+        stdout: JSON.stringify({ Running: true, Health }),
+        stderr: '',
+      });
+    };
+
+    const problems = service.findUnhealthy?.(5_000);
+    await clock.advance(31_000);
+
+    expect(await problems).toEqual(expected);
+  },
+);
 
 it('starts the containers that it has killed in the same order', async () => {
   const { service, inject, clock, events, unitOf } = await openProject();
@@ -169,69 +271,32 @@ it('starts a container again only in the round that has stopped it, and otherwis
   unitOf('seed').state = 'failed';
   expect(await service.restoreUnit('seed', 0)).toBeUndefined();
   service.endRound?.();
-  await inject({ kind: 'pause', node: 'seed' });
+  await service.heal(await inject({ kind: 'pause', node: 'seed' }));
   unitOf('seed').state = 'failed';
 
   await expect(service.restoreUnit('seed', 60_000)).rejects.toThrow(
     'seed exited with code 3 and stays down, because no "restart" policy starts it again; its log ends with: lost the connection',
   );
-  expect(events).toHaveLength(2);
+  expect(events).toEqual(['start seed at 0', 'start seed at 0', 'heal']);
 });
 
-it('regards a container that has completed as a job, unless another replica still runs', async () => {
-  const { service, inject, events, unitOf } = await openProject();
-  await inject({ kind: 'pause', node: 'db' });
-  for (const node of ['seed', 'api-1']) unitOf(node).state = 'completed';
+it.for(['0 errors; connection closed', '[ERROR] connection lost', 'done'])(
+  'only names a container that exits with 0 after a fault, although it logs "%s"',
+  async (line) => {
+    const { service, inject, events, logs, unitOf } = await openProject();
+    unitOf('web').state = 'completed';
+    await service.heal(await inject({ kind: 'pause', node: 'db' }));
 
-  expect(await service.restoreUnit('seed', 0)).toBeUndefined();
-  expect(await service.restoreUnit('api-1', 0)).toMatch(/^api-1 exited with code 0 and stays down/);
-  expect(await service.listJobs?.()).toEqual(['seed']);
-  expect(service.listWarnings?.()).toEqual([
-    expect.stringMatching(/^seed: exited with code 0 after the first fault/),
-  ]);
-  expect(events).toEqual([]);
-});
-
-it('warns about each container that has completed since the first fault, also in later rounds', async () => {
-  const { service, inject, unitOf } = await openProject();
-  const lateJobs: string[] = [];
-  unitOf('migrate').state = 'completed';
-
-  for (const node of ['seed', undefined, 'web', undefined]) {
-    await inject({ kind: 'pause', node: 'db' });
-    if (node !== undefined) {
+    for (const node of ['api-1', 'seed']) {
+      logs[node] = [`${node}[1]: ${line}`];
       unitOf(node).state = 'completed';
-      lateJobs.push(node);
+      expect(await service.restoreUnit(node, 0)).toBeUndefined();
+      service.endRound?.();
     }
-    await service.listJobs?.();
-    service.endRound?.();
 
-    expect(service.listLateJobs?.()).toEqual(lateJobs);
-    expect(service.listWarnings?.()).toEqual([
-      expect.stringMatching(`^${lateJobs.join(', ')}: exited with code 0 after the first fault`),
-    ]);
-  }
-});
-
-it.for([
-  ['[ERROR] connection lost', true, false],
-  ['Error: connect ECONNREFUSED', false, true],
-  ['done with 0 errors', true, true],
-  ['closing the connection', true, true],
-] as const)(
-  'if a container exits with 0 after "%s", and a fault before is %s, its being a job is %s',
-  async ([line, hasFault, isJob]) => {
-    const { service, inject, logs, unitOf } = await openProject();
-    if (hasFault) await inject({ kind: 'pause', node: 'db' });
-    logs['seed'] = [`seed[1]: ${line}`, 'seed[1]:     at main.js'];
-    unitOf('seed').state = 'completed';
-
-    const problem = await service.restoreUnit('seed', 60_000).catch(String);
-
-    expect(await service.listJobs?.()).toEqual(isJob ? ['seed'] : []);
-    expect(problem).toEqual(
-      isJob ? undefined : expect.stringContaining('seed exited with code 0 and stays down'),
-    );
+    expect(await service.listJobs?.()).toEqual(['web', 'api-1', 'seed']);
+    expect(service.listNotes?.()).toEqual([{ kind: 'completed', names: ['api-1', 'seed'] }]);
+    expect(events).toEqual(['heal']);
   },
 );
 
@@ -244,7 +309,7 @@ it('marks a container as running on the timeline after a cut of its link', async
   expect(cluster.timeline.marks.map(({ text }) => text)).toEqual(['web.service runs on web']);
 });
 
-it('points to an unhealthy service, and to the last error of each service that no fault has hit', async () => {
+it('points to an unhealthy service, and to the last error of each service', async () => {
   const { service, logs, unitOf } = await openProject();
   unitOf('seed').health = 'unhealthy';
   logs['db'] = ['db[1]: FATAL: starting up'];
@@ -256,9 +321,10 @@ it('points to an unhealthy service, and to the last error of each service that n
     'systemd[1]: Failed with result',
   ];
 
-  expect(await service.findClues?.(0, ['db'])).toEqual([
+  expect(await service.findClues?.(0)).toEqual([
     'seed is unhealthy',
     'web logged: Error: last',
+    'db logged: FATAL: starting up',
   ]);
 });
 
@@ -267,20 +333,11 @@ it('quotes no error from before the round as a clue', async () => {
   logs['web'] = ['web[1]: Error: old'];
 
   // The lines of the log are dated 2999.
-  expect(await service.findClues?.(Date.UTC(3000), [])).toEqual([]);
+  expect(await service.findClues?.(Date.UTC(3000))).toEqual([]);
 });
 
 it('counts a service as having data only if it has written to its volume', async () => {
   expect(await (await openProject()).service.listDataNodes?.()).toEqual(['db']);
-});
-
-it('warns about files outside volumes, but not about a stateless service', async () => {
-  const { service, inject, reaches } = await openProject();
-
-  await inject({ kind: 'power-loss', node: 'web,db' });
-
-  expect(reaches).toEqual(['db']);
-  expect(service.listWarnings?.()).toEqual([expect.stringMatching(/^db: power losses/)]);
 });
 
 it('gives the client the largest group, or in a tie one that it can reach, preferably with a volume', () => {
@@ -335,26 +392,24 @@ it('does not wait for a dependency whose own fault has not ended', async () => {
 
 it('starts no container that it has only paused or cut off, and reports its last exit', async () => {
   const { service, inject, events, logs, unitOf } = await openProject();
-  await inject({ kind: 'kill', node: 'db' });
-  await inject({ kind: 'pause', node: 'web' });
-  await inject({ kind: 'cut', links: [{ from: 'seed', to: 'db' }] });
+  await service.heal([
+    ...(await inject({ kind: 'pause', node: 'web' })),
+    ...(await inject({ kind: 'cut', links: [{ from: 'seed', to: 'db' }] })),
+  ]);
 
   for (const node of ['web', 'seed']) {
     unitOf(node).state = 'failed';
     logs[node] = [9, 4].map((code) => `systemd[1]: Main process exited, status=${code}/X`);
     await expect(service.restoreUnit(node, 0)).rejects.toThrow(`${node} exited with code 4 `);
   }
-  expect(events).toEqual([]);
+  expect(events).toEqual(['heal']);
 });
 
-it('reports a container that does not stay up after each fault, although it did after the first', async () => {
-  const { cluster, service, inject } = await openProject();
-  await inject({ kind: 'pause', node: 'db' });
-  expect(await service.restoreUnit('db', 0)).toBeUndefined();
-  service.endRound?.();
+it('reports a container that it has started, and that does not stay up', async () => {
+  const { cluster, service, inject } = await openProject({ web: 'always' });
   cluster.waitFor.unit = () => Promise.reject(new ClusterError('E_TIMEOUT', 'timed out'));
 
-  await inject({ kind: 'pause', node: 'db' });
+  for (const node of ['db', 'web']) await inject({ kind: 'kill', node, unit: `${node}.service` });
 
   for (let i = 0; i < 2; i += 1) expect(await service.restoreUnit('db', 0)).toContain('db.service');
   expect(await service.restoreUnit('web', 0)).toBeUndefined();

@@ -1,10 +1,32 @@
-// Injects and heals the faults of a check, and brings the service's units back afterward.
-import type { FaultRecord } from '@corral/check';
-import { listStoppedNodes, listUnitsOn, unlessAborted } from '@corral/check/service';
-import type { CheckedService, ServiceLayout } from '@corral/check/service';
+// Injects and heals the faults of a check, and waits until the service's units are back. An `Operator` decides which
+// units are started for that.
+import type { FaultRecord, FaultSpec } from '@corral/check';
+import { ServiceDownError, listStoppedNodes, unlessAborted } from '@corral/check/service';
+import type { CheckedService } from '@corral/check/service';
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { waitAtMost } from '../../model/runtime/wait-at-most.js';
 import type { HostCluster } from './service-cluster.js';
+
+/** Does what a person would have to do after a fault. */
+export interface Operator {
+  /** How long a unit gets to come up before `attend` is called again. */
+  readonly attemptMs: number;
+  /** The units that have to be up on the node. */
+  listUnits(node: string): readonly string[];
+  /** Calls `inject`, and remembers what the fault has stopped. */
+  during(
+    spec: FaultSpec,
+    inject: () => Promise<FaultRecord | undefined>,
+  ): Promise<FaultRecord | undefined>;
+  /** Boots the nodes, if the healing of their faults would boot them in the wrong order. */
+  bootInOrder?(nodes: readonly string[]): Promise<unknown>;
+  /** Set if a boot waits for the node's units. Returns whether the boot has reached them. */
+  isStarting?(node: string): Promise<boolean>;
+  /** Starts the unit if it needs that. Rejects with `ServiceDownError` if it is down, and must not be started. */
+  attend(node: string, unit: string, isBooting: boolean): Promise<'settled' | 'unconfirmed'>;
+  /** Called when the unit has been seen to stay up. */
+  confirm?(node: string): void;
+}
 
 /** The healing of faults whose nodes have to boot. `ended` never rejects. */
 type Boot = {
@@ -13,38 +35,30 @@ type Boot = {
   state: 'pending' | 'done' | 'failed';
 };
 
-/** How often the start of a unit is repeated. A unit without a restart policy may fail while its peers are down. */
-const startIntervalMs = 10_000;
 /** The time that it takes to see that a unit stays up. It does not count against the unit. */
-const confirmationMs = 4_000;
+export const confirmationMs = 4_000;
 const bootPollMs = 500;
 /**
  * Starts the unit that is named in `$0`. `reset-failed` also lifts systemd's limit on starts, which repeated
  * kills can reach.
  */
 export const startScript = 'systemctl reset-failed -- "$0"; systemctl start --no-block -- "$0"';
-/** A unit with RemainAfterExit=yes stays active when its processes are killed, so a start would do nothing. */
-const startAfterKillScript = `if [ "$(systemctl show --property=SubState -- "$0")" = SubState=exited ]
-then systemctl restart --no-block -- "$0"; else ${startScript}; fi`;
-/** During a boot, the cloud-config starts the units in its own order. Another node's boot may wait for one that has failed. */
-const startIfFailedScript = `if [ "$(systemctl is-active -- "$0")" = failed ]; then ${startScript}; fi`;
 
-export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'restoreUnit'> {
+export class ServiceRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'restoreUnit'> {
   readonly #cluster: HostCluster;
-  readonly #layout: ServiceLayout;
+  readonly #operator: Operator;
   readonly #signal: AbortSignal;
   /** The last boot of each node. */
   readonly #boots = new Map<string, Boot>();
-  /** The units that have been killed and not started since, as "NODE UNIT". */
-  readonly #killed = new Set<string>();
+  readonly #activeIds = new Set<number>();
 
   constructor(
     cluster: HostCluster,
-    layout: ServiceLayout,
+    operator: Operator,
     signal: AbortSignal = new AbortController().signal,
   ) {
     this.#cluster = cluster;
-    this.#layout = layout;
+    this.#operator = operator;
     this.#signal = signal;
   }
 
@@ -56,9 +70,8 @@ export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'r
       const boot = this.#boots.get(node);
       if (boot?.state === 'pending') await unlessAborted(boot.ended, this.#signal);
     }
-    const record = await this.#cluster.inject(spec, options);
-    if ('unit' in spec)
-      for (const node of listStoppedNodes(spec)) this.#killed.add(`${node} ${spec.unit}`);
+    const record = await this.#operator.during(spec, () => this.#cluster.inject(spec, options));
+    if (record !== undefined) this.#activeIds.add(record.id);
     return record;
   }
 
@@ -67,6 +80,7 @@ export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'r
    * cloud-config, but their start is part of the service's recovery.
    */
   async heal(records: readonly FaultRecord[]): Promise<void> {
+    for (const { id } of records) this.#activeIds.delete(id);
     const faults = records.filter(({ spec }) => listStoppedNodes(spec).length > 0);
     await Promise.all([
       this.#cluster.heal(records.filter((record) => !faults.includes(record))),
@@ -86,10 +100,14 @@ export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'r
         await waitAtMost(systemClock, limitMs, () => unlessAborted(boot.ended, signal));
       signal.throwIfAborted();
     };
-    await waitForBoot(Math.min(withinMs, startIntervalMs));
+    await waitForBoot(Math.min(withinMs, this.#operator.attemptMs));
     const problems = await Promise.all(
-      listUnitsOn(this.#layout, node).map((unit) => this.#restore(node, unit, deadline, signal)),
-    );
+      this.#operator.listUnits(node).map((unit) => this.#restore(node, unit, deadline, signal)),
+    ).catch((error: unknown) => {
+      // A round continues to its end. The recovery after it finds the unit again.
+      if (error instanceof ServiceDownError && this.#activeIds.size > 0) return [error.message];
+      throw error;
+    });
     if (problems.flat().length > 0) return problems.flat().join('; ');
     await waitForBoot(deadline - systemClock.now());
     // A slow unit may have outlasted the time limit of the boot, which leaves the faults listed as active.
@@ -101,29 +119,23 @@ export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'r
   }
 
   async #boot(faults: readonly FaultRecord[]): Promise<void> {
-    const healing = this.#cluster.heal(faults);
+    const operator = this.#operator;
+    const nodes = faults.flatMap(({ spec }) => listStoppedNodes(spec));
+    const heal = (): Promise<unknown> => this.#cluster.heal(faults);
+    const healing = operator.bootInOrder?.(nodes).then(heal) ?? heal();
     const ended = healing.then(
       () => (boot.state = 'done'),
       () => (boot.state = 'failed'),
     );
     const boot: Boot = { faults, ended, state: 'pending' };
-    const nodes = faults.flatMap(({ spec }) => listStoppedNodes(spec));
     for (const node of nodes) this.#boots.set(node, boot);
     const waitForStarts = async (): Promise<void> => {
       for (const node of nodes) {
-        while (boot.state === 'pending' && !(await this.#isStarting(node)))
+        while (boot.state === 'pending' && (await operator.isStarting?.(node)) !== true)
           await systemClock.sleep(bootPollMs);
       }
     };
     await Promise.race([healing, waitForStarts()]);
-  }
-
-  #isStarting(node: string): Promise<boolean> {
-    const command = ['systemctl', 'is-active', '--', ...listUnitsOn(this.#layout, node)];
-    return this.#cluster.exec(node, command).then(
-      ({ stdout }) => /^(active|activating|failed)$/m.test(stdout),
-      () => false,
-    );
   }
 
   /** Returns the problem of a unit that does not stay up. */
@@ -133,41 +145,52 @@ export class UnitRecovery implements Pick<CheckedService, 'inject' | 'heal' | 'r
     deadline: number,
     signal: AbortSignal,
   ): Promise<readonly string[]> {
-    const cluster = this.#cluster;
+    const [cluster, operator] = [this.#cluster, this.#operator];
+    let problem: string | undefined;
     for (;;) {
+      // This also follows the last attempt, because a container may have completed or given up during that wait.
       const isBooting = this.#boots.get(node)?.state === 'pending';
-      const script = isBooting
-        ? startIfFailedScript
-        : this.#killed.delete(`${node} ${unit}`)
-          ? startAfterKillScript
-          : startScript;
-      await cluster
-        .exec(node, ['sh', '-c', script, unit])
-        .catch(failTo(`start ${unit} on ${node}`));
+      if ((await operator.attend(node, unit, isBooting)) === 'settled') return [];
+      if (problem !== undefined) return [problem];
       const remainingMs = Math.max(0, Math.round(deadline - systemClock.now()));
-      const isLastAttempt = remainingMs <= startIntervalMs;
-      const within = isLastAttempt ? remainingMs + confirmationMs : startIntervalMs;
+      const isLastAttempt = remainingMs <= operator.attemptMs;
+      const within = isLastAttempt ? remainingMs + confirmationMs : operator.attemptMs;
       try {
         await cluster.waitFor.unit(unit, { nodes: node, within, signal });
-        cluster.timeline.note(systemClock.now(), `${unit} runs on ${node}`, 'note', [node]);
+        operator.confirm?.(node);
+        noteRunning(cluster, node, unit);
         return [];
       } catch (error) {
         if (!hasErrorCode(error, 'E_TIMEOUT')) throw error;
-        if (isLastAttempt) return [describeFailedWait(error, node, unit)];
+        if (isLastAttempt) problem = describeFailedWait(error, node, unit);
       }
     }
   }
 }
 
-/** Extracts the unit's state from the timeout's message, where it stands between the headline and the unit's log. */
-export function describeFailedWait(error: unknown, node: string, unit: string): string {
-  const message = errorMessage(error);
-  const state = message.split(`\n${unit} on ${node}: `)[1]?.split('\n')[0] ?? message;
-  return `${unit} never returned on ${node}: ${state}`;
+export function noteRunning({ timeline }: HostCluster, node: string, unit: string): void {
+  timeline.note(systemClock.now(), `${unit} runs on ${node}`, 'note', [node]);
+}
+
+/** Runs a script on the node, with the unit's name as `$0`. */
+export function runForUnit(
+  cluster: HostCluster,
+  script: string,
+  node: string,
+  unit: string,
+): Promise<unknown> {
+  return cluster.exec(node, ['sh', '-c', script, unit]).catch(failTo(`control ${unit} on ${node}`));
 }
 
 export function failTo(action: string): (cause: unknown) => never {
   return (cause) => {
     throw new ClusterError('E_FAILED', `cannot ${action}: ${errorMessage(cause)}`, { cause });
   };
+}
+
+/** Extracts the unit's state from the timeout's message, where it stands between the headline and the unit's log. */
+function describeFailedWait(error: unknown, node: string, unit: string): string {
+  const message = errorMessage(error);
+  const state = message.split(`\n${unit} on ${node}: `)[1]?.split('\n')[0] ?? message;
+  return `${unit} never returned on ${node}: ${state}`;
 }

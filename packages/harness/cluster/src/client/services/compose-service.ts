@@ -1,0 +1,71 @@
+// What a `CheckedService` knows only about the containers of a Compose project.
+import { listNodes } from '@corral/check/service';
+import type { CheckedService, Note, ServiceLayout } from '@corral/check/service';
+import { listDependencies } from '../../model/plan/compose-order.js';
+import { confirmUnhealthy } from './compose-health.js';
+import type { ComposeOperator } from './compose-operator.js';
+import type { ComposeStates } from './compose-states.js';
+import type { HostCluster } from './service-cluster.js';
+
+export function toComposeService(
+  cluster: HostCluster,
+  service: CheckedService,
+  states: ComposeStates,
+  operator: ComposeOperator,
+): CheckedService {
+  const listWarnings = (): readonly string[] => {
+    const similar = listSimilarNodes(service.layout, states).filter((node) => !states.isJob(node));
+    const text = `${similar.join(', ')}: not among the targets, despite the same image; name every service that holds the data with --unit`;
+    return [...(similar.length === 0 ? [] : [text]), ...(cluster.plan.compose?.warnings ?? [])];
+  };
+  const services = service.layout.services.map((other) => {
+    const [node = ''] = other.nodes;
+    const dependencies = listDependencies(cluster.plan.nodes, node).map((use) => use.node);
+    return { ...other, hasRestartPolicy: states.hasRestartPolicy(node), dependencies };
+  });
+  return {
+    ...service,
+    layout: { ...service.layout, services },
+    listJobs: () => states.listJobs(),
+    listLateJobs: () => states.lateJobs,
+    listDataNodes: () => states.listDataNodes(),
+    endRound: () => operator.endRound(),
+    skipRestartDelays: () => operator.skipRestartDelays(),
+    async findUnhealthy(withinMs, signal) {
+      const nodes = await states.listNoLongerHealthy();
+      const waits = nodes.map((node) => confirmUnhealthy(cluster, node, withinMs, signal));
+      return (await Promise.all(waits)).flat();
+    },
+    async findClues(since) {
+      const unhealthy = [...(await states.inspect())].filter(
+        ([, { health }]) => health === 'unhealthy',
+      );
+      return [
+        ...(await Promise.all(states.lateJobs.map((node) => states.describeExit(node)))),
+        ...unhealthy.map(([node]) => `${node} is unhealthy`),
+        ...((await service.findClues?.(since)) ?? []),
+      ];
+    },
+    listWarnings,
+    listNotes: () => [
+      ...toNote('operator-start', [...operator.startedNodes]),
+      ...toNote('completed', states.lateJobs),
+      ...listWarnings().map((text): Note => ({ kind: 'warning', text })),
+    ],
+  };
+}
+
+/** The user's choice of the targets may have missed a replica that starts with another command. */
+function listSimilarNodes(
+  { targets, services }: ServiceLayout,
+  states: ComposeStates,
+): readonly string[] {
+  const images = targets.map((node) => states.getContainer(node).image);
+  return listNodes(services).filter(
+    (node) => !targets.includes(node) && images.includes(states.getContainer(node).image),
+  );
+}
+
+function toNote(kind: 'operator-start' | 'completed', names: readonly string[]): readonly Note[] {
+  return names.length === 0 ? [] : [{ kind, names }];
+}
