@@ -1,5 +1,5 @@
 // Fault schedules and checks for the user's service, for Corral's other packages.
-export { listUnitsOn } from '../engine/layout.js';
+export { listUnitsOn, needsDisk } from '../engine/layout.js';
 export { eventually, unlessAborted } from '../engine/waits.js';
 export type { UnitExit } from '../service/unexpected-exits.js';
 export { recoveryTimeoutMs } from '../engine/target.js';
@@ -10,7 +10,7 @@ export { formatUnitFailure } from '../service/problem-monitor.js';
 export type { UnitFailure } from '../service/problem-monitor.js';
 export { prepareFaults } from '../service/run-faults.js';
 export type { FaultReport, FaultRunOptions } from '../service/run-faults.js';
-export { serviceFaultKinds } from '../service/fault-kinds.js';
+export { defaultServiceFaults, serviceFaultKinds } from '../service/fault-kinds.js';
 export type { ServiceLayout } from '../service/project.js';
 export type { RunningWorkload } from '../service/node-readiness.js';
 export { runServiceCheck } from '../service/service-check.js';
