@@ -12,6 +12,7 @@ export const emptyOutcome: EtcdOutcome = {
     hasAnomaly: false,
     periods: [],
     faults: {},
+    gaps: [],
     notCovered: [],
     damage: [],
     healedAt: -Infinity,

@@ -2,6 +2,9 @@
 import { ClusterError, errorMessage, hasErrorCode, systemClock } from '@corral/kit';
 import { describeDamage } from '../faults.js';
 import type { FaultRecord } from '../faults.js';
+import type { Gap } from '../report/facts.js';
+import { toReachGap } from './coverage.js';
+import type { Miss } from './coverage.js';
 import { toFaultSpecs } from './layout.js';
 import { describeScheduledFault, isInstant } from './schedule.js';
 import type { Round, ScheduledFault, ScheduledKind } from './schedule.js';
@@ -36,15 +39,10 @@ type RoundContext = Pick<Target, 'layout' | 'clients'> & {
   readonly signal: AbortSignal | undefined;
 };
 
-/** Why a round's situation did not arise. A round that has already waited in vain is not worth repeating. */
-export type Miss = { readonly reason: string; readonly isRepeatable: boolean };
-
-/** A fault, or a part of one, that did not reach the target. */
-export type Gap = { readonly subject: string; readonly reason: string };
-
 export class RoundExecution {
   /** The injected faults with the times that they really had, by their index in the round. */
   readonly injected = new Map<number, ScheduledFault>();
+  /** What the injected faults have not reached. */
   readonly gaps: Gap[] = [];
   readonly damage: string[] = [];
   /** The time spent holding and waiting. Injections do not count, so that a slow host does not shorten the faults. */
@@ -58,6 +56,8 @@ export class RoundExecution {
   readonly #healings: Promise<void>[] = [];
   /** Set if a node was not seen to return before the others. The round then continues, but does not count. */
   #lateStart: Miss | undefined;
+  /** Set if a fault found nothing to hit. The round then continues too. */
+  #emptyHit: Miss | undefined;
   #hasCaughtUp: ((node: string) => Promise<boolean>) | undefined;
 
   /** The round's roles must have been resolved. */
@@ -96,9 +96,7 @@ export class RoundExecution {
         );
       return;
     }
-    this.miss ??= this.#lateStart;
-    if (this.#round.name !== undefined && this.injected.size < faults.length)
-      this.miss ??= { reason: 'a fault found nothing to hit', isRepeatable: true };
+    this.miss ??= this.#emptyHit ?? this.#lateStart;
     this.isComplete = this.injected.size === faults.length;
   }
 
@@ -127,8 +125,10 @@ export class RoundExecution {
         'an acknowledged write',
         'no write was acknowledged',
       ))
-    )
+    ) {
+      this.miss &&= { ...this.miss, kinds: [fault.kind] };
       return;
+    }
     if (when === 'caught-up') {
       const hasCaughtUp = this.#hasCaughtUp ?? (await control.createCatchUpTest());
       const areBack = async (): Promise<boolean> => {
@@ -267,12 +267,7 @@ export class RoundExecution {
           // The check reports what a fault misses as a gap in its coverage.
           allowMisses: true,
           onReach: ({ missed }) =>
-            this.gaps.push(
-              ...missed.map(({ message }) => ({
-                subject: `part of a ${fault.kind}`,
-                reason: message,
-              })),
-            ),
+            this.gaps.push(...missed.map((miss) => toReachGap(fault.kind, miss, layout))),
         });
         this.damage.push(...(record?.damage ?? []).map(describeDamage));
         if (record !== undefined) records.push(record);
@@ -289,11 +284,10 @@ export class RoundExecution {
     const isInjected = misses.length < specs.length;
     // Never skip a fault in a replay, because the run could then pass as if the bug were fixed.
     if (!isInjected && isReplay) throw toError(misses[0]);
-    for (const miss of misses)
-      this.gaps.push({
-        subject: `${isInjected ? 'part of ' : ''}${text}`,
-        reason: errorMessage(miss),
-      });
+    for (const reason of misses.map(errorMessage)) {
+      if (isInjected) this.gaps.push({ kind: 'limit', subject: `part of ${text}`, reason });
+      else this.#emptyHit = { reason, isRepeatable: true, kinds: [fault.kind] };
+    }
     return isInjected;
   }
 }

@@ -2,10 +2,13 @@
 // verified once the target has recovered.
 import { ClusterError, errorMessage, formatSeconds, systemClock } from '@corral/kit';
 import type { Step } from '@corral/kit';
+import { describeGaps } from '../report/facts.js';
+import type { Gap } from '../report/facts.js';
+import { Coverage, nameRound } from './coverage.js';
+import type { Miss } from './coverage.js';
 import { narrowLayout, resolveRoles, usesRoles } from './layout.js';
 import { startStep } from './progress.js';
 import { RoundExecution, writeGapMsMax } from './round.js';
-import type { Gap, Miss } from './round.js';
 import { describeRounds, describeSituation } from './schedule.js';
 import type { Round, Schedule } from './schedule.js';
 import type { Target } from './target.js';
@@ -20,8 +23,13 @@ export type RoundPlan<Rounds extends RoundSource = Iterable<Round>> = {
   readonly first: Rounds;
   /** Further rounds, which run until the time is up. */
   readonly later?: Rounds;
-  /** The situations and steps to list as not covered if the run does not reach them. */
+  /**
+   * The rounds, by `nameRound`, and the kinds of faults that are gaps unless the run injects them. A plan may change
+   * this list during the run.
+   */
   readonly expected?: readonly string[];
+  /** What the plan itself leaves out. */
+  readonly gaps?: readonly Gap[];
   readonly isReplay?: boolean;
 };
 
@@ -59,7 +67,8 @@ export type RoundsRun = {
   readonly periods: readonly Period[];
   /** How often each kind of fault and each step was injected. */
   readonly faults: Readonly<Record<string, number>>;
-  /** What was planned but had no effect, with the reasons. */
+  /** What the plan left out, and what was planned but had no effect. */
+  readonly gaps: readonly Gap[];
   readonly notCovered: readonly string[];
   /** Describes each file that was corrupted. */
   readonly damage: readonly string[];
@@ -74,6 +83,23 @@ export const holdMsMin = 300;
 /** The reason in `notCovered` for the faults that a longer run would have injected. */
 export const tooShortReason = 'the run was too short';
 export const endedEarlyReason = 'the run ended early';
+
+/** Why a run has not reached an expected round. */
+const endings = {
+  failed: { kind: 'left-out', reason: endedEarlyReason },
+  timed: { kind: 'out-of-time', reason: tooShortReason },
+  complete: { kind: 'missed', reason: 'the check never injected it' },
+} as const;
+const guessGap: Gap = {
+  kind: 'limit',
+  subject: 'faults aimed at the primary',
+  reason: 'no primary was known, so the nodes took turns',
+};
+const replayGap: Gap = {
+  kind: 'left-out',
+  subject: 'all other faults',
+  reason: 'the run replayed a schedule',
+};
 
 export function planReplay({ rounds }: Schedule): RoundPlan {
   return { first: rounds, isReplay: true };
@@ -120,9 +146,7 @@ class Runner {
   readonly #options: RunnerOptions;
   readonly #deadline: number;
   readonly #records: RoundRecord[] = [];
-  readonly #situations = new Set<string>();
-  /** Why each situation last failed to arise. */
-  readonly #misses = new Map<string, string>();
+  readonly #coverage = new Coverage(() => this.#plan.expected ?? []);
   /** How often each situation has had to choose among several nodes for the role of the primary. */
   readonly #turns = new Map<string | undefined, number>();
   readonly #gaps: Gap[] = [];
@@ -146,39 +170,37 @@ class Runner {
       (round) => round.step ?? round.faults.map(({ kind }) => kind),
     ))
       faults[name] = (faults[name] ?? 0) + 1;
-    // The verdict names a step that has found a failure, even if the step did not reach its situation.
-    const hasFailed = this.#hasAnomaly || runError?.code === 'E_TIMEOUT';
-    const isCovered = (name: string): boolean =>
-      this.#situations.has(name) || (hasFailed && name === injected.at(-1)?.step);
-    const misses = [...this.#misses].filter(([name]) => !isCovered(name));
-    const unreached = (this.#plan.expected ?? []).filter(
-      (name) => !isCovered(name) && !this.#misses.has(name),
-    );
-    if (unreached.length > 0)
-      misses.push([
-        unreached.join(', '),
-        runError || this.#isOver() ? endedEarlyReason : tooShortReason,
-      ]);
-    if (this.#hasGuessed)
-      misses.push(['faults aimed at the primary', 'no primary was known, so the nodes took turns']);
-    if (this.#plan.isReplay === true)
-      misses.push(['all other faults', 'the run replayed a schedule']);
+    const gaps = this.#listGaps(runError);
     return {
       schedule: { version: 1, rounds: this.#records.map(({ saved }) => saved) },
       injected,
       periods: this.#records.map(({ period }) => period),
       faults,
-      situations: [...this.#situations],
+      situations: [...this.#coverage.situations],
       tookTurns: this.#hasGuessed,
       hasAnomaly: this.#hasAnomaly,
-      notCovered: [
-        ...describeGaps(this.#gaps),
-        ...misses.map(([name, reason]) => `${name} (${reason})`),
-      ],
+      gaps,
+      notCovered: describeGaps(gaps),
       damage: this.#damage,
       healedAt: this.#healedAt,
       runError,
     };
+  }
+
+  #listGaps(runError: ClusterError | undefined): readonly Gap[] {
+    const { later, gaps = [], isReplay = false } = this.#plan;
+    // The verdict names a step that has found a failure, even if the step did not reach its situation.
+    const lastStep = this.#records.at(-1)?.injected.step;
+    if (lastStep !== undefined && (this.#hasAnomaly || runError?.code === 'E_TIMEOUT'))
+      this.#coverage.cover(lastStep);
+    const hasEndedEarly = runError !== undefined || this.#isOver();
+    const ending = hasEndedEarly ? 'failed' : later === undefined ? 'complete' : 'timed';
+    return [
+      ...this.#gaps,
+      ...this.#coverage.listGaps(endings[ending]),
+      ...(this.#hasGuessed ? [guessGap] : []),
+      ...(isReplay ? [replayGap] : gaps),
+    ];
   }
 
   #isOver(): boolean {
@@ -206,15 +228,19 @@ class Runner {
         }
         // The length of a situation is not known in advance, so the deadline has to interrupt it.
         if (round.name !== undefined) await this.#runRound(round, untilTimeUp);
-        else
-          await this.#runRound({ ...round, holdMs: Math.min(round.holdMs, remainingMs) }, signal);
+        else if (round.holdMs <= remainingMs) await this.#runRound(round, signal);
+        else await this.#runRound({ ...round, holdMs: remainingMs }, signal, 'shortened');
       }
     } finally {
       timer.cancel();
     }
   }
 
-  async #runRound(plan: Round, signal: AbortSignal | undefined, isRepeat = false): Promise<void> {
+  async #runRound(
+    plan: Round,
+    signal: AbortSignal | undefined,
+    attempt: 'first' | 'repeated' | 'shortened' = 'first',
+  ): Promise<void> {
     const target = this.#target;
     const { layout, clients } = target;
     const isCanceled = (): boolean => this.#isOver() || signal?.aborted === true;
@@ -249,8 +275,8 @@ class Runner {
     const { text, isComplete, miss } = await this.#execute(round, record, step.update, signal);
     // A takeover does not confirm a guess, because writes also move when a synchronous replica is replaced.
     this.#hasGuessed ||= isGuess && target.hasNoPrimary !== true;
-    if (miss !== undefined) this.#misses.set(situation ?? describeRounds([plan]), miss.reason);
-    else if (situation !== undefined && isComplete) this.#situations.add(situation);
+    if (miss !== undefined) this.#coverage.addMiss(plan, miss);
+    else if (isComplete && attempt !== 'shortened') this.#coverage.addRound(plan);
 
     const healedAt = systemClock.now();
     step.update('waiting for the recovery');
@@ -271,7 +297,10 @@ class Runner {
       notes.filter((note) => note !== undefined).join(' · '),
       this.#hasAnomaly ? 'failed' : undefined,
     );
-    if (miss?.isRepeatable === true && !isRepeat) await this.#runRound(plan, signal, true);
+    // A random round that has found nothing to hit is no better than the next one.
+    const isNeeded = miss?.kinds === undefined || this.#coverage.isNeeded(nameRound(plan));
+    if (miss?.isRepeatable === true && attempt === 'first' && isNeeded)
+      await this.#runRound(plan, signal, 'repeated');
   }
 
   /** Injects and heals the round's faults, and updates its record even if that fails. */
@@ -324,6 +353,7 @@ class Runner {
           ...record.saved,
           faults: record.saved.faults.filter((_, i) => injected.has(i)),
         };
+      for (const { kind } of faults) this.#coverage.cover(kind);
       this.#gaps.push(...execution.gaps);
       this.#damage.push(...execution.damage);
       heldUntil = systemClock.now();
@@ -343,14 +373,6 @@ class Runner {
     this.#turns.set(situation, turn + 1);
     return candidates[(this.#options.seed + turn) % candidates.length];
   }
-}
-
-/** Returns one entry for each subject, with all its reasons. */
-function describeGaps(gaps: readonly Gap[]): readonly string[] {
-  return [...new Set(gaps.map(({ subject }) => subject))].map((subject) => {
-    const reasons = gaps.filter((gap) => gap.subject === subject).map(({ reason }) => reason);
-    return `${subject} (${[...new Set(reasons)].join('; ')})`;
-  });
 }
 
 export function asClusterError(error: unknown): ClusterError {

@@ -95,31 +95,66 @@ it('saves a valid schedule if the deadline cuts off the second fault of a round'
   expect(readSchedule(schedule).rounds).toEqual([{ ...toRound('kill w1'), holdMs: 500 }]);
 });
 
-it('lists a fault once, whatever its repetitions have missed', async () => {
-  const containers = ['a', 'b', 'a'];
+it.for([
+  ['outside-disk', 'db.service', 'missed'],
+  ['outside-disk', 'container db', 'missed'],
+  ['outside-disk', 'backup.service', 'limit'],
+  ['unknown-container', 'container x', 'limit'],
+] as const)('reports a fault whose reach lacks (%s) %s as %s', async ([cause, unit, kind]) => {
+  const miss = { node: 'w1', cause, units: [unit], message: 'misses it', remedy: 'add a disk' };
   const target = createFakeTarget(
     {},
     {
       inject(_, { onReach }) {
-        const message = `misses ${containers.shift()}`;
-        const miss = {
-          node: 'w1',
-          cause: 'outside-disk',
-          units: [],
-          message,
-          remedy: 'add a disk',
-        } as const;
         onReach({ reached: [], missed: [miss] });
         return Promise.resolve(undefined);
       },
     },
   );
 
-  const { notCovered } = await run(target, {
-    first: containers.map(() => toRound('power-loss w1')),
-  });
+  const { gaps } = await run(target, { first: [toRound('power-loss w1')] });
 
-  expect(notCovered).toEqual(['part of a power-loss (misses a; misses b)']);
+  expect(gaps).toEqual([
+    { kind, subject: 'part of a power-loss', reason: 'misses it', remedy: 'add a disk' },
+  ]);
+});
+
+describe('a fault that finds nothing to hit', () => {
+  const crash = toRound('kill-unit w1');
+
+  it.for([
+    [1, ['kill-unit w1'], 2, []],
+    [Infinity, ['kill-unit w1'], 2, ['missed']],
+    [Infinity, ['kill-unit'], 2, ['missed']],
+    [Infinity, [], 1, ['limit']],
+  ] as const)(
+    '%d times, in a plan that expects %j, is tried %i times and leaves the gaps %j',
+    async ([missCount, expected, attemptCount, kinds]) => {
+      let attempts = 0;
+      const inject = () =>
+        (attempts += 1) > missCount
+          ? Promise.resolve(undefined)
+          : Promise.reject(new Error('found no process'));
+
+      const { gaps } = await run(createFakeTarget({}, { inject }), { first: [crash], expected });
+
+      expect([attempts, gaps.map(({ kind }) => kind)]).toEqual([attemptCount, kinds]);
+    },
+  );
+});
+
+it('does not count a round that the deadline has shortened', async () => {
+  const plan = { first: [], later: [toRound('pause w1')], expected: ['pause w1'] };
+
+  const { gaps } = await run(createFakeTarget(), plan, { timeMs: 2_000 });
+
+  expect(gaps).toMatchObject([{ kind: 'out-of-time', subject: 'pause w1' }]);
+});
+
+it('does not count a slow link as a cut, nor as something that a time limit has left out', async () => {
+  const plan = { first: [toRound('slow w1')], expected: ['partition w1 -x- the others'] };
+
+  expect((await run(createFakeTarget(), plan)).gaps).toMatchObject([{ kind: 'missed' }]);
 });
 
 describe('a round that finds an anomaly', () => {

@@ -268,7 +268,7 @@ it('lists a generated fault that found nothing to hit as not covered', async () 
   const result = await run(createServiceWithoutUnit(), { forMs: 300_000 });
 
   expect(result.runError).toBeUndefined();
-  expect(result.notCovered[0]).toMatch(/^kill-unit w.* \(found no process\)$/);
+  expect(result.gaps).toContainEqual(expect.objectContaining({ reason: 'found no process' }));
   expect(JSON.stringify(result.schedule)).not.toContain('kill-unit');
 });
 
